@@ -3,6 +3,7 @@
 import { spawnSync } from "node:child_process";
 import { readSync, writeSync } from "node:fs";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
+import { blockFor } from "../base/wait-while.ts";
 import { badArguments, CommandFailure, ExitCode } from "./exit-code.ts";
 
 /** A command's input and output. Texts and bytes are written in order. */
@@ -56,7 +57,7 @@ function writeAll(descriptor: number, data: string | Uint8Array): void {
       rest = rest.subarray(writeSync(descriptor, rest));
     } catch (error) {
       if (errorCode(error) === "EPIPE") process.exit(EXIT_ON_CLOSED_PIPE);
-      if (errorCode(error) === "EAGAIN") pause();
+      if (errorCode(error) === "EAGAIN") blockFor(PAUSE_MS);
       else if (descriptor === STDERR) return;
       else failToWrite(error);
     }
@@ -123,14 +124,10 @@ function readChunk(bytesMax = READ_BYTES): Uint8Array | undefined {
         const text = `read /dev/stdin: ${systemErrorText(error)}`;
         throw new CommandFailure(ExitCode.invalidInput, text, { cause: error });
       }
-      pause();
+      blockFor(PAUSE_MS);
     }
   }
 }
 
-const PAUSE_MS = 2;
-
 /** A short wait for a descriptor that another process has set to non-blocking. */
-function pause(): void {
-  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, PAUSE_MS);
-}
+const PAUSE_MS = 2;

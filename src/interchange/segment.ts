@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { invariant } from "../base/invariant.ts";
+import { waitWhile } from "../base/wait-while.ts";
 import { Records, SORTED_RECORDS_MAX } from "./run-records.ts";
 
 /** A segment ends at this number of rows or at its size in bytes, whichever is reached first. */
@@ -110,11 +111,8 @@ export class Segment {
   }
 
   #ownerAfter(other: number, timeoutMs: number): number {
-    for (;;) {
-      const owner = Atomics.load(this.#control, CONTROL.owner);
-      if (owner !== other) return owner;
-      const outcome = Atomics.wait(this.#control, CONTROL.owner, other, timeoutMs);
-      invariant(outcome !== "timed-out", "the thread that sorts rows answers");
-    }
+    const hasChanged = waitWhile(this.#control, CONTROL.owner, other, timeoutMs);
+    invariant(hasChanged, "the thread that sorts rows responds");
+    return Atomics.load(this.#control, CONTROL.owner);
   }
 }

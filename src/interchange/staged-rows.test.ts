@@ -6,6 +6,8 @@ import { afterEach, expect, test } from "vitest";
 import { SeededRandom } from "../../test/harness/seeded-random.ts";
 import { tempDir } from "../../test/harness/temp-dir.ts";
 import { isThorough } from "../../test/harness/thorough.ts";
+import { withThreadFault } from "../../test/harness/thread-faults.ts";
+import { THREAD_FAULTS } from "../../test/harness/unreliable-atomics.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { HEADER_BYTES } from "./run-records.ts";
 import { type Sorter, SorterHere } from "./sorter.ts";
@@ -111,4 +113,12 @@ test("what fails in the thread beside fails here, as an error of the disk", () =
     for (let at = 0; at < 1000; at++) put(rows, 1, `key ${at}`, "v".repeat(100));
   };
   expect(fill).toThrow(expect.objectContaining({ name: "DiskError", code: "ENOENT" }));
+});
+
+test.each(THREAD_FAULTS)("with %s wake-ups the sorter thread returns each row once", (fault) => {
+  withThreadFault(fault, "sorter-thread");
+  const rows = staged((path) => new SorterBeside(path, SEGMENT_BYTES));
+  const keys = Array.from({ length: 4000 }, (_, at) => String((at * 7919) % 4000).padStart(4, "0"));
+  for (const key of keys) put(rows, 0, key, key.repeat(20));
+  expect(drained(rows)).toEqual(keys.toSorted().map((key) => [`0${key}`, key.repeat(20)]));
 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { getPriority, setPriority } from "node:os";
+import { blockFor } from "../base/wait-while.ts";
 
 /** Such a thread gets about a third of a busy processor. */
 const BACKGROUND = 3;
@@ -19,7 +20,6 @@ export function yieldToOtherThreads(): void {
 }
 
 const REST_MS = 0.05;
-const nothing = new Int32Array(new SharedArrayBuffer(4));
 
 /**
  * Pauses briefly, so that waiting threads get the processor. A priority only affects shares of
@@ -27,5 +27,5 @@ const nothing = new Int32Array(new SharedArrayBuffer(4));
  * scheduler's clock. Not for the main thread.
  */
 export function letOthersIn(): void {
-  Atomics.wait(nothing, 0, 0, REST_MS);
+  blockFor(REST_MS);
 }

@@ -7,6 +7,7 @@ import { parentPort, receiveMessageOnPort, workerData } from "node:worker_thread
 import { failpoint } from "../base/failpoint.ts";
 import { invariant } from "../base/invariant.ts";
 import { errorCode } from "../base/system-error.ts";
+import { waitWhile } from "../base/wait-while.ts";
 import { type Area, after, Word, type WriteDesk } from "./write-desk.ts";
 
 const port = parentPort;
@@ -42,7 +43,7 @@ function fill(descriptor: number, position: number, length: number): void {
 }
 
 for (let before = Atomics.load(words, Word.done); ; ) {
-  Atomics.wait(words, Word.asked, before);
+  waitWhile(words, Word.asked, before);
   const order = after(before);
   if (Atomics.exchange(words, Word.hasNewArea, 0) === 1) {
     for (;;) {

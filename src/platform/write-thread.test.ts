@@ -4,6 +4,8 @@ import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../../test/harness/temp-dir.ts";
+import { withThreadFault } from "../../test/harness/thread-faults.ts";
+import { THREAD_FAULTS } from "../../test/harness/unreliable-atomics.ts";
 import { WriteThread } from "./write-thread.ts";
 
 const LONG_MS = 60_000;
@@ -60,3 +62,22 @@ test("an error of the system comes with its code, and the next order is not affe
   await expect(Promise.resolve(thread.run(bad, 0))).rejects.toMatchObject({ code: "EBADF" });
   expect(thread.run({ ...bad, descriptor }, LONG_MS)).toBeTypeOf("number");
 });
+
+test.each(THREAD_FAULTS)(
+  "with %s wake-ups each write is done once, before it is acknowledged",
+  async (fault) => {
+    withThreadFault(fault, "write-loop");
+    const { path, thread } = bench();
+    // Appending ignores the position, so a repeated write shows.
+    const descriptor = openSync(path, "a");
+    onTestFinished(() => closeSync(descriptor));
+    let text = "";
+    for (let at = 0; at < 150; at++) {
+      const bytes = Buffer.from(`${at},`);
+      const write = { ...rest, isDurable: false, descriptor, bytes, position: text.length };
+      await thread.run(write, [0, 0.01, LONG_MS][at % 3] ?? 0);
+      text += `${at},`;
+      expect(readFileSync(path, "latin1")).toBe(text);
+    }
+  },
+);

@@ -3,6 +3,7 @@
 import { Worker } from "node:worker_threads";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
+import { waitWhile } from "../base/wait-while.ts";
 import { type Area, after, newArea, newDesk, Word, type WriteDesk } from "./write-desk.ts";
 
 const AREA_BYTES = 1 << 20;
@@ -33,7 +34,7 @@ interface Promised {
  * whose results come one turn of the event loop later.
  */
 export class WriteThread {
-  readonly #desk: WriteDesk = newDesk();
+  #desk: WriteDesk = newDesk();
   #area: Area = newArea(AREA_BYTES);
   #worker: Worker | undefined;
   #promised: Promised | undefined;
@@ -71,7 +72,7 @@ export class WriteThread {
     const order = after(before);
     Atomics.store(words, Word.asked, order);
     Atomics.notify(words, Word.asked);
-    if (patienceMs > 0) Atomics.wait(words, Word.done, before, patienceMs);
+    if (patienceMs > 0) waitWhile(words, Word.done, before, patienceMs);
     return this.#isDone(order) ? this.#end() : this.#promise();
   }
 
@@ -121,10 +122,15 @@ export class WriteThread {
 
   #start(): Worker {
     const url = threadUrl("write-loop", import.meta.url);
+    // A previous thread may not have exited yet, and must not see this one's writes.
+    this.#desk = newDesk();
     const workerData = { desk: this.#desk, area: this.#area };
     const worker = new Worker(url, { workerData, name: "log" });
     worker.unref();
     worker.on("message", () => {
+      const { words } = this.#desk;
+      // The shared word says that a write is done; the message is only a reason to look.
+      if (Atomics.load(words, Word.done) !== Atomics.load(words, Word.asked)) return;
       worker.unref();
       const promised = this.#promised;
       this.#promised = undefined;

@@ -8,6 +8,7 @@ import { getEnvironmentData, setEnvironmentData, Worker } from "node:worker_thre
 import type * as published from "../../src/base/failpoint.ts";
 import type { Failpoint } from "../../src/base/failpoint-names.ts";
 import { threadUrl } from "../../src/base/thread-url.ts";
+import { blockFor, waitWhile } from "../../src/base/wait-while.ts";
 import { type GofailSetup, Heard } from "./gofail-setup.ts";
 import { heldSession } from "./held-session.ts";
 import { FailpointTable } from "./table.ts";
@@ -15,7 +16,6 @@ import { parseSettings, Step } from "./terms.ts";
 
 /** Under this key every thread finds the table of the process. */
 const KEY = "etcdx failpoints";
-const forever = new Int32Array(new SharedArrayBuffer(4));
 const table = openTable();
 
 function openTable(): FailpointTable | undefined {
@@ -38,7 +38,7 @@ function serve({ memory }: FailpointTable, address: string, settings: string): v
   const heard = new Int32Array(new SharedArrayBuffer(4));
   const workerData: GofailSetup = { memory, address, settings, heard };
   new Worker(threadUrl("gofail-thread", import.meta.url), { workerData }).unref();
-  Atomics.wait(heard, 0, Heard.nothing);
+  waitWhile(heard, 0, Heard.nothing);
   if (heard[0] === Heard.failure) end(`no failpoints at ${address}: the address cannot be used`);
 }
 
@@ -57,16 +57,16 @@ function turn(name: Failpoint): number {
 
 /** Nothing in the process runs after it, as after a panic in Go. */
 function panic(name: Failpoint): void {
-  if (table !== undefined) Atomics.wait(table.answering, 0, 1);
+  if (table !== undefined) waitWhile(table.answering, 0, 1);
   writeSync(2, `panic: failpoint panic: ${name}\n`);
   process.kill(process.pid, "SIGKILL");
-  Atomics.wait(forever, 0, 0);
+  blockFor(Number.POSITIVE_INFINITY);
 }
 
 export const failpoint: typeof published.failpoint = (name, isHere) => {
   if (table === undefined || isHere?.() === false) return;
   const sleepMs = turn(name);
-  if (sleepMs > 0) Atomics.wait(forever, 0, 0, sleepMs);
+  if (sleepMs > 0) blockFor(sleepMs);
 };
 
 export const commitsBatch: typeof published.commitsBatch = (waits) =>

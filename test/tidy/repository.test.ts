@@ -12,6 +12,7 @@ import {
   checkLeftOut,
   checkLicence,
   checkMarkers,
+  checkWaits,
 } from "./rules-text.ts";
 import { formatViolations, readSources, repositoryRoot, type Violation } from "./source-files.ts";
 import { parse } from "./syntax.ts";
@@ -33,6 +34,7 @@ describe("the repository", () => {
   test("enters folders through their index", () => expectNone(checkDoors(files)));
   test("keeps clock, chance and I/O out of the engines", () =>
     expectNone(checkBans(files, banRules)));
+  test("blocks threads only through one primitive", () => expectNone(checkWaits(files)));
   test("has no file that is too long", () => expectNone(checkFileLengths(files)));
   test("has no function that is too long", () => expectNone(checkFunctionLengths(files)));
   test("has default exports only where a tool wants them", () =>

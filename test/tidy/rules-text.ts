@@ -94,3 +94,13 @@ export function checkLeftOut(files: readonly SourceFile[]): Violation[] {
     return isSilent ? [{ path, line: 1, message: "leaves tests out and does not say why" }] : [];
   });
 }
+
+/** Finds blocking waits that bypass `waitWhile`, which checks its condition again. */
+export function checkWaits(files: readonly SourceFile[]): Violation[] {
+  return files.flatMap(({ path, text }) => {
+    const at = text.search(/\bAtomics\.wait(?:Async)?\(/);
+    if (at < 0 || path === "src/base/wait-while.ts") return [];
+    const line = text.slice(0, at).split("\n").length;
+    return [{ path, line, message: "calls Atomics.wait: use waitWhile" }];
+  });
+}

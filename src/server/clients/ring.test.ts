@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { betweenAtomics } from "../../../test/harness/unreliable-atomics.ts";
 import { newRing, RING_BYTES, RingReader, RingWriter } from "./ring.ts";
 
 interface Record {
@@ -59,4 +61,48 @@ test("records arrive whole and in order, many times round the ring and past its 
   expect(got).toEqual(sent);
   expect(writer.waitingBytes).toBe(0);
   expect(woken()).toBeLessThan(sent.length);
+});
+
+test("no record is lost or left waiting, wherever one end is paused while the other runs", async () => {
+  for (let seed = 0; seed < 60; seed++) {
+    const random = new SeededRandom(seed);
+    const ring = newRing();
+    const got: number[] = [];
+    // Wake-ups that were sent and not handled yet, and the ends that are in the middle of a step.
+    const woken = { reader: 0, writer: 0 };
+    const running = new Set<keyof typeof woken>();
+    const reader = new RingReader(
+      ring,
+      (_, call) => got.push(call),
+      () => woken.writer++,
+    );
+    const writer = new RingWriter(ring, () => woken.reader++);
+    const run = (end: keyof typeof woken): void => {
+      // A late wake-up is one that is not handled now; a duplicate is one that nobody sent.
+      if (running.has(end) || (woken[end] === 0 && !random.chance(2))) return;
+      woken[end] = Math.max(woken[end] - 1, 0);
+      running.add(end);
+      if (end === "reader") reader.read();
+      else writer.retry();
+      running.delete(end);
+    };
+    const restore = betweenAtomics(() => {
+      const isWriting = running.size === 0;
+      if (isWriting) running.add("writer");
+      if (random.chance(30)) run(random.chance(50) ? "reader" : "writer");
+      if (isWriting) running.delete("writer");
+    });
+    try {
+      const payload = Buffer.alloc(RING_BYTES / 3);
+      for (let call = 0; call < 12; call++) {
+        writer.write(1, call, 0, 0, payload.subarray(0, random.chance(70) ? undefined : 10));
+        if (random.chance(40)) await Promise.resolve();
+      }
+      await Promise.resolve();
+      while (woken.reader + woken.writer > 0) run(woken.reader > 0 ? "reader" : "writer");
+    } finally {
+      restore();
+    }
+    expect(got, `seed ${seed}`).toEqual([...Array(12).keys()]);
+  }
 });

@@ -7,6 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../../../test/harness/certificates.ts";
 import { tempDir } from "../../../test/harness/temp-dir.ts";
 import { tlsConfigOf } from "../../../test/harness/tls-config.ts";
+import { waitWhile } from "../../base/wait-while.ts";
 import { createMessage, encoded, encodeMessage, MessageType } from "../../core/raft/index.ts";
 import { SignsBeside } from "./signs-beside.ts";
 
@@ -57,7 +58,7 @@ test("signs arrive over TLS while this thread is busy, one after another", async
     // As from a busy member: the thread drops a sign while the previous one has no answer.
     for (let sent = 0; sent < SIGNS_MAX && !body().equals(expected); sent++) {
       signs.send(own, urls, message);
-      Atomics.wait(state, 0, Atomics.load(state, 0), SIGNS_GAP_MS);
+      waitWhile(state, 0, Atomics.load(state, 0), SIGNS_GAP_MS);
     }
     expect(body()).toEqual(expected);
   }
