@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Socket } from "node:net";
+import { reclaim } from "../base/borrowed-bytes.ts";
 import type { Endpoint } from "./endpoint.ts";
 import type { TlsOptions } from "./options.ts";
 import type { HttpProxy } from "./proxy.ts";
@@ -29,7 +30,9 @@ export interface Dialling {
 export function reader(to: Dialling) {
   const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
   const callback = (bytes: number): boolean => {
-    to.received(buffer.subarray(0, bytes));
+    const received = buffer.subarray(0, bytes);
+    to.received(received);
+    reclaim(received);
     return true;
   };
   return { buffer, callback };

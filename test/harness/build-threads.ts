@@ -30,6 +30,7 @@ export async function setup(): Promise<void> {
     logLevel: "warning",
   });
   process.env["TEST_THREADS"] = folder;
+  process.env["ETCDX_POISON_BORROWED"] ??= "1";
   // For programs that tests start from their sources.
   process.env["NODE_COMPILE_CACHE"] ??= join(folder, "compiled");
 }

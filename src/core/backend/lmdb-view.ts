@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { PinnedView } from "./backend.ts";
+import { lendingRows } from "./borrowed-rows.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 
@@ -12,7 +13,8 @@ export function openLmdbView(directory: string): PinnedView {
   const environment = new LmdbEnvironment(directory);
   const view = environment.pin();
   return {
-    scan: (table, from, to, visit) => void view.scan(TABLE_NUMBERS[table], from, to, visit),
+    scan: (table, from, to, visit) =>
+      void view.scan(TABLE_NUMBERS[table], from, to, lendingRows(visit)),
     close: () => {
       view.close();
       void environment.close();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { reclaim } from "../../base/borrowed-bytes.ts";
 import { failpoint } from "../../base/failpoint.ts";
 
 /** Words of 32 bits for the state that both ends share. */
@@ -185,6 +186,7 @@ export class RingReader extends Ring {
       const from = (at + HEAD_WORDS) * 4;
       const payload = this.bytes.subarray(from, from + length);
       this.#record(at, payload);
+      reclaim(payload);
       this.#position = (this.#position + HEAD_WORDS + ((length + 3) >>> 2)) >>> 0;
     }
   }

@@ -2,7 +2,6 @@
 
 import type { RangeRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
-import { copyBytes } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import {
@@ -151,13 +150,10 @@ export class KvAnswers {
   #beside(
     lists: ListsBeside,
     call: UnaryCall,
-    given: RangeRequest,
+    range: RangeRequest,
     times: RequestTimes,
     requestBytes: number,
   ): void {
-    // The request's bytes are only valid in this turn.
-    const [key, rangeEnd] = [copyBytes(given.key), copyBytes(given.rangeEnd)];
-    const range = { ...given, key, rangeEnd };
     const beganMs = this.now();
     const answer = (list: ListPages | undefined): void => {
       if (call.ended) return call.release();
@@ -176,7 +172,7 @@ export class KvAnswers {
       const request: Request = { kind: "range", range };
       this.#finished("Range", call, times, request, requestBytes, result, bytes);
     };
-    lists.read(key, rangeEnd).then(answer, () => answer(undefined));
+    lists.read(range.key, range.rangeEnd).then(answer, () => answer(undefined));
   }
 
   /** Runs a read-only transaction on the state and answers. */

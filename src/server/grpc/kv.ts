@@ -59,12 +59,12 @@ export class KvService {
     const request = RangeRequest.decode(message);
     const error = checkRange(request);
     if (error !== undefined) return refuse(call, error);
+    // The message's memory is reused after this call, and the read may continue later.
+    request.key = Buffer.from(request.key);
+    if (request.rangeEnd.length > 0) request.rangeEnd = Buffer.from(request.rangeEnd);
     if (request.serializable) {
       return this.#answers.range(call, request, this.#answers.atOnce(), message.length);
     }
-    // The message's memory is reused after this call; the read happens later.
-    request.key = Buffer.from(request.key);
-    if (request.rangeEnd.length > 0) request.rangeEnd = Buffer.from(request.rangeEnd);
     this.#replica.read(new RangeWaiter(this.#answers, call, request, message.length));
   };
 

@@ -38,3 +38,20 @@ test("a long list read beside the member's thread has all that was written befor
   }
   expect(lines.filter(({ message }) => message.includes("could not read a long list"))).toEqual([]);
 });
+
+test.each([0, 2])(
+  "a long serializable list has only the keys that were asked for, with %i client threads",
+  async (threads) => {
+    const { clientUrl } = await startMember(`--client-threads=${threads}`);
+    const client = new Client({ endpoints: [clientUrl] });
+    onTestFinished(() => client.close());
+    const keys = Array.from({ length: KEYS }, (_, at) => `b/${String(at).padStart(6, "0")}`);
+    await Promise.all(
+      [...keys, "secret/a"].map((key) => client.call(KVService.put, { key, value: VALUE })),
+    );
+    // The request's bytes are overwritten when its handler returns, long before the list is read.
+    const range = { key: "b/", rangeEnd: "b0", serializable: true };
+    const { kvs } = await client.call(KVService.range, range);
+    expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(keys);
+  },
+);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Worker } from "node:worker_threads";
+import { copyBytes } from "../../base/bytes.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { threadUrl } from "../../base/thread-url.ts";
@@ -37,7 +38,8 @@ export class ListsBeside {
     this.#waiting.set(id, answered.resolve);
     try {
       await this.#commit();
-      const order: ListOrder = { id, from, end };
+      // A view would be cloned with all of its buffer.
+      const order: ListOrder = { id, from: copyBytes(from), end: copyBytes(end) };
       this.#thread().postMessage(order);
       const answer = await answered.promise;
       if (answer?.error !== undefined) this.#tell(answer.error);

@@ -3,6 +3,7 @@
 // Calls from within the process: for HTTP requests or other methods. Handlers see no difference to
 // calls of a connection.
 
+import { lend, reclaim } from "../../base/borrowed-bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import { Fifo } from "../../base/fifo.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
@@ -156,6 +157,14 @@ abstract class LocalServerCall extends ServerCall {
 
   protected drop(): void {}
 
+  /** Passes a response message to the caller; false if it should get no more for now. */
+  protected deliver(message: Uint8Array): boolean {
+    const lent = lend(message);
+    const hasRoom = this.listener.onMessage(lent);
+    reclaim(lent);
+    return hasRoom;
+  }
+
   protected override finish(code: number, message: string): void {
     super.finish(code, message);
     if (this.wheelSlot >= 0) this.host.wheel.remove(this);
@@ -203,8 +212,10 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
     this.#request = undefined;
     this.#isWorking = true;
     this.begin();
-    this.hears(request);
-    this.#handler(this, request);
+    const lent = lend(request);
+    this.hears(lent);
+    this.#handler(this, lent);
+    reclaim(lent);
   }
 
   drained(): void {}
@@ -212,7 +223,7 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
   respond(message: Uint8Array): void {
     if (!this.ended && this.checkSend(message.length, message)) {
       this.finish(GrpcCode.ok, "");
-      this.listener.onMessage(message);
+      this.deliver(message);
       this.listener.onEnd(GrpcCode.ok, "");
     }
     this.release();
@@ -315,8 +326,10 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
     while (!this.#isPaused && !this.ended) {
       const message = this.#waiting.shift();
       if (message === undefined) break;
-      this.hears(message);
-      this.#handler?.onMessage(message);
+      const lent = lend(message);
+      this.hears(lent);
+      this.#handler?.onMessage(lent);
+      reclaim(lent);
     }
     const ending = this.#ending;
     if (this.#isPaused || this.ended || ending === undefined) return;
@@ -337,7 +350,7 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
 
   write(message: Uint8Array): boolean {
     if (this.ended || !this.checkSend(message.length, message) || !this.#hasRoom()) return false;
-    if (!this.listener.onMessage(message)) this.#wantsDrain = true;
+    if (!this.deliver(message)) this.#wantsDrain = true;
     return !this.#wantsDrain;
   }
 

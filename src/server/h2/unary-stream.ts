@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { lend, reclaim } from "../../base/borrowed-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { MESSAGE_PREFIX_BYTES, uint32At } from "../../http2/frames.ts";
 import type { CancelReason, Trailers, UnaryCall, UnaryHandler } from "./call.ts";
@@ -85,8 +86,10 @@ export class UnaryStream extends ServerStream implements UnaryCall {
   #handle(request: Uint8Array): void {
     this.isWorking = true;
     this.begin();
-    this.hears(request);
-    this.#handler(this, request);
+    const lent = lend(request);
+    this.hears(lent);
+    this.#handler(this, lent);
+    reclaim(lent);
   }
 
   #receiveInParts(bytes: Buffer, start: number, end: number): void {
