@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { copyBytes } from "../base/bytes.ts";
 import { ETCD_TABLES, etcdValueEnd, type PinnedView } from "../core/backend/index.ts";
 import type { DatabaseWriter } from "../core/etcd-db/index.ts";
 
@@ -45,7 +46,7 @@ function putEdited(
   const rows = new Map<string, Uint8Array>();
   const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
   view.scan(table, START, undefined, (keys, keyStart, keyEnd, values, start, end) => {
-    rows.set(nameOf(keys.subarray(keyStart, keyEnd)), values.slice(start, end));
+    rows.set(nameOf(keys.subarray(keyStart, keyEnd)), copyBytes(values.subarray(start, end)));
     return true;
   });
   for (const { key, value } of edits) rows.set(nameOf(key), value);
