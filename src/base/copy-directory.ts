@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Disk } from "../../base/contracts/disk.ts";
+import type { Disk } from "./contracts/disk.ts";
 
 const SLICE_BYTES = 1 << 20;
 const FILE_MODE = 0o600;

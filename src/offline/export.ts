@@ -10,6 +10,7 @@ import { membersIn } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
+import { requireOneState } from "./one-state.ts";
 import { isEmptyOrAbsent, type RestoreRequest, restoreSnapshot } from "./restore.ts";
 import { UnfinishedDirectory } from "./unfinished-directory.ts";
 
@@ -82,6 +83,7 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
         : `${dataDir} has no store of etcdx (${join(dataDir, "member/snap/store.lmdb")})`,
     );
   }
+  requireOneState(disk, from);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
   throw new OfflineError(
     `no log in ${from.wal}; set --wal-dir as for the server or, if the log is lost, ` +

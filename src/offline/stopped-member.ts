@@ -9,6 +9,7 @@ import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import { type FileLock, LockHeldError } from "../platform/file-lock.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
+import { requireOneState } from "./one-state.ts";
 import type { ReportProgress } from "./progress.ts";
 import { requireSoundStore } from "./sound-store.ts";
 
@@ -63,6 +64,7 @@ function storeText({ message }: BackendError, { dataDir }: MemberRequest): strin
 function find(disk: Disk, paths: DataPaths, dataDir: string, spelling: Spelling): StoppedMember {
   const snap = join(dataDir, "member", "snap");
   if (disk.stat(paths.storeFile) !== undefined) {
+    requireOneState(disk, paths);
     return { kind: "etcdx", paths, path: join(snap, "store.lmdb"), spelling };
   }
   const path = join(snap, "db");

@@ -22,6 +22,7 @@ test.each<[string, ClusterVersions["clusterVersion"], (string | undefined)[], ob
   ["a new cluster gets the lowest release", undefined, ["3.7.4", "3.6.16"], set("3.6.0")],
   ["or the lowest there is while one is silent", undefined, ["3.7.4", undefined], set("3.0.0")],
   ["it rises when the last member was replaced", "3.6.0", ["3.7.4", "3.7.1"], set("3.7.0")],
+  ["nothing is proposed to etcd 3.4", undefined, ["3.7.4", "3.4.23", undefined], keep],
   ["not before", "3.6.0", ["3.7.4", "3.6.16"], keep],
   ["nor while one is silent", "3.6.0", ["3.7.4", undefined], keep],
   ["nor to another major version", "3.7.0", ["4.0.0"], keep],
@@ -107,6 +108,7 @@ test("a member joins clusters up to its own version", () => {
   expect(refusedJoin(["3.7.0", "3.8.0"], false)).toMatch(
     /^incompatible with current running cluster: the cluster version is 3\.8\.0; .* 3\.0\.0 to 3\.7\.0$/,
   );
+  expect(refusedJoin(["3.4.0"], false)).toMatch(/3\.4\.0, .* upgrade all of them to etcd 3\.5/);
   expect(refusedJoin(["not_decided"], false)).toMatch(/none of its members reports a version/);
 });
 

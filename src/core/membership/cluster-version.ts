@@ -23,6 +23,27 @@ function known(text: string): StorageVersion {
 const OWN = known(CLUSTER_VERSION);
 const LOWEST = known(MIN_CLUSTER_VERSION);
 
+const V3_5 = known("3.5.0");
+
+/** Whether a release or a cluster version predates the entries that etcd 3.5 added. */
+export function isBefore35(text: string): boolean {
+  const version = parseVersion(text);
+  return version !== undefined && isBelow(version, V3_5);
+}
+
+/** 3.0 is no evidence of an old member: a new cluster has it until all members have responded. */
+function isOf34(clusterVersion: string): boolean {
+  return isBefore35(clusterVersion) && clusterVersion !== MIN_CLUSTER_VERSION;
+}
+
+/** Whether the cluster had a member of etcd 3.4, and has not seen all members upgraded since. */
+export function mayHave34Members(cluster: {
+  readonly clusterVersion: string | undefined;
+  readonly size: number;
+}): boolean {
+  return cluster.size > 1 && isOf34(cluster.clusterVersion ?? "");
+}
+
 /** Whether a downgrade is in progress, and its target; empty if not. */
 export interface Downgrade {
   readonly enabled: boolean;
@@ -94,6 +115,8 @@ const KEEP: VersionDecision = { kind: "keep" };
  */
 export function decideClusterVersion(versions: ClusterVersions): VersionDecision {
   const { clusterVersion, downgrade } = versions;
+  // etcd 3.4 panics on the entry that sets the version.
+  if (versions.servers.some((server) => isBefore35(server ?? ""))) return KEEP;
   const lowest = lowestOf(versions.servers);
   const current = parseVersion(clusterVersion ?? "");
   if (current === undefined) {
@@ -137,6 +160,13 @@ export function isDowngraded({ downgrade, servers }: Omit<ClusterVersions, "clus
  * the other members; invalid ones are ignored.
  */
 export function refusedJoin(told: readonly string[], isDowngrading: boolean): string | undefined {
+  const old = told.find(isOf34);
+  if (old !== undefined) {
+    return (
+      `incompatible with current running cluster: the cluster version is ${old}, and its members ` +
+      "would crash; upgrade all of them to etcd 3.5 first"
+    );
+  }
   const { major, minor } = OWN;
   // During a downgrade, a cluster accepts members of the target release and no later ones.
   const newest = isDowngrading ? { major, minor: minor + 1 } : OWN;

@@ -2,6 +2,7 @@
 
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { copyDirectory } from "../../base/copy-directory.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
@@ -14,7 +15,6 @@ import type { DataPaths } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";
 import { requireSoundStore } from "../sound-store.ts";
-import { copyDirectory } from "./copy-directory.ts";
 import { atMost, minorOf, type StorageVersion, versionEdits } from "./version-edits.ts";
 
 const FILE_MODE = 0o600;

@@ -3,29 +3,21 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { Applier, decodeRequest } from "../../core/apply/index.ts";
-import { AuthStore } from "../../core/auth/index.ts";
-import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
-import { ClusterMembership } from "../../core/membership/index.ts";
-import { MvccStore } from "../../core/mvcc/index.ts";
-import { decodeConfChange, type Entry, EntryType } from "../../core/raft/index.ts";
-import { memberChangeOf } from "../../core/replica/index.ts";
+import { copyDirectory } from "../../base/copy-directory.ts";
+import { openLmdbBackend } from "../../core/backend/index.ts";
 import { lastValidSnapshot, readLog } from "../../core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../../member/index.ts";
-import { hashPassword } from "../../platform/bcrypt.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import {
   DataDirError,
   installReceivedStore,
+  replayEntries,
   takeOverGoDirectory,
 } from "../../server/bootstrap/index.ts";
 import { OfflineError } from "../errors.ts";
 import { requireSoundStore } from "../sound-store.ts";
-import { copyDirectory } from "./copy-directory.ts";
 
 const DIRECTORY_MODE = 0o700;
-/** As servers have it without `--bcrypt-cost`. */
-const BCRYPT_COST = 10;
 const STORES = /^store\.(?:lmdb|received-[0-9a-f]+)$/;
 
 /**
@@ -60,7 +52,7 @@ export async function replayMember(
           `starts after entry ${start.index}; use another copy of the directory`,
       );
     }
-    applyAll(
+    replayEntries(
       backend,
       entries.filter(({ index }) => index > consistentIndex),
     );
@@ -89,22 +81,4 @@ function dropDamaged(disk: Disk, { store, storeFile }: DataPaths): void {
   }
   disk.removeTree(store);
   disk.makeDirectory(store, DIRECTORY_MODE);
-}
-
-function applyAll(backend: Backend, entries: readonly Entry[]): void {
-  // Only entries of etcd 3.4 carry passwords.
-  const auth = new AuthStore(backend, {
-    hashPassword: (password) => hashPassword(password, BCRYPT_COST),
-  });
-  const membership = new ClusterMembership(backend);
-  const applier = new Applier(new MvccStore(backend), backend, membership, { auth });
-  for (const { type, term, index, data } of entries) {
-    if (type !== EntryType.normal) applier.changeMembers(memberChangeOf(decodeConfChange(data)));
-    else if (data.length > 0) {
-      const { request, caller } = decodeRequest(data);
-      applier.apply(request, 0, { caller, index });
-      applier.takeEvents();
-    }
-    backend.setConsistentIndex(index, term);
-  }
 }

@@ -114,11 +114,11 @@ function tellMissing(snap: string, survey: WalSurvey | undefined, findings: Find
   findings.error(snap, problem, REMEDY_RESTORE);
 }
 
-/** A database next to our store was left by an unfinished takeover. */
+/** A database next to our store was left by an unfinished takeover or a rollback. */
 function tellBoth(disk: Disk, snap: string, findings: Findings): void {
   const database = join(snap, "db");
   const has = (path: string): boolean => attempt(() => disk.stat(path)) !== undefined;
   if (!has(join(snap, "store.lmdb", "data.mdb")) || !has(database)) return;
-  const remedy = "etcdx uses its own store, and sets the database aside when it starts";
+  const remedy = "when it starts, etcdx uses the one that matches the WAL, or refuses to start";
   findings.warning(database, "there is a database of Go etcd next to the store of etcdx", remedy);
 }

@@ -21,4 +21,5 @@ export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
 export { type Beginning, type OpenedMember, openMember, openReceivedStore } from "./open-member.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { Rejoining, Standing } from "./rejoin.ts";
+export { replayEntries } from "./replay-entries.ts";
 export { takeOverGoDirectory } from "./takeover/index.ts";

@@ -25,6 +25,7 @@ import { MembershipLog } from "./logs/membership-log.ts";
 import { logQuota } from "./logs/quota-log.ts";
 import { logBeginning, logServing, logSettings, logStore } from "./logs/start-log.ts";
 import { startCompaction, startJobs, startMember } from "./member-jobs.ts";
+import { publishWhenSafe, rejectOldPeers } from "./old-peers.ts";
 import type { Platform } from "./platform.ts";
 import type { Ports } from "./ports.ts";
 import { defragmentAtStart } from "./start-defragment.ts";
@@ -110,9 +111,7 @@ export class MemberRun {
     logBeginning(this.#config, state, this.#logger);
     startMember(assembly, members, this.#cleanup);
     this.#ports.peers.open((socket) => peers.port.accept(socket));
-    const { name, advertiseClientUrls } = this.#config;
-    const clientUrls = advertiseClientUrls.map(({ text }) => text);
-    const joined = assembly.member.join(name, clientUrls).then(() => this.#whenVoting(assembly));
+    const joined = publishWhenSafe(assembly, this.#cleanup).then(() => this.#whenVoting(assembly));
     const ended = await Promise.race([joined, this.#end.promise]);
     if (ended?.kind === "failed") throw ended.error;
     if (ended !== undefined) return;
@@ -177,7 +176,12 @@ export class MemberRun {
       logger.log("warn", CALLER, "data directory is not locked", { warning: lock.warning });
     }
     installReceivedStore(disk, paths, logger);
-    await takeOverGoDirectory(disk, paths, { clock, logger });
+    await takeOverGoDirectory(disk, paths, {
+      clock,
+      logger,
+      checkPeers: (urls) =>
+        rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : urls),
+    });
     const opened = await openMember(disk, paths, {
       beginning: beginningOf(this.#ports.client, this.#config, logger),
       isForcedAlone: this.#config.forceNewCluster,

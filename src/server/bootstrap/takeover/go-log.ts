@@ -13,6 +13,7 @@ import {
   Snapshotter,
 } from "../../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, validSnapshotEntries } from "../../../core/wal/index.ts";
+import { decodeMetadata } from "../../../member/index.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 
 /** Facts in a member's log that its database may lack. */
@@ -20,12 +21,14 @@ export interface GoLog {
   /** The snapshot that the log starts from; 0 and 0 if it starts at its beginning. */
   readonly start: { readonly index: number; readonly term: number };
   readonly entries: readonly Entry[];
+  readonly memberId: bigint | undefined;
 }
 
 export function readGoLog(disk: Disk, paths: DataPaths): GoLog {
   const found = lastValidSnapshot(disk, paths.wal) ?? { index: 0, term: 0 };
   const start = { index: found.index, term: found.term };
-  return { start, entries: readLog(disk, paths.wal, start).entries };
+  const { entries, metadata } = readLog(disk, paths.wal, start);
+  return { start, entries, memberId: metadata && decodeMetadata(metadata).memberId };
 }
 
 /** The term of an entry, for databases of 3.4, which do not store it. */

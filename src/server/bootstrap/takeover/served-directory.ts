@@ -4,7 +4,7 @@ import type { Disk } from "../../../base/contracts/disk.ts";
 import { decodeRequest } from "../../../core/apply/index.ts";
 import { type Backend, openMemoryBackend } from "../../../core/backend/index.ts";
 import type { BoltReader } from "../../../core/bolt/index.ts";
-import { ClusterMembership, tooOldFor } from "../../../core/membership/index.ts";
+import { ClusterMembership, isBefore35, tooOldFor } from "../../../core/membership/index.ts";
 import { type Entry, EntryType } from "../../../core/raft/index.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { damaged, type GoDatabase } from "./go-database.ts";
@@ -13,23 +13,28 @@ import { type GoLog, rebuildMembership } from "./go-log.ts";
 /**
  * Refuses an etcd directory that this version cannot serve, with a `DataDirError`. The decision
  * depends on its database, or on its `.snap` file before 3.6, and on the later entries of the log.
+ * Returns the peer URLs of the members if some of them may run etcd 3.4, and otherwise none.
  */
 export async function checkServed(
   disk: Disk,
   paths: DataPaths,
   database: GoDatabase,
   log: GoLog,
-): Promise<void> {
+): Promise<(readonly string[])[]> {
   const { reader, path, hasMembership, consistentIndex } = database;
   const backend = openMemoryBackend();
   try {
     if (hasMembership) copyMembers(reader, backend);
-    else rebuildMembership(disk, paths, backend, log, consistentIndex);
-    checkMembership(backend, path);
+    // Up to the end of the WAL: etcd 3.4 advances its consistent index only when keys change.
+    else rebuildMembership(disk, paths, backend, log, Number.POSITIVE_INFINITY);
+    const membership = checkMembership(backend, path);
     for (const entry of log.entries) {
       checkVersion2(paths, entry);
       if (entry.index > consistentIndex) checkEntry(paths, entry);
     }
+    const isOld = isBefore35(membership.clusterVersion ?? "3.0.0") && membership.size > 1;
+    const others = membership.members().filter(({ id }) => id !== log.memberId);
+    return isOld ? others.map(({ peerUrls }) => peerUrls) : [];
   } finally {
     await backend.close();
   }
@@ -44,11 +49,12 @@ function copyMembers(reader: BoltReader, backend: Backend): void {
   }
 }
 
-function checkMembership(backend: Backend, path: string): void {
+function checkMembership(backend: Backend, path: string): ClusterMembership {
   try {
-    const { clusterVersion } = new ClusterMembership(backend);
-    const tooOld = tooOldFor(clusterVersion);
+    const membership = new ClusterMembership(backend);
+    const tooOld = tooOldFor(membership.clusterVersion);
     if (tooOld !== undefined) throw new DataDirError(`the database ${path}: ${tooOld}`);
+    return membership;
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
     throw damaged(path, cause);

@@ -1,0 +1,141 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { join } from "node:path";
+import type { Disk } from "../../../base/contracts/disk.ts";
+import { openLmdbBackend } from "../../../core/backend/index.ts";
+import { BoltError } from "../../../core/bolt/index.ts";
+import { EtcdDbError } from "../../../core/etcd-db/index.ts";
+import { databaseFileName } from "../../../core/snap/index.ts";
+import { Wal } from "../../../core/wal/index.ts";
+import { type ImportDependencies, importRows } from "../../../interchange/index.ts";
+import { rescue } from "../check-position.ts";
+import { DataDirError, type DataPaths } from "../data-dir.ts";
+import { damaged, type GoDatabase, openGoDatabase } from "./go-database.ts";
+import { type GoLog, keysOfVersion2, readGoLog, rebuildMembership, termAt } from "./go-log.ts";
+import { checkServed } from "./served-directory.ts";
+
+const CALLER = "takeover/import-database.ts";
+const DIRECTORY_MODE = 0o700;
+
+export interface TakeoverDependencies extends ImportDependencies {
+  /** Rejects if the member's peers cannot run together with this version. */
+  readonly checkPeers?: (peerUrls: readonly (readonly string[])[]) => Promise<void>;
+}
+
+/** Checks the database against the WAL, and copies it into a new store in `importing`. */
+export async function importDatabase(
+  disk: Disk,
+  paths: DataPaths,
+  importing: string,
+  dependencies: TakeoverDependencies,
+): Promise<void> {
+  const { clock, logger } = dependencies;
+  if (!Wal.exists(disk, paths.wal)) {
+    throw new DataDirError(
+      `data directory ${paths.data} has a database of Go etcd, but there is no log in ` +
+        `${paths.wal}; set --wal-dir as for Go etcd, or restore the log; ` +
+        `${rescue(paths.goDatabase)}`,
+    );
+  }
+  const startMs = clock.monotonicMs();
+  const log = readGoLog(disk, paths);
+  const path = databasePath(disk, paths, log);
+  if (path === undefined) throw behindSnapshot(disk, paths, log);
+  logger.log("info", CALLER, "taking over the data directory of Go etcd", { database: path });
+  const file = disk.open(path, "read");
+  try {
+    const database = openGoDatabase(file);
+    const { consistentIndex, term } = database;
+    checkReach(paths, path, log, consistentIndex);
+    const oldPeers = await checkServed(disk, paths, database, log);
+    await dependencies.checkPeers?.(oldPeers);
+    disk.makeDirectory(importing, DIRECTORY_MODE);
+    const boundary = { consistentIndex, term: term === 0 ? termAt(log, consistentIndex) : term };
+    const options = { boundary, withMembership: database.hasMembership };
+    const rows = await importRows(disk, importing, database.reader, options, dependencies);
+    await completeMembership(disk, paths, importing, database, log);
+    const tookMs = Math.round(clock.monotonicMs() - startMs);
+    const fields = {
+      rows,
+      took: `${tookMs}ms`,
+      "consistent-index": consistentIndex,
+    };
+    logger.log("info", CALLER, "imported the database of Go etcd", fields);
+    const left = keysOfVersion2(disk, paths, log);
+    if (left > 0) {
+      const text =
+        "keys of the v2 API were not imported; to read them, use etcd 3.5 or earlier on a " +
+        "copy of the directory from before the takeover";
+      logger.log("warn", CALLER, text, { keys: left });
+    }
+  } catch (cause) {
+    if (cause instanceof BoltError || cause instanceof EtcdDbError) throw damaged(path, cause);
+    throw cause;
+  } finally {
+    file.close();
+  }
+  disk.syncDirectory(importing);
+}
+
+/** The database never gets ahead of the log: a log that ends earlier has lost its end. */
+function checkReach(
+  paths: DataPaths,
+  database: string,
+  { start, entries }: GoLog,
+  consistentIndex: number,
+): void {
+  const last = entries.at(-1)?.index ?? start.index;
+  if (consistentIndex <= last) return;
+  throw new DataDirError(
+    `the database ${database} has applied entry ${consistentIndex}, but the log in ${paths.wal} ` +
+      `ends at entry ${last}; the log was lost or replaced: restore both from the same backup`,
+  );
+}
+
+/** Adds rows that older databases lack. */
+async function completeMembership(
+  disk: Disk,
+  paths: DataPaths,
+  store: string,
+  { consistentIndex, hasMembership }: GoDatabase,
+  log: GoLog,
+): Promise<void> {
+  if (hasMembership) return;
+  const backend = await openLmdbBackend(store);
+  try {
+    rebuildMembership(disk, paths, backend, log, consistentIndex);
+    await backend.commit();
+  } finally {
+    await backend.close();
+  }
+}
+
+/**
+ * The member's database or, if it is older than the snapshot that the WAL starts from, the one that
+ * came with the snapshot and has not replaced it yet; undefined if that is missing.
+ */
+export function databasePath(disk: Disk, paths: DataPaths, { start }: GoLog): string | undefined {
+  if (consistentIndexOf(disk, paths.goDatabase) >= start.index) return paths.goDatabase;
+  const received = join(paths.snap, databaseFileName(start.index));
+  return disk.stat(received) === undefined ? undefined : received;
+}
+
+function consistentIndexOf(disk: Disk, path: string): number {
+  const file = disk.open(path, "read");
+  try {
+    return openGoDatabase(file).consistentIndex;
+  } finally {
+    file.close();
+  }
+}
+
+function behindSnapshot(disk: Disk, paths: DataPaths, { start: { index } }: GoLog): DataDirError {
+  const own = paths.goDatabase;
+  const received = join(paths.snap, databaseFileName(index));
+  return new DataDirError(
+    `the database ${own} ends at entry ${consistentIndexOf(disk, own)}, but the log in ` +
+      `${paths.wal} starts after the snapshot at entry ${index}, and ${received} is missing ` +
+      "(snap: snapshot file doesn't exist); restore the data directory from a snapshot, or " +
+      "replace this member",
+  );
+}

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// etcd 3.4 panics on entries that later versions added, such as the one by which a member publishes
+// its name, and again at every restart. So no such entry is proposed while a member may run 3.4.
+
+import { pause } from "../../base/contracts/timers.ts";
+import { isBefore35, mayHave34Members } from "../../core/membership/index.ts";
+import { DataDirError } from "../bootstrap/index.ts";
+import { fetchVersions, type PeerClient } from "../peers/index.ts";
+import type { Assembly } from "./assembly.ts";
+import type { Cleanup } from "./cleanup.ts";
+
+const CALLER = "embed/old-peers.ts";
+/** How long a silent peer may delay the start of a member whose cluster version is not known. */
+const VERSIONS_WAIT_MS = 1000;
+const READ_PAUSE_MS = 100;
+
+/** Rejects if one of the members, each given by its peer URLs, responds as etcd 3.4 or earlier. */
+export async function rejectOldPeers(
+  client: PeerClient,
+  peerUrls: readonly (readonly string[])[],
+): Promise<void> {
+  const check = async (urls: readonly string[]): Promise<void> => {
+    const version = (await fetchVersions(client, urls))?.server;
+    if (version === undefined || !isBefore35(version)) return;
+    throw new DataDirError(
+      `the member at ${urls.join(",")} runs etcd ${version}, which would crash in a cluster with ` +
+        "this member; upgrade all members to etcd 3.5 first, or stop them all and start each as " +
+        "etcdx",
+    );
+  };
+  await Promise.all(peerUrls.map(check));
+}
+
+/**
+ * Publishes the member's name and client URLs, and resolves when it may serve. While a member may
+ * run etcd 3.4 it serves with the attributes that it had, and publishes later.
+ */
+export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Promise<void> {
+  const { config, client, member, state, logger, timers } = assembly;
+  const { membership, identity } = state;
+  const { loop } = member;
+  const urls = config.advertiseClientUrls.map(({ text }) => text);
+  const isSafe = (): boolean => !isBefore35(membership.clusterVersion ?? "3.0.0");
+  if (isSafe() || membership.size === 1) return member.join(config.name, urls);
+  let isStopped = false;
+  cleanup.add(() => {
+    isStopped = true;
+  });
+  const warn = (error: string): void => {
+    const fields = { "local-member-id": identity.memberId.toString(16), error };
+    logger.log("warn", CALLER, "failed to publish local member to cluster through raft", fields);
+  };
+  // Once there is a leader, a quorum of the members is there to be asked.
+  const hasLeader = (): boolean => loop.status().leader !== 0n;
+  while (!isStopped && !(await loop.until(hasLeader, config.requestTimeoutMs))) warn("timeout");
+  if (isStopped) return;
+  const others = membership.members().filter(({ id }) => id !== identity.memberId);
+  const asked = rejectOldPeers(
+    client,
+    others.map(({ peerUrls }) => peerUrls),
+  );
+  await Promise.race([asked, loop.until(isSafe, VERSIONS_WAIT_MS)]);
+  if (!mayHave34Members(membership)) return member.join(config.name, urls);
+  const isCaughtUp = (): Promise<boolean> =>
+    new Promise((resolve) =>
+      loop.read({ serve: () => resolve(true), unserved: () => resolve(false) }),
+    );
+  while (!isStopped && !(await isCaughtUp())) await pause(timers, READ_PAUSE_MS);
+  const publishLater = async (): Promise<void> => {
+    const mayPublish = (): boolean => !mayHave34Members(membership);
+    while (!isStopped && !(await loop.until(mayPublish, config.requestTimeoutMs))) {
+      warn(
+        "the cluster version is still 3.4: start the remaining members as etcdx, or remove them",
+      );
+    }
+    if (!isStopped) await member.join(config.name, urls);
+  };
+  publishLater().catch(assembly.failed);
+}
