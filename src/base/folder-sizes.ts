@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareBytes } from "./bytes.ts";
+import { compareBytes, copyBytes } from "./bytes.ts";
 
 const SLASH = 0x2f;
 
@@ -51,7 +51,7 @@ export class FolderSizes {
     while (this.#open.length <= this.#levelsMax) {
       const cut = folderCut(key, this.#last.name.length);
       if (cut === undefined) break;
-      this.#open.push({ name: key.slice(0, cut), keys: 0, bytes: 0 });
+      this.#open.push({ name: copyBytes(key.subarray(0, cut)), keys: 0, bytes: 0 });
     }
     this.#last.keys++;
     this.#last.bytes += key.length + valueBytes;

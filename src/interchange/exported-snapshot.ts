@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { CLUSTER_KEYS, META_KEYS } from "../api/storage-schema.ts";
+import { copyBytes } from "../base/bytes.ts";
 import type { PinnedView, Table } from "../core/backend/index.ts";
 import { decodeMember } from "../core/membership/index.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../core/raft/index.ts";
@@ -38,7 +39,7 @@ export function snapshotOf(view: Pick<PinnedView, "scan">): Snapshot {
 function rowsOf(view: Pick<PinnedView, "scan">, table: Table): Map<string, Uint8Array> {
   const rows = new Map<string, Uint8Array>();
   view.scan(table, START, undefined, (keys, keyStart, keyEnd, values, start, end) => {
-    rows.set(text(keys.subarray(keyStart, keyEnd)), values.slice(start, end));
+    rows.set(text(keys.subarray(keyStart, keyEnd)), copyBytes(values.subarray(start, end)));
     return true;
   });
   return rows;
