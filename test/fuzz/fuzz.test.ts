@@ -3,17 +3,28 @@
 // changes of the code can cause a failure.
 
 import { expect, test } from "vitest";
+import { isThorough } from "../harness/thorough.ts";
 import { FuzzFailure, fuzz } from "./run.ts";
 import type { FuzzTarget } from "./target.ts";
 import { fuzzTargets } from "./targets.ts";
 
 const INPUTS = 2000;
+/** Each goes to three members. */
+const ROLE_INPUTS = 600;
 
-test.each([...fuzzTargets.keys()])("%s handles every input", async (name) => {
+/** Each of these starts a cluster: `npm test` runs only the fourth, which has auth and threads. */
+const THOROUGH_ONLY = ["roles", "roles-auth", "roles-threads"];
+const names = [...fuzzTargets.keys()].filter((name) => isThorough || !THOROUGH_ONLY.includes(name));
+
+test.each(names)("%s handles every input", async (name) => {
   const made = await fuzzTargets.get(name)?.();
   if (made === undefined) throw new Error(`no target ${name}`);
   try {
-    await fuzz(made.target, { seed: 1, from: 0, inputs: INPUTS });
+    await fuzz(made.target, {
+      seed: 1,
+      from: 0,
+      inputs: name.startsWith("roles") && !isThorough ? ROLE_INPUTS : INPUTS,
+    });
   } finally {
     await made.close();
   }

@@ -2,6 +2,7 @@
 // Protobuf without a schema: small field numbers match the fields of real messages.
 
 import { WireWriter } from "../../src/base/wire-writer.ts";
+import { messageType } from "../../src/server/json-gateway/message-types.ts";
 import type { SeededRandom } from "../harness/seeded-random.ts";
 import { pick } from "./mutate.ts";
 
@@ -32,6 +33,30 @@ function content(random: SeededRandom, depth: number): Uint8Array {
   if (depth < DEPTH_MAX && random.chance(45)) return randomFields(random, depth + 1);
   if (random.chance(70)) return Buffer.from(pick(random, WORDS), "latin1");
   return random.bytes(random.intBelow(20));
+}
+
+/** A well-formed message of the API, with edge cases as values. */
+export function randomMessage(typeName: string, random: SeededRandom): Uint8Array {
+  return fieldsOf(messageType(typeName), random, 0);
+}
+
+function fieldsOf(
+  type: ReturnType<typeof messageType>,
+  random: SeededRandom,
+  depth: number,
+): Uint8Array {
+  const writer = new WireWriter();
+  for (const field of type.byNumber) {
+    if (field === undefined || (field.kind === "message" && depth >= DEPTH_MAX)) continue;
+    for (let count = random.intBelow(field.isRepeated ? 3 : 2); count > 0; count--) {
+      const hasLength = ["message", "bytes", "string"].includes(field.kind);
+      writer.uint32((field.number << 3) | (hasLength ? 2 : 0));
+      if (field.kind === "message") writer.bytes(fieldsOf(field.message(), random, depth + 1));
+      else if (hasLength) writer.bytes(Buffer.from(pick(random, WORDS), "latin1"));
+      else writer.bigint64(pick(random, NUMBERS));
+    }
+  }
+  return writer.copy();
 }
 
 /** Nested messages with two alternating fields, sometimes deeper than any stack. */

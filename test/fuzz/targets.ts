@@ -4,6 +4,7 @@ import { callTarget } from "./call-target.ts";
 import { H2Target } from "./h2-target.ts";
 import { HpackTarget } from "./hpack-target.ts";
 import { MessageTarget } from "./message-target.ts";
+import { roleTarget } from "./role-target.ts";
 import type { FuzzTargetFactory } from "./target.ts";
 
 const nothing = async (): Promise<void> => {};
@@ -17,4 +18,8 @@ export const fuzzTargets: ReadonlyMap<string, FuzzTargetFactory> = new Map<
   ["hpack", async () => ({ target: new HpackTarget(), close: nothing })],
   ["messages", async () => ({ target: new MessageTarget(), close: nothing })],
   ["calls", callTarget],
+  ["roles", roleTarget("roles", false, 0)],
+  ["roles-auth", roleTarget("roles-auth", true, 0)],
+  ["roles-threads", roleTarget("roles-threads", false, 2)],
+  ["roles-auth-threads", roleTarget("roles-auth-threads", true, 2)],
 ]);

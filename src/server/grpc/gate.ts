@@ -57,13 +57,14 @@ export class Gate {
   }
 
   #unary(path: string, handler: UnaryHandler): UnaryHandler {
-    return (call, message) => {
+    const checked: UnaryHandler = (call, message) => {
       const refusal = this.#refusal(call, "unary", () => isForLearners(path, message));
       if (refusal !== undefined) refuse(call, refusal);
-      else if (this.#dependencies.access.isEnabled) {
-        run(call, message, (_, same) => this.#judge(call, same, handler));
-      } else run(call, message, handler);
+      else if (this.#dependencies.access.isEnabled) this.#judge(call, message, handler);
+      else handler(call, message);
     };
+    // The checks decode requests too.
+    return (call, message) => run(call, message, checked);
   }
 
   #judge(call: UnaryCall, message: Uint8Array, handler: UnaryHandler): void {
