@@ -92,7 +92,7 @@ port.on("message", (message: typeof WAKE | ToThread) => {
   requests.retry();
 });
 
-ports.listen(setup.urls, true).then(
+ports.listen(setup.urls, setup.reusePort).then(
   () => tell({ kind: "listening" }),
   (error: unknown) => tell({ kind: "failed", error }),
 );

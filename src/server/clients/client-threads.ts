@@ -4,10 +4,9 @@ import { Worker } from "node:worker_threads";
 import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { MemberUrl, ServerConfig, TlsConfig } from "../config/index.ts";
+import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import { defaultLimits, type LocalCalls, type Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
-import { listen } from "../net/index.ts";
 import { CallsOfThread } from "./calls-of-thread.ts";
 import type { ClientUrls } from "./client-ports.ts";
 import { answerQuestion, type HttpQuestion } from "./distant-endpoint.ts";
@@ -69,6 +68,7 @@ export class ClientThreads {
     const { count, connectionsMax, logger } = options;
     const setup = {
       ...{ config: options.config, tls: options.tls, urls: options.urls },
+      reusePort: count > 1 || options.config.reusePort,
       levels: LEVELS.filter((level) => logger.enabled(level)),
       connectionsMax: Math.ceil(connectionsMax / count),
       heldBytesMax: Math.floor(defaultLimits.heldBytesMax / count),
@@ -225,27 +225,4 @@ function withOwnMemory(page: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer, byteLength } = page;
   const isAlone = buffer instanceof ArrayBuffer && buffer.byteLength === byteLength;
   return isAlone ? new Uint8Array(buffer) : new Uint8Array(page);
-}
-
-/**
- * The same URLs with real ports, where several threads can listen: takes each port for a moment, so
- * that one in use is noticed, and a free one is chosen once for all.
- */
-export async function sharedUrls(urls: readonly MemberUrl[]): Promise<readonly MemberUrl[]> {
-  const shared: MemberUrl[] = [];
-  for (const url of urls) {
-    const taken = await listen({
-      givenUrl: url.text,
-      url: url.text.replace(/^https:/, "http:"),
-      onSocket: (socket) => socket.destroy(),
-    });
-    await taken.close();
-    shared.push(url.port === 0 ? withPort(url, taken.port) : url);
-  }
-  return shared;
-}
-
-function withPort(url: MemberUrl, port: number): MemberUrl {
-  const host = url.host.replace(/:0$/, `:${port}`);
-  return { ...url, port, host, text: url.text.replace(url.host, host) };
 }

@@ -9,8 +9,9 @@
  * whoever keeps them copies them.
  */
 export { type Acceptor, ClientPorts, type ClientUrls } from "./client-ports.ts";
-export { ClientThreads, clientThreadCount, type Served, sharedUrls } from "./client-threads.ts";
+export { ClientThreads, clientThreadCount, type Served } from "./client-threads.ts";
 export { ConnectionGate } from "./connection-gate.ts";
 export { type ConnectionLimit, connectionLimit } from "./connection-limit.ts";
 export { Front } from "./front.ts";
 export { PortGroup } from "./port-group.ts";
+export { withReservedPorts } from "./port-reservation.ts";

@@ -11,6 +11,7 @@ export interface ThreadSetup {
   readonly config: ServerConfig;
   readonly tls: TlsConfig;
   readonly urls: ClientUrls;
+  readonly reusePort: boolean;
   /** Which levels of the log are written. */
   readonly levels: readonly LogLevel[];
   readonly connectionsMax: number;

@@ -15,7 +15,7 @@ import {
   connectionLimit,
   PortGroup,
   type Served,
-  sharedUrls,
+  withReservedPorts,
 } from "../clients/index.ts";
 import { isSecure, type MemberUrl, type ServerConfig } from "../config/index.ts";
 import { PeerClient, SignsBeside } from "../peers/index.ts";
@@ -103,24 +103,19 @@ export class Ports {
       config.reusePort,
     );
     const tcp = only(urls, (url) => url.socketPath === undefined);
-    const shared = {
-      clients: await sharedUrls(tcp.clients),
-      http: await sharedUrls(tcp.http),
-      metrics: await sharedUrls(tcp.metrics),
-    };
-    this.#threads = await ClientThreads.start({
-      count,
-      config,
-      tls: this.#security.clients,
-      urls: shared,
-      connectionsMax: this.#limit.connectionsMax,
-      logger: this.#logger,
-    });
     const { clients: tls } = this.#security;
-    if (shared.clients.some(isSecure)) {
-      this.#threadIdentity = new RenewedIdentity(tls, silentLogger);
-    }
-    this.#threadUrls = shared.clients.map(({ text }) => text);
+    await withReservedPorts(tcp, config.reusePort, async (reserved) => {
+      this.#threads = await ClientThreads.start({
+        count,
+        config,
+        tls,
+        urls: reserved,
+        connectionsMax: this.#limit.connectionsMax,
+        logger: this.#logger,
+      });
+      this.#threadUrls = reserved.clients.map(({ text }) => text);
+    });
+    if (tcp.clients.some(isSecure)) this.#threadIdentity = new RenewedIdentity(tls, silentLogger);
   }
 
   /** The URLs for clients, with the real ports. */
