@@ -14,7 +14,7 @@ import { Fifo } from "../../base/fifo.ts";
 import { isHalting, WATCH_REOPEN_PAUSE_MS } from "../../client/index.ts";
 import type { Caller } from "./caller.ts";
 import type { ClusterLink } from "./cluster-link.ts";
-import { Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
+import { completeResponses, Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
 
 const { path, request: requests, response: responses } = WatchService.watch;
 const NO_WATCH_ID = -1n;
@@ -130,10 +130,8 @@ export class CallerWatches {
       try {
         this.#write = (message) => stream.write(message);
         for (const feed of this.#feeds.values()) this.#ask(feed);
-        for await (const message of stream) {
-          for (const client of this.#take(responses.decode(message))) {
-            await client.untilRoom();
-          }
+        for await (const response of completeResponses(stream)) {
+          for (const client of this.#take(response)) await client.untilRoom();
         }
       } finally {
         stream.cancel();

@@ -21,7 +21,8 @@
  * - A watcher gets every event of its range from its start on, once and in order of revision, or a
  *   cancel. A lagging watcher holds a position, never events: it reads the missing events from the
  *   store.
- * - The events of one revision for one watcher are in one response.
+ * - The events of one revision for one watcher are in one response. A response of several revisions
+ *   stays under 4 MiB.
  * - The engine buffers nothing: responses wait in the sinks, each of which has its own limit. A
  *   full sink stops only its own stream.
  * - Live responses carry the revision of their events in the header, catch-up responses the hub's

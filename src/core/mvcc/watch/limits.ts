@@ -32,6 +32,8 @@ export interface WatchLimits {
   readonly sliceBytesMax: number;
   /** The same when many share it. */
   readonly sliceBytesMin: number;
+  /** Bytes of encoded events in a response of several revisions; the rest follows in the next. */
+  readonly responseBytesMax: number;
 }
 
 export const DEFAULT_WATCH_LIMITS: WatchLimits = {
@@ -45,6 +47,8 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   stepBytesMax: 4 * 1024 * 1024,
   sliceEventsMax: 1000,
   sliceEventsMin: 64,
-  sliceBytesMax: 16 * 1024 * 1024,
+  sliceBytesMax: 4 * 1024 * 1024,
   sliceBytesMin: 1024 * 1024,
+  // gRPC clients accept 4 MiB by default, including the header.
+  responseBytesMax: 4 * 1024 * 1024 - 1024,
 };

@@ -8,6 +8,35 @@ import type { Watcher } from "./watcher.ts";
 import { WatcherGroup, type WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 
+/** One watcher's events of a slice: whole revisions within a size limit, and at least one. */
+class CatchUpResponse {
+  readonly fields: Uint8Array[] = [];
+  /** The first revision that did not fit. */
+  cutAt: number | undefined;
+  #bytesLeft: number;
+  #revision = 0;
+  /** The number of fields before that revision. */
+  #earlier = 0;
+
+  constructor(bytesMax: number) {
+    this.#bytesLeft = bytesMax;
+  }
+
+  add(outgoing: OutgoingEvent, withPrevious: boolean): void {
+    if (this.cutAt !== undefined) return;
+    if (outgoing.event.main !== this.#revision) {
+      this.#revision = outgoing.event.main;
+      this.#earlier = this.fields.length;
+    }
+    const field = outgoing.field(withPrevious);
+    this.fields.push(field);
+    this.#bytesLeft -= field.length;
+    if (this.#bytesLeft >= 0 || this.#earlier === 0) return;
+    this.fields.length = this.#earlier;
+    this.cutAt = this.#revision;
+  }
+}
+
 /**
  * Brings unsynced watchers up to date from history, one bounded slice per step. The slice starts at
  * the position of the first watcher in the queue; others that need the same revisions share the
@@ -47,12 +76,13 @@ export class CatchUp {
     );
     const next = slice.nextRevision;
     invariant(next > from && next <= revision + 1, "a slice of history gets on");
-    this.#gather(chosen, slice.events);
+    const responses = this.#gather(chosen, slice.events);
     let bytes = 0;
     for (const watcher of chosen) {
       // Watchers that are left out keep their place, and so come first in the next step.
-      if (bytes < this.#limits.stepBytesMax) bytes += this.#serve(watcher, next, revision);
-      else watcher.pending = undefined;
+      if (bytes >= this.#limits.stepBytesMax) break;
+      const response = responses.get(watcher);
+      bytes += this.#serve(watcher, response?.fields, response?.cutAt ?? next, revision);
     }
   }
 
@@ -107,7 +137,11 @@ export class CatchUp {
     return Math.max(limits.sliceBytesMin, Math.floor(limits.sliceBytesMax / watchers));
   }
 
-  #gather(chosen: readonly Watcher[], events: readonly StoredEvent[]): void {
+  #gather(
+    chosen: readonly Watcher[],
+    events: readonly StoredEvent[],
+  ): Map<Watcher, CatchUpResponse> {
+    const responses = new Map<Watcher, CatchUpResponse>();
     const group = new WatcherGroup(this.#states.hashSeed);
     for (const watcher of chosen) group.add(watcher);
     const found: WatcherSet[] = [];
@@ -119,17 +153,26 @@ export class CatchUp {
       for (const watchers of found) {
         for (const watcher of watchers) {
           if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
-          watcher.pending ??= [];
-          watcher.pending.push(outgoing.field(watcher.options.withPrevious));
+          let response = responses.get(watcher);
+          if (response === undefined) {
+            response = new CatchUpResponse(this.#limits.responseBytesMax);
+            responses.set(watcher, response);
+          }
+          response.add(outgoing, watcher.options.withPrevious);
         }
       }
     }
+    return responses;
   }
 
   /** Returns the bytes of events that the watcher was sent. */
-  #serve(watcher: Watcher, next: number, revision: number): number {
-    const { pending, stream } = watcher;
-    watcher.pending = undefined;
+  #serve(
+    watcher: Watcher,
+    pending: readonly Uint8Array[] | undefined,
+    next: number,
+    revision: number,
+  ): number {
+    const { stream } = watcher;
     // A sink may have closed the stream meanwhile, or the slice ended before this position.
     if (watcher.state !== "unsynced" || watcher.nextRevision >= next) return 0;
     if (pending !== undefined && !stream.ready) {

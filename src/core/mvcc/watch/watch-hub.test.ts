@@ -188,6 +188,29 @@ describe("WatchHub", () => {
     expect(sink.take().map(({ events }) => events.length)).toEqual([4, 4, 2]);
   });
 
+  it.each([false, true])(
+    "keeps responses of several revisions under 4 MiB (previous: %s)",
+    (withPrevious) => {
+      const { store, hub } = setUp();
+      const put = (key: string, bytes: number) => ({
+        kind: "put" as const,
+        key,
+        value: Buffer.alloc(bytes),
+      });
+      for (let count = 0; count < 9; count++) hub.notify(store.change([put("foo", 1_300_000)]));
+      hub.notify(store.change([put("foo1", 2_500_000), put("foo2", 2_500_000)]));
+      hub.notify(store.change([put("foo3", 1)]));
+      const responses: (readonly Uint8Array[])[] = [];
+      const stream = hub.openStream({ deliver: ({ events }) => responses.push(events) > 0 });
+      hub.create(stream, request("foo", { end: "fop", startRevision: 1, withPrevious }));
+      settle(hub);
+      const counts = withPrevious ? [2, 1, 1, 1, 1, 1, 1, 1, 2, 1] : [3, 3, 3, 2, 1];
+      expect(responses.map(({ length }) => length)).toEqual(counts);
+      // Only the transaction is larger: one revision is never split.
+      expect(responses.filter((events) => Buffer.concat(events).length > 4 << 20)).toHaveLength(1);
+    },
+  );
+
   it("shortens the slice that many watchers share", () => {
     const { store, hub } = setUp({ stepWorkMax: 1000, sliceEventsMin: 10 });
     fill(store, hub, 100);
