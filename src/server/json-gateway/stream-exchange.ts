@@ -48,7 +48,10 @@ export class StreamExchange implements AnswerListener {
       response.setHeader("Content-Type", JSON_TYPE);
     }
     const json = new JsonWriter(this.#typeName, message).next(Number.POSITIVE_INFINITY);
-    return response.write(`{"result":${json}}\n`);
+    const hasRoom = response.write(`{"result":${json}}\n`);
+    // Node would join the writes of one tick into one chunk. Some clients parse chunk by chunk.
+    if (response.writableCorked > 0) response.uncork();
+    return hasRoom;
   }
 
   onEnd(code: number, message: string): void {
