@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { chooseDefaultHost } from "./default-host.ts";
+import { chooseDefaultHost, detectDefaultHost } from "./default-host.ts";
 
 const header = "Iface\tDestination\tGateway\tFlags\tRefCnt\tUse\tMetric\tMask\tMTU\tWindow\tIRTT\n";
 const ipv4 = `${header}eth1\t000200C0\t0\t1\t0\t0\t0\t00FFFFFF\t0\t0\t0\neth0\t00000000\t010200C0\t3\t0\t0\t0\t00000000\t0\t0\t0\n`;
@@ -29,4 +29,14 @@ test("without any route the error says so", () => {
 
 test("a route whose interface has no address is another error", () => {
   expect(chooseDefaultHost(ipv4, "", { eth0: [] }).error).toBe("could not find default host");
+});
+
+test("interfaces that cannot be listed mean no default host", () => {
+  const denied = (): never => {
+    throw new Error("uv_interface_addresses returned EAFNOSUPPORT");
+  };
+  expect(detectDefaultHost(denied)).toMatchObject({
+    host: undefined,
+    error: expect.stringContaining("EAFNOSUPPORT"),
+  });
 });

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { errorText } from "../base/error-text.ts";
 
 /** The machine's own address, or why there is none; the texts are etcd's. */
 export type DefaultHost =
@@ -56,7 +57,7 @@ function findIpv6Interface(table: string): string | undefined {
 }
 
 /** Determines it for this machine. */
-export function detectDefaultHost(): DefaultHost {
+export function detectDefaultHost(interfaces: () => Interfaces = networkInterfaces): DefaultHost {
   const read = (path: string): string => {
     try {
       return readFileSync(path, "utf8");
@@ -67,5 +68,10 @@ export function detectDefaultHost(): DefaultHost {
   };
   const ipv4Routes = read("/proc/net/route");
   const ipv6Routes = read("/proc/net/ipv6_route");
-  return chooseDefaultHost(ipv4Routes, ipv6Routes, networkInterfaces());
+  try {
+    return chooseDefaultHost(ipv4Routes, ipv6Routes, interfaces());
+  } catch (error) {
+    // Listing interfaces needs a netlink socket, which systemd's RestrictAddressFamilies may deny.
+    return { host: undefined, error: errorText(error) };
+  }
 }
