@@ -7,6 +7,8 @@ export interface CounterSpec<L extends readonly string[]> {
 }
 export interface GaugeSpec<L extends readonly string[]> {
   readonly type: "gauge";
+  /** Prometheus reserves the label `quantile` for summaries. */
+  readonly exposedAs?: "summary";
   readonly help: string;
   readonly labels: L;
 }
@@ -33,6 +35,11 @@ export function gauge(help: string): GaugeSpec<readonly []>;
 export function gauge<const L extends readonly string[]>(help: string, labels: L): GaugeSpec<L>;
 export function gauge(help: string, labels: readonly string[] = []): MetricSpec {
   return { type: "gauge", help, labels };
+}
+
+/** Quantiles that are read at each scrape, without sum and count. */
+export function summary(help: string): GaugeSpec<readonly ["quantile"]> {
+  return { type: "gauge", exposedAs: "summary", help, labels: ["quantile"] };
 }
 
 export function histogram(help: string, bounds: readonly number[]): HistogramSpec<readonly []>;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { counter, gauge, histogram } from "./metric-spec.ts";
+import { counter, gauge, histogram, summary } from "./metric-spec.ts";
 
 const call = ["grpc_type", "grpc_service", "grpc_method"] as const;
 const handlingBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
@@ -16,9 +16,8 @@ export const runtimeMetrics = {
   ),
   etcdx_disk_used_bytes: gauge("Bytes in use on the disk of the data directory."),
   etcdx_disk_limit_bytes: gauge("Bytes that may be in use there."),
-  etcdx_event_loop_delay_seconds: gauge(
+  etcdx_event_loop_delay_seconds: summary(
     "Delay of the event loop in the last whole window of at least a minute, by quantile.",
-    ["quantile"],
   ),
   etcdx_last_backup_seconds: gauge(
     "Unix time of the last good backup that this member knows of; 0 for none.",

@@ -53,7 +53,8 @@ export class FamilyWriter {
 
   constructor(name: string, spec: MetricSpec) {
     this.#name = name;
-    this.#head = `# HELP ${name} ${escapeHelp(spec.help)}\n# TYPE ${name} ${spec.type}\n`;
+    const type = (spec.type === "gauge" ? spec.exposedAs : undefined) ?? spec.type;
+    this.#head = `# HELP ${name} ${escapeHelp(spec.help)}\n# TYPE ${name} ${type}\n`;
     this.#labels = spec.labels;
     const positions = spec.labels.map((_, index) => index);
     this.#order = positions.sort((a, b) => compare(spec.labels[a] ?? "", spec.labels[b] ?? ""));
