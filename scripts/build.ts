@@ -170,6 +170,16 @@ async function buildOclif(): Promise<Metafile> {
   return metafile;
 }
 
+/** Loaded on demand by `src/platform/x509-library.ts`. */
+async function buildX509(): Promise<Metafile> {
+  const contents = `require("reflect-metadata");
+    module.exports = { x509: require("@peculiar/x509"), asn1: require("asn1js") };`;
+  const { outdir, ...options } = shared;
+  const outfile = join(outdir, "x509.cjs");
+  const stdin = { contents, resolveDir: root };
+  return (await build({ ...options, stdin, outfile, format: "cjs" })).metafile;
+}
+
 async function buildModules(): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
@@ -231,7 +241,7 @@ if (process.argv.includes("--check")) {
   }
 } else {
   rmSync(dist, { recursive: true, force: true });
-  const metafiles = await Promise.all([buildMain(), buildOclif(), buildModules()]);
+  const metafiles = await Promise.all([buildMain(), buildOclif(), buildX509(), buildModules()]);
   copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
   else {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { lookup } from "node:dns/promises";
 import { pause, type Timers } from "../base/contracts/timers.ts";
+import { addressOf } from "./name-resolver.ts";
 import { systemTimers } from "./system-timers.ts";
 
 /** The address of a host; rejects if it has none. */
@@ -24,7 +24,7 @@ export interface HostLookupOptions {
 
 /** Looks up hosts by the system's rules, each once. */
 export function createHostLookup(options: HostLookupOptions = {}): HostAddress {
-  const { failed, address = systemAddress, timers = systemTimers } = options;
+  const { failed, address = addressOf, timers = systemTimers } = options;
   let repeats = options.repeatsMax ?? REPEATS_MAX;
   const find = async (host: string): Promise<string> => {
     for (;;) {
@@ -45,10 +45,6 @@ export function createHostLookup(options: HostLookupOptions = {}): HostAddress {
     known.set(host, found);
     return found;
   };
-}
-
-async function systemAddress(host: string): Promise<string> {
-  return (await lookup(host)).address;
 }
 
 function reasonOf(error: unknown): string {

@@ -3,11 +3,12 @@
 // OpenSSL looks for the issuer of a certificate by its name, and tries one. Without key identifiers,
 // as older tools write certificates, it is misled when two authorities have the same name, or when
 // an authority has the name of its certificate. Go tries them all by their signatures, and so do
-// these functions, for certificates that a trusted authority has issued itself.
+// these functions, for certificates that a trusted authority has issued itself (ADR 25).
 
 import { X509Certificate } from "node:crypto";
 import type { TLSSocket } from "node:tls";
 import { errorCode } from "../base/system-error.ts";
+import { x509Library } from "./x509-library.ts";
 
 const MISLED: ReadonlySet<string> = new Set([
   "CERT_SIGNATURE_FAILURE",
@@ -19,14 +20,19 @@ const MISLED: ReadonlySet<string> = new Set([
 const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
 const ANY_USAGE = "2.5.29.37.0";
 
-const der = (hex: string): Buffer => Buffer.from(hex, "hex");
-/** Signatures with MD5 and SHA-1, which Go refuses. */
-const OLD_SIGNATURES = ["2a864886f70d010104", "2a864886f70d010105", "2a8648ce3d0401"].map(der);
-/** Restrictions of an authority to some names: they are not checked here. */
-const NAME_CONSTRAINTS = der("551d1e");
-/** A critical extension; and key usage, names, basic constraints and extended usage as such. */
-const CRITICAL = der("0101ff04");
-const KNOWN_CRITICAL = ["0f", "11", "13", "25"].map((id) => der(`551d${id}0101ff04`));
+/** Go rejects signatures with MD5 and SHA-1. */
+const STRONG_HASHES: ReadonlySet<unknown> = new Set(["SHA-256", "SHA-384", "SHA-512"]);
+/** OpenSSL's security level 1, which all other certificates must meet. */
+const RSA_BITS_MIN = 1024;
+/** Key usage, alternative names, basic constraints and extended key usage. */
+const KNOWN_CRITICAL: ReadonlySet<string> = new Set([
+  "2.5.29.15",
+  "2.5.29.17",
+  "2.5.29.19",
+  "2.5.29.37",
+]);
+/** They are not evaluated here, so a certificate that has them is left to OpenSSL. */
+const NAME_CONSTRAINTS = "2.5.29.30";
 
 /**
  * Whether OpenSSL refused the certificate of a server or client with this code although one of the
@@ -38,32 +44,41 @@ export function isMisjudged(
   authorities: readonly X509Certificate[],
   side: keyof typeof USAGES,
 ): boolean {
-  if (!MISLED.has(String(code)) || !isAcceptable(certificate, side)) return false;
-  if (OLD_SIGNATURES.some((identifier) => certificate.raw.includes(identifier))) return false;
-  return authorities.some(
-    (authority) =>
-      authority.ca &&
-      isAcceptable(authority, side) &&
-      certificate.checkIssued(authority) &&
-      certificate.verify(authority.publicKey),
+  if (!MISLED.has(String(code))) return false;
+  // Signatures first: a stranger's certificate never reaches the parser.
+  const issuers = authorities.filter(
+    (each) => each.ca && certificate.checkIssued(each) && certificate.verify(each.publicKey),
+  );
+  try {
+    return (
+      issuers.some((issuer) => isAcceptable(issuer, side)) &&
+      isAcceptable(certificate, side) &&
+      hasStrongSignature(certificate)
+    );
+  } catch {
+    // What cannot be parsed stays rejected.
+    return false;
+  }
+}
+
+function isAcceptable({ raw, publicKey }: X509Certificate, side: keyof typeof USAGES): boolean {
+  const x509 = x509Library();
+  const parsed = new x509.X509Certificate(new Uint8Array(raw));
+  const nowMs = Date.now();
+  if (nowMs < parsed.notBefore.getTime() || nowMs > parsed.notAfter.getTime()) return false;
+  if ((publicKey.asymmetricKeyDetails?.modulusLength ?? RSA_BITS_MIN) < RSA_BITS_MIN) return false;
+  const usages = parsed.getExtension(x509.ExtendedKeyUsageExtension)?.usages;
+  if (usages?.every((usage) => usage !== USAGES[side] && usage !== ANY_USAGE)) return false;
+  return parsed.extensions.every(
+    ({ type, critical }) => type !== NAME_CONSTRAINTS && (!critical || KNOWN_CRITICAL.has(type)),
   );
 }
 
-function isAcceptable(certificate: X509Certificate, side: keyof typeof USAGES): boolean {
-  const { raw, validFrom, validTo } = certificate;
-  const nowMs = Date.now();
-  if (nowMs < Date.parse(validFrom) || nowMs > Date.parse(validTo)) return false;
-  // Undefined without the extension, whatever the types say.
-  const usages: readonly string[] | undefined = certificate.keyUsage;
-  if (usages?.every((usage) => usage !== USAGES[side] && usage !== ANY_USAGE)) return false;
-  const known = KNOWN_CRITICAL.reduce((sum, extension) => sum + countOf(raw, extension), 0);
-  return !raw.includes(NAME_CONSTRAINTS) && countOf(raw, CRITICAL) === known;
-}
-
-function countOf(bytes: Buffer, pattern: Buffer): number {
-  let count = 0;
-  for (let at = bytes.indexOf(pattern); at >= 0; at = bytes.indexOf(pattern, at + 1)) count++;
-  return count;
+/** The signature of a trusted CA's own certificate does not matter, that of a leaf does. */
+function hasStrongSignature({ raw }: X509Certificate): boolean {
+  const parsed = new (x509Library().X509Certificate)(new Uint8Array(raw));
+  const algorithm: { name?: string; hash?: { name?: string } } = parsed.signatureAlgorithm;
+  return algorithm.name === "Ed25519" || STRONG_HASHES.has(algorithm.hash?.name);
 }
 
 /** Corrects OpenSSL's verdict on a server before Node acts on it; names are still checked. */

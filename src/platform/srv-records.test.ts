@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { searchedNames, searchRules } from "./srv-records.ts";
+import { searched, searchedNames, searchRules } from "./srv-records.ts";
 
 const pod = `
 nameserver 10.96.0.10
@@ -24,4 +24,13 @@ test("a name with enough dots is asked for as it is, then in the domains", () =>
   expect(searchedNames(service, rules)).toEqual([service, `${service}.b.test`]);
   expect(searchedNames(`${service}.`, rules)).toEqual([`${service}.`]);
   expect(searchedNames(service, searchRules("nameserver 127.0.0.1"))).toEqual([service]);
+});
+
+test("a failing search domain does not end the search", async () => {
+  const query = async (name: string): Promise<string> => {
+    if (name !== service) throw Object.assign(new Error(name), { code: "ESERVFAIL" });
+    return "found";
+  };
+  expect(await searched(service, query, searchRules(pod))).toBe("found");
+  await expect(searched("other", query, searchRules(pod))).rejects.toThrow(/^other$/);
 });

@@ -13,26 +13,28 @@ export interface SearchRules {
 }
 
 const DOTS_DEFAULT = 1;
-/** Codes of an answer that says that there is no such record. */
-const ABSENT: ReadonlySet<unknown> = new Set(["ENOTFOUND", "ENODATA"]);
 
 /**
  * The SRV records of a name. Node asks only for the name itself; Go, and so etcd, also looks in the
  * search domains, without which short names of services in Kubernetes are not found.
  * @throws the resolver's error for the name itself if there are none
  */
-export async function srvRecords(
+export function srvRecords(name: string, rules?: SearchRules): Promise<SrvRecords> {
+  return searched(name, (candidate) => resolveSrv(candidate), rules);
+}
+
+/** The first successful query among the searched names. As in Go, no error ends the search. */
+export async function searched<T>(
   name: string,
+  query: (candidate: string) => Promise<T>,
   rules: SearchRules = readSearchRules(),
-): Promise<SrvRecords> {
+): Promise<T> {
   let failure: unknown;
   for (const candidate of searchedNames(name, rules)) {
     try {
-      return await resolveSrv(candidate);
+      return await query(candidate);
     } catch (error) {
       if (candidate === name || failure === undefined) failure = error;
-      const isAbsent = error instanceof Error && "code" in error && ABSENT.has(error.code);
-      if (!isAbsent) break;
     }
   }
   throw failure;
@@ -41,9 +43,9 @@ export async function srvRecords(
 /** The names to ask for, in order. */
 export function searchedNames(name: string, { domains, dots }: SearchRules): readonly string[] {
   if (name.endsWith(".")) return [name];
-  const searched = domains.map((domain) => `${name}.${domain}`);
+  const inDomains = domains.map((domain) => `${name}.${domain}`);
   const isLong = name.split(".").length - 1 >= dots;
-  return isLong ? [name, ...searched] : [...searched, name];
+  return isLong ? [name, ...inDomains] : [...inDomains, name];
 }
 
 /** Reads the lines `search` (or `domain`, its older form) and `options ndots:` of `resolv.conf`. */

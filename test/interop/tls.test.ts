@@ -2,11 +2,16 @@
 //
 // A cluster of our members and a genuine one, secured on all ports, used by foreign clients.
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../harness/certificates.ts";
 import { TestCluster } from "../harness/cluster.ts";
 import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
+import {
+  calledEtcd,
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { Etcdctl, foreignEtcdctls } from "./etcdctl-process.ts";
 
@@ -42,3 +47,22 @@ test.runIf(isHere)(
     await cluster.dispose();
   },
 );
+
+test.runIf(isHere).each([
+  ["etcd", genuine],
+  ["etcdx", ours],
+])("a member whose name %s does not allow logs Go's words for the alert", async (_, strict) => {
+  const directory = tempDir();
+  const authority = await TestAuthority.create("authority", directory);
+  const security = { ...(await authority.issue("member")), caFile: authority.caFile };
+  const commands = [strict as ServerCommand, calledEtcd(ours as ServerCommand)];
+  const argsOf = (at: number) => (at === 0 ? ["--peer-cert-allowed-cn=other"] : []);
+  const cluster = await TestCluster.start(commands, directory, {
+    security,
+    argsOf,
+    absent: [0, 1],
+  });
+  onTestFinished(() => cluster.dispose());
+  await Promise.all([cluster.begin(0), cluster.begin(1)]);
+  await cluster.member(1).process?.logged("remote error: tls: bad certificate");
+});

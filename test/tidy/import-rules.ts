@@ -119,7 +119,7 @@ export const importRules: readonly ImportRule[] = [
   ),
   rule("server/backups", "server/config", "member", "base"),
   rule("server/jobs", "server/replica", "server/config", "core", "api", "base"),
-  rule("server/gateway", "server/grpc", "server/net", "server/observe", "api", "base"),
+  rule("server/gateway", "server/grpc", "server/net", "server/observe", "api", "platform", "base"),
   rule(
     "server/proxy",
     "server/grpc",

@@ -112,6 +112,7 @@ export function finishConfig(
     initialCluster,
     ...readClustering(settings),
     ...readNumbers(settings),
+    isCalledEtcd: settings.isEtcd,
     tellsActivity: !settings.isEtcd,
     autoCompaction: autoCompaction.config,
     authToken: authToken.config,

@@ -183,6 +183,8 @@ export interface ServerConfig {
   readonly http: HttpConfig;
   /** Whether there is the service `etcdx.Activity`, which etcd does not have. */
   readonly tellsActivity: boolean;
+  /** Whether the program was invoked as `etcd`, and so follows etcd where etcdx differs. */
+  readonly isCalledEtcd: boolean;
   /** Undefined for no traces. */
   readonly tracing: TracingConfig | undefined;
   /** HTTP/2 pings from and to clients. */

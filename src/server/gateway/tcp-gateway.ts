@@ -5,6 +5,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemErrorText } from "../../base/system-error.ts";
+import { socketLookup } from "../../platform/name-resolver.ts";
 import { type Listener, listen } from "../net/index.ts";
 import { hostAndPort } from "./address.ts";
 import type { Remotes } from "./remotes.ts";
@@ -83,7 +84,13 @@ export class TcpGateway {
   #open(address: string): Promise<Socket> {
     const place = hostAndPort(address);
     invariant(place !== undefined, `the address ${address} was checked before`);
-    const socket = connect({ ...place, allowHalfOpen: true, noDelay: true, keepAlive: true });
+    const socket = connect({
+      ...place,
+      lookup: socketLookup,
+      allowHalfOpen: true,
+      noDelay: true,
+      keepAlive: true,
+    });
     this.#servers.add(socket);
     socket.on("error", () => socket.destroy());
     return new Promise((resolve, reject) => {

@@ -6,6 +6,7 @@ import type { Duplex } from "node:stream";
 import type { TLSSocket } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
+import { socketLookup } from "../../platform/name-resolver.ts";
 import type { OutgoingTls } from "../tls/index.ts";
 import type { SignsBeside } from "./signs-beside.ts";
 
@@ -89,6 +90,7 @@ export class PeerClient {
       path,
       headers: { ...headers },
       ...address,
+      lookup: socketLookup,
       ...(this.#localAddress === undefined ? {} : { localAddress: this.#localAddress }),
       ...(signal === undefined ? {} : { signal }),
     };

@@ -5,6 +5,7 @@
 
 import { errorText } from "../../base/error-text.ts";
 import { errorCode, systemText } from "../../base/system-error.ts";
+import { remoteRejection } from "../tls/index.ts";
 
 export interface UnreachedReason {
   readonly error: string;
@@ -82,6 +83,8 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
 ];
 
 export function unreachedReason(thrown: unknown): UnreachedReason {
+  const rejection = remoteRejection(thrown);
+  if (rejection !== undefined) return { error: rejection, fix: CHECK_OWN_CERTIFICATE };
   const code = errorCode(thrown);
   const error = clearText(errorText(thrown), systemText(code));
   const hint = HINTS.find(([text]) => text.test(error))?.[1];

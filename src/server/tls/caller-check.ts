@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { X509Certificate } from "node:crypto";
-import { lookup, lookupService, reverse } from "node:dns/promises";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { addressesOf, namesOf } from "../../platform/name-resolver.ts";
 import { isMisjudged } from "../../platform/repeated-names.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { unmappedAddress } from "../net/index.ts";
 import type { Identity } from "./identity-files.ts";
+import { remoteRejection } from "./remote-alert.ts";
 import { serialText } from "./revocation-list.ts";
 
 export type CallerRules = Pick<
@@ -35,9 +36,6 @@ const verdicts: ReadonlyMap<string, string> = new Map([
   ],
 ]);
 
-/** Alerts of a client that does not accept the member's certificate. */
-const DISTRUST = /\balert (.*certificate.*|unknown ca)$/;
-
 /** Node's error for a failed handshake. */
 export interface HandshakeError extends Error {
   readonly code?: string;
@@ -49,7 +47,7 @@ export interface HandshakeError extends Error {
 export function handshakeProblem(error: HandshakeError, socket: TLSSocket): string {
   if (error.code === "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE") return NO_CERTIFICATE;
   if (socket.authorizationError) return refusalOfVerdict(socket);
-  const distrust = DISTRUST.exec(error.reason ?? "")?.[1];
+  const distrust = remoteRejection(error);
   return distrust === undefined
     ? `TLS handshake failed: ${error.reason ?? error.message}`
     : `the client does not trust this member's certificate (${distrust})`;
@@ -145,23 +143,17 @@ export async function isAmongHosts(
   const names = hosts.filter((host) => !host.startsWith("*."));
   const isNamed = (own: string): boolean =>
     names.includes(own) || wildcards.some((ending) => own.endsWith(ending));
-  if ((await resolver.namesOf(address)).some(isNamed)) return true;
-  for (const host of names) if ((await resolver.addressesOf(host)).includes(address)) return true;
-  return false;
+  // Concurrently: a certificate may also name members whose lookups time out.
+  const checks = [
+    resolver.namesOf(address).then((found) => found.some(isNamed)),
+    ...names.map(async (host) => (await resolver.addressesOf(host)).includes(address)),
+  ];
+  const matches = checks.map(async (check) => (await check) || Promise.reject());
+  return Promise.any(matches).catch(() => false);
 }
 
 const systemResolver: Resolver = {
-  namesOf,
-  addressesOf: async (host) => {
-    const found = await lookup(host, { all: true }).catch(() => []);
-    return found.map((entry) => entry.address);
-  },
+  namesOf: async (address) => (await namesOf(address)).map((name) => name.replace(/\.$/, "")),
+  addressesOf: async (host) =>
+    (await addressesOf(host).catch(() => [])).map((each) => each.address),
 };
-
-/** Of a line in `/etc/hosts`, the system's call has the first name, and the resolver the others. */
-async function namesOf(address: string): Promise<string[]> {
-  const first = lookupService(address, 0).then(({ hostname }) => [hostname]);
-  const others = reverse(address);
-  const found = await Promise.all([first, others].map((names) => names.catch(() => [])));
-  return found.flat().map((name) => name.replace(/\.$/, ""));
-}

@@ -9,6 +9,7 @@
  */
 export { commonNameOf } from "./caller-check.ts";
 export { type OutgoingTls, outgoingTls } from "./outgoing.ts";
+export { remoteRejection } from "./remote-alert.ts";
 export { RenewedIdentity } from "./renewed-identity.ts";
 export { type CertificatePaths, selfSigned } from "./self-signed.ts";
 export { certificateNameOf, TlsPort } from "./tls-port.ts";

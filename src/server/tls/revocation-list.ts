@@ -1,37 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const SEQUENCE = 0x30;
-const INTEGER = 0x02;
-const TIMES = new Set([0x17, 0x18]);
+import { asn1Library } from "../../platform/x509-library.ts";
 
-interface Value {
-  readonly tag: number;
-  readonly content: Uint8Array;
-}
+const NOT_A_LIST = "not a certificate revocation list in DER format";
 
-/** A DER value and the bytes after it. Throws a `SyntaxError` on invalid data. */
-function take(bytes: Uint8Array): { readonly value: Value; readonly rest: Uint8Array } {
-  const [tag, first] = bytes;
-  if (tag === undefined || first === undefined) throw new SyntaxError("unexpected end of file");
-  const lengthBytes = first < 0x80 ? 0 : first & 0x7f;
-  let length = lengthBytes === 0 ? first : 0;
-  if (lengthBytes > 4) throw new SyntaxError("invalid length");
-  for (const byte of bytes.subarray(2, 2 + lengthBytes)) length = length * 256 + byte;
-  const start = 2 + lengthBytes;
-  if (start + length > bytes.length) throw new SyntaxError("unexpected end of file");
-  const value = { tag, content: bytes.subarray(start, start + length) };
-  return { value, rest: bytes.subarray(start + length) };
-}
-
-function sequence(bytes: Uint8Array): Value[] {
-  const values: Value[] = [];
-  for (let rest = bytes; rest.length > 0; ) {
-    const taken = take(rest);
-    values.push(taken.value);
-    rest = taken.rest;
-  }
-  return values;
-}
+/** Parsing is slow, and all ports read the file again whenever a certificate is renewed. */
+const parsed: { readonly list: Buffer; readonly serials: ReadonlySet<string> }[] = [];
+/** One for the client ports and one for the peer ports. */
+const PARSED_MAX = 2;
 
 /** A serial number as in `X509Certificate`, without leading zeros. */
 export function serialText(text: string): string {
@@ -40,26 +16,41 @@ export function serialText(text: string): string {
 
 /**
  * The serial numbers of a revocation list in DER, the format that etcd accepts. Like etcd, it
- * checks neither issuer nor signature nor date.
+ * checks neither issuer nor signature nor date. Throws a `SyntaxError` on invalid data.
  */
 export function revokedSerials(list: Uint8Array): ReadonlySet<string> {
-  const { value } = take(list);
-  if (value.tag !== SEQUENCE)
-    throw new SyntaxError("not a certificate revocation list in DER format");
-  const [signed] = sequence(value.content);
-  if (signed?.tag !== SEQUENCE)
-    throw new SyntaxError("not a certificate revocation list in DER format");
-  const fields = sequence(signed.content);
-  // The optional list comes after one or two dates.
-  const lastTime = fields.findLastIndex(({ tag }) => TIMES.has(tag));
-  const revoked = fields[lastTime + 1];
-  if (lastTime < 0) throw new SyntaxError("not a certificate revocation list in DER format");
-  if (revoked?.tag !== SEQUENCE) return new Set();
-  return new Set(
-    sequence(revoked.content).map(({ content }) => {
-      const [serial] = sequence(content);
-      if (serial?.tag !== INTEGER) throw new SyntaxError("an entry has no serial number");
-      return serialText(Buffer.from(serial.content).toString("hex"));
-    }),
-  );
+  const known = parsed.find((each) => each.list.equals(list));
+  if (known !== undefined) return known.serials;
+  const serials = new Set(serialsIn(list).map(serialText));
+  if (parsed.unshift({ list: Buffer.from(list), serials }) > PARSED_MAX) parsed.pop();
+  return serials;
+}
+
+/**
+ * Not by `X509Crl`: it returns no entries at all if one does not fit its schema, as with an empty list
+ * of extensions, and every revoked certificate would be accepted.
+ */
+function serialsIn(list: Uint8Array): string[] {
+  const { fromBER, Integer, Sequence, UTCTime } = asn1Library();
+  const itemsOf = (value: unknown): readonly unknown[] => {
+    if (!(value instanceof Sequence)) throw new SyntaxError(NOT_A_LIST);
+    return value.valueBlock.value;
+  };
+  // The default limits reject lists of a few thousand entries.
+  const { offset, result } = fromBER(list, {
+    maxNodes: list.length + 1,
+    maxContentLength: list.length + 1,
+  });
+  if (offset < 0) throw new SyntaxError(`${NOT_A_LIST} (${result.error})`);
+  const fields = itemsOf(itemsOf(result)[0]);
+  // The optional entries follow one or two dates; a `GeneralizedTime` is a `UTCTime` here.
+  const lastTime = fields.findLastIndex((field) => field instanceof UTCTime);
+  if (lastTime < 0) throw new SyntaxError(NOT_A_LIST);
+  const entries = fields[lastTime + 1];
+  if (!(entries instanceof Sequence)) return [];
+  return itemsOf(entries).map((entry) => {
+    const [serial] = itemsOf(entry);
+    if (!(serial instanceof Integer)) throw new SyntaxError("an entry has no serial number");
+    return Buffer.from(serial.valueBlock.valueHexView).toString("hex");
+  });
 }

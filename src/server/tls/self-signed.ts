@@ -8,6 +8,7 @@ import { isIP } from "node:net";
 import { join } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
+import { x509Library } from "../../platform/x509-library.ts";
 
 const CALLER = "tls/self-signed.ts";
 const DAY_MS = 24 * 60 * 60 * 1000;
@@ -61,9 +62,7 @@ function isStillGood(certFile: string, nowMs: number): boolean {
 }
 
 async function makeCertificate(hosts: readonly string[], notBefore: Date, notAfter: Date) {
-  // A large library for a rare case: loaded only here.
-  await import("reflect-metadata");
-  const x509 = await import("@peculiar/x509");
+  const x509 = x509Library();
   const algorithm = { name: "ECDSA", namedCurve: "P-256", hash: "SHA-256" };
   const keys = await webcrypto.subtle.generateKey(algorithm, true, ["sign", "verify"]);
   const { serverAuth, clientAuth } = x509.ExtendedKeyUsage;

@@ -132,6 +132,14 @@ test("an address belongs to hosts by any of its names, and wildcards stand for s
   expect(await Promise.all(bad.map(isAmong))).toEqual([false, false, false, false]);
 });
 
+test("a name whose lookup never ends does not delay another name of the certificate", async () => {
+  const never = (): Promise<string[]> => new Promise(() => {});
+  const addressesOf = async (host: string) => (host === "live" ? ["10.0.0.1"] : never());
+  expect(await isAmongHosts("10.0.0.1", ["dead", "live"], { namesOf: never, addressesOf })).toBe(
+    true,
+  );
+});
+
 test.each(["TLSv1.2", "TLSv1.3"] as const)(
   "a client may go on with its session, until its certificate is revoked (%s)",
   async (version) => {
@@ -227,8 +235,12 @@ test("a client that distrusts the member is told apart", () => {
   const problem = (reason: string): string =>
     handshakeProblem(Object.assign(new Error("long"), { reason }), socket);
   const text = "the client does not trust this member's certificate";
-  expect(problem("ssl/tls alert bad certificate")).toBe(`${text} (bad certificate)`);
-  expect(problem("tlsv1 alert unknown ca")).toBe(`${text} (unknown ca)`);
+  expect(problem("ssl/tls alert bad certificate")).toBe(
+    `${text} (remote error: tls: bad certificate)`,
+  );
+  expect(problem("tlsv1 alert unknown ca")).toBe(
+    `${text} (remote error: tls: unknown certificate authority)`,
+  );
   expect(problem("no shared cipher")).toBe("TLS handshake failed: no shared cipher");
 });
 

@@ -13,6 +13,7 @@ import {
   handshakeProblem,
   refusalOfCaller,
 } from "./caller-check.ts";
+import { REJECTION_NOTICE } from "./remote-alert.ts";
 import type { RenewedIdentity } from "./renewed-identity.ts";
 
 const CALLER = "tls/tls-port.ts";
@@ -30,6 +31,8 @@ const WAITING_MAX = 8192;
 /** The same cause is logged again only after this time. */
 const TELL_AGAIN_MS = 10 * 60_000;
 const CAUSES_MAX = 100;
+/** How long a rejected peer has to read the notice. */
+const NOTICE_MS_MAX = 1000;
 
 const PLAIN_ANSWER =
   "HTTP/1.0 400 Bad Request\r\n\r\nClient sent an HTTP request to an HTTPS server.\n";
@@ -143,7 +146,7 @@ export class TlsPort {
     const drop = (): void => void socket.destroy();
     socket.on("error", drop).pause();
     const refusal = await refusalOfCaller(socket, tls, identity.current);
-    if (refusal !== undefined) return this.#reject(socket, refusal);
+    if (refusal !== undefined) return this.#rejectCertificate(socket, refusal);
     if (socket.destroyed) return;
     const certificate = socket.getPeerX509Certificate();
     if (tls.clientCertAuth && certificate !== undefined) {
@@ -151,6 +154,15 @@ export class TlsPort {
     }
     socket.off("error", drop);
     accepted(socket);
+  }
+
+  #rejectCertificate(socket: TLSSocket, cause: string): void {
+    if (this.#options.name !== "peer") return this.#reject(socket, cause);
+    this.#tell(socket, cause);
+    // The request is discarded: closing with unread data would reset the connection.
+    socket.resume().end(REJECTION_NOTICE);
+    const timer = setTimeout(() => socket.destroy(), NOTICE_MS_MAX).unref();
+    socket.once("close", () => clearTimeout(timer));
   }
 
   #reject(socket: Socket, cause: string): void {

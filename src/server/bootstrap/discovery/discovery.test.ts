@@ -45,12 +45,40 @@ test("a domain names the members, of which one is found by its address", async (
   await expect(dnsMembers(other, own, silentLogger, names)).rejects.toThrow("ENOTFOUND");
 });
 
+test.each([
+  [false, "0=http://a.example:2380,n2=http://b.example:2380", "still counts as a voter"],
+  [true, "n2=http://b.example:2380", "skipped an SRV target"],
+])(
+  "a target that does not resolve is logged (called etcd: %s)",
+  async (isCalledEtcd, list, text) => {
+    const own = { name: "n2", advertisePeerUrls: urls("http://10.0.0.2:2380"), isCalledEtcd };
+    const address = async (host: string): Promise<string> => {
+      if (host === "a.example") throw new Error("ENOTFOUND");
+      return names.address(host);
+    };
+    const log = vi.fn();
+    const domain = { domain: "example", serviceName: "" };
+    expect(await dnsMembers(domain, own, { ...silentLogger, log }, { ...names, address })).toBe(
+      list,
+    );
+    const fields = expect.objectContaining({ host: "a.example" });
+    expect(log).toHaveBeenCalledWith(
+      "warn",
+      expect.anything(),
+      expect.stringContaining(text),
+      fields,
+    );
+  },
+);
+
 test("hosts with only an IPv6 address are found too", async () => {
   const onlyIpv6 = async (host: string, { family }: LookupOptions = {}) => {
     if (family === 4) throw new Error(`${host} has no IPv4 address`);
-    return { address: "fd00::2", family: 6 };
+    return [{ address: "fd00::2", family: 6 }];
   };
-  const lookup = vi.spyOn(dns, "lookup").mockImplementation(onlyIpv6 as typeof dns.lookup);
+  const lookup = vi
+    .spyOn(dns, "lookup")
+    .mockImplementation(onlyIpv6 as unknown as typeof dns.lookup);
   const resolveSrv = vi.spyOn(dns, "resolveSrv").mockImplementation(names.records);
   syncBuiltinESMExports();
   onTestFinished(() => {

@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { lookup } from "node:dns/promises";
 import type { Logger } from "../../../base/contracts/logger.ts";
+import { addressOf } from "../../../platform/name-resolver.ts";
 import { type SrvRecords, srvRecords } from "../../../platform/srv-records.ts";
 import type { MemberUrl } from "../../config/index.ts";
 
 const CALLER = "discovery/dns-members.ts";
+const SKIPPED = "skipped an SRV target that does not resolve";
+const COUNTED = "an SRV target does not resolve; it still counts as a voter";
+const FIX = "publish the target's address, or remove its SRV record";
 
 /** Resolver functions, replaced in tests. */
 export interface NameService {
@@ -16,12 +19,14 @@ export interface NameService {
 
 const system: NameService = {
   records: (name) => srvRecords(name),
-  address: async (host) => (await lookup(host, { order: "ipv4first" })).address,
+  address: addressOf,
 };
 
 export interface OwnMember {
   readonly name: string;
   readonly advertisePeerUrls: readonly MemberUrl[];
+  /** etcd skips targets that do not resolve. */
+  readonly isCalledEtcd?: boolean;
 }
 
 /**
@@ -34,11 +39,10 @@ export async function dnsMembers(
   logger: Logger,
   names: NameService = system,
 ): Promise<string> {
-  const addressOf = async (host: string, port: number): Promise<string> =>
-    `${await names.address(host).catch(() => host)}:${port}`;
+  const resolved = (host: string) => names.address(host).catch(() => undefined);
   const ownUrls = new Map<string, MemberUrl>();
   for (const url of own.advertisePeerUrls) {
-    ownUrls.set(await addressOf(url.hostname, url.port), url);
+    ownUrls.set(`${(await resolved(url.hostname)) ?? url.hostname}:${url.port}`, url);
   }
   const suffix = serviceName === "" ? "" : `-${serviceName}`;
   const parts: string[] = [];
@@ -55,9 +59,17 @@ export async function dnsMembers(
       );
       return [];
     });
-    for (const { name, port } of found) {
+    const targets = found.map(async ({ name, port }) => {
       const host = name.replace(/\.$/, "");
-      const url = ownUrls.get(await addressOf(host, port));
+      return { host, port, address: await resolved(host) };
+    });
+    for (const { host, port, address } of await Promise.all(targets)) {
+      const url = ownUrls.get(`${address ?? host}:${port}`);
+      if (address === undefined && url === undefined) {
+        const isSkipped = own.isCalledEtcd === true;
+        logger.log("warn", CALLER, isSkipped ? SKIPPED : COUNTED, { record, host, fix: FIX });
+        if (isSkipped) continue;
+      }
       // With a record of the other scheme, the member would advertise an address that it does not
       // serve.
       if (url !== undefined && url.scheme !== scheme) continue;
