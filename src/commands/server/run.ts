@@ -224,6 +224,8 @@ async function waitForEnd(
   const end = await Promise.race([signals.received, failed, removed]);
   if (end === "removed") {
     const text = "the member has been permanently removed from the cluster";
+    logger.log("warn", CALLER, "server error", { error: text });
+    logger.log("warn", CALLER, "data-dir used by this member must be removed");
     logger.log("info", CALLER, text, { "next-step": "delete its data directory" });
     return ExitCode.ok;
   }

@@ -9,7 +9,7 @@ import type { ClusterMembership, MemberChange } from "../membership/index.ts";
 import type { MvccStore, StoredEvent, WriteTxn } from "../mvcc/index.ts";
 import { executeAlarm } from "./alarm.ts";
 import { refusedByAlarm } from "./alarm-gate.ts";
-import { executeAuth, type Origin } from "./auth.ts";
+import { type AuthChanged, executeAuth, type Origin } from "./auth.ts";
 import { checkpointLeases, grantLease, revokeLease } from "./lease.ts";
 import { Permissions } from "./permission.ts";
 import { executeRange } from "./range.ts";
@@ -31,6 +31,7 @@ export interface ApplierOptions {
   readonly alarms?: AlarmSet;
   /** The users and roles of the backend. */
   readonly auth?: AuthStore;
+  readonly authChanged?: AuthChanged;
   /** By default, the store may grow without limit. */
   readonly quota?: SpaceQuota;
 }
@@ -53,6 +54,7 @@ export class Applier {
   readonly #store: MvccStore;
   readonly #membership: ClusterMembership;
   readonly #quota: SpaceQuota | undefined;
+  readonly #authChanged: AuthChanged | undefined;
   #events: StoredEvent[] = [];
   #isOverQuota = false;
 
@@ -67,6 +69,7 @@ export class Applier {
     this.auth = options.auth ?? new AuthStore(backend);
     this.permissions = new Permissions(this.auth, store);
     this.#quota = options.quota;
+    this.#authChanged = options.authChanged;
     this.#store = store;
     this.#membership = membership;
   }
@@ -171,7 +174,7 @@ export class Applier {
       case "unsupported":
         return impossible(request.field);
       default:
-        return executeAuth(this.auth, request, origin, nowMs);
+        return executeAuth(this.auth, request, origin, nowMs, this.#authChanged);
     }
   }
 

@@ -11,6 +11,17 @@ export interface Origin {
   readonly index: number;
 }
 
+export interface AuthChangeFacts {
+  /** The user who requested it; empty while authentication is disabled. */
+  readonly by: string;
+  /** For a change of a user: its roles before and after. */
+  readonly rolesBefore: readonly string[];
+  readonly roles: readonly string[];
+}
+
+/** Called for each request that had an effect. */
+export type AuthChanged = (change: AuthChange, facts: AuthChangeFacts) => void;
+
 /** Requests that every caller may make; for users and roles, each caller only about its own. */
 const FOR_ALL: ReadonlySet<AuthRequestKind> = new Set<AuthRequestKind>([
   "authenticate",
@@ -25,6 +36,7 @@ export function executeAuth(
   request: AuthRequest,
   { caller, index }: Origin,
   nowMs: number,
+  changed?: AuthChanged,
 ): AuthResult | DoneResult | ErrorResult {
   const notAdmin = auth.checkAdmin(caller);
   if (notAdmin !== undefined && !FOR_ALL.has(request.kind)) return failed(notAdmin);
@@ -60,16 +72,30 @@ export function executeAuth(
       return { kind: "names", names: auth.users.names() };
     case "authRoleList":
       return { kind: "names", names: auth.roles.names() };
-    default:
-      return done(change(auth, request));
+    default: {
+      const { revision, isEnabled } = auth;
+      const rolesBefore = auth.users.get(userOf(request))?.roles ?? [];
+      const refusal = change(auth, request);
+      if (auth.revision !== revision || auth.isEnabled !== isEnabled) {
+        const roles = auth.users.get(userOf(request))?.roles ?? [];
+        changed?.(request, { by: caller.username, rolesBefore, roles });
+      }
+      return done(refusal);
+    }
   }
+}
+
+function userOf({ message }: AuthChange): string {
+  if ("user" in message) return message.user;
+  return "name" in message ? message.name : "";
 }
 
 function done(refusal: AuthRefusal | undefined): DoneResult | ErrorResult {
   return refusal === undefined ? { kind: "done" } : failed(refusal);
 }
 
-type Change = Exclude<
+/** A request that changes users, roles or whether authentication is enabled. */
+export type AuthChange = Exclude<
   AuthRequest,
   {
     readonly kind:
@@ -82,7 +108,7 @@ type Change = Exclude<
   }
 >;
 
-function change(auth: AuthStore, request: Change): AuthRefusal | undefined {
+function change(auth: AuthStore, request: AuthChange): AuthRefusal | undefined {
   const { users, roles } = auth;
   switch (request.kind) {
     case "authEnable":

@@ -27,7 +27,7 @@ export {
 } from "../membership/index.ts";
 export type { StoredEvent } from "../mvcc/index.ts";
 export { Applier, type ApplierOptions } from "./applier.ts";
-export type { Origin } from "./auth.ts";
+export type { AuthChange, AuthChanged, AuthChangeFacts, Origin } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";

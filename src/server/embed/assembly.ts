@@ -5,6 +5,7 @@ import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
+import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
 import { collectMetrics } from "./metrics/collect.ts";
 import { buildPeers, type Peers } from "./peers.ts";
@@ -26,10 +27,12 @@ export function assemble(
   const { config, paths, state, engines, member, storage, metrics, clock, logger, cleanup } = base;
   const { loop, diskStall } = member;
   const health = new MemberHealth(loop, state.membership, storage, engines.alarms, diskStall);
-  const peers = buildPeers(base, health);
+  const logins = buildLogins(base);
+  const peers = buildPeers(base, health, logins.access);
   const endpoint = buildEndpoint(
     base,
     peers,
+    logins,
     memberEndpoints({
       source: health,
       metrics,

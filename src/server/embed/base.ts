@@ -15,6 +15,7 @@ import type { Cleanup } from "./cleanup.ts";
 import { buildEngines, type Engines } from "./engines.ts";
 import type { LiveConfig } from "./live-config.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
+import { authLog } from "./logs/auth-log.ts";
 import { raftLog } from "./logs/raft-log.ts";
 import { logCompactions } from "./logs/store-log.ts";
 import { diskMetrics } from "./metrics/disk-metrics.ts";
@@ -68,6 +69,7 @@ export function buildBase(opened: Opened): MemberBase {
   const engines = buildEngines(opened, {
     leaseGranted: leases.granted,
     alarmChanged: alarmLog(logger),
+    authChanged: authLog(logger),
     applied: applyTimes(metrics),
     raft: raftLog(logger),
   });

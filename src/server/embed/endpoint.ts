@@ -40,7 +40,7 @@ import { type GrpcEndpoint, LocalCalls, type Method, type Observe } from "../h2/
 import type { Endpoints } from "../http/index.ts";
 import { WatchFanout } from "../replica/index.ts";
 import type { MemberBase } from "./base.ts";
-import { buildLogins, type Logins } from "./logins.ts";
+import type { Logins } from "./logins.ts";
 import { rangeTimes } from "./metrics/duration-metrics.ts";
 import { callTimes, clientRequests } from "./metrics/rare-metrics.ts";
 import { streamMetrics } from "./metrics/stream-metrics.ts";
@@ -68,12 +68,12 @@ export interface ClientEndpoint extends ClientServer {
 export function buildEndpoint(
   base: MemberBase,
   peers: Peers,
+  logins: Logins,
   endpoints: Endpoints,
   observers: readonly Observe[],
 ): ClientEndpoint {
   const { config, member, metrics, clock, timers, random, logger } = base;
   const { loop } = member;
-  const logins = buildLogins(base);
   const streams = streamMetrics(metrics, clock);
   const hub = new WatchHub({ history: loop.store, hashSeed: random.intBelow(2 ** 32) });
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
@@ -276,6 +276,7 @@ function streamMethods(base: MemberBase, { access }: Logins, slowRequests: SlowR
     delay: (delayMs) => delay(delayMs, undefined, { ref: false }),
     open: () => base.exportStore("database"),
     version: () => storage.storageVersion(),
+    logger,
     failed: (error) =>
       logger.log("warn", CALLER, "failed to send a snapshot", { error: error.message }),
   });

@@ -6,6 +6,7 @@ import { type Alarm, AlarmSet } from "../../core/alarm/index.ts";
 import {
   Applier,
   type ApplyResult,
+  type AuthChanged,
   type Permissions,
   type Request,
 } from "../../core/apply/index.ts";
@@ -59,6 +60,7 @@ export interface EngineObserver {
   alarmChanged(alarm: Alarm, isActive: boolean): void;
   /** A request was applied in so many milliseconds. */
   applied(request: Request, result: ApplyResult, tookMs: number): void;
+  readonly authChanged: AuthChanged;
   readonly raft: RaftLogger;
 }
 
@@ -109,7 +111,7 @@ export function buildEngines(
   const hash = (password: string) => hashPassword(password, config.bcryptCost);
   const tokens = new SimpleTokens(config.authTokenTtlMs);
   const auth = new AuthStore(backend, { tokens, hashPassword: hash });
-  const parts = { leases, alarms, auth, quota };
+  const parts = { leases, alarms, auth, quota, authChanged: observer.authChanged };
   const applier = new Applier(store, backend, state.membership, parts);
   const replica = new Replica<WaitingProposal, ReadWaiter>({
     raft,

@@ -105,7 +105,7 @@ function futureVotersOf({ member, peers, state, clock, timers, logger }: Assembl
       isReached: id === memberId || links.transport.activeSinceMs(id) !== undefined,
       log: member.loop.followedLog(id),
     }),
-    promote: (id) => (id === memberId ? changes.promoteSelf() : changes.promote(id)),
+    promote: (id) => changes.promoteCaughtUp(id),
     remove: (id) => changes.remove(id),
     clock,
     timers,

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { MemberChanges } from "../grpc/index.ts";
+import { type Access, MemberChanges } from "../grpc/index.ts";
 import type { HealthSource } from "../http/index.ts";
 import {
   LeaderClient,
   PeerLinks,
   PeerPort,
   peerMetrics,
+  readsLinearizably,
   SnapshotReceiver,
   SnapshotSender,
 } from "../peers/index.ts";
@@ -23,7 +24,7 @@ export interface Peers {
   stop(): void;
 }
 
-export function buildPeers(base: MemberBase, health: HealthSource): Peers {
+export function buildPeers(base: MemberBase, health: HealthSource, access: Access): Peers {
   const { config, client, state, member, clock, timers, logger, metrics, renewals, hashes } = base;
   const { lastBackup } = base;
   const { loop } = member;
@@ -77,6 +78,7 @@ export function buildPeers(base: MemberBase, health: HealthSource): Peers {
     renewals,
     hashes,
     changes,
+    access,
     lastBackupMs: () => (lastBackup.isKept ? lastBackup.own : undefined),
     clock,
     logger,
@@ -88,7 +90,7 @@ export function buildPeers(base: MemberBase, health: HealthSource): Peers {
 }
 
 function memberChanges(
-  { config, state, member, clock, logger, metrics }: MemberBase,
+  { config, state, member, engines, client, clock, logger, metrics }: MemberBase,
   { transport }: PeerLinks,
   leader: LeaderClient,
 ): MemberChanges {
@@ -97,10 +99,13 @@ function memberChanges(
     members: () => state.membership.members(),
     isStrict: config.strictReconfigCheck,
     addsAsLearner: config.addsAsLearner,
+    checksLearnersAsVoters: config.isCalledEtcd,
     clock,
     logger,
     activeSinceMs: (id) => transport.activeSinceMs(id),
     promoted: promotions(metrics),
-    promoteAtLeader: (id) => leader.promote(id),
+    promoteAtLeader: (id, token) => leader.promote(id, token),
+    isAuthEnabled: () => engines.auth.isEnabled,
+    readsLinearizably: ({ peerUrls }) => readsLinearizably(client, peerUrls),
   });
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { siBytes } from "./logs/quota-log.ts";
 import { sizeFields } from "./logs/store-log.ts";
 
 const CALLER = "embed/start-defragment.ts";

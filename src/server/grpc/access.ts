@@ -152,7 +152,8 @@ export class Access {
   }
 }
 
-function tokenOf({ metadata }: CallIdentity): string | undefined {
+/** The token that a call presents, without the prefix of HTTP. */
+export function tokenOf({ metadata }: CallIdentity): string | undefined {
   for (const name of TOKEN_HEADERS) {
     const value = metadata.get(name);
     if (value === undefined) continue;

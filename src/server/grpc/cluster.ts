@@ -20,6 +20,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Member } from "../../core/membership/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { ReplicaHandle } from "../replica/index.ts";
+import { tokenOf } from "./access.ts";
 import { refusalStatus } from "./error-status.ts";
 import { failing } from "./failed-work.ts";
 import type { MemberChanges, MembersOutcome } from "./member-changes.ts";
@@ -93,7 +94,7 @@ export class ClusterService {
 
   readonly #memberPromote = (call: UnaryCall, message: Uint8Array): void => {
     const { ID } = MemberPromoteRequest.decode(message);
-    const change = this.#options.changes.promote(ID);
+    const change = this.#options.changes.promote(ID, tokenOf(call));
     this.#answer(call, change, (answer) => MemberPromoteResponse.encode(answer));
   };
 

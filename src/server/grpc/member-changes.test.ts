@@ -15,7 +15,7 @@ type State = "healthy" | "young" | "gone" | "unstarted";
 const sinceMs = { healthy: HEALTHY_SINCE_MS, young: NOW_MS - 100, gone: undefined } as const;
 
 /** Member 1 of a cluster whose other voters are in these states. */
-function changesOf(others: readonly State[], addsAsLearner = false): MemberChanges {
+function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = false): MemberChanges {
   const states = new Map(others.map((state, at) => [BigInt(at + 2), state]));
   const members: Member[] = [1n, ...states.keys()].map((id) => ({
     id,
@@ -43,6 +43,9 @@ function changesOf(others: readonly State[], addsAsLearner = false): MemberChang
     members: () => members,
     isStrict: true,
     addsAsLearner,
+    checksLearnersAsVoters: isEtcd,
+    isAuthEnabled: () => false,
+    readsLinearizably: async () => false,
     clock: { monotonicMs: () => NOW_MS, unixMs: () => NOW_MS },
     logger: silentLogger,
     activeSinceMs: (id) => {
@@ -65,7 +68,7 @@ test.each<[readonly State[], { learner?: object; voter?: object; removal?: objec
   [["gone", "gone"], { learner: unhealthy, voter: unhealthy }],
   [["unstarted"], { learner: unhealthy, voter: tooFew }],
   [["healthy", "unstarted"], { voter: tooFew, removal: tooFew }],
-  [["healthy", "healthy", "unstarted"], { voter: unhealthy }],
+  [["healthy", "healthy", "unstarted"], { removal: tooFew }],
 ])("beside voters that are %o, refused is %o", async (others, expected) => {
   const changes = changesOf(others);
   const urls = ["http://127.0.0.1:9"];
@@ -90,4 +93,18 @@ test("new voters join as learners, one after the other, also while a member is g
   const members = outcome.kind === "members" ? outcome.members : [];
   expect(members.find(({ id }) => id === outcome.id)).toMatchObject({ isLearner: true, name: "" });
   expect(await changes.add(["http://127.0.0.1:10"], false)).toMatchObject({ error: unhealthy });
+});
+
+test.each<[readonly State[], boolean]>([
+  [[], true],
+  [["gone"], false],
+  [["healthy", "gone"], false],
+  [["healthy", "healthy", "gone"], true],
+  [["healthy", "healthy", "healthy", "gone"], true],
+  [["healthy", "healthy", "gone", "gone"], false],
+])("called etcd, with other voters %o, adding is allowed: %s", async (others, isAllowed) => {
+  for (const isLearner of [true, false]) {
+    const outcome = await changesOf(others, false, true).add(["http://127.0.0.1:9"], isLearner);
+    expect(outcome).toMatchObject(isAllowed ? { kind: "members" } : { error: unhealthy });
+  }
 });

@@ -8,6 +8,7 @@ import { sha1 } from "../../base/sha1.ts";
 import { parseMemberUrls } from "../../cluster-urls/index.ts";
 import {
   addedMemberId,
+  changedId,
   type FollowedLog,
   futureVoterId,
   isFutureVoter,
@@ -49,6 +50,8 @@ export interface MemberChangesDependencies {
   readonly isStrict: boolean;
   /** Whether a new voter joins as a learner, and gets its vote when it has caught up. */
   readonly addsAsLearner: boolean;
+  /** Whether adding a learner needs as many healthy voters as adding a voter, as in etcd. */
+  readonly checksLearnersAsVoters: boolean;
   readonly clock: Clock;
   readonly logger: Logger;
   /** Since when another member is reachable, monotonic; undefined if it is not. */
@@ -56,7 +59,10 @@ export interface MemberChangesDependencies {
   /** Called with the outcome of a promotion that this member has decided. */
   readonly promoted: (outcome: MembersOutcome) => void;
   /** Asks the leader to promote a learner. */
-  readonly promoteAtLeader: (id: bigint) => Promise<MembersOutcome>;
+  readonly promoteAtLeader: (id: bigint, token: string | undefined) => Promise<MembersOutcome>;
+  readonly isAuthEnabled: () => boolean;
+  /** Whether another member completes a linearizable read now. */
+  readonly readsLinearizably: (member: Member) => Promise<boolean>;
 }
 
 function refused(error: RpcError): MembersOutcome {
@@ -84,7 +90,7 @@ export class MemberChanges {
     const peerUrls = urls.urls.map(({ text }) => text);
     const nowSeconds = Math.floor(this.#dependencies.clock.unixMs() / 1000);
     const id = (isFuture ? futureVoterId : addedMemberId)(peerUrls, nowSeconds, sha1);
-    if (error !== undefined) return this.#reject("rejecting member add request", id, error);
+    if (error !== undefined) return this.#reject("add", id, error);
     const member = { id, peerUrls, name: "", clientUrls: [], isLearner: joinsAsLearner };
     return { ...(await this.#propose({ kind: "add", member })), id };
   }
@@ -92,12 +98,18 @@ export class MemberChanges {
   async remove(id: bigint): Promise<MembersOutcome> {
     const error = this.#checkRemoving(id);
     if (error === undefined) return this.#propose({ kind: "remove", id });
-    return this.#reject("rejecting member remove request", id, error);
+    return this.#reject("remove", id, error);
   }
 
   /** Logs why a change would endanger the majority, since the error does not say it. */
-  #reject(message: string, id: bigint, error: RpcError): MembersOutcome {
-    this.#dependencies.logger.log("warn", CALLER, message, {
+  #reject(change: "add" | "remove", id: bigint, error: RpcError): MembersOutcome {
+    const peers = change === "add" ? "majority" : "all";
+    const cause =
+      error === rpcErrors.unhealthy
+        ? `local member has not been connected to ${peers} peers, reconfigure breaks active quorum`
+        : "not enough healthy members";
+    this.#dependencies.logger.log("warn", CALLER, `rejecting member ${change} request; ${cause}`, {
+      "local-member-id": this.#dependencies.replica.memberId.toString(16),
       "requested-member-id": id.toString(16),
       "healthy-voters": this.#healthyOf(this.#voters()).length,
       voters: this.#voters().length,
@@ -116,9 +128,14 @@ export class MemberChanges {
     return this.#propose({ kind: "update", id, peerUrls: urls.urls.map(({ text }) => text) });
   }
 
-  /** Promotes a learner through the leader, which alone knows the learner's progress. */
-  async promote(id: bigint): Promise<MembersOutcome> {
-    return (await this.promoteHere(id)) ?? this.#dependencies.promoteAtLeader(id);
+  /**
+   * Promotes a learner for an authorized caller. The leader alone knows the learner's progress, and
+   * checks the token again. A caller that is known by its certificate has no token to forward.
+   */
+  async promote(id: bigint, token?: string): Promise<MembersOutcome> {
+    const { isAuthEnabled, promoteAtLeader } = this.#dependencies;
+    if (token === undefined && isAuthEnabled()) return this.promoteCaughtUp(id);
+    return (await this.promoteHere(id)) ?? promoteAtLeader(id, token);
   }
 
   /** The same, if this member leads. */
@@ -131,15 +148,28 @@ export class MemberChanges {
   }
 
   /**
-   * Gives this member, a learner, its vote when a read that the leader confirms shows that it has all
-   * entries. An etcd that leads a cluster with users takes no such wish from another member.
+   * Promotes a learner without the leader's peer route, which needs a token: a learner that completes
+   * a linearizable read has every committed entry. Only for changes that are already authorized.
    */
-  async promoteSelf(): Promise<MembersOutcome> {
-    const { replica } = this.#dependencies;
-    const { promise, resolve } = Promise.withResolvers<boolean>();
-    replica.read({ serve: () => resolve(true), unserved: () => resolve(false) });
-    if (!(await promise)) return refused(rpcErrors.learnerNotReady);
-    return this.#giveVote(replica.memberId);
+  async promoteCaughtUp(id: bigint): Promise<MembersOutcome> {
+    const { replica, members, activeSinceMs, readsLinearizably } = this.#dependencies;
+    const here = await this.promoteHere(id);
+    if (here !== undefined) return here;
+    const unread = await new Promise<RpcError | undefined>((resolve) => {
+      replica.read({
+        serve: () => resolve(undefined),
+        unserved: (reason) => resolve(refusalStatus[reason]),
+      });
+    });
+    if (unread !== undefined) return refused(unread);
+    const member = members().find((each) => each.id === id);
+    if (member === undefined) return refused(rpcErrors.memberNotFound);
+    if (!member.isLearner) return refused(rpcErrors.memberNotLearner);
+    // Raft's streams check the member ID: without one, another member may be serving that URL.
+    const hasCaughtUp =
+      id === replica.memberId ||
+      (activeSinceMs(id) !== undefined && (await readsLinearizably(member)));
+    return hasCaughtUp ? this.#giveVote(id) : refused(rpcErrors.learnerNotReady);
   }
 
   async #promote(id: bigint): Promise<MembersOutcome> {
@@ -158,12 +188,18 @@ export class MemberChanges {
   }
 
   #propose(change: MemberChange): Promise<MembersOutcome> {
-    const { replica } = this.#dependencies;
+    const { replica, logger } = this.#dependencies;
     return new Promise((resolve) => {
       replica.propose(replica.prepareChange(change), {
         applied: (result) => {
-          if (result.kind === "members") resolve(result);
-          else if (result.kind === "membersRefused")
+          if (result.kind === "members") {
+            logger.log("info", CALLER, "applied a configuration change through raft", {
+              "local-member-id": replica.memberId.toString(16),
+              "raft-conf-change": confChangeName(change),
+              "raft-conf-change-node-id": changedId(change).toString(16),
+            });
+            resolve(result);
+          } else if (result.kind === "membersRefused")
             resolve(refused(refusedChange[result.refusal]));
         },
         unserved: (reason) => resolve(refused(refusalStatus[reason])),
@@ -199,18 +235,15 @@ export class MemberChanges {
   }
 
   #checkAdding(isLearner: boolean): RpcError | undefined {
-    if (!this.#dependencies.isStrict) return undefined;
+    const { isStrict, checksLearnersAsVoters } = this.#dependencies;
     const voters = this.#voters();
-    const healthy = this.#healthyOf(voters).length;
-    // A learner changes no majority, and may be there to replace the member that is missing.
-    if (isLearner) return healthy < majorityOf(voters.length) ? rpcErrors.unhealthy : undefined;
-    const started = startedOf(voters);
     // A cluster of one may grow: the second member cannot have started before it is added.
-    const isFirst = voters.length === 1 && started === 1;
-    if (!isFirst && started < majorityOf(voters.length + 1)) {
-      return rpcErrors.memberNotEnoughStarted;
-    }
-    return healthy < voters.length ? rpcErrors.unhealthy : undefined;
+    if (!isStrict || (voters.length === 1 && startedOf(voters) === 1)) return undefined;
+    const quorumAfter = majorityOf(voters.length + 1);
+    if (!isLearner && startedOf(voters) < quorumAfter) return rpcErrors.memberNotEnoughStarted;
+    // A learner changes no quorum, and may be there to replace the member that is missing.
+    const needed = isLearner && !checksLearnersAsVoters ? majorityOf(voters.length) : quorumAfter;
+    return this.#healthyOf(voters).length < needed ? rpcErrors.unhealthy : undefined;
   }
 
   #checkRemoving(id: bigint): RpcError | undefined {
@@ -226,6 +259,12 @@ export class MemberChanges {
     const left = this.#healthyOf(voters).length - 1;
     return left < majorityOf(voters.length - 1) ? rpcErrors.unhealthy : undefined;
   }
+}
+
+function confChangeName(change: MemberChange): string {
+  if (change.kind === "add" && change.member.isLearner) return "ConfChangeAddLearnerNode";
+  const names = { add: "Add", promote: "Add", remove: "Remove", update: "Update" };
+  return `ConfChange${names[change.kind]}Node`;
 }
 
 /** Members that have published their names, which is the first thing a member does. */

@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { SnapshotResponse } from "../../api/gen/etcdserverpb.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
 import type { StreamCall, StreamListener } from "../h2/index.ts";
 import { type DatabaseStream, SNAPSHOTS_MAX, SnapshotService } from "./snapshot.ts";
 
@@ -96,6 +97,7 @@ function run(next?: (asked: number) => void): Fixture {
   const service = new SnapshotService({
     clock,
     delay: clock.delay,
+    logger: silentLogger,
     open: () => Promise.resolve(database),
     version: () => "3.7.0",
     failed: (error) => failures.push(error.message),
@@ -152,6 +154,7 @@ test("a further client waits until one has taken nothing for a while, which is e
   const service = new SnapshotService({
     clock,
     delay: clock.delay,
+    logger: silentLogger,
     open: async () => {
       open++;
       return {

@@ -3,10 +3,14 @@
 import { SnapshotRequest, SnapshotResponse } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { durationText } from "../../base/duration-text.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import type { StreamCall, StreamListener } from "../h2/index.ts";
 import { singleRequest } from "./single-request.ts";
 
+const CALLER = "grpc/snapshot.ts";
 /** Concurrent snapshots; each takes its size on the disk. */
 export const SNAPSHOTS_MAX = 4;
 /** Clients that wait for one of them to end; further ones are refused. */
@@ -42,6 +46,7 @@ export interface SnapshotOptions {
   /** Empty until the cluster version is decided. */
   readonly version: () => string;
   readonly failed: (error: Error) => void;
+  readonly logger: Logger;
 }
 
 /** `etcdserverpb.Maintenance/Snapshot`: the state as a database of etcd, and its SHA-256. */
@@ -127,7 +132,16 @@ export class SnapshotService {
 
   async #send(reader: Reader, database: DatabaseStream): Promise<void> {
     const { call } = reader;
+    const { clock, logger } = this.#options;
     const version = this.#options.version();
+    const beganMs = clock.monotonicMs();
+    const { sizeBytes } = database;
+    const fields = {
+      "total-bytes": sizeBytes,
+      size: siBytes(sizeBytes),
+      "storage-version": version,
+    };
+    logger.log("info", CALLER, "sending database snapshot to client", fields);
     const tail = SnapshotResponse.encode({ version });
     let remainingBytes = database.sizeBytes;
     while (!call.ended) {
@@ -136,6 +150,11 @@ export class SnapshotService {
       if (chunk.kind === "end") {
         call.write(SnapshotResponse.encode({ blob: chunk.hash, version }));
         call.end();
+        const took = durationText(clock.monotonicMs() - beganMs);
+        logger.log("info", CALLER, "successfully sent database snapshot to client", {
+          ...fields,
+          took,
+        });
         return;
       }
       const messages: Uint8Array[][] = [];

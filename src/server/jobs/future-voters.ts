@@ -34,7 +34,7 @@ export interface FutureVotersOptions {
 
 /**
  * Gives new voters their vote when they have caught up, and removes those that nobody starts. The
- * leader does so. The others ask it now and then, since it may be an etcd, which does not do it by
+ * leader does so. The others try later, since the leader may be an etcd, which does not do it by
  * itself.
  */
 export class FutureVoters {

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { useSrvRecords } from "../../../test/harness/srv-records.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { loadServerConfig, type ServerConfig } from "../config/index.ts";
-import { foundingMembers, joinedCluster } from "./founding.ts";
+import { beginningOf, foundingMembers, joinedCluster } from "./founding.ts";
 import { PeerClient } from "./index.ts";
 import { besideMember } from "./testing/beside-member.ts";
 
@@ -84,5 +85,35 @@ test("a member that joins may spell its address in another way than the cluster"
     const config = configOf(...own, "--initial-cluster-state=existing", list);
     const { identity } = await joinedCluster(new PeerClient(), config, silentLogger);
     expect(identity.memberId).toBe(2n);
+  });
+});
+
+test("a member joins a cluster whose responses take over a second", async () => {
+  const answers = { "/members": members, "/version": versionAnswer("3.7.0") };
+  const join = async (url: string): Promise<void> => {
+    const config = configOf(...own, `--initial-cluster=m1=${PEER},m2=${url}`);
+    expect((await joinedCluster(new PeerClient(), config, silentLogger)).identity.memberId).toBe(
+      2n,
+    );
+  };
+  await besideMember(answers, join, 1100);
+});
+
+const publish = useSrvRecords();
+
+test("a member finds the cluster that it joins in SRV records", async () => {
+  const named = members.replaceAll("127.0.0.1", "localhost");
+  const answers = { "/members": named, "/version": versionAnswer("3.7.0") };
+  await besideMember(answers, async (url) => {
+    publish("_etcd-server._tcp.etcd.test", 7001, Number(new URL(url).port));
+    const config = configOf(
+      "--name=m1",
+      "--initial-advertise-peer-urls=http://localhost:7001",
+      "--discovery-srv=etcd.test",
+      "--initial-cluster-state=existing",
+    );
+    const beginning = beginningOf(new PeerClient(), config, silentLogger);
+    const joined = beginning.kind === "join" ? await beginning.joining() : undefined;
+    expect(joined?.identity.memberId).toBe(2n);
   });
 });

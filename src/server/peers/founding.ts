@@ -24,12 +24,12 @@ import {
   fetchCluster,
   fetchIsDowngrading,
   fetchVersions,
+  LONG_TIMEOUT_MS,
   type RemoteCluster,
+  SHORT_TIMEOUT_MS,
 } from "./remote-cluster.ts";
 
 const CALLER = "peers/founding.ts";
-/** How long another member may take to answer before this one has a log, as in etcd. */
-const BOOTSTRAP_TIMEOUT_MS = 1000;
 
 /** A cluster that cannot be founded or joined; the message is etcd's where etcd has one. */
 export class FoundingError extends Error {
@@ -55,7 +55,8 @@ export async function checkedInitialCluster(
 /** How a member without a log begins: it founds a cluster, or joins the one it was added to. */
 export function beginningOf(client: PeerClient, config: ServerConfig, logger: Logger): Beginning {
   if (config.initialClusterState === "existing") {
-    return { kind: "join", joining: () => joinedCluster(client, config, logger) };
+    const joining = async () => joinedCluster(client, await withSrvMembers(config, logger), logger);
+    return { kind: "join", joining };
   }
   const founding = async (): Promise<FoundingOptions> => {
     const found = await discovered(config, logger);
@@ -65,13 +66,17 @@ export function beginningOf(client: PeerClient, config: ServerConfig, logger: Lo
   return { kind: "found", founding };
 }
 
+/** SRV records list a running cluster too; a registry only serves its bootstrap. */
+async function withSrvMembers(config: ServerConfig, logger: Logger): Promise<ServerConfig> {
+  const { discovery } = config;
+  if (discovery?.kind !== "dns") return config;
+  return { ...config, initialCluster: await dnsMembers(discovery, config, logger) };
+}
+
 /** The configuration with the members that discovery has found, if it is used. */
 async function discovered(config: ServerConfig, logger: Logger): Promise<ServerConfig> {
   const { discovery, name, advertisePeerUrls } = config;
-  if (discovery === undefined) return config;
-  if (discovery.kind === "dns") {
-    return { ...config, initialCluster: await dnsMembers(discovery, config, logger) };
-  }
+  if (discovery === undefined || discovery.kind === "dns") return withSrvMembers(config, logger);
   const peerUrls = advertisePeerUrls.map(({ text }) => text);
   const { token } = discovery;
   const { memberId: id } = foundCluster([{ name, peerUrls }], name, token).identity;
@@ -95,7 +100,7 @@ export async function foundingMembers(
     peerUrls: urls.map((url) => url.text),
   }));
   const { memberId } = foundCluster(members, config.name, config.initialClusterToken).identity;
-  const known = await askOthers(client, othersIn(configured, config.name), logger, "debug");
+  const known = await askOthers(client, othersIn(configured, config.name), logger, "bootstrap");
   const own = known?.members.find(({ id }) => id === memberId);
   if (own !== undefined && own.clientUrls.length > 0) {
     throw new FoundingError(
@@ -108,8 +113,7 @@ export async function foundingMembers(
 
 /** The other members that the configuration names, or discovery by DNS. */
 export async function namedOthers(config: ServerConfig, logger: Logger): Promise<InitialMember[]> {
-  const isInDns = config.discovery?.kind === "dns";
-  const { name, initialCluster } = isInDns ? await discovered(config, logger) : config;
+  const { name, initialCluster } = await withSrvMembers(config, logger);
   const parsed = parseInitialCluster(initialCluster);
   if (!parsed.ok) throw new FoundingError(parsed.error);
   return othersIn(parsed.members, name);
@@ -129,7 +133,7 @@ export async function joinedCluster(
 ): Promise<Joining> {
   const addressOf = loggedLookup(logger);
   const configured = await checkedInitialCluster(config, addressOf);
-  const cluster = await askOthers(client, othersIn(configured, config.name), logger, "warn");
+  const cluster = await askOthers(client, othersIn(configured, config.name), logger, "join");
   if (cluster === undefined) {
     throw new FoundingError(
       "cannot fetch cluster info from peer urls: could not retrieve cluster information from the " +
@@ -154,11 +158,18 @@ export async function joinProblem(
   client: PeerClient,
   others: readonly Member[],
 ): Promise<string | undefined> {
-  const answers = others.map(async ({ peerUrls }) => {
-    const versions = fetchVersions(client, peerUrls);
-    return { isDowngrading: await fetchIsDowngrading(client, peerUrls), versions: await versions };
-  });
-  const all = await Promise.all(answers);
+  const askAll = (timeoutMs: number) =>
+    Promise.all(
+      others.map(async ({ peerUrls }) => {
+        const versions = fetchVersions(client, peerUrls, timeoutMs);
+        const isDowngrading = await fetchIsDowngrading(client, peerUrls, timeoutMs);
+        return { isDowngrading, versions: await versions };
+      }),
+    );
+  const quick = await askAll(SHORT_TIMEOUT_MS);
+  // One response is enough; with none, the network or DNS is slow.
+  const isSlow = quick.every(({ versions }) => versions === undefined);
+  const all = isSlow ? await askAll(LONG_TIMEOUT_MS) : quick;
   const told = all.flatMap(({ versions }) => versions?.cluster ?? []);
   return refusedJoin(
     told,
@@ -220,10 +231,13 @@ function askOthers(
   client: PeerClient,
   others: readonly InitialMember[],
   logger: Logger,
-  level: "debug" | "warn",
+  purpose: "bootstrap" | "join",
 ): Promise<RemoteCluster | undefined> {
   const urls = others.flatMap(({ peerUrls }) => peerUrls);
-  return fetchCluster(client, urls, BOOTSTRAP_TIMEOUT_MS, (address, error) =>
+  // At a bootstrap the others usually do not respond yet; a join fails without a response.
+  const level = purpose === "join" ? "warn" : "debug";
+  const timeoutMs = purpose === "join" ? LONG_TIMEOUT_MS : SHORT_TIMEOUT_MS;
+  return fetchCluster(client, urls, timeoutMs, (address, error) =>
     logger.log(level, CALLER, "failed to get cluster response", { address, error }),
   );
 }

@@ -7,6 +7,7 @@ import { FrameDecoder, plain, type StreamKind } from "./frames.ts";
 import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
 import type { PeerStatus } from "./peer-status.ts";
+import type { StreamLog } from "./stream-log.ts";
 import { PeerRefusedError } from "./unreached-reason.ts";
 
 /** Interval between attempts to open a stream. */
@@ -33,12 +34,14 @@ export interface IncomingStreamOptions {
 export class IncomingStream {
   readonly #kind: StreamKind;
   readonly #options: IncomingStreamOptions;
+  readonly #log: StreamLog;
   #dials = 0;
   #request: ClientRequest | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
 
-  constructor(kind: StreamKind, options: IncomingStreamOptions) {
+  constructor(kind: StreamKind, options: IncomingStreamOptions, log: StreamLog) {
+    this.#log = log;
     this.#kind = kind;
     this.#options = options;
     this.#dial();
@@ -74,6 +77,7 @@ export class IncomingStream {
   #read(response: IncomingMessage): void {
     const { status, received, peerId, own } = this.#options;
     status.activate();
+    this.#log("established");
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, this.#options.receive);
     response.on("data", (chunk: Buffer) => {
@@ -89,7 +93,9 @@ export class IncomingStream {
     });
     response.on("error", () => {});
     response.once("close", () => {
-      this.#failed("read", response.errored ?? new Error("the peer closed the stream"));
+      const error = response.errored ?? new Error("the peer closed the stream");
+      if (!this.#isStopped) this.#log("lost", error.message);
+      this.#failed("read", error);
     });
   }
 

@@ -62,17 +62,19 @@ export class LeaderClient implements LeaderLeases {
     });
   }
 
-  promote(id: bigint): Promise<MembersOutcome> {
-    return this.#ask({ path: `${PROMOTE_PATH}${id}` }, promotionOutcome);
+  /** `token` is the caller's, which the leader checks. */
+  promote(id: bigint, token: string | undefined): Promise<MembersOutcome> {
+    const headers = token === undefined ? {} : { Authorization: token };
+    return this.#ask({ path: `${PROMOTE_PATH}${id}`, headers }, promotionOutcome);
   }
 
   /** `read` returns undefined for what no leader answers; it may throw. */
   async #ask<T>(
-    question: Pick<PeerRequest, "path" | "body">,
+    question: Pick<PeerRequest, "path" | "body" | "headers">,
     read: (response: PeerAnswer) => T | undefined,
   ): Promise<T | Refused> {
     const { client, leaderUrls, whenLed, timeoutMs } = this.#options;
-    const headers = { "Content-Type": "application/protobuf" };
+    const headers = { "Content-Type": "application/protobuf", ...question.headers };
     const deadlineMs = performance.now() + timeoutMs;
     for (;;) {
       const urls = leaderUrls();

@@ -3,6 +3,7 @@
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { frameHead, linkHeartbeats, type StreamKind } from "./frames.ts";
+import type { StreamLog } from "./stream-log.ts";
 
 /** Maximum size of data that waits for a slow peer; more is dropped, and raft sends it again. */
 export const STREAM_BYTES_MAX = 64 * 1024 * 1024;
@@ -20,22 +21,25 @@ const CHUNK_MORE_BYTES = 12;
  */
 export class OutgoingStream {
   readonly #kind: StreamKind;
+  readonly #log: StreamLog;
   #response: ServerResponse | undefined;
   #socket: Socket | undefined;
 
-  constructor(kind: StreamKind) {
+  constructor(kind: StreamKind, log: StreamLog) {
+    this.#log = log;
     this.#kind = kind;
   }
 
   /** Takes over the answer to a peer's request, whose header was sent; an older stream ends. */
   attach(response: ServerResponse): void {
-    this.close();
+    this.close("closed");
     const { socket } = response;
     if (socket === null || socket.destroyed) return;
     this.#response = response;
     this.#socket = socket;
+    this.#log("established");
     response.once("close", () => {
-      if (this.#response === response) this.close();
+      if (this.#response === response) this.close("closed");
     });
   }
 
@@ -67,7 +71,8 @@ export class OutgoingStream {
     this.#socket?.uncork();
   }
 
-  close(): void {
+  close(event: "closed" | "stopped"): void {
+    if (this.#response !== undefined) this.#log(event);
     this.#response?.destroy();
     this.#response = undefined;
     this.#socket = undefined;

@@ -8,6 +8,7 @@ import type { ClusterMembership } from "../../core/membership/index.ts";
 import type { Message } from "../../core/raft/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
+  type Access,
   type HashJobs,
   type LeaseRenewals,
   type MemberChanges,
@@ -44,6 +45,7 @@ export interface PeerPortOptions {
   readonly renewals: LeaseRenewals;
   readonly hashes: HashJobs;
   readonly changes: MemberChanges;
+  readonly access: Access;
   /** When this member began its last backup; undefined if it makes none. */
   readonly lastBackupMs: () => number | undefined;
   readonly clock: Clock;
@@ -75,7 +77,7 @@ export class PeerPort {
       [PROBING_PATH, probingRoute(() => clock.unixMs())],
       ["/members", membersRoute(own, () => membership.members())],
       ["/members/hashkv", hashRoute(own, loop, options.hashes)],
-      [PROMOTE_PATH, promoteRoute(own, promoteHere)],
+      [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
       [BACKUP_PATH, backupRoute(options.lastBackupMs)],
       [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
       ["/version", createVersionEndpoint(options.health)],

@@ -6,6 +6,7 @@ import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
 import { Posts, type PostsOptions } from "./posts.ts";
 import { Prober, type ProberOptions } from "./prober.ts";
+import { streamLog } from "./stream-log.ts";
 
 export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly status: PeerStatus;
@@ -21,8 +22,8 @@ export interface PeerOptions extends PostsOptions, ProberOptions {
  */
 export class Peer {
   readonly status: PeerStatus;
-  readonly appends = new OutgoingStream("msgapp");
-  readonly messages = new OutgoingStream("message");
+  readonly appends: OutgoingStream;
+  readonly messages: OutgoingStream;
   readonly #options: PeerOptions;
   readonly #posts: Posts;
   readonly #incoming: readonly IncomingStream[];
@@ -31,10 +32,12 @@ export class Peer {
   constructor(options: PeerOptions) {
     this.#options = options;
     this.status = options.status;
+    this.appends = new OutgoingStream("msgapp", streamLog(options, "writer", "msgapp"));
+    this.messages = new OutgoingStream("message", streamLog(options, "writer", "message"));
     this.#posts = new Posts(options);
     this.#incoming = [
-      new IncomingStream("message", options),
-      new IncomingStream("msgapp", options),
+      new IncomingStream("message", options, streamLog(options, "reader", "message")),
+      new IncomingStream("msgapp", options, streamLog(options, "reader", "msgapp")),
     ];
     this.#prober = new Prober(options);
   }
@@ -65,8 +68,8 @@ export class Peer {
 
   stop(): void {
     for (const stream of this.#incoming) stream.stop();
-    this.appends.close();
-    this.messages.close();
+    this.appends.close("stopped");
+    this.messages.close("stopped");
     this.#posts.stop();
     this.#prober.stop();
   }

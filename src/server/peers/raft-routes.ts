@@ -103,7 +103,10 @@ export class RaftRoutes {
     if (!isStreamKind(kind)) return respondError(response, 404, "invalid path");
     const id = parseHexId(from);
     if (id === undefined) return respondError(response, 404, "invalid from");
-    if (isRemoved(id)) return respondError(response, 410, "removed member");
+    if (isRemoved(id)) {
+      this.#tellRemoved(id);
+      return respondError(response, 410, "removed member");
+    }
     if (!transport.isPeer(id)) return respondError(response, 404, "error sender not found");
     if (addresseeOf(request.headers) !== hexId(transport.own.memberId)) {
       return respondError(response, 412, "to field mismatch");
@@ -129,15 +132,30 @@ export class RaftRoutes {
     return true;
   }
 
+  #tellRemoved(id: bigint): void {
+    if (!this.#isNew(`removed ${id}`)) return;
+    const { logger, transport } = this.#options;
+    const own = hexId(transport.own.memberId);
+    logger.log("warn", CALLER, "rejected stream from remote peer because it was removed", {
+      "local-member-id": own,
+      "remote-peer-id-stream-handler": own,
+      "remote-peer-id-from": hexId(id),
+    });
+  }
+
+  #isNew(stranger: string): boolean {
+    if (this.#strangers.has(stranger) || this.#strangers.size >= STRANGERS_MAX) return false;
+    this.#strangers.add(stranger);
+    return true;
+  }
+
   /** Strangers try again for ever: each is told once. */
   #tellRefusal(
     { headers, socket }: IncomingMessage,
     { id, peerUrls }: Sender,
     refusal: PeerRefusal,
   ) {
-    const stranger = `${refusal.text} ${id}`;
-    if (this.#strangers.has(stranger) || this.#strangers.size >= STRANGERS_MAX) return;
-    this.#strangers.add(stranger);
+    if (!this.#isNew(`${refusal.text} ${id}`)) return;
     this.#options.logger.log("warn", CALLER, `refused a member: ${refusal.text}`, {
       "remote-peer-id": id === undefined ? "" : hexId(id),
       "remote-peer-urls": peerUrls,

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { setMaxListeners } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
+import { errorText } from "../../base/error-text.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
+import { remoteRejection } from "../tls/index.ts";
 import { CLUSTER_ID_HEADER, hexId, parseHexId } from "./headers.ts";
 import { BACKUP_PATH, DOWNGRADE_PATH } from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
@@ -12,9 +16,12 @@ export interface RemoteCluster {
   readonly members: readonly Member[];
 }
 
+/** How long a slow member delays the request to the next one. */
+const STAGGER_MS = 1000;
+
 /**
- * Asks members for the member list, one after another until one answers. Undefined if none does;
- * `told` is called with the error of each.
+ * Requests the member list from one member after another, and returns the first response; undefined
+ * if there is none. `told` is called with the error of each.
  */
 export async function fetchCluster(
   client: PeerClient,
@@ -22,18 +29,32 @@ export async function fetchCluster(
   timeoutMs: number,
   told: (url: string, problem: string) => void,
 ): Promise<RemoteCluster | undefined> {
-  for (const url of urls) {
+  const done = new AbortController();
+  const { signal } = done;
+  let found: RemoteCluster | undefined;
+  const attempt = async (url: string): Promise<void> => {
     try {
-      const answer = await client.ask({ url, path: "/members", method: "GET", timeoutMs });
+      const answer = await client.ask({ url, path: "/members", method: "GET", timeoutMs, signal });
       if (answer.status !== 200) throw new Error(`it responded with status ${answer.status}`);
       const clusterId = parseHexId(headerOf(answer.headers));
       if (clusterId === undefined) throw new Error("its response has no cluster ID");
-      return { clusterId, members: decodeMembers(answer.body.toString()) };
+      found ??= { clusterId, members: decodeMembers(answer.body.toString()) };
+      done.abort();
     } catch (error) {
-      told(url, error instanceof Error ? error.message : String(error));
+      if (!signal.aborted) told(url, remoteRejection(error) ?? errorText(error));
     }
+  };
+  // Each attempt and each delay listens to it.
+  setMaxListeners(2 * urls.length + 1, signal);
+  const attempts: Promise<void>[] = [];
+  for (const url of urls) {
+    if (signal.aborted) break;
+    attempts.push(attempt(url));
+    const staggered = delay(STAGGER_MS, undefined, { signal, ref: false }).catch(() => {});
+    await Promise.race([attempts.at(-1), staggered]);
   }
-  return undefined;
+  await Promise.all(attempts);
+  return found;
 }
 
 function headerOf(headers: NodeJS.Dict<string | string[]>): string | undefined {
@@ -53,8 +74,10 @@ export function decodeMembers(text: string): Member[] {
   });
 }
 
-/** Time limit for a member to answer with its release. */
-const VERSION_TIMEOUT_MS = 1000;
+/** Time limit for requests that something else waits for. */
+export const SHORT_TIMEOUT_MS = 1000;
+/** Time limit for requests that must succeed on a slow network too, as in etcd. */
+export const LONG_TIMEOUT_MS = 10_000;
 
 /**
  * The first answer of a member's URLs that `read` accepts; undefined if there is none. May throw.
@@ -86,8 +109,9 @@ export interface RemoteVersions {
 export function fetchVersions(
   client: PeerClient,
   urls: readonly string[],
+  timeoutMs = LONG_TIMEOUT_MS,
 ): Promise<RemoteVersions | undefined> {
-  return ask(client, urls, { path: "/version", timeoutMs: VERSION_TIMEOUT_MS }, (body) => {
+  return ask(client, urls, { path: "/version", timeoutMs }, (body) => {
     const { etcdserver: server, etcdcluster: cluster } = JSON.parse(body);
     return typeof server === "string" ? { server, cluster: String(cluster) } : undefined;
   });
@@ -98,7 +122,7 @@ export function fetchLastBackup(
   client: PeerClient,
   urls: readonly string[],
 ): Promise<number | undefined> {
-  const question = { path: BACKUP_PATH, timeoutMs: VERSION_TIMEOUT_MS };
+  const question = { path: BACKUP_PATH, timeoutMs: SHORT_TIMEOUT_MS };
   return ask(client, urls, question, (body) => (/^\d+$/.test(body) ? Number(body) : undefined));
 }
 
@@ -106,9 +130,18 @@ export function fetchLastBackup(
 export function fetchIsDowngrading(
   client: PeerClient,
   urls: readonly string[],
+  timeoutMs: number,
 ): Promise<boolean | undefined> {
-  const question = { path: DOWNGRADE_PATH, timeoutMs: VERSION_TIMEOUT_MS };
+  const question = { path: DOWNGRADE_PATH, timeoutMs };
   return ask(client, urls, question, (body) => ({ true: true, false: false })[body.trim()]);
+}
+
+/** Whether a member completes a linearizable read: etcd and etcdx make one for this path. */
+export async function readsLinearizably(
+  client: PeerClient,
+  urls: readonly string[],
+): Promise<boolean> {
+  return (await fetchIsDowngrading(client, urls, LONG_TIMEOUT_MS)) !== undefined;
 }
 
 export interface HashQuestion {

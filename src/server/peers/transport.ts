@@ -2,7 +2,7 @@
 
 import type { ServerResponse } from "node:http";
 import type { Clock } from "../../base/contracts/clock.ts";
-import type { Logger } from "../../base/contracts/logger.ts";
+import type { LogFields, Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { encoded, encodeMessage, type Message, MessageType } from "../../core/raft/index.ts";
 import type { StreamKind } from "./frames.ts";
@@ -88,8 +88,19 @@ export class Transport {
     if (this.#isStopped) return;
     const others = members.filter(({ id }) => id !== this.own.memberId);
     const ids = new Set(others.map(({ id }) => id));
-    for (const id of [...this.#peers.keys()]) if (!ids.has(id)) this.#part(id);
+    for (const id of [...this.#peers.keys()]) {
+      if (ids.has(id)) continue;
+      this.#part(id);
+      this.#log("removed remote peer", { "removed-remote-peer-id": hexId(id) });
+    }
     for (const { id, peerUrls } of others) {
+      if (this.#peers.has(id) && this.urlsOf(id).join() !== peerUrls.join()) {
+        const fields = {
+          "updated-remote-peer-id": hexId(id),
+          "updated-remote-peer-urls": peerUrls,
+        };
+        this.#log("updated remote peer", fields);
+      }
       this.#addresses.set(id, peerUrls);
       this.#forget(id);
       if (!this.#peers.has(id)) this.#add(id);
@@ -184,11 +195,14 @@ export class Transport {
       roundTrip: (milliseconds) => observer.roundTrip(id, milliseconds),
     });
     this.#peers.set(id, peer);
-    logger.log("info", CALLER, "added remote peer", {
-      "local-member-id": hexId(this.own.memberId),
-      "remote-peer-id": hexId(id),
-      "remote-peer-urls": this.urlsOf(id),
-    });
+    const about = { "remote-peer-id": hexId(id) };
+    this.#log("started remote peer", about);
+    this.#log("added remote peer", { ...about, "remote-peer-urls": this.urlsOf(id) });
+  }
+
+  #log(message: string, fields: LogFields): void {
+    const own = { "local-member-id": hexId(this.own.memberId) };
+    this.#options.logger.log("info", CALLER, message, { ...own, ...fields });
   }
 
   #waysOf(id: bigint) {
@@ -220,7 +234,10 @@ export class Transport {
   }
 
   #parted(id: bigint): void {
-    this.#parting.get(id)?.stop();
+    const peer = this.#parting.get(id);
+    if (peer === undefined) return;
+    peer.stop();
+    this.#log("stopped remote peer", { "remote-peer-id": hexId(id) });
     this.#parting.delete(id);
     if (!this.#peers.has(id)) this.#addresses.delete(id);
   }

@@ -186,8 +186,15 @@ export class Member {
 
   /** The log has confirmed a state from a leader: it replaces the current one. */
   async #replaceState({ entries, responses }: AppendEffect, snapshot: Snapshot): Promise<void> {
-    const { state, backend, engines, snapshotFiles, openReceived } = this.#dependencies;
-    const { index } = snapshot.metadata;
+    const { state, backend, engines, snapshotFiles, openReceived, logger } = this.#dependencies;
+    const { index, term } = snapshot.metadata;
+    const fields = () => ({
+      "current-snapshot-index": this.#snapshots.lastIndex,
+      "current-applied-index": backend.boundary.consistentIndex,
+      "incoming-leader-snapshot-index": index,
+      "incoming-leader-snapshot-term": term,
+    });
+    logger.log("info", CALLER, "applying snapshot", fields());
     this.#snapshots.passed(index);
     failpoint("raftBeforeApplySnap");
     await backend.replace(
@@ -196,6 +203,7 @@ export class Member {
     );
     failpoint("raftAfterApplySnap");
     if (this.#isStopped) return;
+    logger.log("info", CALLER, "applied snapshot", fields());
     engines.replica.persisted(entries, responses);
     const held = this.#held ?? [];
     this.#held = undefined;
@@ -307,10 +315,13 @@ export class Member {
     const [from, to] = [memberId.toString(16), target.id.toString(16)];
     const begun = { ...own, "current-leader-member-id": from, "transferee-member-id": to };
     logger.log("info", CALLER, "leadership transfer starting", begun);
+    const { clock } = this.#dependencies;
+    const beganMs = clock.monotonicMs();
     const isDone = await this.loop.transferLeader(target.id, timeoutMs);
     if (isDone) {
       const fields = { ...own, "old-leader-member-id": from, "new-leader-member-id": to };
-      logger.log("info", CALLER, "leadership transfer finished", fields);
+      const took = durationText(clock.monotonicMs() - beganMs);
+      logger.log("info", CALLER, "leadership transfer finished", { ...fields, took });
     } else {
       const error = `${to} did not take over within ${durationText(timeoutMs)}`;
       logger.log("warn", CALLER, "leadership transfer failed", { ...own, error });

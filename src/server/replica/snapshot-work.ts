@@ -73,6 +73,10 @@ export class SnapshotWork {
     const nowMs = this.#dependencies.clock.monotonicMs();
     const isLogLong = this.#dependencies.wal.heldBytes > this.#logBytesMax;
     if (!this.#policy.isDue(appliedIndex, nowMs, isLogLong)) return;
+    this.#dependencies.logger.log("info", CALLER, "triggering snapshot", {
+      "local-member-applied-index": appliedIndex,
+      "local-member-snapshot-index": this.#policy.lastIndex,
+    });
     this.#policy.started(nowMs);
     this.#current = this.#take().catch(this.#dependencies.failed);
   }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { logQuota, siBytes } from "./quota-log.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
+import { logQuota } from "./quota-log.ts";
 
 function said(bytes: number, configured: number): unknown[] {
   const lines: unknown[] = [];

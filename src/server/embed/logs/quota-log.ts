@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../../base/contracts/logger.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 
 const CALLER = "embed/quota-log.ts";
 /** etcd's recommended maximum; a larger quota only causes a warning. */
@@ -23,23 +24,4 @@ export function logQuota(logger: Logger, bytes: number, configuredBytes: number)
   }
   const suffix = configuredBytes === 0 ? " with default value" : "";
   logger.log("info", CALLER, `enabled backend quota${suffix}`, sized);
-}
-
-/**
- * A size in powers of a thousand: one decimal below ten, none from there on,
- * where halves go to the even number, as in Go.
- */
-export function siBytes(bytes: number): string {
-  if (bytes < 10) return `${bytes} B`;
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-  let unit = 0;
-  let size = bytes;
-  while (size >= 1000 && unit < units.length - 1) {
-    size /= 1000;
-    unit++;
-  }
-  const rounded = Math.floor(size * 10 + 0.5) / 10;
-  if (rounded < 10) return `${rounded.toFixed(1)} ${units[unit]}`;
-  const isHalf = rounded % 1 === 0.5;
-  return `${isHalf ? 2 * Math.round(rounded / 2) : Math.round(rounded)} ${units[unit]}`;
 }

@@ -6,12 +6,13 @@ import { join } from "node:path";
 import { ETCD_VERSION, withoutPatch } from "../../../api/versions.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import type { DataPaths, MemberState } from "../../bootstrap/index.ts";
 import { isSecure, type MemberUrl, type ServerConfig, type TlsConfig } from "../../config/index.ts";
 import { hexId } from "../../peers/index.ts";
 import type { Engines } from "../engines.ts";
-import { logQuota, siBytes } from "./quota-log.ts";
+import { logQuota } from "./quota-log.ts";
 import { addressFields, settingsFields, textsOf } from "./settings-log.ts";
 
 const CALLER = "embed/start-log.ts";

@@ -4,10 +4,10 @@
 
 import type { LogFields, Logger } from "../../../base/contracts/logger.ts";
 import { durationText } from "../../../base/duration-text.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import type { Backend } from "../../../core/backend/index.ts";
 import type { MvccStore } from "../../../core/mvcc/index.ts";
 import type { DiskObserver } from "../../replica/index.ts";
-import { siBytes } from "./quota-log.ts";
 
 const CALLER = "embed/store-log.ts";
 

@@ -2,8 +2,10 @@
 
 import type { Disk } from "../../../base/contracts/disk.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
+import { durationText } from "../../../base/duration-text.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import type { Message } from "../../../core/raft/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import { type ArrivingState, receiveStore } from "../../bootstrap/index.ts";
@@ -30,18 +32,28 @@ export class SnapshotReceiver {
   }
 
   /** Resolves when the state is durable; rejects if it is not. */
-  async receive({ from, snapshot }: Message, state: ArrivingState): Promise<void> {
+  async receive({ from, to, snapshot }: Message, state: ArrivingState): Promise<void> {
     invariant(snapshot !== undefined, "a state without its position in the log");
     if (this.#isReceiving) throw new Error("another snapshot is being received");
     this.#isReceiving = true;
     const { disk, paths, logger, observer, appliedIndex } = this.#options;
     const ended = observer.began(from);
     let isDone = false;
-    const fields = { from: hexId(from), "snapshot-index": snapshot.metadata.index };
+    const beganMs = performance.now();
+    const fields = {
+      "local-member-id": hexId(to),
+      "remote-snapshot-sender-id": hexId(from),
+      "incoming-snapshot-index": snapshot.metadata.index,
+    };
     logger.log("info", CALLER, "receiving database snapshot", fields);
     try {
-      const received = await receiveStore(disk, paths, snapshot, state, appliedIndex());
-      logger.log("info", CALLER, "received database snapshot", { ...fields, ...received });
+      const { bytes } = await receiveStore(disk, paths, snapshot, state, appliedIndex());
+      logger.log("info", CALLER, "received and saved database snapshot", {
+        ...fields,
+        "incoming-snapshot-size-bytes": bytes,
+        "incoming-snapshot-size": siBytes(bytes),
+        "download-took": durationText(performance.now() - beganMs),
+      });
       isDone = true;
     } catch (error) {
       const text = "failed to save incoming database snapshot";

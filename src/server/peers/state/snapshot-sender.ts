@@ -5,6 +5,7 @@ import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { pause, type Timers } from "../../../base/contracts/timers.ts";
 import { errorText } from "../../../base/error-text.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import type { Message } from "../../../core/raft/index.ts";
 import type { ExportForm } from "../../../interchange/index.ts";
 import { hexId } from "../headers.ts";
@@ -86,7 +87,9 @@ export class SnapshotSender {
         from: hexId(own.memberId),
         to: hexId(to),
         "snapshot-index": state.snapshot.metadata.index,
+        "remote-peer-id": hexId(to),
         bytes: state.sizeBytes,
+        size: siBytes(state.sizeBytes),
       };
       logger.log("info", CALLER, "sending database snapshot", about);
       const pace = (bytes: number): Promise<void> => this.#pace(bytes);

@@ -7,12 +7,13 @@ import type { AddressInfo } from "node:net";
 export async function besideMember(
   answers: Readonly<Record<string, string>>,
   use: (url: string) => Promise<void>,
+  delayMs = 0,
 ): Promise<void> {
   const server = createServer(({ url = "" }, response) => {
     const { port } = server.address() as AddressInfo;
     const text = answers[url]?.replaceAll("<port>", String(port));
     response.setHeader("X-Etcd-Cluster-ID", "c1");
-    response.writeHead(text === undefined ? 404 : 200).end(text);
+    setTimeout(() => response.writeHead(text === undefined ? 404 : 200).end(text), delayMs);
   });
   await new Promise<void>((resolve) => {
     server.listen(0, "127.0.0.1", resolve);
