@@ -137,14 +137,14 @@ class NodeFile implements DiskFile {
 
   commit(bytes: Uint8Array, position: number, options: CommitOptions): number | Promise<number> {
     const descriptor = this.#open("commit");
-    const { zeros, patienceMs } = options;
+    const { zeros, patienceMs, synced } = options;
     const isDurable = options.isDurable && !this.#neverSyncs;
     this.#thread.use(this);
     const failed = (cause: unknown): never => {
       throw new DiskError(isDurable ? "write and fdatasync" : "write", this.path, cause);
     };
     try {
-      const order = { descriptor, bytes, position, zeros, isDurable };
+      const order = { descriptor, bytes, position, zeros, isDurable, synced };
       const result = this.#thread.run(order, patienceMs);
       if (typeof result === "number") return result;
       this.#inFlight++;

@@ -29,14 +29,14 @@ export type Area = Uint8Array<SharedArrayBuffer>;
 
 export interface WriteDesk {
   readonly words: Int32Array<SharedArrayBuffer>;
-  /** The position to write at; how long the write took, in milliseconds. */
+  /** The position to write at; how long the write and the sync took, in milliseconds. */
   readonly numbers: Float64Array<SharedArrayBuffer>;
 }
 
 export function newDesk(): WriteDesk {
   return {
     words: new Int32Array(new SharedArrayBuffer(64)),
-    numbers: new Float64Array(new SharedArrayBuffer(16)),
+    numbers: new Float64Array(new SharedArrayBuffer(24)),
   };
 }
 

@@ -28,10 +28,13 @@ function write(): void {
   }
   if (zeros > 0) fill(descriptor, position + length, zeros);
   numbers[1] = performance.now() - beganMs;
+  numbers[2] = 0;
   if (words[Word.isDurable] !== 1) return;
+  const syncBeganMs = performance.now();
   failpoint("walBeforeSync");
   fs.fdatasyncSync(descriptor);
   failpoint("walAfterSync");
+  numbers[2] = performance.now() - syncBeganMs;
 }
 
 function fill(descriptor: number, position: number, length: number): void {

@@ -81,3 +81,14 @@ test.each(THREAD_FAULTS)(
     }
   },
 );
+
+test("the duration of a sync is the thread's, without the wait for the event loop", async () => {
+  const { descriptor, thread } = bench();
+  const durations: number[] = [];
+  const synced = (durationMs: number): void => void durations.push(durationMs);
+  const order = { ...rest, descriptor, bytes: Buffer.from("a"), position: 0, synced };
+  await thread.run(order, 0);
+  await thread.run({ ...order, isDurable: false }, 0);
+  expect(durations[0]).toBeGreaterThan(0);
+  expect(durations[1]).toBe(0);
+});

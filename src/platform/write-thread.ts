@@ -21,6 +21,8 @@ export interface WriteOrder {
   readonly zeros: number;
   /** Whether everything written to the file has to be on the disk (fdatasync). */
   readonly isDurable: boolean;
+  /** Gets the duration of the sync, as the thread measured it. */
+  readonly synced?: ((durationMs: number) => void) | undefined;
 }
 
 interface Promised {
@@ -38,6 +40,7 @@ export class WriteThread {
   #area: Area = newArea(AREA_BYTES);
   #worker: Worker | undefined;
   #promised: Promised | undefined;
+  #synced: WriteOrder["synced"];
   #isBusy = false;
   readonly #users = new Set<object>();
   #rest: NodeJS.Timeout | undefined;
@@ -67,6 +70,7 @@ export class WriteThread {
     this.#isBusy = true;
     this.#worker ??= this.#start();
     this.#put(write);
+    this.#synced = write.synced;
     const { words } = this.#desk;
     const before = Atomics.load(words, Word.asked);
     const order = after(before);
@@ -115,7 +119,10 @@ export class WriteThread {
     this.#isBusy = false;
     const { words, numbers } = this.#desk;
     const errorBytes = words[Word.errorBytes] ?? 0;
-    if (errorBytes === 0) return numbers[1] ?? 0;
+    if (errorBytes === 0) {
+      this.#synced?.(numbers[2] ?? 0);
+      return numbers[1] ?? 0;
+    }
     const { code, message } = JSON.parse(Buffer.from(this.#area.slice(0, errorBytes)).toString());
     throw Object.assign(new Error(message), { code });
   }

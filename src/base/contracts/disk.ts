@@ -17,6 +17,8 @@ export interface CommitOptions {
   readonly isDurable: boolean;
   /** How long the caller may be kept waiting, in milliseconds. */
   readonly patienceMs: number;
+  /** Gets the duration of the sync alone: the result arrives later, when the event loop is free. */
+  readonly synced?: ((durationMs: number) => void) | undefined;
 }
 
 /**

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import type { CommitOptions, Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type ConfState, type Entry, type HardState, isEmptyHardState } from "../raft/index.ts";
 import { createLog, type WalCreateOptions, type WalOptions, type WalState } from "./creation.ts";
@@ -165,7 +165,7 @@ export class Wal {
   commit(
     hardState: HardState | undefined,
     entries: readonly Entry[],
-    { isDurable, patienceMs }: { readonly isDurable: boolean; readonly patienceMs: number },
+    { isDurable, patienceMs, synced }: Omit<CommitOptions, "zeros">,
   ): Committed | Promise<Committed> {
     this.#assertUsable();
     this.#encode(hardState, entries);
@@ -176,7 +176,7 @@ export class Wal {
     const zeros = this.#offset > this.#filledBytes ? this.#zerosAhead() : 0;
     this.#syncsInFlight++;
     try {
-      const written = this.#file.commit(batch, position, { zeros, isDurable, patienceMs });
+      const written = this.#file.commit(batch, position, { zeros, isDurable, patienceMs, synced });
       this.#preparer.advance(this.#offset);
       if (typeof written !== "number" || this.#offset >= this.#segmentBytes) {
         return this.#committed(written, bytes);

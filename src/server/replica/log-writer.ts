@@ -181,6 +181,8 @@ export class LogWriter {
     return this.#commit(batch, hardState, entries, { isDurable: true, patienceMs });
   }
 
+  readonly #synced = (durationMs: number): void => this.#observer.synced(durationMs);
+
   /** True if it was done on the spot. */
   #commit(
     batch: readonly AppendEffect[],
@@ -191,16 +193,15 @@ export class LogWriter {
     const startMs = this.#clock.monotonicMs();
     const finish = ({ bytes, writeMs }: Committed): void => {
       this.#observer.wrote(bytes, writeMs);
-      if (options.isDurable) {
-        this.#lastSyncMs = this.#clock.monotonicMs() - startMs - writeMs;
-        this.#observer.synced(this.#lastSyncMs);
-      }
+      if (options.isDurable) this.#lastSyncMs = this.#clock.monotonicMs() - startMs - writeMs;
       failpoint("raftAfterSave");
       this.#complete(batch);
     };
+    const { isDurable, patienceMs } = options;
+    const synced = isDurable ? this.#synced : undefined;
     let committed: Committed | Promise<Committed>;
     try {
-      committed = this.#wal.commit(hardState, entries, options);
+      committed = this.#wal.commit(hardState, entries, { isDurable, patienceMs, synced });
     } catch (error) {
       this.#die(error);
       return false;
