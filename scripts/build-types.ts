@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * Writes the declarations of the package's exports to `dist/types`. The compiler generates one for
+ * Writes the declarations of the package's exports to `dist/types`, for `import` and for `require`.
+ * The compiler generates one for
  * every source file that it reads; those that the exports do not need are removed.
  */
 import { execFileSync } from "node:child_process";
@@ -26,6 +27,7 @@ for (const file of reached) {
     reached.add(join(dirname(file), `${path}.d.ts`));
   // Users' compilers accept only the extension of the built file.
   writeFileSync(file, text.replace(importPath, "$1.js"));
+  writeFileSync(file.replace(/\.d\.ts$/, ".d.cts"), text.replace(importPath, "$1.cjs"));
 }
 for (const name of globSync("**/*.d.ts", { cwd: types })) {
   if (!reached.has(join(types, name))) rmSync(join(types, name));

@@ -5,9 +5,9 @@
  *
  * `main.cjs` contains the dispatcher and the client program in one CommonJS file: one file to read,
  * one entry in the compile cache, no module graph to resolve. Modules in it that a command does not
- * use are not evaluated, and packages that only few commands need are separate files. The server,
- * the embedding API and the client library are ES modules with common chunks; `main.cjs` loads the
- * server on demand.
+ * use are not evaluated, and packages that only few commands need are separate files. The server
+ * and the embedding API are ES modules with common chunks; `main.cjs` loads the server on demand.
+ * `build-library.ts` builds the client library.
  *
  * With `--failpoints` it builds programs for tests, which can be stopped and slowed down at the places
  * in `src/base/failpoint-names.ts`, into a folder of their own. With `--check` it builds nothing, and only
@@ -28,6 +28,7 @@ import { createManifest } from "../src/cli/manifest.ts";
 import { ownProgram } from "../src/cli/own-program.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { utilProgram } from "../src/commands/util/index.ts";
+import { buildLibrary, grpcLoader, VERSION_CHECK } from "./build-library.ts";
 import { threads } from "./threads.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -144,6 +145,7 @@ async function buildMain(): Promise<Metafile> {
     banner: { js: 'const $url=require("node:url").pathToFileURL(__filename).href;' },
     plugins: [
       failpoints,
+      grpcLoader,
       elsewhere(/^\.\/commands\/server\/run\.ts$/, "./server.js"),
       elsewhere(/^\.\/commands\/server\/programs\.ts$/, "./server-programs.js"),
       elsewhere(/^@oclif\/core$/, "./oclif.cjs"),
@@ -187,7 +189,6 @@ async function buildModules(): Promise<Metafile> {
       server: "src/commands/server/run.ts",
       "server-programs": "src/commands/server/programs.ts",
       embed: "src/package/embed.ts",
-      client: "src/package/client.ts",
       top: "src/top/run.ts",
       "yaml-text": "src/cli/print/yaml-text.ts",
       spinner: "src/cli/spinner.ts",
@@ -201,7 +202,7 @@ async function buildModules(): Promise<Metafile> {
     splitting: true,
     chunkNames: "chunk-[hash]",
     banner: { js: esmBanner },
-    plugins: [failpoints, elsewhere(/^\.\/main\.ts$/, "./main.cjs"), requiredHttp],
+    plugins: [failpoints, grpcLoader, elsewhere(/^\.\/main\.ts$/, "./main.cjs"), requiredHttp],
   });
   return metafile;
 }
@@ -241,7 +242,15 @@ if (process.argv.includes("--check")) {
   }
 } else {
   rmSync(dist, { recursive: true, force: true });
-  const metafiles = await Promise.all([buildMain(), buildOclif(), buildX509(), buildModules()]);
+  const metafiles = await Promise.all([
+    buildMain(),
+    buildOclif(),
+    buildX509(),
+    buildModules(),
+    buildLibrary(shared),
+  ]);
+  const embed = join(dist, "embed.js");
+  writeFileSync(embed, `${VERSION_CHECK}\n${readFileSync(embed, "utf8")}`);
   copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
   else {

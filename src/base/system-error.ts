@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { errorText } from "./error-text.ts";
+import { errorText, isError } from "./error-text.ts";
 
 /** Linux' error texts, which Go prints; Node has different ones for some. */
 const TEXTS: Readonly<Record<string, string>> = {
@@ -36,7 +36,7 @@ export function systemText(code: string | undefined): string | undefined {
 
 /** The name of an error of Node or the system. */
 export function errorCode(error: unknown): string | undefined {
-  if (!(error instanceof Error) || !("code" in error)) return undefined;
+  if (!isError(error) || !("code" in error)) return undefined;
   return typeof error.code === "string" ? error.code : undefined;
 }
 

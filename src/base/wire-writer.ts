@@ -124,7 +124,8 @@ export class WireWriter {
    */
   bytes(value: Uint8Array | string): void {
     if (typeof value === "string") return this.string(value);
-    if (!(value instanceof Uint8Array)) throw new TypeError(`no bytes or text: ${String(value)}`);
+    // Under Jest, a `Buffer` is a `Uint8Array` of another realm.
+    if (!(value instanceof Uint8Array || Buffer.isBuffer(value))) throw new TypeError(`no bytes or text: ${String(value)}`);
     this.uint32(value.length);
     this.raw(value);
   }

@@ -5,20 +5,8 @@ import { Fifo } from "../base/fifo.ts";
 import { encodeMessage } from "../http2/encode.ts";
 import type { HeaderEntry } from "../http2/hpack/header-entry.ts";
 import { MessageAssembly, type MessageSink } from "../http2/message-assembly.ts";
-import { timerAt } from "./deadline.ts";
 import { RpcError } from "./errors.ts";
-import type { CallOptions } from "./options.ts";
-
-/** The end of a call: undefined after success. */
-export type CallEnd = RpcError | "unsent" | undefined;
-
-/** The receiver of a call's answer. */
-export interface AnswerSink {
-  /** One message. Unless it was assembled, it is valid only during the call. */
-  message(message: Buffer, isAssembled: boolean): void;
-  /** "unsent" if the server has certainly not processed the call. Called once. */
-  end(end: CallEnd): void;
-}
+import type { CallEnd, LinkCall, ResponseSink } from "./transport.ts";
 
 /** The session that carries a call. */
 export interface Carrier {
@@ -33,7 +21,7 @@ export interface Carrier {
 }
 
 /** One gRPC call on its stream: what is still to be sent, and what has come of the answer. */
-export class Call implements MessageSink {
+export class Call implements LinkCall, MessageSink {
   /** 0 until the session has given it a stream. */
   streamId = 0;
   /** The peer's window of this stream. */
@@ -42,9 +30,7 @@ export class Call implements MessageSink {
   unreported = 0;
   unread = 0;
   readonly fields: Buffer;
-  /** Whether the process may end without an answer. */
-  isBackground = false;
-  readonly #sink: AnswerSink;
+  readonly #sink: ResponseSink;
   readonly #bytesMax: number;
   readonly #assembly = new MessageAssembly(this, Buffer.allocUnsafeSlow);
   readonly #unsent = new Fifo<Buffer>();
@@ -54,11 +40,9 @@ export class Call implements MessageSink {
   #isRequestWhole = false;
   #isOver = false;
   #carrier: Carrier | undefined;
-  #timer: NodeJS.Timeout | undefined;
-  #signal: AbortSignal | undefined;
 
   /** @param fields the encoded header fields @param bytesMax limit of a received message */
-  constructor(fields: Buffer, bytesMax: number, sink: AnswerSink) {
+  constructor(fields: Buffer, bytesMax: number, sink: ResponseSink) {
     this.fields = fields;
     this.#bytesMax = bytesMax;
     this.#sink = sink;
@@ -68,36 +52,22 @@ export class Call implements MessageSink {
     return this.#isOver;
   }
 
-  /** Hands the call to a session, within its caller's limits. */
-  begin(carrier: Carrier | undefined, options: CallOptions): void {
-    const { deadlineMs, signal } = options;
-    this.isBackground = options.isBackground === true;
-    if (carrier === undefined) return this.end("unsent");
-    if (signal?.aborted === true) return this.cancel();
+  begin(carrier: Carrier): void {
     this.#carrier = carrier;
-    this.#signal = signal;
-    signal?.addEventListener("abort", this.cancel);
-    this.#timer = timerAt(deadlineMs, () =>
-      this.fail(GrpcCode.deadlineExceeded, "context deadline exceeded"),
-    );
-    if (this.isBackground) this.#timer?.unref();
     carrier.begin(this);
   }
 
-  readonly cancel = (): void => this.fail(GrpcCode.canceled, "context canceled");
-
   /** Adds a message to the request; after the last one, only the answer is awaited. */
-  write(message: Uint8Array, isLast: boolean): void {
+  write(message: Uint8Array, isLast = false): void {
     if (this.#isOver) return;
     this.#unsent.push(encodeMessage(message));
     this.#isRequestWhole = isLast;
     this.#carrier?.continue(this);
   }
 
-  /** Somebody has read these bytes of the answer, which were counted as unread. */
-  wasRead(bytes: number): void {
-    this.unread -= bytes;
-    this.#carrier?.wasRead(this);
+  buffered(bytes: number): void {
+    this.unread += bytes;
+    if (bytes < 0) this.#carrier?.wasRead(this);
   }
 
   get hasUnsent(): boolean {
@@ -169,8 +139,6 @@ export class Call implements MessageSink {
   end(end: CallEnd): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    clearTimeout(this.#timer);
-    this.#signal?.removeEventListener("abort", this.cancel);
     this.#carrier?.ended(this);
     this.#sink.end(end);
   }

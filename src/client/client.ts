@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { AuthService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
-import { type Attempt, type CallableMethod, Connection } from "./connection.ts";
-import { timerAt } from "./deadline.ts";
-import { type Endpoint, parseEndpoint } from "./endpoint.ts";
+import { Balancer } from "./balancer.ts";
+import { type Attempt, type CallableMethod, Connection, type DuplexStream } from "./connection.ts";
+import { isOver, timeIsOver, within } from "./deadline.ts";
+import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import { ClientOptionsError, RpcError, statusText } from "./errors.ts";
 import { type ConnectionOptions, LoginKeeper } from "./login.ts";
 import {
@@ -11,7 +13,7 @@ import {
   type ClientOptions,
   RECEIVE_BYTES_MAX_DEFAULT,
   SEND_BYTES_MAX_DEFAULT,
-  type TlsOptions,
+  SILENCE_TIMEOUT_DEFAULT_MS,
 } from "./options.ts";
 import { proxiesFor } from "./proxy.ts";
 
@@ -20,43 +22,49 @@ const ROUND_PAUSE_MS = 25;
 const ROUND_PAUSE_JITTER = 0.1;
 /** Details of the error of a call whose client is closed. */
 export const CLOSED = "grpc: the client connection is closing";
-// How long one wait for a connection lasts before it is renewed.
-const STATE_WAIT_MS = 60_000;
 
 /** Whether it is harmless to send a request twice. */
 export type Repeatable = { readonly repeatable: boolean };
 
-/** A client of one cluster: calls rotate through its endpoints, and wait for one that answers. */
+/** A duplex stream that its owner reopens when it breaks. */
+export interface ResumableStream extends DuplexStream {
+  readonly connection: Connection;
+}
+
+/** A client of one cluster: calls rotate through its healthy endpoints, or wait for one. */
 export class Client {
   readonly endpoints: readonly string[];
   readonly #options: ConnectionOptions;
   readonly #parsed: readonly Endpoint[];
-  readonly #connections: readonly Connection[];
+  readonly #balancer: Balancer;
   readonly #login: LoginKeeper;
-  #next = 0;
   #isClosed = false;
 
   /** @throws {ClientOptionsError} without endpoints or with contradictory limits */
   constructor(options: ClientOptions) {
     checkOptions(options);
     this.endpoints = options.endpoints;
-    this.#login = new LoginKeeper(options.login, (method, request, callOptions) =>
+    this.#parsed = options.endpoints.map(parseEndpoint);
+    const tls = tlsOf(this.#parsed, options);
+    this.#login = new LoginKeeper(options, tls !== undefined, (method, request, callOptions) =>
       this.call(method, request, callOptions),
     );
     this.#options = { ...options, credentials: this.#login };
-    this.#parsed = options.endpoints.map(parseEndpoint);
     const proxies = proxiesFor(this.#parsed, process.env);
-    const tls = this.#tls;
-    this.#connections = this.#parsed.map(
+    const connections = this.#parsed.map(
       (endpoint, at) => new Connection({ endpoint, tls, proxy: proxies[at] }, this.#options),
     );
+    const { silenceTimeoutMs = SILENCE_TIMEOUT_DEFAULT_MS } = options;
+    this.#balancer = new Balancer(connections, silenceTimeoutMs);
   }
 
-  /** The first endpoint's scheme decides about TLS for all. */
-  get #tls(): TlsOptions | undefined {
-    const security = this.#parsed[0]?.security;
-    if (security === "none") return undefined;
-    return security === "required" ? (this.#options.tls ?? {}) : this.#options.tls;
+  get isClosed(): boolean {
+    return this.#isClosed;
+  }
+
+  /** Whether an endpoint is connected, and not known to be unresponsive or without a leader. */
+  get hasHealthyEndpoint(): boolean {
+    return this.#balancer.hasHealthy;
   }
 
   /**
@@ -67,7 +75,7 @@ export class Client {
   call<Request, Response>(
     method: CallableMethod<Request, Response>,
     request: NoInfer<Request>,
-    options: CallOptions & Partial<Repeatable> = {},
+    options: CallOptions = {},
   ): Promise<Response> {
     return this.#waiting(() => this.#callUntilDone(method, request, options));
   }
@@ -85,21 +93,25 @@ export class Client {
   async #callUntilDone<Request, Response>(
     method: CallableMethod<Request, Response>,
     request: Request,
-    options: CallOptions & Partial<Repeatable>,
+    options: CallOptions,
   ): Promise<Response> {
     const bytes = method.request.encode(request);
     for (let attempt = 0; ; attempt++) {
+      if (this.#login.isDueFor(method.path)) await this.#login.renew(options);
+      const { generation } = this.#login;
       const outcome = await this.#attempt(method, bytes, options, attempt);
       if (outcome.kind === "answer") return outcome.response;
       if (attempt + 1 < ATTEMPTS_MAX && this.#login.isStale(outcome.error)) {
-        await this.#login.renew(options);
+        this.#login.expire(generation);
+        const isLogin = method.path === AuthService.authenticate.path;
+        if (generation === this.#login.generation && !isLogin) await this.#login.renew(options);
         continue;
       }
       const again = options.repeatable === true && isPassing(outcome.error, options);
       if (!again && !this.#isElsewhere(outcome.error)) throw outcome.error;
       if (attempt + 1 >= ATTEMPTS_MAX) throw outcome.error;
       const quorum = Math.floor(this.#parsed.length / 2) + 1;
-      if ((attempt + 1) % quorum === 0) await pause();
+      if ((attempt + 1) % quorum === 0) await within(roundPauseMs(), options);
     }
   }
 
@@ -112,11 +124,13 @@ export class Client {
   }
 
   /**
-   * Whether a new stream may be accepted where one was refused: `connected` logs in again. A member
-   * that lags behind does not know the newest tokens yet.
+   * Whether a new stream may be accepted where one was rejected; if so, the next one logs in again.
+   * A member that lags behind does not know the newest tokens yet.
    */
   mayReopen(refusal: Pick<RpcError, "details">): boolean {
-    return this.#login.isStale(refusal);
+    const isStale = this.#login.isStale(refusal);
+    if (isStale) this.#login.expire();
+    return isStale;
   }
 
   /** A learner has not executed the request, and the next endpoint may be a voter. */
@@ -139,14 +153,14 @@ export class Client {
     for (;;) {
       if (this.#isClosed) return fail(closed());
       if (isOver(patience)) return fail(timeIsOver(options, problem));
-      const connection = this.#pick();
+      const connection = this.#balancer.pick();
       const outcome = await connection?.unary(method, bytes, options);
       if (outcome === undefined || outcome.kind === "unconnected") {
         problem = outcome?.problem ?? problem ?? "";
         if (options.failsFast === true && problem !== "") {
           return fail(new RpcError(GrpcCode.unavailable, problem));
         }
-        await waitForConnection(this.#connections, patience);
+        if (!this.#isClosed) await this.#balancer.stateChange(patience);
         continue;
       }
       if (outcome.kind === "answer") return outcome;
@@ -168,18 +182,6 @@ export class Client {
       ...(signal === undefined ? {} : { signal }),
       isBackground,
     };
-  }
-
-  /** The next ready connection in rotation, else one that has failed with a reason. */
-  #pick(): Connection | undefined {
-    const connections = this.#connections;
-    const inTurn = connections.map((_, step) => (this.#next + step) % connections.length);
-    const at =
-      inTurn.find((index) => connections[index]?.ready) ??
-      inTurn.find((index) => connections[index]?.failing);
-    if (at === undefined) return undefined;
-    this.#next = (at + 1) % connections.length;
-    return connections[at];
   }
 
   #report(method: string, attempt: number, error: RpcError, connection?: Connection): void {
@@ -204,46 +206,51 @@ export class Client {
   async connected(options: CallOptions = {}): Promise<Connection> {
     // A stream cannot be retried automatically, and its token may have expired since the last one.
     await this.#login.renew(options);
+    return this.#ready(options);
+  }
+
+  /**
+   * Opens a stream with the current token. It fails as unavailable if its endpoint goes silent or
+   * loses its leader. The caller reopens it then, and after errors that `mayReopen` accepts.
+   * @throws {RpcError}
+   */
+  async resumableStream(path: string, options: CallOptions): Promise<ResumableStream> {
+    if (this.#login.isDueFor(path)) await this.#login.renew(options);
+    const connection = await this.#ready(options);
+    return { connection, ...connection.duplexStream(path, { ...options, repeatable: true }) };
+  }
+
+  #ready(options: CallOptions): Promise<Connection> {
     return this.#waiting(async () => {
       for (;;) {
         if (this.#isClosed) throw closed();
-        const connection = this.#pick();
+        const connection = this.#balancer.pick();
         if (connection?.ready === true) return connection;
         if (isOver(options)) throw timeIsOver(options);
-        await waitForConnection(this.#connections, options);
+        await this.#balancer.stateChange(options);
       }
     });
   }
 
-  /** Calls under way, and later ones, fail. */
+  /** Calls in flight, and later ones, fail. */
   close(): void {
     this.#isClosed = true;
-    for (const connection of this.#connections) connection.close();
+    this.#balancer.close();
   }
 }
 
-async function waitForConnection(
-  connections: readonly Connection[],
-  options: CallOptions,
-): Promise<void> {
-  const isAborted = options.signal?.aborted === true;
-  if (isAborted || connections.some((connection) => connection.ready)) return;
-  const limit = Math.min(options.deadlineMs ?? Infinity, Date.now() + STATE_WAIT_MS);
-  const changes = connections.map((connection) => connection.stateChange(limit));
-  const over = Promise.withResolvers<void>();
-  const end = (): void => over.resolve();
-  options.signal?.addEventListener("abort", end);
-  // It also keeps the process alive, which attempts to connect do not.
-  const timer = timerAt(limit, end);
-  if (options.isBackground === true) timer?.unref();
-  await Promise.race([...changes, over.promise]);
-  clearTimeout(timer);
-  options.signal?.removeEventListener("abort", end);
+/** The first endpoint's scheme decides about TLS for all. */
+function tlsOf([first]: readonly Endpoint[], { tls }: ClientOptions): TlsOptions | undefined {
+  if (first?.security === "none") return undefined;
+  return first?.security === "required" ? (tls ?? {}) : tls;
 }
 
 function checkOptions(options: ClientOptions): void {
   if (options.endpoints.length === 0) {
     throw new ClientOptionsError("etcdclient: no available endpoints");
+  }
+  if (!((options.silenceTimeoutMs ?? 1) > 0)) {
+    throw new ClientOptionsError("silenceTimeoutMs must be greater than 0");
   }
   const send = options.sendBytesMax || SEND_BYTES_MAX_DEFAULT;
   const receive = options.receiveBytesMax || RECEIVE_BYTES_MAX_DEFAULT;
@@ -254,11 +261,6 @@ function checkOptions(options: ClientOptions): void {
   }
 }
 
-function isOver(options: CallOptions): boolean {
-  if (options.signal?.aborted === true) return true;
-  return options.deadlineMs !== undefined && Date.now() >= options.deadlineMs;
-}
-
 /** Whether the servers have a temporary problem, or gave up before the caller's deadline. */
 function isPassing({ code, details }: RpcError, options: CallOptions): boolean {
   if (details === CLOSED) return false;
@@ -266,28 +268,11 @@ function isPassing({ code, details }: RpcError, options: CallOptions): boolean {
   return (code === GrpcCode.deadlineExceeded || code === GrpcCode.canceled) && !isOver(options);
 }
 
-/**
- * The error of a call after its deadline. If it was still waiting for a connection, `problem` is
- * the last connection error, empty if there was none.
- */
-function timeIsOver({ signal }: CallOptions, problem?: string): RpcError {
-  const [code, reason] =
-    signal?.aborted === true
-      ? [GrpcCode.canceled, "context canceled"]
-      : [GrpcCode.deadlineExceeded, "context deadline exceeded"];
-  if (problem === undefined) return new RpcError(code, reason);
-  const waiting = `${reason} while waiting for connections to become ready`;
-  return new RpcError(code, problem === "" ? waiting : `latest balancer error: ${problem}`);
-}
-
 /** The text is that of Go's gRPC library. */
 function closed(): RpcError {
   return new RpcError(GrpcCode.canceled, CLOSED);
 }
 
-function pause(): Promise<void> {
-  const spread = (Math.random() * 2 - 1) * ROUND_PAUSE_JITTER;
-  const { promise, resolve } = Promise.withResolvers<void>();
-  setTimeout(resolve, ROUND_PAUSE_MS * (1 + spread));
-  return promise;
+function roundPauseMs(): number {
+  return ROUND_PAUSE_MS * (1 + (Math.random() * 2 - 1) * ROUND_PAUSE_JITTER);
 }

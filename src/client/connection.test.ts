@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createServer, type Server, type Socket } from "node:net";
+import { once } from "node:events";
+import * as http2 from "node:http2";
+import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
 import { FakeServer } from "../../test/golden/fake-server.ts";
+import { transports } from "../../test/harness/transports.ts";
 import { KVService, RangeResponse } from "../api/gen/etcdserverpb.ts";
 import {
   encodeField,
@@ -26,6 +29,7 @@ import {
 } from "../http2/frames.ts";
 import { type Attempt, Connection } from "./connection.ts";
 import { parseEndpoint } from "./endpoint.ts";
+import { RpcError } from "./errors.ts";
 import type { CallOptions, ClientOptions } from "./options.ts";
 
 const request = KVService.range.request.encode({ key: Buffer.from("k") });
@@ -58,7 +62,7 @@ function told(attempt: Attempt<unknown>): unknown {
   return attempt.kind === "unconnected" ? attempt.problem : attempt.response;
 }
 
-describe("with a gRPC server", () => {
+describe.each(transports)("on $transport, with a gRPC server", ({ on }) => {
   let server: FakeServer;
 
   beforeEach(async () => {
@@ -70,7 +74,7 @@ describe("with a gRPC server", () => {
   test("requests and answers larger than every window pass", async () => {
     const value = Buffer.alloc(1_500_000, 7);
     server.answer(KVService.put, { prevKv: { value } });
-    const connection = await dialled(open(server.endpoint));
+    const connection = await dialled(open(server.endpoint, on));
     const body = KVService.put.request.encode({ key: Buffer.from("k"), value });
     const puts = [1, 2, 3].map(() => connection.unary(KVService.put, body, {}));
     for (const answer of await Promise.all(puts)) {
@@ -83,7 +87,7 @@ describe("with a gRPC server", () => {
 
   test("an answer over the limit is refused, and the connection goes on", async () => {
     server.answer(KVService.range, { kvs: [{ value: Buffer.alloc(200_000) }] }, { count: 3 });
-    const connection = open(server.endpoint, { receiveBytesMax: 1000 });
+    const connection = open(server.endpoint, { ...on, receiveBytesMax: 1000 });
     expect(told(await range(connection))).toEqual([
       8,
       expect.stringMatching(/^grpc: received message larger than max \(20\d{4} vs\. 1000\)$/),
@@ -93,14 +97,103 @@ describe("with a gRPC server", () => {
 
   test("metadata and a text that is not ASCII arrive", async () => {
     server.answer(KVService.range, { code: 9, details: "später % 😀" });
-    const connection = open(server.endpoint);
+    const connection = open(server.endpoint, on);
     const attempt = await range(connection, { metadata: { token: "x".repeat(300) } });
     expect(told(attempt)).toEqual([9, "später % 😀"]);
     expect(server.take()[0]?.metadata).toMatchObject({ token: "x".repeat(300) });
   });
 });
 
-describe("with a peer of bytes", () => {
+describe.each(transports)("on $transport, with an HTTP/2 server", ({ on }) => {
+  let server: http2.Http2Server;
+  let connection: Connection;
+  let serve: (stream: http2.ServerHttp2Stream) => void;
+
+  beforeEach(async () => {
+    server = http2
+      .createServer({ maxSessionMemory: 100 })
+      .on("stream", (stream: http2.ServerHttp2Stream) => {
+        stream.on("error", () => {});
+        serve(stream);
+      });
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    connection = await dialled(open(`127.0.0.1:${(server.address() as AddressInfo).port}`, on));
+  });
+
+  afterEach(() => void server.close());
+
+  function respond(stream: http2.ServerHttp2Stream, ...messages: Uint8Array[]): void {
+    stream.respond({ "content-type": "application/grpc" }, { waitForTrailers: true });
+    stream.on("wantTrailers", () => stream.sendTrailers({ "grpc-status": "0" }));
+    for (const message of messages) stream.write(encodeMessage(message));
+  }
+
+  test("a refused stream was not processed; one whose connection drops may have been", async () => {
+    serve = (stream) => stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
+    expect((await range(connection)).kind).toBe("unconnected");
+    serve = (stream) => stream.session?.destroy();
+    expect((await range(connection)).kind).toBe("failed");
+  });
+
+  test("after GOAWAY a call in flight completes, and the next one gets a new connection", async () => {
+    const sessions = new Set<unknown>();
+    serve = (stream) => {
+      sessions.add(stream.session);
+      stream.session?.close();
+      respond(stream, RangeResponse.encode({ count: 5 }));
+      stream.end();
+    };
+    expect(told(await range(connection))).toMatchObject({ count: 5 });
+    await expect.poll(() => connection.ready).toBe(false);
+    expect(told(await range(connection))).toMatchObject({ count: 5 });
+    expect(sessions.size).toBe(2);
+  });
+
+  test("a stream ends with its deadline, its signal, and what its taker throws", async () => {
+    serve = (stream) => respond(stream, request, request);
+    const run = (options: CallOptions, take = () => {}) =>
+      connection.stream("/t.S/Many", request, options, take);
+    await expect(run({ deadlineMs: Date.now() + 50 })).rejects.toMatchObject({ code: 4 });
+    const stop = new AbortController();
+    await expect(run({ signal: stop.signal }, () => stop.abort())).rejects.toMatchObject({
+      code: 1,
+    });
+    let calls = 0;
+    const fail = (): void => {
+      throw new Error(`call ${++calls}`);
+    };
+    await expect(run({}, fail)).rejects.toThrow("call 1");
+    expect(calls).toBe(1);
+  });
+
+  test("a stream that is not read holds the server back, and arrives whole later", async () => {
+    const count = 300;
+    let sending: http2.ServerHttp2Stream | undefined;
+    serve = (stream) => {
+      const isFirst = sending === undefined;
+      sending ??= stream;
+      respond(stream, ...Array(isFirst ? count : 1).fill(Buffer.alloc(isFirst ? 100_000 : 0)));
+      stream.end();
+    };
+    const messages = connection.serverStream("/t.S/Many", request, {});
+    await expect.poll(() => sending).toBeDefined();
+    for (let trips = 0; trips < 50; trips++) expect((await range(connection)).kind).toBe("answer");
+    expect(sending?.writableFinished).toBe(false);
+    let read = 0;
+    for await (const _ of messages) read++;
+    expect(read).toBe(count);
+  });
+
+  test("a message that does not decompress fails its call", async () => {
+    serve = (stream) => {
+      respond(stream);
+      stream.end(Buffer.of(1, 0, 0, 0, 1, 9));
+    };
+    await expect(connection.stream("/t.S/Many", request, {}, () => {})).rejects.toThrow(RpcError);
+  });
+});
+
+describe("on the built-in transport, with a peer of bytes", () => {
   let listener: Server;
   let endpoint: string;
   let behaviour: (socket: Socket, stream: number) => void;
@@ -364,9 +457,12 @@ describe("with a peer of bytes", () => {
   });
 });
 
-test("nobody there is no connection, and said in the words of Go's library", async () => {
-  expect(told(await range(open("127.0.0.1:1")))).toBe(
-    'connection error: desc = "transport: Error while dialing: ' +
-      'dial tcp 127.0.0.1:1: connect: connection refused"',
-  );
-});
+test.each(transports)(
+  "on $transport, a refused dial has the text of Go's library",
+  async ({ on }) => {
+    expect(told(await range(open("127.0.0.1:1", on)))).toBe(
+      'connection error: desc = "transport: Error while dialing: ' +
+        'dial tcp 127.0.0.1:1: connect: connection refused"',
+    );
+  },
+);

@@ -1,34 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Socket } from "node:net";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { timerDelay } from "../base/timer-delay.ts";
-import { encodeField } from "../http2/encode.ts";
-import { type AnswerSink, Call, type CallEnd } from "./call.ts";
+import { builtinTransport } from "./builtin-transport.ts";
 import { timerAt } from "./deadline.ts";
-import { dial } from "./dial.ts";
-import { connectionProblem, prefaceProblem } from "./dial-error.ts";
-import { type Endpoint, parseEndpoint } from "./endpoint.ts";
+import type { Endpoint } from "./endpoint.ts";
 import { RpcError, sizeProblem } from "./errors.ts";
-import { type ConnectionOptions, withToken } from "./login.ts";
+import type { ConnectionOptions } from "./login.ts";
 import { MessageQueue } from "./message-queue.ts";
+import { dropped, type HealthLimits, MonitoredLink } from "./monitored-link.ts";
 import {
   type CallOptions,
+  HANDSHAKE_TIMEOUT_MAX_MS,
   KEEPALIVE_TIME_MIN_MS,
   KEEPALIVE_TIMEOUT_DEFAULT_MS,
   RECEIVE_BYTES_MAX_DEFAULT,
   RECONNECT_BACKOFF_MAX_MS,
   RECONNECT_BACKOFF_MIN_MS,
   SEND_BYTES_MAX_DEFAULT,
+  SILENCE_TIMEOUT_DEFAULT_MS,
 } from "./options.ts";
-import { Session } from "./session.ts";
 import type { Route } from "./socket.ts";
+import type { CallEnd, CallRequest, LinkCall, LinkSettings, ResponseSink } from "./transport.ts";
 
 const BACKOFF_FACTOR = 1.6;
-// Pseudo headers from HPACK's static table.
-const POST_OVER_HTTP = Buffer.of(0x83, 0x86);
-const POST_OVER_HTTPS = Buffer.of(0x83, 0x87);
 const TIMEOUT_DIGITS_MAX = 8;
+/** One report may be an ordinary election; it is not worth moving streams for. */
+const LEADERLESS_REPORTS_TO_MOVE = 3;
 
 /** The properties of a method that a call needs: a descriptor, or less if messages stay encoded. */
 export interface CallableMethod<Request, Response> {
@@ -41,7 +39,7 @@ export interface CallableMethod<Request, Response> {
 export type Attempt<T> =
   | { readonly kind: "answer"; readonly response: T }
   | { readonly kind: "failed"; readonly error: RpcError; readonly peer: string }
-  /** No connection: nothing was sent. */
+  /** Nothing was sent, or a repeatable request was withdrawn: it can go elsewhere. */
   | { readonly kind: "unconnected"; readonly problem: string };
 
 /** Encoded messages from a server; iterating throws what ended the call, an `RpcError`. */
@@ -54,26 +52,26 @@ export interface DuplexStream extends MessageStream {
   write(message: Uint8Array): void;
 }
 
-/**
- * A connection to one endpoint, with our own HTTP/2 framing: one of grpc-js takes ten times the
- * processor time for a call, and loading it longer than all the rest of a short command.
- */
+/** The connection to one endpoint: a succession of links of one transport. */
 export class Connection {
   readonly endpoint: Endpoint;
   readonly secure: boolean;
   readonly #route: Route;
   readonly #options: ConnectionOptions;
-  readonly #common: Buffer;
+  readonly #settings: LinkSettings;
   readonly #sendBytesMax: number;
-  readonly #receiveBytesMax: number;
-  readonly #closing = new AbortController();
-  #session: Session | undefined;
+  /** The link for new calls. */
+  #link: MonitoredLink | undefined;
+  /** Earlier links that still have calls in flight. */
+  readonly #draining = new Set<MonitoredLink>();
   #ready = false;
+  #isClosed = false;
   #problem = "";
   #backoffMs = RECONNECT_BACKOFF_MIN_MS;
   #backoff: NodeJS.Timeout | undefined;
-  #keepalive: NodeJS.Timeout | undefined;
-  #change = Promise.withResolvers<void>();
+  #handshake: NodeJS.Timeout | undefined;
+  #handshakeTimeouts = 0;
+  readonly #observers = new Set<() => void>();
 
   constructor(route: Route, options: ConnectionOptions) {
     this.endpoint = route.endpoint;
@@ -81,17 +79,30 @@ export class Connection {
     this.#route = route;
     this.#options = options;
     this.#sendBytesMax = options.sendBytesMax || SEND_BYTES_MAX_DEFAULT;
-    this.#receiveBytesMax = options.receiveBytesMax || RECEIVE_BYTES_MAX_DEFAULT;
-    this.#common = Buffer.concat([
-      encodeField(":authority", route.endpoint.authority),
-      encodeField("content-type", "application/grpc"),
-      encodeField("te", "trailers"),
-      encodeField("user-agent", "etcdx"),
-    ]);
+    this.#settings = {
+      receiveBytesMax: options.receiveBytesMax || RECEIVE_BYTES_MAX_DEFAULT,
+      keepaliveTimeMs: Math.max(options.keepaliveTimeMs ?? 0, KEEPALIVE_TIME_MIN_MS),
+      keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? KEEPALIVE_TIMEOUT_DEFAULT_MS,
+      keepaliveWithoutCalls: options.keepaliveWithoutCalls === true,
+    };
   }
 
   get ready(): boolean {
     return this.#ready;
+  }
+
+  /** Ready, and not known to be unresponsive or without a leader. */
+  get healthy(): boolean {
+    return this.#ready && this.#link?.isSuspect === false && !this.leaderless;
+  }
+
+  get leaderless(): boolean {
+    return (this.#link?.leaderlessReports ?? 0) > 0;
+  }
+
+  /** Whether calls are in flight. */
+  get busy(): boolean {
+    return this.#link?.isBusy === true || this.#draining.size > 0;
   }
 
   /**
@@ -104,14 +115,24 @@ export class Connection {
 
   /** `host:port` of this end; undefined while there is no connection. */
   get localAddress(): string | undefined {
-    return this.#session?.localAddress;
+    return this.#link?.localAddress;
   }
 
   /** Requests a connection; resolves when its state has changed. */
   async stateChange(deadlineMs: number): Promise<void> {
-    const change = this.#change.promise;
-    if (!this.#ready) this.#connect();
-    await withDeadline(change, deadlineMs);
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const timer = timerAt(deadlineMs, resolve)?.unref();
+    const stop = this.observe(resolve);
+    this.connect();
+    await promise;
+    stop();
+    clearTimeout(timer);
+  }
+
+  /** Calls `observer` for each change of state, until the returned function is called. */
+  observe(observer: () => void): () => void {
+    this.#observers.add(observer);
+    return () => this.#observers.delete(observer);
   }
 
   /** Sends one request once; never rejects. */
@@ -123,19 +144,24 @@ export class Connection {
     if (!this.#ready) return { kind: "unconnected", problem: this.#problem };
     const problem = sizeProblem(request, this.#sendBytesMax);
     if (problem !== undefined) return this.#failed(problem);
-    let answer: Buffer | undefined;
-    const end = await this.#ask(method.path, request, options, (message, isAssembled) => {
-      answer = isAssembled ? message : Buffer.from(message);
+    let response: Buffer | undefined;
+    const end = await new Promise<CallEnd>((resolve) => {
+      const message = (bytes: Buffer, isOwned: boolean): void => {
+        response = isOwned ? bytes : Buffer.from(bytes);
+      };
+      this.#start("unary", method.path, request, options, { message, end: resolve });
     });
     if (end === "unsent") return { kind: "unconnected", problem: this.#problem };
     if (end !== undefined) return this.#failed(end);
-    if (answer !== undefined) return { kind: "answer", response: method.response.decode(answer) };
-    return this.#failed(new RpcError(GrpcCode.internal, "the server sent no answer"));
+    if (response === undefined) {
+      return this.#failed(new RpcError(GrpcCode.internal, "the server sent no answer"));
+    }
+    return { kind: "answer", response: method.response.decode(response) };
   }
 
   /**
-   * Sends a request that a stream of messages answers. Each is passed to `take`, encoded and valid
-   * only during that call; if `take` throws, the call ends.
+   * Sends a request with a streamed response. Each message is passed to `take`, encoded and valid
+   * only during that call; if `take` throws, the call is canceled.
    * @throws {RpcError} if the call failed
    */
   async stream(
@@ -144,17 +170,17 @@ export class Connection {
     options: CallOptions,
     take: (message: Uint8Array) => void,
   ): Promise<void> {
-    const stop = new AbortController();
-    const { signal } = options;
-    const both = signal === undefined ? stop.signal : AbortSignal.any([signal, stop.signal]);
     let failure: { readonly cause: unknown } | undefined;
-    const end = await this.#ask(path, request, { ...options, signal: both }, (message) => {
-      try {
-        take(message);
-      } catch (cause) {
-        failure = { cause };
-        stop.abort();
-      }
+    const end = await new Promise<CallEnd>((resolve) => {
+      const message = (bytes: Buffer): void => {
+        try {
+          take(bytes);
+        } catch (cause) {
+          failure = { cause };
+          call?.end(undefined);
+        }
+      };
+      const call = this.#start("server-stream", path, request, options, { message, end: resolve });
     });
     if (failure !== undefined) throw failure.cause;
     if (end !== undefined) throw end === "unsent" ? dropped() : end;
@@ -167,171 +193,157 @@ export class Connection {
   serverStream(path: string, request: Uint8Array, options: CallOptions): MessageStream {
     const problem = sizeProblem(request, this.#sendBytesMax);
     if (problem !== undefined) throw problem;
-    const { call, queue } = this.#openStream(path, options);
-    call.write(request, true);
-    return streamOf(call, queue);
+    return this.#openStream("server-stream", path, request, options).messages;
   }
 
   /** Messages in both directions. One above the limit ends the stream with an `RpcError`. */
   duplexStream(path: string, options: CallOptions): DuplexStream {
-    const { call, queue } = this.#openStream(path, options);
+    const { call, messages } = this.#openStream("duplex", path, undefined, options);
     const write = (message: Uint8Array): void => {
       const problem = sizeProblem(message, this.#sendBytesMax);
-      if (problem === undefined) call.write(message, false);
-      else call.end(problem);
+      if (problem === undefined) call?.write(message);
+      else call?.end(problem);
     };
-    return { write, ...streamOf(call, queue) };
+    return { write, ...messages };
   }
 
-  /** One request with its answer, whose messages `take` gets as they arrive. */
-  #ask(
+  #openStream(
+    kind: CallRequest["kind"],
     path: string,
-    request: Uint8Array,
+    request: Uint8Array | undefined,
     options: CallOptions,
-    take: AnswerSink["message"],
-  ): Promise<CallEnd> {
-    return new Promise((resolve) => {
-      const sink = { message: take, end: resolve };
-      const call = new Call(this.#fields(path, options), this.#receiveBytesMax, sink);
-      call.write(request, true);
-      this.#begin(call, options);
-    });
-  }
-
-  #openStream(path: string, options: CallOptions) {
-    const queue = new MessageQueue(
-      (bytes) => call.wasRead(bytes),
-      () => call.cancel(),
-    );
-    const call = new Call(this.#fields(path, options), this.#receiveBytesMax, {
-      message: (message, isAssembled) => {
-        call.unread += message.length;
-        queue.push(isAssembled ? message : Buffer.from(message));
+  ): { readonly call: LinkCall | undefined; readonly messages: MessageStream } {
+    const cancel = (): void => call?.end(new RpcError(GrpcCode.canceled, "context canceled"));
+    const queue = new MessageQueue((bytes) => call?.buffered(-bytes), cancel);
+    const call = this.#start(kind, path, request, options, {
+      message: (message, isOwned) => {
+        call?.buffered(message.length);
+        queue.push(isOwned ? message : Buffer.from(message));
       },
       end: (end) => queue.end(end === "unsent" ? dropped() : end),
     });
-    this.#begin(call, options);
-    return { call, queue };
+    return {
+      call,
+      messages: { cancel, [Symbol.asyncIterator]: () => queue[Symbol.asyncIterator]() },
+    };
   }
 
-  #begin(call: Call, options: CallOptions): void {
-    this.#keepAlive();
-    call.begin(this.#session, options);
+  #start(
+    kind: CallRequest["kind"],
+    path: string,
+    message: Uint8Array | undefined,
+    options: CallOptions,
+    sink: ResponseSink,
+  ): LinkCall | undefined {
+    if (!this.#ready || this.#link === undefined) return void sink.end("unsent");
+    const metadata: Record<string, string> = {};
+    if (options.deadlineMs !== undefined) {
+      const timeout = String(Math.max(Math.ceil(options.deadlineMs - Date.now()), 0));
+      const fits = timeout.length <= TIMEOUT_DIGITS_MAX && timeout !== "Infinity";
+      if (fits) metadata["grpc-timeout"] = `${timeout}m`;
+    }
+    const token = this.#options.credentials?.tokenFor(path) ?? "";
+    if (token !== "") metadata["token"] = token;
+    Object.assign(metadata, options.metadata);
+    const isMovable = options.repeatable === true && kind !== "server-stream";
+    return this.#link.start({ kind, path, metadata, message }, options, isMovable, sink);
   }
 
   #failed(error: RpcError): Attempt<never> {
     return { kind: "failed", error, peer: this.endpoint.address };
   }
 
-  #fields(path: string, options: CallOptions): Buffer {
-    const { deadlineMs } = options;
-    const post = this.secure ? POST_OVER_HTTPS : POST_OVER_HTTP;
-    const fields = [post, encodeField(":path", path), this.#common];
-    if (deadlineMs !== undefined) {
-      const timeout = String(Math.max(Math.ceil(deadlineMs - Date.now()), 0));
-      if (timeout.length <= TIMEOUT_DIGITS_MAX)
-        fields.push(encodeField("grpc-timeout", `${timeout}m`));
-    }
-    const metadata = withToken(options, this.#options.credentials);
-    for (const [name, value] of Object.entries(metadata)) fields.push(encodeField(name, value));
-    return Buffer.concat(fields);
+  /** Dials, unless there is a link or the backoff has not elapsed. */
+  connect(): void {
+    if (this.#link !== undefined || this.#backoff !== undefined || this.#isClosed) return;
+    const transport = this.#options.dialer ?? builtinTransport;
+    const link: MonitoredLink = new MonitoredLink(
+      transport(this.#route, this.#settings, {
+        onReady: () => {
+          if (this.#link === link) this.#connected();
+        },
+        onEnd: (problem) => {
+          if (this.#link !== link) return;
+          if (!this.#ready) this.#backOff(problem);
+          this.#retire(link);
+        },
+      }),
+    );
+    this.#link = link;
+    this.#handshake = setTimeout(() => {
+      this.#handshakeTimeouts++;
+      this.#retire(link);
+    }, timerDelay(this.#handshakeMs)).unref();
   }
 
-  #connect(): void {
-    const isUnderWay = this.#session !== undefined || this.#backoff !== undefined;
-    if (isUnderWay || this.#closing.signal.aborted) return;
-    const session = new Session({
-      onReady: () => {
-        this.#ready = true;
-        this.#backoffMs = RECONNECT_BACKOFF_MIN_MS;
-        this.#changed();
-      },
-      onEnd: (error) => {
-        if (this.#session === session) this.#lost(prefaceProblem(error?.message ?? "EOF"));
-      },
-    });
-    this.#session = session;
-    const { proxy } = this.#route;
-    const dialled = proxy === undefined ? this.endpoint : parseEndpoint(proxy.address);
-    const dialling = {
-      opened: (socket: Socket) => session.start(socket),
-      received: (bytes: Buffer) => session.receive(bytes),
-      failed: (error: Error) => this.#lost(connectionProblem(reasonOf(error), dialled)),
-    };
-    void dial(this.#route, dialling, this.#closing.signal);
+  /** Doubles with each timeout, so that a slow network gets its connection in the end. */
+  get #handshakeMs(): number {
+    const { dialTimeoutMs = 0, silenceTimeoutMs = SILENCE_TIMEOUT_DEFAULT_MS } = this.#options;
+    const grown = silenceTimeoutMs * 2 ** (this.#handshakeTimeouts + 1);
+    return Math.max(dialTimeoutMs, Math.min(grown, HANDSHAKE_TIMEOUT_MAX_MS));
   }
 
-  /** After a failure to connect, it tries again after an increasing pause. */
-  #lost(problem: string): void {
-    const wasReady = this.#ready;
-    this.#session = undefined;
-    this.#ready = false;
-    clearInterval(this.#keepalive);
-    this.#keepalive = undefined;
-    if (!wasReady && !this.#closing.signal.aborted) {
-      this.#problem = problem;
-      this.#backoff = setTimeout(() => {
-        this.#backoff = undefined;
-        this.#changed();
-      }, this.#backoffMs);
-      this.#backoff.unref();
-      this.#backoffMs = Math.min(this.#backoffMs * BACKOFF_FACTOR, RECONNECT_BACKOFF_MAX_MS);
-    }
+  #connected(): void {
+    clearTimeout(this.#handshake);
+    this.#ready = true;
+    this.#problem = "";
+    this.#backoffMs = RECONNECT_BACKOFF_MIN_MS;
+    this.#handshakeTimeouts = 0;
     this.#changed();
+  }
+
+  #backOff(problem: string): void {
+    this.#problem = problem;
+    this.#backoff = setTimeout(() => {
+      this.#backoff = undefined;
+      this.#changed();
+    }, this.#backoffMs).unref();
+    this.#backoffMs = Math.min(this.#backoffMs * BACKOFF_FACTOR, RECONNECT_BACKOFF_MAX_MS);
+  }
+
+  /** The link gets no new calls. Writes in flight stay on it: the server may only be slow. */
+  #retire(link: MonitoredLink): void {
+    clearTimeout(this.#handshake);
+    this.#link = undefined;
+    this.#ready = false;
+    this.#draining.add(link);
+    link.drain(() => this.#draining.delete(link));
+    this.#changed();
+  }
+
+  /** One tick of the health check. A silent link is replaced. */
+  check(limits: HealthLimits): void {
+    for (const link of this.#draining) link.check(limits);
+    const link = this.#ready ? this.#link : undefined;
+    link?.check(limits);
+    if (link?.isSilent === true) this.#retire(link);
+  }
+
+  /** Takes the connection out of rotation until the endpoint responds again. */
+  suspect(): void {
+    if (this.#ready) this.#link?.suspect();
+  }
+
+  /** Ends the repeatable calls on links that are silent or have had no leader for a while. */
+  moveCalls(): void {
+    for (const link of [this.#link, ...this.#draining]) {
+      if (link === undefined) continue;
+      if (link.isSilent || link.leaderlessReports >= LEADERLESS_REPORTS_TO_MOVE) link.moveCalls();
+    }
   }
 
   #changed(): void {
-    this.#change.resolve();
-    this.#change = Promise.withResolvers();
-  }
-
-  /** While calls wait, a peer that does not answer pings is disconnected. */
-  #keepAlive(): void {
-    if (this.#keepalive !== undefined) return;
-    const everyMs = Math.max(this.#options.keepaliveTimeMs ?? 0, KEEPALIVE_TIME_MIN_MS);
-    const patienceMs = timerDelay(this.#options.keepaliveTimeoutMs ?? KEEPALIVE_TIMEOUT_DEFAULT_MS);
-    this.#keepalive = setInterval(() => {
-      const session = this.#session;
-      const isWanted = session?.isBusy === true || this.#options.keepaliveWithoutCalls === true;
-      if (session === undefined || !isWanted) return;
-      const late = setTimeout(() => session.destroy(new Error("keepalive timeout")), patienceMs);
-      late.unref();
-      session.ping(() => clearTimeout(late));
-    }, timerDelay(everyMs));
-    this.#keepalive.unref();
+    for (const observer of [...this.#observers]) observer();
   }
 
   close(): void {
-    this.#closing.abort();
+    const links = [this.#link, ...this.#draining];
+    this.#isClosed = true;
+    this.#ready = false;
+    this.#link = undefined;
     clearTimeout(this.#backoff);
-    clearInterval(this.#keepalive);
-    this.#session?.destroy();
+    clearTimeout(this.#handshake);
+    for (const link of links) link?.destroy();
     this.#changed();
   }
-}
-
-function streamOf(call: Call, queue: MessageQueue): MessageStream {
-  return {
-    cancel: () => call.cancel(),
-    [Symbol.asyncIterator]: () => queue[Symbol.asyncIterator](),
-  };
-}
-
-function dropped(): RpcError {
-  return new RpcError(GrpcCode.unavailable, "Connection dropped");
-}
-
-/** If a name has several addresses, Node collects the errors of all; Go names the first. */
-function reasonOf(error: Error): string {
-  return error instanceof AggregateError && error.errors[0] instanceof Error
-    ? error.errors[0].message
-    : error.message;
-}
-
-async function withDeadline(event: Promise<void>, deadlineMs: number): Promise<void> {
-  const passed = Promise.withResolvers<void>();
-  const timer = timerAt(deadlineMs, passed.resolve);
-  timer?.unref();
-  await Promise.race([event, passed.promise]);
-  clearTimeout(timer);
 }

@@ -1,13 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { systemText } from "../base/system-error.ts";
-import type { Endpoint } from "./endpoint.ts";
+import { type Endpoint, parseEndpoint } from "./endpoint.ts";
+import type { Route } from "./socket.ts";
+
+/** Why a route could not be dialled. Node collects the errors of all addresses; Go names the first. */
+export function dialProblem(error: Error, { endpoint, proxy }: Route): string {
+  const [first = error] = "errors" in error && Array.isArray(error.errors) ? error.errors : [];
+  const dialled = proxy === undefined ? endpoint : parseEndpoint(proxy.address);
+  return connectionProblem(String(first.message), dialled);
+}
 
 /**
  * Why there is no connection, in the words of Go's errors, which etcd's users know from their logs.
  * @param reason the text of Node's error
  */
-export function connectionProblem(reason: string, endpoint: Endpoint): string {
+function connectionProblem(reason: string, endpoint: Endpoint): string {
   if (endpoint.problem !== undefined) return wrap(`dial tcp: ${endpoint.problem}`);
   const refusal = /^failed to do connect handshake, status code: [^.]*/.exec(reason)?.[0];
   if (refusal !== undefined) return wrap(refusal);

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { STATUS_CODES } from "node:http";
-import { connect, isIP, type Socket } from "node:net";
-import { connect as connectTls } from "node:tls";
+import { connect, isIP, type Socket, type SocketConstructorOpts } from "node:net";
+import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
 import { lookAgain } from "../platform/repeated-names.ts";
 import { authoritiesIn, secureOptions } from "../platform/secure-options.ts";
 import { serverNameProblem } from "../platform/server-name.ts";
-import { parseEndpoint } from "./endpoint.ts";
+import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
 
@@ -20,40 +20,57 @@ export async function dialSecured(
   to: Dialling,
   signal: AbortSignal,
 ): Promise<void> {
-  const tunnel =
-    proxy === undefined ? undefined : await openTunnel(proxy, endpoint.address, signal);
+  let tunnel: Socket | undefined;
+  if (proxy !== undefined) {
+    tunnel = connect(dialAddress(parseEndpoint(proxy.address)));
+    await established(tunnel, "connect", signal, () => {});
+    await openTunnel(tunnel, proxy, endpoint.address, signal);
+  }
   if (tls === undefined) {
     if (tunnel === undefined) return;
     to.opened(tunnel);
     tunnel.on("data", (bytes: Buffer) => to.received(bytes));
     return;
   }
-  const { host } = endpoint;
-  const socket = connectTls({
-    ...secureOptions(tls),
-    ...(tunnel === undefined
-      ? { ...dialAddress(endpoint), onread: reader(to) }
-      : { socket: tunnel }),
-    ALPNProtocols: [HTTP2],
-    // TLS has no server name for an address; the certificate is checked against it all the same.
-    ...(isIP(host) === 0 ? { servername: host } : {}),
-    checkServerIdentity: (_name, peer) => serverNameProblem(host, peer),
-  });
-  lookAgain(socket, () => (tls.authorities === undefined ? [] : authoritiesIn(tls.authorities)));
+  const socket = startTls(
+    endpoint,
+    tls,
+    tunnel === undefined ? { ...dialAddress(endpoint), onread: reader(to) } : { socket: tunnel },
+  );
   await established(socket, "secureConnect", signal, () => {
     to.opened(socket);
     if (tunnel !== undefined) socket.on("data", (bytes: Buffer) => to.received(bytes));
   });
 }
 
-/** Asks a proxy for a connection to `address`. */
-async function openTunnel(
-  { address: proxy, credentials }: HttpProxy,
+/**
+ * Starts a TLS handshake that verifies the server by Go's rules.
+ * @param over an address to connect to, or a connected socket
+ */
+export function startTls(
+  { host }: Endpoint,
+  tls: TlsOptions,
+  over: ConnectionOptions & Pick<SocketConstructorOpts, "onread">,
+): TLSSocket {
+  const socket = connectTls({
+    ...secureOptions(tls),
+    ...over,
+    ALPNProtocols: [HTTP2],
+    // TLS has no server name for an address; the certificate is checked against it all the same.
+    ...(isIP(host) === 0 ? { servername: host } : {}),
+    checkServerIdentity: (_name, peer) => serverNameProblem(host, peer),
+  });
+  lookAgain(socket, () => (tls.authorities === undefined ? [] : authoritiesIn(tls.authorities)));
+  return socket;
+}
+
+/** Asks the proxy at the other end of `socket` for a connection to `address`. */
+export async function openTunnel(
+  socket: Socket,
+  { credentials }: HttpProxy,
   address: string,
   signal: AbortSignal,
-): Promise<Socket> {
-  const socket = connect(dialAddress(parseEndpoint(proxy)));
-  await established(socket, "connect", signal, () => {});
+): Promise<void> {
   const login =
     credentials === undefined
       ? ""
@@ -61,7 +78,7 @@ async function openTunnel(
   socket.write(`CONNECT ${address} HTTP/1.1\r\nHost: ${address}\r\n${login}\r\n`);
   const head = await answerHead(socket, signal);
   const status = /^HTTP\/1\.\d (\d{3})/.exec(head)?.[1] ?? "";
-  if (status === "200") return socket;
+  if (status === "200") return;
   socket.destroy();
   const text = `${status} ${STATUS_CODES[status] ?? ""}`.trim();
   throw new Error(`failed to do connect handshake, status code: ${text}`);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { connect } from "node:net";
+import { asError } from "../base/error-text.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
 
 /** Connects to an endpoint, through a proxy and with TLS where the route says so. */
@@ -15,6 +16,6 @@ export async function dial(route: Route, to: Dialling, signal: AbortSignal): Pro
     const socket = connect({ ...dialAddress(route.endpoint), onread: reader(to) });
     await established(socket, "connect", signal, () => to.opened(socket));
   } catch (error) {
-    to.failed(error instanceof Error ? error : new Error(String(error)));
+    to.failed(asError(error));
   }
 }

@@ -1,7 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { addressOfUrl } from "../base/url-address.ts";
-import type { TlsOptions } from "./options.ts";
+
+/** Certificates and checks of a TLS connection; PEM bytes. */
+export interface TlsOptions {
+  readonly authorities?: Uint8Array;
+  readonly certificate?: Uint8Array;
+  readonly key?: Uint8Array;
+  /** Accepts any server certificate. */
+  readonly insecureSkipVerify?: boolean;
+}
 
 /** Whether an endpoint's scheme requires TLS, forbids it, or leaves it to the options. */
 export type Security = "required" | "optional" | "none";

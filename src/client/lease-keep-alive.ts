@@ -7,16 +7,24 @@ import {
   LeaseService,
 } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
-import { timerDelay } from "../base/timer-delay.ts";
 import type { Client } from "./client.ts";
+import { within } from "./deadline.ts";
 import { RpcError } from "./errors.ts";
+import {
+  BystanderError,
+  type KeepAliveStream,
+  KeepAliveStreams,
+  type Renewal,
+} from "./keep-alive-streams.ts";
 import type { CallOptions } from "./options.ts";
 
 /** Pause before a broken stream is opened again (the value of etcd's client). */
 const REOPEN_PAUSE_MS = 500;
 /** Number of renewals within a lease's TTL. */
 const RENEWALS_PER_TTL = 3;
-const WANTS_LEADER = { hasleader: "true" };
+/** A renewal without a response after this share of the lease's rest also goes elsewhere. */
+const PATIENCE_SHARE = 1 / 4;
+const PATIENCE_MS_MAX = 2000;
 /** Time limit for the first answer, in addition to the connect timeout. */
 const FIRST_ANSWER_MS = 1000;
 /** The total limit if there is no connect timeout. */
@@ -28,24 +36,25 @@ const FIRST_ANSWER_UNLIMITED_MS = 5000;
  */
 export async function keepAliveOnce(client: Client, id: bigint): Promise<LeaseKeepAliveResponse> {
   for (;;) {
-    const session = await open(client, {});
+    const stream = (await client.connected()).duplexStream(LeaseService.leaseKeepAlive.path, {
+      repeatable: true,
+    });
     try {
-      return await session.renew(id);
+      stream.write(LeaseKeepAliveRequest.encode({ ID: id }));
+      for await (const message of stream) return LeaseKeepAliveResponse.decode(message);
+      throw new RpcError(GrpcCode.unavailable, "the keep-alive stream has ended");
     } catch (error) {
       if (!(error instanceof RpcError && (isPassing(error) || client.mayReopen(error)))) {
         throw error;
       }
       await delay(REOPEN_PAUSE_MS);
-    } finally {
-      session.close();
     }
   }
 }
 
 /**
  * Renews a lease every third of its TTL and yields the answers, until the lease has expired, or
- * must be assumed to have: no renewal succeeded in time. A stream that ends earlier is opened
- * again, with the next endpoint; also after the loss of the leader, which leases survive.
+ * must be assumed to have: no renewal succeeded in time. All leases of a client share one stream.
  * @param options the deadline is the time when the lease ends unless it is renewed, by default a
  * few seconds from now; the signal ends the renewals
  */
@@ -56,77 +65,84 @@ export async function* leaseKeepAlives(
   options: CallOptions = {},
 ): AsyncGenerator<LeaseKeepAliveResponse> {
   const firstMs = dialTimeoutMs > 0 ? dialTimeoutMs + FIRST_ANSWER_MS : FIRST_ANSWER_UNLIMITED_MS;
-  let { deadlineMs = Date.now() + firstMs } = options;
-  const { signal, isBackground = false } = options;
-  const timing = { ref: !isBackground, ...(signal && { signal }) };
-  const pause = (ms: number) => delay(timerDelay(ms), undefined, timing).catch(() => {});
-  const isWanted = (): boolean => signal?.aborted !== true;
-  while (Date.now() < deadlineMs && isWanted()) {
-    const session = await open(client, { ...options, deadlineMs }, WANTS_LEADER).catch(() => {});
-    if (session === undefined) return;
-    try {
-      while (isWanted()) {
-        // The lease lasts at least from the request on, however late the answer comes.
-        const askedMs = Date.now();
-        const answer = await until(deadlineMs, session.renew(id), timing);
-        if (answer === undefined || answer.TTL <= 0) return;
-        deadlineMs = askedMs + answer.TTL * 1000;
-        yield answer;
-        await pause((answer.TTL * 1000) / RENEWALS_PER_TTL);
-      }
-    } catch (error) {
-      if (!(error instanceof RpcError)) throw error;
-      await pause(Math.min(REOPEN_PAUSE_MS, deadlineMs - Date.now()));
-    } finally {
-      session.close();
-    }
-  }
+  const { deadlineMs = Date.now() + firstMs, ...others } = options;
+  const expiresMs = performance.now() + deadlineMs - Date.now();
+  for await (const { response } of leaseRenewals(client, id, expiresMs, others)) yield response;
 }
 
-/** The result of the work, or undefined after the timeout. */
-async function until<T>(
-  deadlineMs: number,
-  work: Promise<T>,
-  { ref }: { readonly ref: boolean },
-): Promise<T | undefined> {
-  const late = Promise.withResolvers<undefined>();
-  const restMs = timerDelay(Math.max(deadlineMs - Date.now(), 0));
-  const timer = setTimeout(late.resolve, restMs, undefined);
-  if (!ref) timer.unref();
-  try {
-    return await Promise.race([work, late.promise]);
-  } finally {
-    clearTimeout(timer);
-  }
-}
-
-interface Session {
-  renew(id: bigint): Promise<LeaseKeepAliveResponse>;
-  close(): void;
-}
-
-/** @param options the deadline is that of the connection; the stream has none */
-async function open(
+/**
+ * The same on the monotonic clock, with the time of each renewal.
+ * @param firstExpiresMs when the lease expires unless it is renewed, by `performance.now()`
+ */
+export async function* leaseRenewals(
   client: Client,
-  options: CallOptions,
-  metadata: Readonly<Record<string, string>> = {},
-): Promise<Session> {
-  const connection = await client.connected(options);
-  const { deadlineMs: _, ...others } = options;
-  const { path } = LeaseService.leaseKeepAlive;
-  const stream = connection.duplexStream(path, { ...others, metadata });
-  const answers = stream[Symbol.asyncIterator]();
-  return {
-    renew: async (ID) => {
-      stream.write(LeaseKeepAliveRequest.encode({ ID }));
-      const next = await answers.next();
-      if (next.done === true) {
-        throw new RpcError(GrpcCode.unavailable, "the keep-alive stream has ended");
+  id: bigint,
+  firstExpiresMs: number,
+  options: Pick<CallOptions, "signal" | "isBackground">,
+): AsyncGenerator<Renewal> {
+  const streams = KeepAliveStreams.acquire(client);
+  let expiresMs = firstExpiresMs;
+  try {
+    for (;;) {
+      const renewal = await renewBefore(expiresMs, { client, streams, id, options });
+      if (renewal === undefined || renewal.response.TTL <= 0) return;
+      const ttlMs = renewal.response.TTL * 1000;
+      expiresMs = renewal.sentMs + ttlMs;
+      yield renewal;
+      await within(renewal.sentMs + ttlMs / RENEWALS_PER_TTL - performance.now(), options);
+    }
+  } finally {
+    streams.release();
+  }
+}
+
+interface Renewing {
+  readonly client: Client;
+  readonly streams: KeepAliveStreams;
+  readonly id: bigint;
+  readonly options: CallOptions;
+}
+
+/** Tries until there is a response from any endpoint; undefined if there is none in time. */
+async function renewBefore(
+  expiresMs: number,
+  { client, streams, id, options }: Renewing,
+): Promise<Renewal | undefined> {
+  const restMs = (): number => expiresMs - performance.now();
+  const patienceMs = Math.min(restMs() * PATIENCE_SHARE, PATIENCE_MS_MAX);
+  const attempts = new Map<KeepAliveStream, Promise<Renewal | Failure>>();
+  try {
+    while (restMs() > 0 && options.signal?.aborted !== true && !client.isClosed) {
+      const stream = streams.current;
+      const { responses } = stream;
+      if (!attempts.has(stream)) {
+        attempts.set(
+          stream,
+          stream.renew(id).catch((error: unknown) => ({ stream, error })),
+        );
       }
-      return LeaseKeepAliveResponse.decode(next.value);
-    },
-    close: () => stream.cancel(),
-  };
+      const first = Promise.race(attempts.values());
+      const outcome = await within(Math.min(patienceMs, restMs()), options, first);
+      if (outcome === undefined) {
+        // A stream that responds for other leases is only busy.
+        if (stream.responses === responses && !options.signal?.aborted) stream.retire();
+      } else if ("response" in outcome) return outcome;
+      else {
+        attempts.delete(outcome.stream);
+        if (outcome.error instanceof BystanderError) continue;
+        if (!(outcome.error instanceof RpcError)) throw outcome.error;
+        await within(Math.min(REOPEN_PAUSE_MS, patienceMs, restMs()), options);
+      }
+    }
+    return undefined;
+  } finally {
+    for (const stream of attempts.keys()) stream.forget(id);
+  }
+}
+
+interface Failure {
+  readonly stream: KeepAliveStream;
+  readonly error: unknown;
 }
 
 /** Whether another attempt may succeed: the server is temporarily unavailable. */

@@ -1,27 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { AuthService } from "../api/gen/etcdserverpb.ts";
-import { rpcErrors } from "../api/rpc-errors.ts";
+import { AuthService, ClusterService, MaintenanceService } from "../api/gen/etcdserverpb.ts";
+import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
+import { isOver, timeIsOver, within } from "./deadline.ts";
 import { RpcError } from "./errors.ts";
-import type { CallOptions, ClientLogin, ClientOptions } from "./options.ts";
+import type { CallOptions, ClientOptions } from "./options.ts";
 
 /** The metadata by which the server identifies the caller. */
 export interface Credentials {
-  /** Empty for none. */
-  readonly token: string;
+  /** The token for a call of this method; empty for none. */
+  tokenFor(path: string): string;
 }
 
 export interface ConnectionOptions extends ClientOptions {
   readonly credentials?: Credentials;
-}
-
-/** The metadata of a call, with the token. */
-export function withToken(
-  { metadata = {} }: CallOptions,
-  credentials: Credentials | undefined,
-): Readonly<Record<string, string>> {
-  const token = credentials?.token ?? "";
-  return token === "" ? metadata : { token, ...metadata };
 }
 
 /** Errors of a call that a new token can fix. */
@@ -30,51 +22,114 @@ const STALE: ReadonlySet<string> = new Set([
   rpcErrors.authOldRevision.message,
 ]);
 
+/** Failures of a login that may be due to the options of the call that started it. */
+const NOT_SHARED: ReadonlySet<number> = new Set([
+  GrpcCode.canceled,
+  GrpcCode.deadlineExceeded,
+  GrpcCode.unavailable,
+]);
+
+/** A login needs quorum, and these must work without it. They log in when the server asks. */
+const DIAGNOSTIC: ReadonlySet<string> = new Set([
+  MaintenanceService.status.path,
+  ClusterService.memberList.path,
+]);
+
+/**
+ * Sent over TLS while the user has no token. Without any token, a server with authentication
+ * would run the call as the common name of the client certificate; this one makes it ask for a
+ * login. A server without authentication ignores it.
+ */
+const PLACEHOLDER_TOKEN = "none";
+
 type Call = (
   method: typeof AuthService.authenticate,
   request: { readonly name: string; readonly password: string },
-  options: CallOptions & { readonly repeatable: boolean },
+  options: CallOptions,
 ) => Promise<{ readonly token: string }>;
 
-/** Keeps a client logged in. */
+/** Keeps a client logged in. Concurrent calls share one login. */
 export class LoginKeeper implements Credentials {
-  readonly #login: ClientLogin | undefined;
+  /** Counts completed logins. */
+  generation = 0;
+  readonly #user: { readonly name: string; readonly password: string } | undefined;
+  readonly #isFixed: boolean;
+  readonly #placeholder: string;
   readonly #call: Call;
-  token: string;
+  #token: string;
+  #isDue: boolean;
+  #pending: Promise<unknown> | undefined;
 
-  constructor(login: ClientLogin | undefined, call: Call) {
-    this.#login = login;
+  /** @param mayHaveCertificate whether the server may know another identity of this client */
+  constructor({ login }: ClientOptions, mayHaveCertificate: boolean, call: Call) {
+    this.#isFixed = login !== undefined && "token" in login;
+    const hasUser = login !== undefined && !("token" in login);
+    this.#user = hasUser ? { name: login.username, password: login.password } : undefined;
+    this.#placeholder = hasUser && mayHaveCertificate ? PLACEHOLDER_TOKEN : "";
+    this.#token = login !== undefined && "token" in login ? login.token : this.#placeholder;
+    this.#isDue = hasUser;
     this.#call = call;
-    this.token = login !== undefined && "token" in login ? login.token : "";
+  }
+
+  tokenFor(path: string): string {
+    return this.#user !== undefined && path === AuthService.authenticate.path ? "" : this.#token;
+  }
+
+  /** Whether a call of this method has to wait for `renew`. */
+  isDueFor(path: string): boolean {
+    return this.#isDue && path !== AuthService.authenticate.path && !DIAGNOSTIC.has(path);
+  }
+
+  /** The server has rejected the token of this generation; a later one is still good. */
+  expire(generation = this.generation): void {
+    if (generation === this.generation) this.#isDue = this.#user !== undefined;
   }
 
   /**
-   * Gets a token for the user, if there is one; none while authentication is disabled.
+   * Logs the user in, if there is one, or waits for the login in flight.
    * @throws {RpcError}
    */
   async renew(options: CallOptions): Promise<void> {
-    const login = this.#login;
-    if (login === undefined || "token" in login) return;
-    const { username: name, password } = login;
-    this.token = "";
+    const user = this.#user;
+    const { generation } = this;
+    while (user !== undefined && generation === this.generation) {
+      if (this.#pending === undefined) {
+        const login = this.#logIn(user, options).finally(() => {
+          this.#pending = undefined;
+        });
+        this.#pending = login.catch((error: unknown) => error);
+        return login;
+      }
+      const failure = await within(
+        (options.deadlineMs ?? Infinity) - Date.now(),
+        options,
+        this.#pending,
+      );
+      if (failure instanceof RpcError && (isOver(options) || !NOT_SHARED.has(failure.code))) {
+        throw failure;
+      }
+      if (isOver(options)) throw timeIsOver(options);
+    }
+  }
+
+  async #logIn(user: { name: string; password: string }, options: CallOptions): Promise<void> {
     try {
-      const request = { name, password };
-      const answer = await this.#call(AuthService.authenticate, request, {
-        ...options,
-        repeatable: true,
-      });
-      this.token = answer.token;
+      const repeated = { ...options, repeatable: true };
+      this.#token = (await this.#call(AuthService.authenticate, user, repeated)).token;
     } catch (error) {
       if (!(error instanceof RpcError) || error.details !== rpcErrors.authNotEnabled.message) {
         throw error;
       }
+      this.#token = this.#placeholder;
     }
+    this.#isDue = false;
+    this.generation++;
   }
 
   /** Whether a failed call may succeed after a new login, or by a retry. */
   isStale({ details }: Pick<RpcError, "details">): boolean {
-    if (this.#login !== undefined && "token" in this.#login) return false;
-    if (details === rpcErrors.userEmpty.message) return this.#login !== undefined;
+    if (this.#isFixed) return false;
+    if (details === rpcErrors.userEmpty.message) return this.#user !== undefined;
     return STALE.has(details);
   }
 }

@@ -1,13 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Certificates and checks of a TLS connection; PEM bytes. */
-export interface TlsOptions {
-  readonly authorities?: Uint8Array;
-  readonly certificate?: Uint8Array;
-  readonly key?: Uint8Array;
-  /** Accepts any server certificate. */
-  readonly insecureSkipVerify?: boolean;
-}
+import type { TlsOptions } from "./endpoint.ts";
+import type { Transport } from "./transport.ts";
 
 /** The client's identity: a user with a password, or an existing token. */
 export type ClientLogin =
@@ -33,7 +27,13 @@ export interface AttemptFailure {
 export interface ClientOptions {
   /** `host:port`, optionally with a scheme http, https, unix or unixs. At least one. */
   readonly endpoints: readonly string[];
+  /** The least time that an attempt to connect gets. */
   readonly dialTimeoutMs?: number;
+  /**
+   * After this long without a byte from an endpoint that owes a response, it is redialled, and
+   * repeatable calls move to another one. Default: 3000.
+   */
+  readonly silenceTimeoutMs?: number;
   /** How long a call without a deadline waits for a connection; without it, for ever. */
   readonly connectTimeoutMs?: number;
   readonly keepaliveTimeMs?: number;
@@ -46,6 +46,8 @@ export interface ClientOptions {
   readonly tls?: TlsOptions;
   /** Without it calls are anonymous, or made by the certificate's user. */
   readonly login?: ClientLogin;
+  /** Opens the HTTP/2 connections; by default the built-in transport. */
+  readonly dialer?: Transport;
   /**
    * Called when a call begins, or the wait for a connection; returns a function to call at its end.
    */
@@ -64,11 +66,19 @@ export interface CallOptions {
   readonly failsFast?: boolean;
   /** Whether the process may end while the call is under way. */
   readonly isBackground?: boolean;
+  /**
+   * Whether it is harmless to send the request twice, or the caller reopens the duplex stream.
+   * Such a call leaves an endpoint that is silent or has no leader.
+   */
+  readonly repeatable?: boolean;
 }
 
 export const SEND_BYTES_MAX_DEFAULT = 2 * 1024 * 1024;
 export const RECEIVE_BYTES_MAX_DEFAULT = 2 ** 31 - 1;
 
+export const SILENCE_TIMEOUT_DEFAULT_MS = 3000;
+/** gRPC's default. The first attempt gets twice the silence timeout. */
+export const HANDSHAKE_TIMEOUT_MAX_MS = 20_000;
 export const RECONNECT_BACKOFF_MIN_MS = 250;
 export const RECONNECT_BACKOFF_MAX_MS = 3000;
 // Go's gRPC library raises shorter ping intervals to this.

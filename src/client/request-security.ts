@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ConnectionOptions } from "node:tls";
-import type { TlsOptions } from "./options.ts";
+import type { TlsOptions } from "./endpoint.ts";
 
 /** The same certificates and checks, for HTTP requests. */
 export async function requestSecurity(tls: TlsOptions | undefined): Promise<ConnectionOptions> {

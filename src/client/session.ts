@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { GrpcCode } from "../api/rpc-errors.ts";
+import { asError } from "../base/error-text.ts";
 import { Fifo } from "../base/fifo.ts";
 import { encodeFrame, encodeSettings, encodeUint32, encodeWindowUpdate } from "../http2/encode.ts";
 import { type FrameSink, FrameSplitter } from "../http2/frame-splitter.ts";
@@ -33,10 +34,9 @@ import {
 } from "../http2/frames.ts";
 import { HpackDecoder } from "../http2/hpack/hpack-decoder.ts";
 import type { Call, Carrier } from "./call.ts";
+import { STREAM_WINDOW_BYTES } from "./transport.ts";
 
 const HEADER_LIST_BYTES_MAX = 64 * 1024;
-/** How much of a stream may be unread; the peer hears of it when half was read. */
-const STREAM_WINDOW = 4 * 1024 * 1024;
 /** The connection as a whole has no window of its own: streams have. */
 const CONNECTION_REPORT = 2 ** 30;
 /** Calls that wait until the server allows another stream; more are refused. */
@@ -65,8 +65,6 @@ export class Session implements FrameSink, Carrier {
   /** Beyond the peer's limit of streams. */
   readonly #waiting = new Fifo<Call>();
   #socket: Socket | undefined;
-  /** Calls for whose answers the process has to go on. */
-  #awaited = 0;
   #error: Error | undefined;
   #isReady = false;
   #isDraining = false;
@@ -93,16 +91,10 @@ export class Session implements FrameSink, Carrier {
     socket.on("close", () => this.#closed());
     const settings = encodeSettings(
       [SETTING_ENABLE_PUSH, 0],
-      [SETTING_INITIAL_WINDOW_SIZE, STREAM_WINDOW],
+      [SETTING_INITIAL_WINDOW_SIZE, STREAM_WINDOW_BYTES],
     );
     const window = encodeWindowUpdate(0, WINDOW_BYTES_MAX - WINDOW_BYTES_DEFAULT);
     this.#write(Buffer.concat([clientPreface, settings, window]));
-  }
-
-  get localAddress(): string | undefined {
-    const { localAddress: host, localPort } = this.#socket ?? {};
-    if (host === undefined) return undefined;
-    return host.includes(":") ? `[${host}]:${localPort}` : `${host}:${localPort}`;
   }
 
   /** Whether calls are under way. */
@@ -134,7 +126,7 @@ export class Session implements FrameSink, Carrier {
   /** Tells the peer what was read of a stream, in portions. */
   wasRead(call: Call): void {
     const bytes = call.unreported - call.unread;
-    if (bytes < STREAM_WINDOW / 2 || !this.#calls.has(call.streamId)) return;
+    if (bytes < STREAM_WINDOW_BYTES / 2 || !this.#calls.has(call.streamId)) return;
     call.unreported -= bytes;
     this.#write(encodeWindowUpdate(call.streamId, bytes));
   }
@@ -159,7 +151,6 @@ export class Session implements FrameSink, Carrier {
     call.sendWindow = this.#streamWindow;
     this.#nextStreamId += 2;
     this.#calls.set(call.streamId, call);
-    if (!call.isBackground && this.#awaited++ === 0) socket.ref();
     socket.cork();
     this.#write(encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, call.streamId, call.fields));
     this.#send(call);
@@ -186,22 +177,16 @@ export class Session implements FrameSink, Carrier {
   /** Frees the stream of a call for one that waits. */
   #release(call: Call): void {
     if (!this.#calls.delete(call.streamId)) return;
-    this.#noLongerAwaited(call);
     const next = this.#waiting.shift();
     if (next !== undefined) this.begin(next);
     if (this.#isDraining && this.#calls.size === 0) this.#socket?.end();
-  }
-
-  /** A connection without calls does not keep a program from ending. */
-  #noLongerAwaited(call: Call): void {
-    if (!call.isBackground && --this.#awaited === 0) this.#socket?.unref();
   }
 
   receive(chunk: Buffer): void {
     try {
       this.#splitter.push(chunk, 0);
     } catch (error) {
-      this.destroy(error instanceof Error ? error : new Error(String(error)));
+      this.destroy(asError(error));
     }
   }
 
@@ -346,10 +331,7 @@ export class Session implements FrameSink, Carrier {
   /** Calls that the peer has not started can go elsewhere; the others are answered first. */
   #goAway(lastStreamId: number): void {
     const unsent = [...this.#calls.values()].filter(({ streamId }) => streamId > lastStreamId);
-    for (const call of unsent) {
-      this.#calls.delete(call.streamId);
-      this.#noLongerAwaited(call);
-    }
+    for (const call of unsent) this.#calls.delete(call.streamId);
     this.#drain();
     for (const call of unsent) call.end("unsent");
     if (this.#calls.size === 0) this.#socket?.end();

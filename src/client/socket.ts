@@ -2,8 +2,7 @@
 
 import type { Socket } from "node:net";
 import { reclaim } from "../base/borrowed-bytes.ts";
-import type { Endpoint } from "./endpoint.ts";
-import type { TlsOptions } from "./options.ts";
+import type { Endpoint, TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 
 /** Size of a read; the memory is used again for the next one. */

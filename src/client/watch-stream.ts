@@ -4,7 +4,9 @@ import { type WatchRequest, WatchResponse, WatchService } from "../api/gen/etcds
 import type { Init } from "../api/message-codec.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
 import type { Client } from "./client.ts";
+import { within } from "./deadline.ts";
 import { RpcError, statusDetails } from "./errors.ts";
+import { isLeaderless } from "./monitored-link.ts";
 import type { CallOptions } from "./options.ts";
 
 // A stream that breaks before its first answer is opened again without a limit: a watch waits for
@@ -35,17 +37,14 @@ export class WatchStream implements AsyncIterable<WatchResponse> {
           yield response;
         }
       } catch (error) {
-        if (isHalting(error, wasServed)) throw error;
+        if (!mayResume(this.#client, error, wasServed)) throw error;
       }
-      const { promise, resolve } = Promise.withResolvers<void>();
-      setTimeout(resolve, WATCH_REOPEN_PAUSE_MS);
-      await promise;
+      await within(WATCH_REOPEN_PAUSE_MS, this.#options);
     }
   }
 
   async *#open(startRevision: number): AsyncGenerator<WatchResponse> {
-    const connection = await this.#client.connected(this.#options);
-    const stream = connection.duplexStream(WatchService.watch.path, this.#options);
+    const stream = await this.#client.resumableStream(WatchService.watch.path, this.#options);
     const createRequest = { ...this.#request.createRequest, startRevision };
     stream.write(WatchService.watch.request.encode({ createRequest }));
     try {
@@ -59,11 +58,18 @@ export class WatchStream implements AsyncIterable<WatchResponse> {
 }
 
 /** @throws {RpcError} if a new stream may bring another answer */
-export function watchAnswer(client: Client, message: Uint8Array): WatchResponse {
+function watchAnswer(client: Client, message: Uint8Array): WatchResponse {
   const answer = WatchResponse.decode(message);
   const details = statusDetails(answer.cancelReason);
   if (!answer.canceled || !client.mayReopen({ details })) return answer;
   throw new RpcError(GrpcCode.unavailable, details);
+}
+
+/** Whether watches continue on a new stream after this error, or undefined without one. */
+export function mayResume(client: Client, error: unknown, wasServed: boolean): boolean {
+  if (isLeaderless(error)) return client.hasHealthyEndpoint;
+  if (error instanceof RpcError && client.mayReopen(error)) return true;
+  return !isHalting(error, wasServed);
 }
 
 /**
@@ -89,5 +95,6 @@ export function nextRevision(response: WatchResponse, startRevision: number): nu
   // The created response has the current revision, which matters only to a watch that starts now.
   const told = !response.created || startRevision === 0;
   const revision = response.header?.revision ?? 0;
-  return told && revision > 0 ? revision + 1 : startRevision;
+  // A member that lags behind must not move the position back.
+  return told && revision > 0 ? Math.max(revision + 1, startRevision) : startRevision;
 }

@@ -112,15 +112,16 @@ export async function untilFirst(
   }
 }
 
-/** Resolves when a key is deleted after this revision, or may have been. */
+/** Waits until a key is deleted after this revision; false if the watch ended without telling. */
 export async function untilDeleted(
   calls: Pick<KeyCalls, "watch">,
   key: Uint8Array,
   revision: number,
-): Promise<void> {
+): Promise<boolean> {
   for await (const { events } of calls.watch({ key, startRevision: revision + 1 })) {
-    if (events.some(isDeletion)) return;
+    if (events.some(isDeletion)) return true;
   }
+  return false;
 }
 
 /** The one who leads, again for each new leader and each new value. */

@@ -3,13 +3,47 @@
 
 import type { CallOptions, ClientOptions, Connection } from "../client/index.ts";
 import { Client as ClusterClient } from "../client/index.ts";
+import { type TransportOptions, transportOptions } from "./client/transport.ts";
 
 export * from "../api/gen/etcdserverpb.ts";
 export { Event, Event_EventType, KeyValue } from "../api/gen/mvccpb.ts";
 export { ElectionService } from "../api/gen/v3electionpb.ts";
 export { LockService } from "../api/gen/v3lockpb.ts";
 export { GrpcCode } from "../api/rpc-errors.ts";
-export * from "../client/index.ts";
+export {
+  type AttemptFailure,
+  type CallOptions,
+  CLOSED,
+  type ClientLogin,
+  type ClientOptions,
+  ClientOptionsError,
+  type Connection,
+  type DuplexStream,
+  type GrpcOptions,
+  isHalting,
+  keepAliveOnce,
+  leaseKeepAlives,
+  type MessageStream,
+  nextRevision,
+  pagesOf,
+  parseEndpoint,
+  type Repeatable,
+  RpcError,
+  rangePieces,
+  rangeStream,
+  requestSecurity,
+  type SnapshotTaker,
+  type SrvEndpoint,
+  snapshotStream,
+  srvEndpoints,
+  statusDetails,
+  statusText,
+  type TlsOptions,
+  WATCH_REOPEN_PAUSE_MS,
+  WatchRefusedError,
+  WatchSession,
+  WatchStream,
+} from "../client/index.ts";
 
 export { type Access, Auth } from "./client/auth.ts";
 export type { Limits } from "./client/calls.ts";
@@ -21,8 +55,10 @@ export {
   EtcdError,
   ExistsError,
   FullError,
+  FullError as QuotaExceededError,
   LoginError,
   LostError,
+  LostError as LeaseLostError,
   NotFoundError,
   PermissionError,
   TimeoutError,
@@ -36,16 +72,18 @@ export type { Maintenance, MemberEntry, MemberStatus } from "./client/maintenanc
 export type { Range } from "./client/ranges.ts";
 export type { Attempt } from "./client/transact.ts";
 export type { Condition, Outcome, Step, Transaction } from "./client/transactions.ts";
+export type { TransportOptions } from "./client/transport.ts";
 export type { Entry, Key, Value } from "./client/values.ts";
 export type { Change, Watch } from "./client/watches.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** A client of one cluster; without options, of the one on localhost:2379. */
+/** The low-level client, for any method of etcd's gRPC API. Default endpoint: localhost:2379. */
 export class Client extends ClusterClient {
-  constructor(options: Partial<ClientOptions> = {}) {
+  constructor({ transport, grpc, ...options }: Partial<ClientOptions> & TransportOptions = {}) {
     const defaults = { endpoints: ["localhost:2379"], connectTimeoutMs: CONNECT_TIMEOUT_MS };
-    super({ ...defaults, ...options });
+    const all = { ...defaults, ...options };
+    super({ ...transportOptions({ transport, grpc }, all), ...all });
   }
 
   /** The same as `connected`. */

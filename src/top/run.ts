@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClientOptions } from "../client/index.ts";
+import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import type { Power } from "./changes.ts";
 import { memberRows } from "./cluster-screen.ts";
 import { ClusterState } from "./cluster-state.ts";
@@ -40,7 +40,7 @@ export async function runTop({
 }: TopSettings): Promise<number> {
   const state = new ClusterState(Date.now());
   for (const note of notes) state.events.add(Date.now(), note);
-  const poll = new Poll(state, client);
+  const poll = new Poll(state, { dialer: grpcTransport(), ...client });
   try {
     if (!isInteractive) return await tellOnce(state, poll, out);
     const { login } = client;

@@ -15,12 +15,12 @@ test("a program goes on while members are cut off, stop and come back", async ()
   const lock = await etcd.lock("job");
 
   const first = await cluster.leader();
-  await first.cutOff();
+  await first.isolate();
   const second = await cluster.leader();
   expect(second).not.toBe(first);
   // Also where the call first goes to the member without a cluster.
   for (let count = 1; count <= 3; count++) await etcd.put("count", count);
-  await first.bringBack();
+  await first.heal();
 
   await second.stop();
   expect(await cluster.leader()).not.toBe(second);

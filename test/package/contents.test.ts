@@ -26,7 +26,7 @@ const outside = [
  * Programs, their threads and shared parts; declarations; licences; the field tables of Kubernetes.
  */
 const built =
-  /^dist\/(?:[\w-]+\.c?js|types\/[\w/-]+\.d\.ts|bundled-licences\.txt|fields\.json\.br)$/;
+  /^dist\/(?:[\w-]+\.c?js|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|fields\.json\.br)$/;
 
 test("the package holds what runs, its declarations, and nothing else", () => {
   const text = runNpm(["pack", "--dry-run", "--json", "--ignore-scripts"]);
@@ -36,7 +36,9 @@ test("the package holds what runs, its declarations, and nothing else", () => {
   expect(paths.filter((path) => path.startsWith("dist/") && !built.test(path))).toEqual([]);
   expect(paths).toEqual(
     expect.arrayContaining(
-      ["main.cjs", "server.js", "client.js", "embed.js"].map((n) => `dist/${n}`),
+      ["main.cjs", "server.js", "client.js", "client.cjs", "embed.js", "embed.cjs"].map(
+        (n) => `dist/${n}`,
+      ),
     ),
   );
 });

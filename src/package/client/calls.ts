@@ -2,33 +2,42 @@
 
 import { setTimeout as pause } from "node:timers/promises";
 import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
-import { explained, isLeaderless } from "./errors.ts";
+import {
+  type CallOptions,
+  type Client,
+  isLeaderless,
+  WANTS_LEADER,
+  WatchSession,
+} from "../../client/index.ts";
+import { checkLimits } from "./arguments.ts";
+import { explained } from "./errors.ts";
 
-/** A member without a leader refuses such a call, which can then go to another one. */
-export const WANTS_LEADER = { hasleader: "true" };
 export const LEADERLESS_PAUSE_MS = 100;
 
-/** How long a call may take. */
+/** Timeout and cancellation of a call. */
 export interface Limits {
-  /** In milliseconds, instead of the client's; `Infinity` for no limit. */
+  /** Timeout in milliseconds, instead of the client's; `Infinity` for none. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the call, which then throws the signal's reason. */
+  /** Cancels the call, which then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Makes calls within their limits, and explains why they failed. */
+/** Makes calls within their limits, and converts their errors. */
 export class Calls {
   readonly client: Client;
-  /** Of a call that has no limit of its own. */
+  /** Of a call that has no timeout of its own. */
   readonly timeoutMs: number;
+  /** Carries all watches of the client. */
+  readonly watches: WatchSession;
 
   constructor(client: Client, timeoutMs: number) {
     this.client = client;
     this.timeoutMs = timeoutMs;
+    const options = { metadata: WANTS_LEADER, isBackground: true };
+    this.watches = new WatchSession(client, options, { choosesIds: true });
   }
 
-  /** For a read, or what is harmless to do twice: it is repeated where a member fails. */
+  /** For a read or an idempotent request: it is retried if a member fails. */
   read<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Init<Request>,
@@ -39,7 +48,7 @@ export class Calls {
     );
   }
 
-  /** For a change: it is sent once. */
+  /** For a write: it is executed at most once. */
   write<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Init<Request>,
@@ -50,6 +59,7 @@ export class Calls {
 
   /** @throws {EtcdError} or the reason of the signal */
   async run<T>(limits: Limits, work: (options: CallOptions) => Promise<T>): Promise<T> {
+    checkLimits(limits);
     const { signal, timeoutMs = this.timeoutMs } = limits;
     signal?.throwIfAborted();
     const deadlineMs = Date.now() + timeoutMs;

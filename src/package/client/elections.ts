@@ -2,18 +2,20 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { createdAt, firstIn, queueRange } from "../../concurrency/key-queue.ts";
+import { aSignal, checkProperties } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { LostError } from "./errors.ts";
-import { during, Hold, type HoldOptions, waitInQueue } from "./holds.ts";
+import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
 import type { FirstKey } from "./queue.ts";
 import { Entry, type Value, valueBytes } from "./values.ts";
 import { Watch } from "./watches.ts";
 
-/** An election that is won: others can read the leader's value. */
+/** The leadership of an election, until it is released or lost. */
 export class Leadership extends Hold {
   readonly #calls: Calls;
   readonly #own: FirstKey;
 
+  /** @internal */
   constructor(calls: Calls, own: FirstKey) {
     super(calls, own);
     this.#calls = calls;
@@ -21,8 +23,8 @@ export class Leadership extends Hold {
   }
 
   /**
-   * Changes the value.
-   * @throws {LostError} if another one leads
+   * Updates the leader's value without a new election.
+   * @throws {LostError} if the leadership was lost
    */
   async proclaim(value: Value, limits?: Limits): Promise<void> {
     const { key, revision, lease } = this.#own;
@@ -33,19 +35,23 @@ export class Leadership extends Hold {
   }
 }
 
-/** Of several programs one leads, and all know which. */
+/** A leader election, compatible with etcd's Go client and `etcdctl elect`. */
 export class Election {
   readonly #calls: Calls;
   readonly #name: Uint8Array;
 
+  /** @internal */
   constructor(calls: Calls, name: Uint8Array) {
     this.#calls = calls;
     this.#name = name;
   }
 
-  /** Waits until this program leads; the value tells others who it is. */
+  /** Waits until this candidate is the leader. Observers see `value`. */
   campaign(value: Value, options?: HoldOptions): Promise<Leadership>;
-  /** Does the work as the leader, and then resigns. */
+  /**
+   * Runs `work` as the leader, resigns, and returns its result.
+   * @throws {LostError} if the leadership was lost before `work` finished
+   */
   campaign<T>(
     value: Value,
     work: (leadership: Leadership) => T,
@@ -53,16 +59,16 @@ export class Election {
   ): Promise<Awaited<T>>;
   async campaign<T>(
     value: Value,
-    first: HoldOptions | ((leadership: Leadership) => T) = {},
-    second: HoldOptions = {},
+    first?: HoldOptions | ((leadership: Leadership) => T),
+    second?: HoldOptions,
   ): Promise<Leadership | Awaited<T>> {
-    const options = typeof first === "function" ? second : first;
+    const options = holdOptionsOf(first, second);
     const own = await waitInQueue(this.#calls, this.#name, valueBytes(value), options);
     const leadership = new Leadership(this.#calls, own);
-    return typeof first === "function" ? during(leadership, first) : leadership;
+    return typeof first === "function" ? Hold.during(leadership, first) : leadership;
   }
 
-  /** Who leads now: the value of the leader's campaign. */
+  /** The current leader's key and value; undefined if there is no leader. */
   async leader(limits?: Limits): Promise<Entry | undefined> {
     return (await this.#read(limits)).leader;
   }
@@ -73,8 +79,13 @@ export class Election {
     return { leader, revision: header?.revision ?? 0 };
   }
 
-  /** The leader now, and each time that another one leads or proclaims a new value. */
-  async *observe({ signal }: Pick<Limits, "signal"> = {}): AsyncGenerator<Entry> {
+  /**
+   * Yields the current leader, and then each new leader or value. As in etcd, it yields nothing
+   * when the last candidate resigns.
+   */
+  async *observe(options: Pick<Limits, "signal"> = {}): AsyncGenerator<Entry> {
+    checkProperties("the options", options, { signal: aSignal });
+    const { signal } = options;
     let { leader, revision } = await this.#read({ signal });
     if (leader !== undefined) yield leader;
     const request = { ...queueRange(this.#name), startRevision: revision + 1 };

@@ -3,25 +3,25 @@
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import { CLOSED, RpcError } from "../../client/index.ts";
 
-/** What went wrong. A class of its own tells a cause that a program may handle; `cause` has more. */
+/** Base class of the errors of calls. `cause` is the `RpcError` with the server's status. */
 export class EtcdError extends Error {
   override readonly name: string = "EtcdError";
 }
 
-/** There was no answer in time. A write may have happened all the same. */
+/** No response within the timeout. A write may still have been applied. */
 export class TimeoutError extends EtcdError {
   override readonly name = "TimeoutError";
 }
 
-/** No member can be reached, or they have no leader. A write may have happened all the same. */
+/** No member is reachable, or the cluster has no leader. A write may still have been applied. */
 export class UnavailableError extends EtcdError {
   override readonly name = "UnavailableError";
 }
 
-/** The wanted revision is no longer stored. */
+/** The requested revision has been compacted. */
 export class CompactedError extends EtcdError {
   override readonly name = "CompactedError";
-  /** The oldest revision that can still be watched; 0 if the server has not told. */
+  /** The oldest revision that can still be watched; 0 if the server did not report it. */
   readonly oldest: number;
 
   constructor(message: string, oldest = 0, options?: ErrorOptions) {
@@ -30,37 +30,37 @@ export class CompactedError extends EtcdError {
   }
 }
 
-/** The user's roles do not allow this. */
+/** The user's roles do not permit the call. */
 export class PermissionError extends EtcdError {
   override readonly name = "PermissionError";
 }
 
-/** The cluster wants a user, or does not know this one with this password. */
+/** Authentication is required, or the user name or password is wrong. */
 export class LoginError extends EtcdError {
   override readonly name = "LoginError";
 }
 
-/** There is no such lease, user, role or member. */
+/** The lease, user, role or member does not exist. */
 export class NotFoundError extends EtcdError {
   override readonly name = "NotFoundError";
 }
 
-/** There is such a lease, user, role or member already. */
+/** The lease, user, role or member already exists. */
 export class ExistsError extends EtcdError {
   override readonly name = "ExistsError";
 }
 
-/** The store has reached its quota. */
+/** The database has reached its space quota. Also exported as `QuotaExceededError`. */
 export class FullError extends EtcdError {
   override readonly name = "FullError";
 }
 
-/** Others changed the same keys each time that the transaction was tried. */
+/** `transact` gave up: every attempt conflicted with a concurrent write. */
 export class ConflictError extends EtcdError {
   override readonly name = "ConflictError";
 }
 
-/** A lease has ended, and with it the lock or the election that depended on it. */
+/** A lease, lock or leadership was lost or released. Also exported as `LeaseLostError`. */
 export class LostError extends EtcdError {
   override readonly name = "LostError";
 }
@@ -122,12 +122,21 @@ const classOf = new Map(
 const UNREACHED =
   /^latest balancer error: (?:connection error: desc = "transport: (?:Error while dialing: dial \w+ )?)?(.*?)"?$/s;
 
-/** Whether a member has refused a call because it has lost its cluster, or that its leader. */
-export function isLeaderless(error: unknown): boolean {
-  return error instanceof RpcError && error.details === rpcErrors.noLeader.message;
+const TRANSIENT: ReadonlySet<number> = new Set([
+  GrpcCode.unavailable,
+  GrpcCode.deadlineExceeded,
+  GrpcCode.internal,
+  GrpcCode.unknown,
+]);
+
+/** Whether the same call may succeed later: the cluster is unavailable or overloaded. */
+export function isTransient(error: unknown): boolean {
+  const status = error instanceof EtcdError ? error.cause : error;
+  if (!(status instanceof RpcError)) return false;
+  return TRANSIENT.has(status.code) || status.details === rpcErrors.requestTooManyRequests.message;
 }
 
-/** The error of a failed call in the words of this package; anything else stays as it is. */
+/** Converts an `RpcError` to an `EtcdError`; anything else is returned unchanged. */
 export function explained(error: unknown, signal?: AbortSignal): unknown {
   if (!(error instanceof RpcError)) return error;
   const { code, details } = error;

@@ -1,70 +1,119 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { types } from "node:util";
 import { Client, parseEndpoint } from "../../client/index.ts";
+import {
+  aCount,
+  aDuration,
+  anything,
+  aString,
+  checkProperties,
+  describe,
+  isObject,
+  rule,
+} from "./arguments.ts";
 import { Auth } from "./auth.ts";
 import { Calls, type Limits } from "./calls.ts";
 import { Keys } from "./keys.ts";
 import { Lease } from "./leases.ts";
 import { Maintenance } from "./maintenance.ts";
+import { type TransportOptions, transportOptions } from "./transport.ts";
 
 /** PEM, as text or bytes: the content of a file, not its name. */
 type Pem = string | Uint8Array;
 
-export interface EtcdOptions {
+/** Options of a client. An unknown option is a `TypeError`. */
+export interface EtcdOptions extends TransportOptions {
+  /** Calls run as this user, even if `tls` has a client certificate. */
   readonly user?: string | undefined;
+  /** The password of `user`. */
   readonly password?: string | undefined;
+  /** Enables TLS for endpoints without a scheme; `https://` endpoints always use it. */
   readonly tls?: EtcdTls | undefined;
-  /** Time limit of a call, in milliseconds; by default 5000. */
+  /** Timeout of a call in milliseconds. Default: 5000. */
   readonly timeoutMs?: number | undefined;
+  /**
+   * An endpoint that owes a response and sends nothing for this many milliseconds is taken out of
+   * rotation and redialled. Default: 3000.
+   */
+  readonly silenceTimeoutMs?: number | undefined;
+  /** Maximum request size in bytes; see the server's `--max-request-bytes`. Default: 2 MiB. */
+  readonly sendBytesMax?: number | undefined;
+  /** Maximum response size in bytes. Default: 2 GiB. */
+  readonly receiveBytesMax?: number | undefined;
 }
 
+/** TLS settings. Each is PEM as a string or bytes: the content of a file, not its path. */
 export interface EtcdTls {
-  /** Who may have signed the servers' certificates; by default those that the system trusts. */
+  /** CA certificates that verify the servers. Default: the system's trust store. */
   readonly authorities?: Pem | undefined;
+  /** Client certificate for mutual TLS. */
   readonly certificate?: Pem | undefined;
+  /** Private key of the client certificate. */
   readonly key?: Pem | undefined;
 }
 
-/** Something that runs, such as the result of `startEtcd()`. */
+/** A running server or cluster, such as the result of `startEtcd()`. */
 export interface EtcdServer {
+  /** The endpoints to connect to. */
   readonly clientUrls: readonly string[];
 }
 
 const TIMEOUT_MS = 5000;
 
-/** A cluster of etcd: its keys, and everything else. */
+const OPTIONS = {
+  user: aString,
+  password: aString,
+  tls: anything,
+  timeoutMs: aDuration,
+  silenceTimeoutMs: rule("a positive number", (value) => typeof value === "number" && value > 0),
+  sendBytesMax: aCount,
+  receiveBytesMax: aCount,
+  transport: anything,
+  grpc: anything,
+};
+const aPem = rule(
+  "the content of a PEM file",
+  (value) =>
+    (typeof value === "string" || types.isUint8Array(value)) &&
+    Buffer.from(value).includes("-----BEGIN "),
+);
+const TLS = { authorities: aPem, certificate: aPem, key: aPem };
+
+/** A client of an etcd cluster. */
 export class Etcd extends Keys implements AsyncDisposable {
-  /** For every method of etcd's gRPC API: `etcd.client.call(KVService.range, { … })`. */
+  /** The low-level client, for any gRPC method: `etcd.client.call(KVService.range, { … })`. */
   readonly client: Client;
-  /** Users and roles. */
+  /** Users, roles and permissions. */
   readonly auth: Auth;
+  /** Members, status, compaction, defragmentation and snapshots. */
   readonly maintenance: Maintenance;
 
   /**
    * Connects with the first call.
-   * @param to `host:port`, URLs of one cluster, or a running server; by default localhost:2379
-   * @throws {TypeError} if an address cannot be one
+   * @param to endpoints of one cluster (`host:port` or URLs), or a running server. Default:
+   * `localhost:2379`
+   * @throws {TypeError} for an invalid endpoint or option
    */
   constructor(
     to: string | readonly string[] | EtcdServer = "localhost:2379",
     options: EtcdOptions = {},
   ) {
-    const timeoutMs = options.timeoutMs ?? TIMEOUT_MS;
-    const connect = (endpoints: readonly string[]): Calls =>
-      new Calls(new Client({ endpoints, ...clientOptions(options) }), timeoutMs);
-    const calls = connect(endpointsOf(to));
+    const calls = connect(to, options);
     super(calls, new Uint8Array());
     this.client = calls.client;
     this.auth = new Auth(calls);
-    this.maintenance = new Maintenance(calls, (endpoint) => connect(endpointsOf(endpoint)));
+    this.maintenance = new Maintenance(calls, (endpoint) => connect(endpoint, options));
   }
 
-  /** A lease that renews itself: its keys end `ttl` seconds after this program falls silent. */
+  /**
+   * Grants a lease and keeps it alive. Its keys are deleted `ttl` seconds after the last renewal.
+   */
   lease(ttl: number, limits?: Limits): Promise<Lease> {
     return Lease.grant(this.calls, ttl, limits);
   }
 
-  /** Ends all calls and watches. */
+  /** Cancels all calls and watches, stops renewing leases, and closes the connections. */
   close(): void {
     this.client.close();
   }
@@ -74,9 +123,28 @@ export class Etcd extends Keys implements AsyncDisposable {
   }
 }
 
+function connect(to: string | readonly string[] | EtcdServer, options: EtcdOptions): Calls {
+  const endpoints = endpointsOf(to);
+  checkProperties("the client's options", options, OPTIONS);
+  const { silenceTimeoutMs, sendBytesMax, receiveBytesMax } = options;
+  const client = new Client({
+    endpoints,
+    ...(silenceTimeoutMs && { silenceTimeoutMs }),
+    ...(sendBytesMax && { sendBytesMax }),
+    ...(receiveBytesMax && { receiveBytesMax }),
+    ...loginOptions(options),
+    ...tlsOptions(options, endpoints),
+    ...transportOptions(options, { endpoints, tls: options.tls }),
+  });
+  return new Calls(client, options.timeoutMs ?? TIMEOUT_MS);
+}
+
 function endpointsOf(to: string | readonly string[] | EtcdServer): readonly string[] {
-  const endpoints =
-    typeof to === "string" ? to.split(",") : "clientUrls" in to ? to.clientUrls : to;
+  const urls: unknown = isObject(to) && "clientUrls" in to ? to.clientUrls : to;
+  const endpoints: unknown = typeof urls === "string" ? urls.split(",") : urls;
+  if (!Array.isArray(endpoints) || endpoints.some((endpoint) => typeof endpoint !== "string")) {
+    throw new TypeError(`endpoints must be strings or a running server, not ${describe(to)}`);
+  }
   for (const endpoint of endpoints) {
     const { problem } = parseEndpoint(endpoint);
     if (problem !== undefined) throw new TypeError(`${JSON.stringify(endpoint)}: ${problem}`);
@@ -84,13 +152,25 @@ function endpointsOf(to: string | readonly string[] | EtcdServer): readonly stri
   return endpoints;
 }
 
-function clientOptions({ user, password = "", tls }: EtcdOptions) {
+function loginOptions({ user, password = "" }: EtcdOptions) {
+  if (user !== undefined) return { login: { username: user, password } };
+  if (password !== "") throw new TypeError("`password` needs a `user`");
+  return {};
+}
+
+function tlsOptions({ tls }: EtcdOptions, [first = ""]: readonly string[]) {
+  if (!tls) return {};
+  checkProperties("`tls`", tls, TLS);
+  if ((tls.certificate === undefined) !== (tls.key === undefined)) {
+    throw new TypeError("`tls` needs both `certificate` and `key`, or neither");
+  }
   const pem = (name: keyof EtcdTls) => {
-    const text = tls?.[name];
+    const text = tls[name];
     return text === undefined ? {} : { [name]: Buffer.from(text) };
   };
-  return {
-    ...(user === undefined ? {} : { login: { username: user, password } }),
-    ...(tls && { tls: { ...pem("authorities"), ...pem("certificate"), ...pem("key") } }),
-  };
+  const files = { ...pem("authorities"), ...pem("certificate"), ...pem("key") };
+  if (parseEndpoint(first).security === "none" && Object.keys(files).length > 0) {
+    throw new TypeError(`\`tls\` is given, but ${first} is not encrypted: use https://`);
+  }
+  return { tls: files };
 }

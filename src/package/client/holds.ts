@@ -3,24 +3,45 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import { untilDeleted } from "../../concurrency/key-queue.ts";
+import { aTtl, checkProperties, describe, LIMITS } from "./arguments.ts";
 import type { Calls } from "./calls.ts";
-import { explained, LostError, TimeoutError } from "./errors.ts";
+import { EtcdError, explained, LostError, TimeoutError } from "./errors.ts";
 import { Lease } from "./leases.ts";
+import { polledSignal } from "./polled-signal.ts";
 import { type FirstKey, PatientCalls, stepForward } from "./queue.ts";
 
+/** Options of a lock or an election campaign. */
 export interface HoldOptions {
-  /** After how many seconds of silence others may follow; by default 10. */
+  /** TTL of the lease in seconds: how long others wait if this process dies. Default: 10. */
   readonly ttl?: number | undefined;
-  /** How long to wait for others; by default as long as it takes. */
+  /** How long to wait for other holders; 0 acquires only if there is none. Default: no limit. */
   readonly timeoutMs?: number | undefined;
-  /** Ends the wait. */
+  /** Cancels the wait. It has no effect once the lock is acquired. */
   readonly signal?: AbortSignal | undefined;
 }
 
 const TTL_DEFAULT = 10;
+const HOLD_OPTIONS = { ttl: aTtl, ...LIMITS };
+const KEY_DELETED = "the key of the lock or election was deleted";
 
 /**
- * Waits until a key of ours is the oldest one in a queue. Whatever ends the wait leaves the queue.
+ * The options among the arguments `(options?)` or `(work, options?)`.
+ * @throws {TypeError}
+ */
+export function holdOptionsOf(
+  first: HoldOptions | ((hold: never) => unknown) | undefined,
+  second: HoldOptions | undefined,
+): HoldOptions {
+  if (typeof first !== "function" && second !== undefined) {
+    throw new TypeError(`the work must be a function before the options, not ${describe(first)}`);
+  }
+  const options = typeof first === "function" ? second : first;
+  checkProperties("the options", options, HOLD_OPTIONS);
+  return options ?? {};
+}
+
+/**
+ * Waits until our key is the oldest one in a queue. If the wait fails, the key is removed.
  * @throws {EtcdError} or the reason of the signal
  */
 export async function waitInQueue(
@@ -30,81 +51,125 @@ export async function waitInQueue(
   { ttl = TTL_DEFAULT, timeoutMs = Infinity, signal }: HoldOptions,
 ): Promise<FirstKey> {
   const lease = await Lease.grant(calls, ttl, { signal });
+  const startMs = performance.now();
   const late = new AbortController();
-  const text = `others still hold ${Buffer.from(name)} after ${timeoutMs} ms`;
-  const timer = setTimeout(() => late.abort(new TimeoutError(text)), timerDelay(timeoutMs));
+  let timer: NodeJS.Timeout | undefined;
+  const giveUpAfter = (limitMs: number, text: string): void => {
+    clearTimeout(timer);
+    if (limitMs === Infinity) return;
+    const restMs = timerDelay(startMs + limitMs - performance.now());
+    timer = setTimeout(() => late.abort(new TimeoutError(text)), restMs);
+  };
   const end = AbortSignal.any([lease.signal, late.signal, ...(signal ? [signal] : [])]);
   try {
-    return await stepForward(calls, name, value, lease, end);
+    // `timeoutMs` limits the wait for others, not the round trip that finds out about them.
+    giveUpAfter(Math.max(timeoutMs, calls.timeoutMs), "no response in time");
+    const own = await stepForward(calls, { name, value, lease, signal: end }, () =>
+      giveUpAfter(timeoutMs, `others still hold ${Buffer.from(name)} after ${timeoutMs} ms`),
+    );
+    lease.signal.throwIfAborted();
+    return own;
   } catch (error) {
+    const reason = explained(error, end);
     await lease[Symbol.asyncDispose]();
-    throw explained(error, end);
+    throw reason;
   } finally {
     clearTimeout(timer);
   }
 }
 
-/** A lock that is held, or an election that is won, until it is released or lost. */
+/** An acquired lock or a won election, until it is released or lost. */
 export class Hold implements AsyncDisposable {
   /**
-   * Higher than that of all who held it before. Whoever gets it with a request can refuse those who
-   * have lost the lock and do not know it yet.
+   * Fencing token: increases with every acquisition. Pass it to the protected resource, which
+   * should reject tokens lower than the highest it has seen.
    */
   readonly token: number;
-  /** Aborts when the lock is lost. */
+  /**
+   * Aborts with a `LostError` when the lock is lost or released. Reading `aborted` checks the
+   * lease's deadline, so it is accurate in synchronous code too.
+   */
   readonly signal: AbortSignal;
+  readonly #calls: Calls;
+  readonly #key: Uint8Array;
   readonly #lease: Lease;
   readonly #end = new AbortController();
 
+  /** @internal */
   constructor(calls: Calls, { lease, key, revision }: FirstKey) {
     this.token = revision;
-    this.signal = AbortSignal.any([lease.signal, this.#end.signal]);
+    this.#calls = calls;
+    this.#key = key;
     this.#lease = lease;
-    void this.#watch(calls, key);
+    const followLease = (): void => {
+      if (lease.signal.aborted) this.#end.abort(lease.signal.reason);
+    };
+    this.signal = polledSignal(this.#end, followLease);
+    lease.signal.addEventListener("abort", followLease);
+    this.#watch().then(
+      () => this.#end.abort(new LostError(KEY_DELETED)),
+      (cause) => {
+        // A closed client stops renewing, which the lease reports.
+        if (calls.client.isClosed) return;
+        this.#end.abort(new LostError("the key can no longer be watched", { cause }));
+      },
+    );
   }
 
-  /** Somebody may delete the key, and the next in the queue goes on. */
-  async #watch(calls: Calls, key: Uint8Array): Promise<void> {
-    const keys = new PatientCalls(calls, { signal: this.signal, isBackground: true });
-    let revision = this.token;
+  /**
+   * Runs the work, and then releases the hold.
+   * @throws {LostError} if it was lost before the work was done
+   * @internal
+   */
+  static async during<H extends Hold, T>(hold: H, work: (hold: H) => T): Promise<Awaited<T>> {
     try {
-      for (;;) {
-        await untilDeleted(keys, key, revision);
-        const { kvs, header } = await calls.read(KVService.range, { key }, { signal: this.signal });
-        if (kvs[0]?.createRevision !== this.token) break;
-        revision = header?.revision ?? 0;
-      }
-      this.#end.abort(new LostError("somebody has deleted our key"));
-    } catch {
-      // The lease still tells when the time is over.
+      const result = await work(hold);
+      hold.signal.throwIfAborted();
+      await hold.#confirm();
+      return result;
+    } finally {
+      await hold[Symbol.asyncDispose]();
     }
   }
 
-  /** Lets the next one follow. */
+  /** Resolves when the key is deleted, which lets the next one in the queue proceed. */
+  async #watch(): Promise<void> {
+    const keys = new PatientCalls(this.#calls, { signal: this.signal, isBackground: true });
+    let revision = this.token;
+    while (!(await untilDeleted(keys, this.#key, revision))) {
+      // A compaction may have removed the event.
+      const { kvs, header } = await keys.ask(KVService.range, { key: this.#key });
+      if (kvs[0]?.createRevision !== this.token) return;
+      revision = header?.revision ?? 0;
+    }
+  }
+
+  /** The event of a deletion may still be in flight; a linearizable read cannot miss it. */
+  async #confirm(): Promise<void> {
+    const reading = this.#calls.read(KVService.range, { key: this.#key }, { signal: this.signal });
+    // Without a response, the lease's deadline is all that is known, and it was met.
+    const response = await reading.catch((error: unknown) => {
+      if (error instanceof EtcdError && !(error instanceof LostError)) return undefined;
+      throw error;
+    });
+    if (response === undefined || response.kvs[0]?.createRevision === this.token) return;
+    this.#end.abort(new LostError(KEY_DELETED));
+    throw this.signal.reason;
+  }
+
+  /** Releases the lock, or resigns. Succeeds if it was already lost. */
   async release(): Promise<void> {
-    this.#end.abort(new LostError("it was released"));
+    this.#markReleased();
     await this.#lease.release();
   }
 
+  /** Like `release`, but if the cluster is unreachable, the lease is left to expire. */
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#end.abort(new LostError("it was released"));
+    this.#markReleased();
     await this.#lease[Symbol.asyncDispose]();
   }
-}
 
-/**
- * Does the work while the lock is held, and then lets the next one follow.
- * @throws {LostError} if the lock was lost before the work was done
- */
-export async function during<H extends Hold, T>(
-  hold: H,
-  work: (hold: H) => T,
-): Promise<Awaited<T>> {
-  try {
-    const result = await work(hold);
-    hold.signal.throwIfAborted();
-    return result;
-  } finally {
-    await hold[Symbol.asyncDispose]();
+  #markReleased(): void {
+    if (!this.signal.aborted) this.#end.abort(new LostError("it was released"));
   }
 }

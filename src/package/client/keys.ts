@@ -2,11 +2,23 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { behind } from "../../base/prefix-end.ts";
+import {
+  aBoolean,
+  aCount,
+  aFunction,
+  anArray,
+  anything,
+  check,
+  checkLimits,
+  checkProperties,
+  LIMITS,
+  type Rule,
+} from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { Election } from "./elections.ts";
-import { during, Hold, type HoldOptions, waitInQueue } from "./holds.ts";
-import type { Lease } from "./leases.ts";
-import { checkNamed, keyRange, type Range } from "./ranges.ts";
+import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
+import { type Lease, leaseIdOf } from "./leases.ts";
+import { checkNamed, keyRange, RANGE, type Range } from "./ranges.ts";
 import { Attempt, repeatedly } from "./transact.ts";
 import {
   comparesOf,
@@ -16,7 +28,7 @@ import {
   type Step,
   type Transaction,
 } from "./transactions.ts";
-import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
+import { Entry, isKey, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 import { Watch } from "./watches.ts";
 
 /** The first page of a long range; the next ones are as large as the pairs allow. */
@@ -24,39 +36,50 @@ const PAGE_PAIRS = 250;
 const PAGE_PAIRS_MAX = 10_000;
 const PAGE_BYTES = 4 * 1024 * 1024;
 
+/** Options of a read. */
 export interface ReadOptions extends Limits {
-  /** Reads the keys as they were then. */
+  /** Reads at this revision instead of the latest. */
   readonly revision?: number | undefined;
 }
 
+/** Options of a write. */
 export interface PutOptions extends Limits {
-  /** The key ends with the lease. */
-  readonly lease?: Lease | undefined;
+  /** Attaches the key to this lease, or to the lease with this ID. */
+  readonly lease?: Lease | bigint | undefined;
 }
 
+/** Options of a watch. `timeoutMs` limits only its creation. */
 export interface WatchOptions extends Limits {
-  /** Begins with the first change after this revision, instead of now. */
+  /** Starts with the first event after this revision, instead of now. */
   readonly after?: number | undefined;
-  /** Also tells what was there before. */
+  /** Includes the previous key-value pair in each event. */
   readonly previous?: boolean | undefined;
 }
 
-/** How many keys at most. */
 interface Limited {
+  /** The maximum number of keys. */
   readonly limit?: number | undefined;
 }
 
-/** The keys of a cluster, or of one namespace in it. */
+const aLimit: Rule = (value) => (value === Infinity ? undefined : aCount(value));
+const LIMITED_RANGE = { ...RANGE, limit: aLimit };
+const READ = { revision: aCount, ...LIMITS };
+const PUT = { lease: anything, ...LIMITS };
+const WATCH = { after: aCount, previous: aBoolean, ...LIMITS };
+const TRANSACTION = { when: anArray, do: anArray, otherwise: anArray };
+
+/** The key-value API of a cluster, or of one namespace in it. */
 export class Keys {
   protected readonly calls: Calls;
   readonly #namespace: Uint8Array;
 
+  /** @internal */
   constructor(calls: Calls, namespace: Uint8Array) {
     this.calls = calls;
     this.#namespace = namespace;
   }
 
-  /** The keys that begin with this, without their beginning; also for locks and elections. */
+  /** A view that adds `prefix` to all keys, locks and elections, and strips it from results. */
   namespace(prefix: Key): Keys {
     return new Keys(this.calls, this.#at(prefix));
   }
@@ -65,21 +88,24 @@ export class Keys {
     return Buffer.concat([this.#namespace, keyBytes(key)]);
   }
 
-  /** Stores text, bytes or JSON; answers with the revision. */
+  /** Stores a value, and returns the new revision. */
   async put(key: Key, value: Value, options: PutOptions = {}): Promise<number> {
-    const request = { key: this.#at(key), value: valueBytes(value), lease: options.lease?.id };
-    const { header } = await this.calls.write(KVService.put, request, options);
+    checkProperties("the options", options, PUT);
+    const { lease, ...limits } = options;
+    const request = { key: this.#at(key), value: valueBytes(value), lease: leaseIdOf(lease) };
+    const { header } = await this.calls.write(KVService.put, request, limits);
     return header?.revision ?? 0;
   }
 
-  /** Undefined if there is no such key. */
-  async get(key: Key, { revision, ...limits }: ReadOptions = {}): Promise<Entry | undefined> {
+  /** Reads a key; undefined if it does not exist. */
+  async get(key: Key, options: ReadOptions = {}): Promise<Entry | undefined> {
+    const { revision, limits } = readOptions(options);
     const request = { key: this.#at(key), revision };
     const { kvs } = await this.calls.read(KVService.range, request, limits);
     return kvs[0] && new Entry(kvs[0], this.#namespace.length);
   }
 
-  /** In the order of the keys; `revision` is the moment at which they were so. */
+  /** Reads a range in key order. The array's `revision` is the revision of the read. */
   async getAll(
     range: Range & Limited = {},
     options?: ReadOptions,
@@ -93,13 +119,14 @@ export class Keys {
     return Object.assign(found, { revision });
   }
 
-  /** Any number of keys, all as they were at the same moment, a page in memory at a time. */
+  /** Iterates over a range of any size at one revision, with one page in memory at a time. */
   async *entries(range: Range & Limited = {}, options?: ReadOptions): AsyncGenerator<Entry> {
     for await (const { entries } of this.#pages(range, options)) yield* entries;
   }
 
-  async *#pages(range: Range & Limited, { revision = 0, ...limits }: ReadOptions = {}) {
-    const request = { ...keyRange(range, this.#namespace), revision };
+  async *#pages(range: Range & Limited, options: ReadOptions = {}) {
+    const { revision = 0, limits } = readOptions(options);
+    const request = { ...keyRange(range, this.#namespace, LIMITED_RANGE), revision };
     let rest = range.limit ?? Infinity;
     let pairs = PAGE_PAIRS;
     while (rest > 0) {
@@ -117,30 +144,33 @@ export class Keys {
     }
   }
 
-  async count(range: Range = {}, { revision, ...limits }: ReadOptions = {}): Promise<number> {
+  /** Counts the keys in a range. */
+  async count(range: Range = {}, options: ReadOptions = {}): Promise<number> {
+    const { revision, limits } = readOptions(options);
     const request = { ...keyRange(range, this.#namespace), revision, countOnly: true };
     return (await this.calls.read(KVService.range, request, limits)).count;
   }
 
-  /** Whether there was such a key. */
+  /** Deletes a key, and returns whether it existed. */
   async delete(key: Key, limits?: Limits): Promise<boolean> {
     const request = { key: this.#at(key) };
     return (await this.calls.write(KVService.deleteRange, request, limits)).deleted > 0;
   }
 
-  /** How many keys there were. */
+  /** Deletes a range, and returns the number of keys. All keys are `{ prefix: "" }`. */
   async deleteAll(range: Range, limits?: Limits): Promise<number> {
     checkNamed(range);
     const request = keyRange(range, this.#namespace);
     return (await this.calls.write(KVService.deleteRange, request, limits)).deleted;
   }
 
-  /** When all conditions hold, does the steps, otherwise the others: all at once, or none. */
+  /** Atomically runs `do` if all conditions hold, and `otherwise` if not. */
   async transaction<
     const Do extends readonly Step[] = [],
     const Otherwise extends readonly Step[] = [],
-  >(words: Transaction<Do, Otherwise>, limits?: Limits): Promise<Outcome<Do, Otherwise>> {
-    const { when = [], do: steps = [], otherwise = [] } = words;
+  >(transaction: Transaction<Do, Otherwise>, limits?: Limits): Promise<Outcome<Do, Otherwise>> {
+    checkProperties("the transaction", transaction, TRANSACTION);
+    const { when = [], do: steps = [], otherwise = [] } = transaction;
     const request = {
       compare: when.flatMap((condition) => comparesOf(condition, this.#namespace)),
       success: steps.map((step) => requestOf(step, this.#namespace)),
@@ -157,44 +187,60 @@ export class Keys {
   }
 
   /**
-   * Reads and writes as if nobody else did: when others change what the work has read, it is done
-   * again. So it may run several times, and should do nothing but read and write.
+   * Runs `work` as a serializable transaction. If a key that it read changes before the commit,
+   * `work` runs again, so it should have no other side effects.
+   * @throws {ConflictError} after 100 attempts
    */
-  transact<T>(work: (tx: Attempt) => T, limits: Limits = {}): Promise<Awaited<T>> {
+  async transact<T>(work: (tx: Attempt) => T, limits: Limits = {}): Promise<Awaited<T>> {
+    check("the work", work, aFunction);
+    checkLimits(limits);
     const begin = (): Attempt => new Attempt(this.calls, this.#namespace, limits);
-    return repeatedly(work, begin, limits);
+    return await repeatedly(work, begin, limits);
   }
 
-  /** Every change of a key or a range from now on. Leave the loop, or close the watch, to end it. */
-  watch(keys: Key | Range, { after, previous, ...limits }: WatchOptions = {}): Watch {
-    const isKey = typeof keys === "string" || keys instanceof Uint8Array;
+  /** Watches a key or a range. Leave the loop, or close the watch, to cancel it. */
+  watch(keys: Key | Range, options: WatchOptions = {}): Watch {
+    checkProperties("the options", options, WATCH);
+    const { after, previous, ...limits } = options;
     const request = {
-      ...(isKey ? { key: this.#at(keys) } : keyRange(keys, this.#namespace)),
+      ...(isKey(keys) ? { key: this.#at(keys) } : keyRange(keys, this.#namespace)),
       startRevision: after === undefined ? 0 : after + 1,
       prevKv: previous,
-      // So that a quiet watch can go on where it was, however much of the history is gone.
+      // So that an idle watch can resume after a compaction.
       progressNotify: true,
     };
     return new Watch(this.calls, request, this.#namespace.length, limits);
   }
 
-  /** Waits until nobody else holds the lock. */
+  /**
+   * Acquires a lock. The key prefix `name/` belongs to the lock: any other key under it counts as
+   * a holder.
+   */
   lock(name: Key, options?: HoldOptions): Promise<Hold>;
-  /** Does the work while nobody else holds the lock; answers with its result. */
+  /**
+   * Runs `work` under a lock, releases it, and returns the result.
+   * @throws {LostError} if the lock was lost before `work` finished
+   */
   lock<T>(name: Key, work: (lock: Hold) => T, options?: HoldOptions): Promise<Awaited<T>>;
   async lock<T>(
     name: Key,
-    first: HoldOptions | ((lock: Hold) => T) = {},
-    second: HoldOptions = {},
+    first?: HoldOptions | ((lock: Hold) => T),
+    second?: HoldOptions,
   ): Promise<Hold | Awaited<T>> {
-    const options = typeof first === "function" ? second : first;
+    const options = holdOptionsOf(first, second);
     const own = await waitInQueue(this.calls, this.#at(name), new Uint8Array(), options);
     const lock = new Hold(this.calls, own);
-    return typeof first === "function" ? during(lock, first) : lock;
+    return typeof first === "function" ? Hold.during(lock, first) : lock;
   }
 
-  /** Of several programs, one leads. */
+  /** The leader election under the key prefix `name/`. */
   election(name: Key): Election {
     return new Election(this.calls, this.#at(name));
   }
+}
+
+function readOptions(options: ReadOptions) {
+  checkProperties("the options", options, READ);
+  const { revision, ...limits } = options;
+  return { revision, limits };
 }

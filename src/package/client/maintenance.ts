@@ -6,6 +6,7 @@ import {
   MaintenanceService,
   SnapshotResponse,
 } from "../../api/gen/etcdserverpb.ts";
+import { aCount, aString, check } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { explained } from "./errors.ts";
 
@@ -15,11 +16,11 @@ export interface MemberEntry {
   readonly name: string;
   readonly clientUrls: readonly string[];
   readonly peerUrls: readonly string[];
-  /** Whether it only listens, and has no vote. */
+  /** Whether it is a non-voting member. */
   readonly isLearner: boolean;
 }
 
-/** How the member behind an endpoint is. Sizes in bytes. */
+/** The status of one member. Sizes are those of its database, in bytes. */
 export interface MemberStatus {
   readonly endpoint: string;
   readonly id: bigint;
@@ -28,21 +29,25 @@ export interface MemberStatus {
   readonly revision: number;
   readonly size: number;
   readonly sizeInUse: number;
-  /** Alarms and other problems, in the member's words. */
+  /** Active alarms and other errors that the member reports. */
   readonly errors: readonly string[];
 }
 
-/** What an operator does, as far as programs do it. */
+/** Cluster maintenance. */
 export class Maintenance {
   readonly #calls: Calls;
   readonly #callsTo: (endpoint: string) => Calls;
 
-  /** @param callsTo a client of its own for an endpoint, which has to be closed */
+  /**
+   * @param callsTo a separate client for an endpoint, which has to be closed
+   * @internal
+   */
   constructor(calls: Calls, callsTo: (endpoint: string) => Calls) {
     this.#calls = calls;
     this.#callsTo = callsTo;
   }
 
+  /** Lists the members of the cluster. */
   async members(limits?: Limits): Promise<MemberEntry[]> {
     const { members } = await this.#calls.read(ClusterService.memberList, {}, limits);
     return members.map(({ ID, name, clientURLs, peerURLs, isLearner }) => {
@@ -50,7 +55,7 @@ export class Maintenance {
     });
   }
 
-  /** Asks the member behind an endpoint. */
+  /** The status of the member at an endpoint. It does not need quorum. */
   async status(endpoint: string, limits: Limits = {}): Promise<MemberStatus> {
     return this.#ask(endpoint, async (calls) => {
       const answer = await calls.run(limits, ({ metadata: _, ...how }) =>
@@ -63,6 +68,7 @@ export class Maintenance {
   }
 
   async #ask<T>(endpoint: string, work: (calls: Calls) => Promise<T>): Promise<T> {
+    check("the endpoint", endpoint, aString);
     const calls = this.#callsTo(endpoint);
     try {
       return await work(calls);
@@ -71,17 +77,18 @@ export class Maintenance {
     }
   }
 
-  /** Forgets all changes before a revision; what was true then stays. */
+  /** Discards the history before a revision. */
   async compact(revision: number, limits?: Limits): Promise<void> {
+    check("the revision", revision, aCount);
     await this.#calls.write(KVService.compact, { revision }, limits);
   }
 
-  /** Gives unused space of a member's store back to the disk. The member does nothing else meanwhile. */
+  /** Returns free space in a member's database to the file system. No timeout by default. */
   async defragment(endpoint: string, limits: Limits = { timeoutMs: Infinity }): Promise<void> {
     await this.#ask(endpoint, (calls) => calls.write(MaintenanceService.defragment, {}, limits));
   }
 
-  /** The whole store, as a file for `etcdutl snapshot restore`. */
+  /** Streams a snapshot file for `etcdutl snapshot restore`. */
   async *snapshot(limits: Limits = {}): AsyncGenerator<Uint8Array> {
     const { signal } = limits;
     const connection = await this.#calls.run(limits, (how) => this.#calls.client.connected(how));

@@ -2,7 +2,7 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
-import type { CallOptions } from "../../client/index.ts";
+import { type CallOptions, within } from "../../client/index.ts";
 import {
   type Changes,
   joinQueue,
@@ -11,9 +11,11 @@ import {
   type WatchedRange,
 } from "../../concurrency/key-queue.ts";
 import type { Calls } from "./calls.ts";
-import { CompactedError, LostError } from "./errors.ts";
+import { CompactedError, isTransient, LostError } from "./errors.ts";
 import type { Lease } from "./leases.ts";
 import { watchAnswers } from "./watches.ts";
+
+const RETRY_PAUSE_MS = 100;
 
 /** A key that is the first in its queue. */
 export interface FirstKey {
@@ -23,7 +25,7 @@ export interface FirstKey {
   readonly revision: number;
 }
 
-/** The calls of a queue. However long the cluster is away: only the signal ends them. */
+/** The calls of a queue. They outlast any outage: only the signal or a rejection ends them. */
 export class PatientCalls implements KeyCalls {
   readonly #calls: Calls;
   readonly #options: CallOptions & { readonly signal: AbortSignal };
@@ -33,41 +35,57 @@ export class PatientCalls implements KeyCalls {
     this.#options = options;
   }
 
-  ask<Request, Answer>(
+  async ask<Request, Answer>(
     method: MethodDescriptor<Request, Answer>,
     request: Init<Request>,
   ): Promise<Answer> {
     const { signal } = this.#options;
-    return this.#calls.read(method, request, { signal, timeoutMs: Infinity });
+    for (;;) {
+      try {
+        return await this.#calls.read(method, request, { signal, timeoutMs: Infinity });
+      } catch (error) {
+        if (signal.aborted || !isTransient(error)) throw error;
+        await within(RETRY_PAUSE_MS, this.#options);
+      }
+    }
   }
 
-  /** Ends where a compaction has removed events. */
+  /** Ends where events may be missing: after a compaction, or a transient error. */
   async *watch(range: WatchedRange): AsyncGenerator<Changes> {
     const request = { ...range, progressNotify: true };
     try {
-      yield* watchAnswers(this.#calls.client, request, this.#options);
+      yield* watchAnswers(this.#calls, request, this.#options);
     } catch (error) {
-      if (!(error instanceof CompactedError)) throw error;
+      if (error instanceof CompactedError) return;
+      if (this.#options.signal.aborted || !isTransient(error)) throw error;
+      await within(RETRY_PAUSE_MS, this.#options);
     }
   }
 }
 
+interface Candidate {
+  readonly name: Uint8Array;
+  readonly value: Uint8Array;
+  readonly lease: Lease;
+  readonly signal: AbortSignal;
+}
+
 /**
- * Joins the queue, and waits until all who came before have left.
- * @throws {LostError} if somebody has deleted our key meanwhile
+ * Joins the queue, and waits until all earlier keys are gone.
+ * @param onWait called if there are earlier keys
+ * @throws {LostError} if our key was deleted meanwhile
  */
 export async function stepForward(
   calls: Calls,
-  name: Uint8Array,
-  value: Uint8Array,
-  lease: Lease,
-  signal: AbortSignal,
+  { name, value, lease, signal }: Candidate,
+  onWait: () => void,
 ): Promise<FirstKey> {
   const keys = new PatientCalls(calls, { signal });
   const { key, revision, isFirst } = await joinQueue(keys, name, lease.id, value);
   if (isFirst) return { lease, key, revision };
+  onWait();
   await untilFirst(keys, name, revision);
   const { kvs } = await keys.ask(KVService.range, { key });
   if (kvs[0]?.createRevision === revision) return { lease, key, revision };
-  throw new LostError("somebody has deleted our key");
+  throw new LostError("the key was deleted while it waited for the lock or election");
 }

@@ -1,15 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { prefixEnd, ZERO_BYTE } from "../../base/prefix-end.ts";
+import { anything, checkProperties, type Rules } from "./arguments.ts";
 import { type Key, keyBytes } from "./values.ts";
 
-/** Which keys: all that begin with `prefix`, those from `from` on, those before `to`, or all. */
+/** A key range: the keys that match all given bounds; all keys if there is none. */
 export interface Range {
+  /** Keys that start with this prefix. */
   readonly prefix?: Key | undefined;
+  /** The start of the range, inclusive. */
   readonly from?: Key | undefined;
-  /** The first key that does not belong to the range. */
+  /** The end of the range, exclusive. */
   readonly to?: Key | undefined;
 }
+
+export const RANGE: Rules = { prefix: anything, from: anything, to: anything };
 
 /** As the protocol has it: an end of one zero byte means that there is none. */
 export interface KeyRange {
@@ -19,8 +24,13 @@ export interface KeyRange {
 
 const NOTHING: KeyRange = { key: Uint8Array.of(1), rangeEnd: Uint8Array.of(1) };
 
-/** The keys of a range within a namespace. */
-export function keyRange({ prefix = "", from = "", to }: Range, namespace: Uint8Array): KeyRange {
+/**
+ * The keys of a range within a namespace.
+ * @throws {TypeError}
+ */
+export function keyRange(range: Range, namespace: Uint8Array, rules = RANGE): KeyRange {
+  checkProperties("the range", range, rules);
+  const { prefix = "", from = "", to } = range;
   const begin = Buffer.concat([namespace, keyBytes(prefix)]);
   const least = later(begin, Buffer.concat([namespace, keyBytes(from)]));
   const key = least.length === 0 ? ZERO_BYTE : least;
@@ -42,7 +52,9 @@ function later(one: Uint8Array, other: Uint8Array): Uint8Array {
  * not delete all keys, nor allow their use.
  * @throws {TypeError}
  */
-export function checkNamed({ prefix, from, to }: Range): void {
+export function checkNamed(range: Range): void {
+  checkProperties("the range", range, RANGE);
+  const { prefix, from, to } = range ?? {};
   if (prefix !== undefined || from !== undefined || to !== undefined) return;
   throw new TypeError('name a prefix, or `from` and `to`; { prefix: "" } means every key');
 }

@@ -1,46 +1,52 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as pause } from "node:timers/promises";
 import {
   type Compare,
   Compare_CompareTarget,
   KVService,
   type RangeResponse,
+  type RequestOp,
 } from "../../api/gen/etcdserverpb.ts";
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
+import { within } from "../../client/index.ts";
+import { anything, checkProperties } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { CompactedError, ConflictError } from "./errors.ts";
-import type { Lease } from "./leases.ts";
-import { requestOf, type Step } from "./transactions.ts";
+import { type Lease, leaseIdOf } from "./leases.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 const ATTEMPTS_MAX = 100;
 const PAUSE_MS_MAX = 50;
 
-/** Keys as they were at one moment, and what is to become of them. */
+/** One attempt of `transact`: reads from one revision, and buffers writes until the commit. */
 export class Attempt {
   readonly #calls: Calls;
   readonly #namespace: Uint8Array;
   readonly #limits: Limits;
   readonly #read = new Map<string, Entry | undefined>();
-  readonly #steps = new Map<string, Step>();
+  readonly #steps = new Map<string, Init<RequestOp>>();
+  #isCommitted = false;
   /** The first read, whose revision the others follow. */
   #first: Promise<RangeResponse> | undefined;
 
+  /** @internal */
   constructor(calls: Calls, namespace: Uint8Array, limits: Limits) {
     this.#calls = calls;
     this.#namespace = namespace;
     this.#limits = limits;
   }
 
-  /** All reads see the same moment, and what this transaction has written itself. */
+  /** Reads a key at the attempt's revision, or the attempt's own write to it. */
   async get(key: Key): Promise<Entry | undefined> {
     const name = nameOf(key);
     const step = this.#steps.get(name);
     if (step !== undefined) {
-      if (!("put" in step)) return undefined;
-      const pair = KeyValue.create({ key: keyBytes(key), value: valueBytes(step.value) });
+      if (step.requestPut === undefined) return undefined;
+      const pair = KeyValue.create({
+        key: keyBytes(key),
+        value: Buffer.from(step.requestPut.value ?? ""),
+      });
       return new Entry(pair, 0);
     }
     if (this.#read.has(name)) return this.#read.get(name);
@@ -57,22 +63,32 @@ export class Attempt {
     return this.#calls.read(KVService.range, { key: this.#at(key), revision }, this.#limits);
   }
 
-  put(key: Key, value: Value, { lease }: { readonly lease?: Lease | undefined } = {}): void {
-    this.#steps.set(nameOf(key), { put: key, value, lease });
+  /** Buffers a write of the value as it is now. */
+  put(key: Key, value: Value, options: { readonly lease?: Lease | bigint | undefined } = {}): void {
+    checkProperties("the options", options, { lease: anything });
+    const lease = leaseIdOf(options.lease);
+    this.#buffer(key, { requestPut: { key: this.#at(key), value: valueBytes(value), lease } });
   }
 
+  /** Buffers a deletion. */
   delete(key: Key): void {
-    this.#steps.set(nameOf(key), { delete: key });
+    this.#buffer(key, { requestDeleteRange: { key: this.#at(key) } });
   }
 
-  /** Writes everything, if nobody has changed what was read. */
+  #buffer(key: Key, step: Init<RequestOp>): void {
+    if (this.#isCommitted) throw new TypeError("the transaction is over: an `await` is missing");
+    this.#steps.set(nameOf(key), step);
+  }
+
+  /** Applies the writes unless a key that was read has changed. `transact` calls it. */
   async commit(): Promise<boolean> {
+    this.#isCommitted = true;
     if (this.#steps.size === 0) return true;
     const compare = [...this.#read].map(([name, entry]): Init<Compare> => {
       const key = this.#at(Buffer.from(name, "latin1"));
       return { key, target: Compare_CompareTarget.MOD, modRevision: entry?.revision ?? 0 };
     });
-    const success = [...this.#steps.values()].map((step) => requestOf(step, this.#namespace));
+    const success = [...this.#steps.values()];
     const request = { compare, success };
     return (await this.#calls.write(KVService.txn, request, this.#limits)).succeeded;
   }
@@ -102,14 +118,11 @@ export async function repeatedly<T>(
       const result = await work(attempt);
       if (await attempt.commit()) return result;
     } catch (error) {
-      // The moment that it read is already gone.
+      // The revision that it read has been compacted.
       if (!(error instanceof CompactedError)) throw error;
     }
-    await pause(
-      Math.random() * Math.min(2 ** count, PAUSE_MS_MAX),
-      undefined,
-      signal && { signal },
-    );
+    await within(Math.random() * Math.min(2 ** count, PAUSE_MS_MAX), signal ? { signal } : {});
+    signal?.throwIfAborted();
   }
   throw new ConflictError(`others have changed the same keys ${ATTEMPTS_MAX} times`);
 }

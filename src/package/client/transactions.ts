@@ -8,29 +8,34 @@ import {
   type ResponseOp,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import type { Lease } from "./leases.ts";
+import { aBoolean, aCount, anything, checkProperties } from "./arguments.ts";
+import { type Lease, leaseIdOf } from "./leases.ts";
 import { checkNamed, keyRange, type Range } from "./ranges.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
-/** What must hold for a key; of several, all. */
+/** A comparison on one key. All of its properties must hold. */
 export interface Condition {
+  /** The key to compare. */
   readonly key: Key;
+  /** The value equals this. False for a missing key. */
   readonly is?: Value;
+  /** The value differs from this. Also false for a missing key, as in etcd. */
   readonly isNot?: Value;
+  /** Whether the key exists. */
   readonly exists?: boolean;
-  /** Not written since the entry with this revision was read; 0 for a key that did not exist. */
+  /** The key's last modification has this revision; 0 for a missing key. */
   readonly revision?: number;
 }
 
-/** One step of a transaction. */
+/** One operation of a transaction. */
 export type Step =
   | { readonly get: Key }
   | { readonly getAll: Range }
-  | { readonly put: Key; readonly value: Value; readonly lease?: Lease | undefined }
+  | { readonly put: Key; readonly value: Value; readonly lease?: Lease | bigint | undefined }
   | { readonly delete: Key }
   | { readonly deleteAll: Range };
 
-/** What a step gives. */
+/** The result of an operation: that of the method with the same name, or undefined for `put`. */
 export type Result<S> = S extends { readonly get: Key }
   ? Entry | undefined
   : S extends { readonly getAll: Range }
@@ -45,20 +50,32 @@ export type Results<Steps extends readonly Step[]> = {
   -readonly [At in keyof Steps]: Result<Steps[At]>;
 };
 
-/** When all conditions hold, do these steps, otherwise those: all at once, or none. */
+/** An atomic if-then-else over the store. */
 export interface Transaction<Do extends readonly Step[], Otherwise extends readonly Step[]> {
+  /** The conditions, all of which must hold. */
   readonly when?: readonly Condition[] | undefined;
+  /** The operations if they hold. */
   readonly do?: Do | undefined;
+  /** The operations if they do not. */
   readonly otherwise?: Otherwise | undefined;
 }
 
-/** Whether the conditions held, and the results of the steps that were done. */
+/** Whether the conditions held, and the results of the operations that ran. */
 export type Outcome<Do extends readonly Step[], Otherwise extends readonly Step[]> =
   | { readonly succeeded: true; readonly revision: number; readonly results: Results<Do> }
   | { readonly succeeded: false; readonly revision: number; readonly results: Results<Otherwise> };
 
+const CONDITION = {
+  key: anything,
+  is: anything,
+  isNot: anything,
+  exists: aBoolean,
+  revision: aCount,
+};
+
 /** @throws {TypeError} for a condition that says nothing: it would always hold */
 export function comparesOf(condition: Condition, namespace: Uint8Array): Init<Compare>[] {
+  checkProperties("a condition", condition, CONDITION);
   const { is, isNot, exists, revision } = condition;
   const key = Buffer.concat([namespace, keyBytes(condition.key)]);
   const { EQUAL, NOT_EQUAL } = CompareResult;
@@ -75,13 +92,18 @@ export function comparesOf(condition: Condition, namespace: Uint8Array): Init<Co
 }
 
 const VERBS = ["get", "getAll", "put", "delete", "deleteAll"];
+const PUT = { put: anything, value: anything, lease: anything };
+const STEP = { ...Object.fromEntries(VERBS.map((verb) => [verb, anything])), ...PUT };
 
 /** @throws {TypeError} for a step that does not say one thing */
 export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
   const at = (key: Key): Uint8Array => Buffer.concat([namespace, keyBytes(key)]);
-  if (VERBS.filter((verb) => verb in step).length !== 1) {
+  checkProperties("a step", step, STEP);
+  const [verb, ...others] = VERBS.filter((name) => name in step);
+  if (verb === undefined || others.length > 0) {
     throw new TypeError(`a step has one of ${VERBS.join(", ")}`);
   }
+  if (verb !== "put") checkProperties("a step", step, { [verb]: anything });
   if ("get" in step) return { requestRange: { key: at(step.get) } };
   if ("getAll" in step) return { requestRange: keyRange(step.getAll, namespace) };
   if ("delete" in step) return { requestDeleteRange: { key: at(step.delete) } };
@@ -90,7 +112,7 @@ export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
     return { requestDeleteRange: keyRange(step.deleteAll, namespace) };
   }
   const { put, value, lease } = step;
-  return { requestPut: { key: at(put), value: valueBytes(value), lease: lease?.id } };
+  return { requestPut: { key: at(put), value: valueBytes(value), lease: leaseIdOf(lease) } };
 }
 
 export function resultOf(step: Step, response: ResponseOp | undefined, hidden: number) {

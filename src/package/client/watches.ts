@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as pause } from "node:timers/promises";
 import type { WatchCreateRequest, WatchResponse } from "../../api/gen/etcdserverpb.ts";
 import type { Event } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
@@ -8,47 +7,58 @@ import { GrpcCode } from "../../api/rpc-errors.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import {
   type CallOptions,
-  type Client,
+  isLeaderless,
   nextRevision,
   RpcError,
   statusDetails,
-  WatchStream,
+  within,
 } from "../../client/index.ts";
-import { type Calls, LEADERLESS_PAUSE_MS, type Limits, WANTS_LEADER } from "./calls.ts";
-import { ClosedError, CompactedError, explained, isLeaderless, TimeoutError } from "./errors.ts";
+import { type Calls, LEADERLESS_PAUSE_MS, type Limits } from "./calls.ts";
+import { ClosedError, CompactedError, explained, TimeoutError } from "./errors.ts";
 import { Entry } from "./values.ts";
 
-/** What happened to a key. For a deletion, the value is empty. */
+/** A watch event. For a deletion, the value is empty. */
 export class Change extends Entry {
+  /** The kind of event. */
   readonly type: "put" | "delete";
-  /** What was there before, if the watch asks for it and it is still stored. */
+  /** The previous key-value pair, if the watch has `previous` and it is not compacted. */
   readonly previous: Entry | undefined;
 
+  /** @internal */
   constructor({ type, kv, prevKv }: Event, hidden: number) {
     if (kv === undefined) throw new Error("an event without a key");
     super(kv, hidden);
     this.type = type === 0 ? "put" : "delete";
     this.previous = prevKv && new Entry(prevKv, hidden);
   }
+
+  /** Like that of an entry, with `type` and `previous`. */
+  override toJSON(): Record<string, unknown> {
+    return { type: this.type, ...super.toJSON(), previous: this.previous?.toJSON() };
+  }
 }
 
-/** Changes as they happen. The watch begins at once, not with the first look at it. */
+/**
+ * A stream of events, in revision order and without gaps. It starts when it is created, resumes
+ * after connection failures, and keeps the process running until it is closed.
+ */
 export class Watch implements AsyncIterable<Change>, AsyncDisposable {
-  /** Resolves, when the server watches, with the revision after which it does. */
+  /** Resolves with the store's current revision once the server has created the watch. */
   readonly started: Promise<number>;
   readonly #stop = new AbortController();
-  readonly #limits: Limits;
+  readonly #signal: AbortSignal;
   readonly #answers: AsyncGenerator<WatchResponse>;
   readonly #hidden: number;
   #first: Promise<IteratorResult<WatchResponse>> | undefined;
 
+  /** @internal */
   constructor(calls: Calls, request: Init<WatchCreateRequest>, hidden: number, limits: Limits) {
     const { client } = calls;
     const { signal, timeoutMs = calls.timeoutMs } = limits;
     const both = signal ? AbortSignal.any([signal, this.#stop.signal]) : this.#stop.signal;
-    this.#limits = limits;
+    this.#signal = both;
     this.#hidden = hidden;
-    this.#answers = watchAnswers(client, request, { signal: both });
+    this.#answers = watchAnswers(calls, request, { signal: both });
     this.#first = this.#answers.next();
     const late = setTimeout(() => {
       const text = `no member has begun to watch within ${timeoutMs} ms: ${client.endpoints.join()}`;
@@ -60,18 +70,24 @@ export class Watch implements AsyncIterable<Change>, AsyncDisposable {
         ({ value }) => value?.header?.revision ?? 0,
         (error) => Promise.reject(this.#reason(error)),
       );
-    // Whoever reads the changes hears of it.
+    // The iteration throws the same error.
     this.started.catch(() => {});
   }
 
-  /** Ends when the watch or the client is closed. */
+  /**
+   * Ends when the watch or the client is closed.
+   * @throws {CompactedError} if events that were not delivered yet have been compacted
+   */
   async *[Symbol.asyncIterator](): AsyncGenerator<Change> {
     try {
       for (;;) {
         const { done, value } = await (this.#first ?? this.#answers.next());
         this.#first = undefined;
         if (done === true) return;
-        for (const event of value.events) yield new Change(event, this.#hidden);
+        for (const event of value.events) {
+          this.#signal.throwIfAborted();
+          yield new Change(event, this.#hidden);
+        }
       }
     } catch (error) {
       const reason = this.#reason(error);
@@ -82,9 +98,10 @@ export class Watch implements AsyncIterable<Change>, AsyncDisposable {
   }
 
   #reason(error: unknown): unknown {
-    return explained(error, this.#stop.signal.aborted ? this.#stop.signal : this.#limits.signal);
+    return explained(error, this.#signal);
   }
 
+  /** Cancels the watch. No event is delivered afterwards. */
   close(): void {
     this.#stop.abort(new ClosedError("the watch is closed"));
   }
@@ -95,28 +112,26 @@ export class Watch implements AsyncIterable<Change>, AsyncDisposable {
 }
 
 /**
- * The answers of a watch without a gap: over lost connections, and away from members that have lost
- * their cluster.
+ * The responses of a watch without a gap, also while no member has a leader.
  * @throws {CompactedError | RpcError}
  */
 export async function* watchAnswers(
-  client: Client,
+  calls: Calls,
   request: Init<WatchCreateRequest>,
   options: CallOptions,
 ): AsyncGenerator<WatchResponse> {
-  const calls = { ...options, metadata: WANTS_LEADER };
   let { startRevision = 0 } = request;
   for (;;) {
     const createRequest = { ...request, startRevision };
     try {
-      for await (const answer of new WatchStream(client, { createRequest }, calls)) {
+      for await (const answer of calls.watches.responses(createRequest, options)) {
         if (answer.canceled) throw refusal(answer, startRevision);
         startRevision = nextRevision(answer, startRevision);
         yield answer;
       }
     } catch (error) {
       if (!isLeaderless(error)) throw error;
-      await pause(LEADERLESS_PAUSE_MS);
+      await within(LEADERLESS_PAUSE_MS, options);
     }
   }
 }

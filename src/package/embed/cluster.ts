@@ -6,15 +6,16 @@ import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { Client } from "../../client/index.ts";
 import { PeerGate } from "./peer-gate.ts";
-import { type EmbedOptions, type RunningEtcd, startEtcd } from "./start-etcd.ts";
+import { checkOptions, type EmbedOptions, type RunningEtcd, startEtcd } from "./start-etcd.ts";
 import { TemporaryFolder } from "./temporary-folder.ts";
 
 const LOOK_PAUSE_MS = 50;
 const ANSWER_MS_MAX = 2000;
 const ELECTION_MS_MAX = 30_000;
 
-/** Several members in this process, for tests of what programs do when members fail. */
+/** An in-process cluster for testing how a program handles member failures. */
 export class TemporaryCluster implements AsyncDisposable {
+  /** The members, named `n1`, `n2` and so on. */
   readonly members: readonly ClusterMember[];
   readonly #folder: TemporaryFolder;
 
@@ -23,7 +24,7 @@ export class TemporaryCluster implements AsyncDisposable {
     this.#folder = folder;
   }
 
-  /** @throws {Error} with the cause if a member cannot start */
+  /** @internal */
   static async start(size: number, options: EmbedOptions): Promise<TemporaryCluster> {
     const folder = new TemporaryFolder();
     const paths = Array.from({ length: size }, (_, at) => join(folder.path, `n${at + 1}`));
@@ -41,13 +42,14 @@ export class TemporaryCluster implements AsyncDisposable {
         `--initial-advertise-peer-urls=${urlOf(own.peers)}`,
         `--advertise-client-urls=${urlOf(own.clients)}`,
       ];
-      const { logger = silentLogger } = options;
-      const start = (met: () => void) => startEtcd(flags, { logger: listening(logger, met) });
+      const { logger = silentLogger, flags: extra = [] } = options;
+      const start = (met: () => void) =>
+        startEtcd([...flags, ...extra], { logger: listening(logger, met) });
       return new ClusterMember(name, own, () => members, start);
     });
     const cluster = new TemporaryCluster(members, folder);
     try {
-      await Promise.all(members.map((member) => member.bringBack()));
+      await Promise.all(members.map((member) => member.heal()));
       return cluster;
     } catch (error) {
       await cluster.stop();
@@ -55,11 +57,12 @@ export class TemporaryCluster implements AsyncDisposable {
     }
   }
 
+  /** The client URLs of all members. */
   get clientUrls(): readonly string[] {
     return this.members.flatMap(({ clientUrls }) => clientUrls);
   }
 
-  /** The member that leads, once most of the members agree on it. */
+  /** Waits until a quorum agrees on a leader, and returns it. */
   async leader(): Promise<ClusterMember> {
     return until("leader", async () => {
       const votes = await Promise.all(this.members.map((member) => member.view()));
@@ -132,10 +135,11 @@ function urlOf({ port }: PeerGate): string {
   return `http://127.0.0.1:${port}`;
 }
 
-/** A member to which faults can happen on order. */
+/** A member of a test cluster, with fault injection. Its URLs stay the same across restarts. */
 export class ClusterMember {
   readonly name: string;
   readonly clientUrls: readonly string[];
+  /** Whether the member is isolated. */
   isCutOff = false;
   #servesPeers = false;
   readonly #gates: Gates;
@@ -144,6 +148,7 @@ export class ClusterMember {
   #running: RunningEtcd | undefined;
   #id = 0n;
 
+  /** @internal */
   constructor(
     name: string,
     gates: Gates,
@@ -157,7 +162,7 @@ export class ClusterMember {
     this.#start = start;
   }
 
-  /** Stops the member; its data stays. */
+  /** Stops the member and keeps its data. */
   async stop(): Promise<void> {
     const running = this.#running;
     this.#running = undefined;
@@ -166,10 +171,10 @@ export class ClusterMember {
   }
 
   /**
-   * Lets no message pass between this member and the others. Clients still reach all of them.
-   * Resolves when the member has noticed, and has no leader any more.
+   * Partitions the member from its peers; clients still reach it. Resolves when it has lost its
+   * leader.
    */
-  async cutOff(): Promise<void> {
+  async isolate(): Promise<void> {
     this.isCutOff = true;
     this.#connect();
     await until("end of the old leadership", async () => {
@@ -178,8 +183,18 @@ export class ClusterMember {
     });
   }
 
-  /** Starts the member if it was stopped, and connects it if it was cut off. */
-  async bringBack(): Promise<void> {
+  /** The same as `isolate`. */
+  cutOff(): Promise<void> {
+    return this.isolate();
+  }
+
+  /** The same as `heal`. */
+  bringBack(): Promise<void> {
+    return this.heal();
+  }
+
+  /** Restarts the member if it was stopped, and ends its partition if it was isolated. */
+  async heal(): Promise<void> {
     this.isCutOff = false;
     this.#connect();
     if (this.#running !== undefined) return;
@@ -201,7 +216,7 @@ export class ClusterMember {
     }
   }
 
-  /** Who the member is, and whom it takes for the leader; undefined if it does not run. */
+  /** The member's ID and that of its leader (`0n` for none); undefined if it is stopped. */
   async view(): Promise<{ readonly id: bigint; readonly leader: bigint } | undefined> {
     if (this.#running === undefined) return undefined;
     const client = new Client({ endpoints: this.clientUrls });
@@ -216,7 +231,7 @@ export class ClusterMember {
     }
   }
 
-  /** Stops the member for good, and gives its addresses back. */
+  /** Stops the member permanently and frees its ports. */
   async end(): Promise<void> {
     await this.stop();
     this.#gates.clients.close();
@@ -225,9 +240,15 @@ export class ClusterMember {
 }
 
 /**
- * Starts a cluster for tests, in this process: free ports of 127.0.0.1, a temporary folder, no log.
+ * Starts a test cluster in this process: free ports of 127.0.0.1, a temporary directory, no log.
  * Resolves when it serves clients.
  */
-export function startCluster(size = 3, options: EmbedOptions = {}): Promise<TemporaryCluster> {
+export async function startCluster(
+  size = 3,
+  options: EmbedOptions = {},
+): Promise<TemporaryCluster> {
+  if (!Number.isInteger(size) || size < 1)
+    throw new TypeError("the size must be a positive integer");
+  checkOptions(options);
   return TemporaryCluster.start(size, options);
 }

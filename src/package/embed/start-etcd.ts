@@ -16,21 +16,25 @@ import { TemporaryFolder } from "./temporary-folder.ts";
 export interface RunningEtcd extends AsyncDisposable {
   /** The client URLs, with the real ports. */
   readonly clientUrls: readonly string[];
+  /** The peer URLs, with the real ports. */
   readonly peerUrls: readonly string[];
-  /** Finishes the current calls, closes everything and frees the ports. */
+  /** Shuts down gracefully and frees the ports. */
   stop(): Promise<void>;
-  /** Resolves with the error if the member cannot continue; it has stopped answering by then. */
+  /** Resolves with the error if the member cannot continue; it has stopped serving by then. */
   readonly failed: Promise<Error>;
   /** Resolves when the member has stopped after its removal from the cluster. */
   readonly removed: Promise<void>;
 }
 
+/** Options of an embedded server. */
 export interface EmbedOptions {
+  /** Server flags in addition to the test defaults, such as `--quota-backend-bytes=1048576`. */
+  readonly flags?: readonly string[];
   /** Receives the log; by default it goes where the flags say, or to standard error. */
   readonly logger?: Logger;
 }
 
-/** Of a member for tests: ports that are free, and a disk that is not waited for. */
+/** The test defaults: free ports, and no fsync. */
 const TEMPORARY_FLAGS: readonly string[] = [
   "--listen-client-urls=http://127.0.0.1:0",
   "--advertise-client-urls=http://127.0.0.1:0",
@@ -39,27 +43,56 @@ const TEMPORARY_FLAGS: readonly string[] = [
 ];
 
 /**
- * Starts a member and resolves when it serves clients.
- * @param flags those of `etcdx server`, such as `--data-dir=data`; `ETCD_` variables are ignored.
- * Without flags it is a member for tests: free ports of 127.0.0.1, no log, and a temporary folder,
- * which goes when the member stops
- * @throws {Error} with the cause if a flag is refused or the member cannot start
+ * Starts a test server in this process: free ports of 127.0.0.1, no log, and a temporary directory
+ * that is removed when it stops. Resolves when it serves clients.
+ * @throws {Error} with the cause if a flag is rejected or the server cannot start
  */
+export function startEtcd(options?: EmbedOptions): Promise<RunningEtcd>;
+/**
+ * Starts a member with exactly these flags of `etcdx server`, and without the test defaults.
+ * `ETCD_` environment variables are ignored.
+ */
+export function startEtcd(
+  flags: readonly string[] | undefined,
+  options?: EmbedOptions,
+): Promise<RunningEtcd>;
 export async function startEtcd(
-  flags?: readonly string[],
-  options: EmbedOptions = {},
+  first?: readonly string[] | EmbedOptions,
+  second?: EmbedOptions,
 ): Promise<RunningEtcd> {
-  if (flags !== undefined) return disposable(await startWith(flags, options));
+  const flags = isList(first) ? first : undefined;
+  const isSecond = first === undefined || isList(first);
+  if (!isSecond && second !== undefined) throw new TypeError("the flags must be an array");
+  const options = (isSecond ? second : first) ?? {};
+  checkOptions(options);
+  const { flags: extra = [] } = options;
+  if (flags !== undefined) return disposable(await startWith([...flags, ...extra], options));
   const folder = new TemporaryFolder();
   try {
     const dataDir = `--data-dir=${folder.path}`;
     const quiet = { logger: silentLogger, ...options };
-    const member = await startWith([dataDir, ...TEMPORARY_FLAGS], quiet);
+    const member = await startWith([dataDir, ...TEMPORARY_FLAGS, ...extra], quiet);
     return disposable(member, () => folder.remove());
   } catch (error) {
     folder.remove();
     throw error;
   }
+}
+
+function isList(value: unknown): value is readonly string[] {
+  return Array.isArray(value);
+}
+
+/** @throws {TypeError} for an option that would be ignored */
+export function checkOptions(options: EmbedOptions): void {
+  if (typeof options !== "object" || isList(options)) {
+    throw new TypeError("the options must be an object; flags are an array of strings");
+  }
+  const unknown = Object.keys(options).find((name) => name !== "flags" && name !== "logger");
+  if (unknown !== undefined) {
+    throw new TypeError(`unknown option \`${unknown}\`; expected flags, logger`);
+  }
+  if (!isList(options.flags ?? [])) throw new TypeError("`flags` must be an array of strings");
 }
 
 /** The member, to be stopped at the end of a block with `await using`. */

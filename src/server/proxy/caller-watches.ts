@@ -126,7 +126,7 @@ export class CallerWatches {
     const { signal } = this.#stop;
     const options = { metadata: caller.metadata, signal };
     return link.stream(options, async (connection) => {
-      const stream = connection.duplexStream(path, options);
+      const stream = connection.duplexStream(path, { ...options, repeatable: true });
       try {
         this.#write = (message) => stream.write(message);
         for (const feed of this.#feeds.values()) this.#ask(feed);

@@ -78,7 +78,10 @@ export class OwnLease {
     let seconds = 0;
     const options = { deadlineMs, signal: this.#options.signal };
     await this.#options.link.stream(options, async (connection) => {
-      const stream = connection.duplexStream(LeaseService.leaseKeepAlive.path, options);
+      const stream = connection.duplexStream(LeaseService.leaseKeepAlive.path, {
+        ...options,
+        repeatable: true,
+      });
       stream.write(LeaseKeepAliveRequest.encode({ ID: this.id }));
       for await (const message of stream) {
         seconds = LeaseKeepAliveResponse.decode(message).TTL;

@@ -131,7 +131,8 @@ export function passOnDialog({ link, clock }: ProxyDependencies, path: string): 
     };
     link
       .stream(options, async (connection) => {
-        const stream = connection.duplexStream(path, options);
+        // Clients reopen a keep-alive stream that fails, so it may leave an unresponsive member.
+        const stream = connection.duplexStream(path, { ...options, repeatable: true });
         write = (message) => stream.write(message);
         for (const message of early.splice(0)) write(message);
         await relay.run(stream, answered);

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
+import { timerAt } from "./deadline.ts";
+import { RpcError } from "./errors.ts";
+import type { CallOptions } from "./options.ts";
+import type { CallEnd, CallRequest, Link, LinkCall, ResponseSink } from "./transport.ts";
+
+/** A member without a leader rejects calls with this metadata instead of letting them wait. */
+export const WANTS_LEADER = { hasleader: "true" };
+
+/**
+ * Any response shows that the endpoint is alive. HTTP/2 pings cannot do this job: etcd disconnects
+ * clients that ping more often than every five seconds.
+ */
+const PROBE: CallRequest = {
+  kind: "probe",
+  path: "/grpc.health.v1.Health/Check",
+  metadata: WANTS_LEADER,
+  message: new Uint8Array(),
+};
+
+/**
+ * Limits of a health check, in ticks of the balancer. Ticks are counted, not timed, so a blocked
+ * event loop in this process is not mistaken for a silent server.
+ */
+export interface HealthLimits {
+  /** Without received bytes while calls are in flight, until a probe is sent. */
+  readonly quietTicks: number;
+  /** Without received bytes after a probe, until the link is silent. */
+  readonly probeTicks: number;
+  /** Between probes regardless of traffic. */
+  readonly intervalTicks: number;
+}
+
+interface Tracked {
+  call: LinkCall | undefined;
+  readonly isMovable: boolean;
+}
+
+/** A link with its calls in flight, their deadlines and signals, and its health. */
+export class MonitoredLink {
+  /** A probe got no response in time, and nothing was received since. */
+  isSilent = false;
+  /** A caller has waited too long for a response, and nothing was received since. */
+  isSuspect = false;
+  /** Consecutive reports that the member has no leader. */
+  leaderlessReports = 0;
+  readonly #link: Link;
+  readonly #calls = new Set<Tracked>();
+  #foregroundCalls = 0;
+  #onDrained: (() => void) | undefined;
+  #bytesRead = 0;
+  #quietTicks = 0;
+  #ticksSinceProbe = 0;
+  #isProbing = false;
+
+  constructor(link: Link) {
+    this.#link = link;
+  }
+
+  get isBusy(): boolean {
+    return this.#calls.size > 0;
+  }
+
+  get localAddress(): string | undefined {
+    const { localAddress: host, localPort } = this.#link.socket ?? {};
+    if (host === undefined) return undefined;
+    return host.includes(":") ? `[${host}]:${localPort}` : `${host}:${localPort}`;
+  }
+
+  /** @param isMovable whether the caller repeats the call elsewhere if it ends as "unsent" */
+  start(
+    request: CallRequest,
+    { deadlineMs, signal, isBackground = false }: CallOptions,
+    isMovable: boolean,
+    sink: ResponseSink,
+  ): LinkCall | undefined {
+    if (signal?.aborted === true) return void sink.end(canceled());
+    const tracked: Tracked = { call: undefined, isMovable };
+    const cancel = (): void => tracked.call?.end(canceled());
+    const timer = timerAt(deadlineMs, () =>
+      tracked.call?.end(new RpcError(GrpcCode.deadlineExceeded, "context deadline exceeded")),
+    );
+    if (isBackground) timer?.unref();
+    else if (this.#foregroundCalls++ === 0) this.#link.setRef(true);
+    signal?.addEventListener("abort", cancel);
+    this.#calls.add(tracked);
+    const end = (end: CallEnd): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener("abort", cancel);
+      this.#calls.delete(tracked);
+      if (!isBackground && --this.#foregroundCalls === 0) this.#link.setRef(false);
+      if (isLeaderless(end)) this.leaderlessReports ||= 1;
+      sink.end(end);
+      if (this.#calls.size === 0) this.#onDrained?.();
+    };
+    tracked.call = this.#link.start(request, { message: sink.message, end });
+    return tracked.call;
+  }
+
+  /** One tick of the health check. */
+  check({ quietTicks, probeTicks, intervalTicks }: HealthLimits): void {
+    this.#quietTicks++;
+    this.#ticksSinceProbe++;
+    this.#noteTraffic();
+    if (this.#isProbing) {
+      this.isSilent = Math.min(this.#quietTicks, this.#ticksSinceProbe) >= probeTicks;
+      return;
+    }
+    const isQuiet = this.isBusy && this.#quietTicks >= quietTicks;
+    if (isQuiet || this.#ticksSinceProbe >= intervalTicks) this.#probe();
+  }
+
+  /** Marks the link as suspect until it receives something, and probes it now. */
+  suspect(): void {
+    this.#noteTraffic();
+    this.isSuspect = true;
+    if (!this.#isProbing) this.#probe();
+  }
+
+  /** Ends the calls that can continue on another link. */
+  moveCalls(): void {
+    for (const { call, isMovable } of [...this.#calls]) if (isMovable) call?.end("unsent");
+  }
+
+  /** Closes the link when its last call has ended. */
+  drain(onClosed: () => void): void {
+    this.#onDrained = () => {
+      this.#link.destroy();
+      onClosed();
+    };
+    if (!this.isBusy) this.#onDrained();
+  }
+
+  /** Closes the link, and fails its calls. */
+  destroy(): void {
+    for (const { call } of [...this.#calls]) call?.end(dropped());
+    this.#link.destroy();
+  }
+
+  /** Bytes, not messages: a large response on a slow network is not silence. */
+  #noteTraffic(): void {
+    const bytesRead = this.#link.socket?.bytesRead ?? 0;
+    if (bytesRead === this.#bytesRead) return;
+    this.#bytesRead = bytesRead;
+    this.#quietTicks = 0;
+    this.isSilent = false;
+    this.isSuspect = false;
+  }
+
+  #probe(): void {
+    this.#isProbing = true;
+    this.#ticksSinceProbe = 0;
+    const end = (end: CallEnd): void => {
+      // A link that accepts no calls can only be judged by its other traffic.
+      if (end === "unsent") return;
+      this.#isProbing = false;
+      this.isSuspect = false;
+      this.leaderlessReports = isLeaderless(end) ? this.leaderlessReports + 1 : 0;
+    };
+    this.#link.start(PROBE, { message: () => {}, end });
+  }
+}
+
+/** Whether a member has rejected a call because it has no leader. */
+export function isLeaderless(error: unknown): boolean {
+  return error instanceof RpcError && error.details === rpcErrors.noLeader.message;
+}
+
+export function dropped(): RpcError {
+  return new RpcError(GrpcCode.unavailable, "Connection dropped");
+}
+
+function canceled(): RpcError {
+  return new RpcError(GrpcCode.canceled, "context canceled");
+}

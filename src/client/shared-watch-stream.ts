@@ -1,0 +1,175 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type WatchRequest, WatchResponse, WatchService } from "../api/gen/etcdserverpb.ts";
+import type { Init } from "../api/message-codec.ts";
+import { Fifo } from "../base/fifo.ts";
+import type { Client } from "./client.ts";
+import type { DuplexStream } from "./connection.ts";
+import { within } from "./deadline.ts";
+import { statusDetails } from "./errors.ts";
+import type { CallOptions } from "./options.ts";
+import type { SharedWatch, WatchCarrier } from "./shared-watch.ts";
+
+/** The ID of responses for all watches, and of rejected create requests. */
+const NO_WATCH_ID = -1n;
+/** Far from the IDs that a server assigns, so that an echo is no coincidence. */
+const FIRST_OWN_ID = 2n ** 32n;
+const CREATES_IN_FLIGHT_MAX = 256;
+
+export interface SharedStreamOptions {
+  readonly client: Client;
+  readonly call: CallOptions;
+  /** The pause before the stream is opened. */
+  readonly delayMs: number;
+  /** Whether to choose watch IDs, which allows many create requests in flight. */
+  readonly choosesIds: boolean;
+  /** The stream's token is no longer accepted for new watches, such as this one. */
+  onStale(watch: SharedWatch): void;
+  /** The stream is over, with the watches that it still had; undefined if without an error. */
+  onEnd(watches: readonly SharedWatch[], error: unknown): void;
+}
+
+/** One Watch RPC with any number of watches. It closes when its last watch leaves. */
+export class SharedWatchStream implements WatchCarrier {
+  readonly #options: SharedStreamOptions;
+  readonly #stop = new AbortController();
+  readonly #opened = Promise.withResolvers<void>();
+  #stream: DuplexStream | undefined;
+  /** All watches of the stream, with their IDs once they are created. */
+  readonly #members = new Map<SharedWatch, bigint | undefined>();
+  readonly #created = new Map<bigint, SharedWatch>();
+  readonly #queued = new Fifo<SharedWatch>();
+  /** Create requests in flight, oldest first. */
+  readonly #requested = new Map<bigint, SharedWatch>();
+  /** Rejections do not name their watch; they wait until only rejected requests are left. */
+  readonly #rejections: WatchResponse[] = [];
+  #nextId = FIRST_OWN_ID;
+  #echoesIds = false;
+
+  constructor(options: SharedStreamOptions) {
+    this.#options = options;
+    this.#run().then(
+      () => this.close(),
+      (error: unknown) => this.close(error),
+    );
+  }
+
+  add(watch: SharedWatch): void {
+    watch.carrier = this;
+    this.#members.set(watch, undefined);
+    this.#queued.push(watch);
+    this.#createNext();
+  }
+
+  remove(watch: SharedWatch): void {
+    const watchId = this.#members.get(watch);
+    watch.carrier = undefined;
+    this.#members.delete(watch);
+    if (this.#members.size === 0) this.close();
+    else if (watchId !== undefined && this.#created.delete(watchId)) {
+      this.#write({ cancelRequest: { watchId } });
+    }
+  }
+
+  async requestProgress(): Promise<void> {
+    await this.#opened.promise;
+    this.#write({ progressRequest: {} });
+  }
+
+  close(error?: unknown): void {
+    if (this.#stop.signal.aborted) return;
+    const watches = [...this.#members.keys()];
+    this.#stop.abort();
+    this.#opened.resolve();
+    this.#members.clear();
+    for (const watch of watches) watch.carrier = undefined;
+    this.#options.onEnd(watches, error);
+  }
+
+  async #run(): Promise<void> {
+    const { client, call, delayMs } = this.#options;
+    const signal = AbortSignal.any([this.#stop.signal, ...(call.signal ? [call.signal] : [])]);
+    const options = { ...call, signal };
+    if (delayMs > 0) await within(delayMs, options);
+    this.#stream = await client.resumableStream(WatchService.watch.path, options);
+    this.#createNext();
+    this.#opened.resolve();
+    for await (const message of this.#stream) {
+      if (this.#stop.signal.aborted) return;
+      this.#take(WatchResponse.decode(message), message.length);
+    }
+  }
+
+  #write(request: Init<WatchRequest>): void {
+    this.#stream?.write(WatchService.watch.request.encode(request));
+  }
+
+  /** Unless the server echoes IDs, only the order tells which request a response belongs to. */
+  #createNext(): void {
+    if (this.#stream === undefined || this.#rejections.length > 0) return;
+    while (this.#requested.size < (this.#echoesIds ? CREATES_IN_FLIGHT_MAX : 1)) {
+      const watch = this.#queued.shift();
+      if (watch === undefined) return;
+      if (!this.#members.has(watch)) continue;
+      const watchId = this.#nextId++;
+      const { createRequest } = watch;
+      this.#requested.set(watchId, watch);
+      this.#write({
+        createRequest: this.#options.choosesIds ? { ...createRequest, watchId } : createRequest,
+      });
+    }
+  }
+
+  #take(response: WatchResponse, bytes: number): void {
+    const { watchId } = response;
+    if (response.created) {
+      const isRejected = response.canceled && response.cancelReason !== "";
+      if (this.#requested.size === 0) return;
+      if (this.#requested.has(watchId) || !(isRejected || watchId === NO_WATCH_ID)) {
+        this.#wasCreated(response, bytes);
+      } else this.#rejections.push(response);
+      if (this.#rejections.length >= this.#requested.size) this.#rejectRequested();
+      this.#createNext();
+    } else if (watchId === NO_WATCH_ID) {
+      for (const watch of [...this.#created.values()]) watch.push(response, bytes);
+    } else {
+      const watch = this.#created.get(watchId);
+      if (response.canceled) this.#created.delete(watchId);
+      watch?.push(response, bytes);
+    }
+  }
+
+  #wasCreated(response: WatchResponse, bytes: number): void {
+    const { watchId } = response;
+    this.#echoesIds = this.#options.choosesIds && this.#requested.has(watchId);
+    const [oldest = watchId] = this.#requested.keys();
+    const requestId = this.#echoesIds ? watchId : oldest;
+    const watch = this.#requested.get(requestId);
+    this.#requested.delete(requestId);
+    if (watch === undefined || !this.#members.has(watch)) {
+      return this.#write({ cancelRequest: { watchId } });
+    }
+    if (response.canceled) return this.#reject(watch, response);
+    this.#members.set(watch, watchId);
+    this.#created.set(watchId, watch);
+    watch.push(response, bytes);
+  }
+
+  #rejectRequested(): void {
+    const watches = [...this.#requested.values()];
+    this.#requested.clear();
+    for (const [at, response] of this.#rejections.splice(0).entries()) {
+      const watch = watches[at];
+      if (watch !== undefined && this.#members.has(watch)) this.#reject(watch, response);
+    }
+  }
+
+  #reject(watch: SharedWatch, response: WatchResponse): void {
+    const details = statusDetails(response.cancelReason);
+    if (!this.#options.client.mayReopen({ details })) {
+      return watch.push({ ...response, canceled: true }, 0);
+    }
+    this.remove(watch);
+    this.#options.onStale(watch);
+  }
+}

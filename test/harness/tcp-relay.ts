@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { once } from "node:events";
+import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+
+/** A TCP proxy in front of an endpoint, which can fail the way networks do. */
+export class TcpRelay implements Disposable {
+  /** Connections accepted so far. */
+  accepted = 0;
+  readonly #server: Server;
+  readonly #sockets = new Set<Socket>();
+  /** Sockets whose bytes are dropped for good. */
+  readonly #lost = new WeakSet<Socket>();
+  #isBlackHole = false;
+
+  private constructor(target: string) {
+    const [, host = "", port] = /([^/]*):(\d+)$/.exec(target) ?? [];
+    this.#server = createServer((client) => {
+      this.accepted++;
+      this.#track(client);
+      if (this.#isBlackHole) return void client.resume();
+      const server = connect(Number(port), host);
+      this.#track(server);
+      this.#forward(client, server);
+      this.#forward(server, client);
+    });
+  }
+
+  /** @param target `host:port`, or a URL with them */
+  static async open(target: string): Promise<TcpRelay> {
+    const relay = new TcpRelay(target);
+    await once(relay.#server.listen(0, "127.0.0.1"), "listening");
+    return relay;
+  }
+
+  get endpoint(): string {
+    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+  }
+
+  /** Drops all bytes and closes nothing, like a host that has lost power. */
+  blackHole(): void {
+    this.#isBlackHole = true;
+    for (const socket of this.#sockets) this.#lost.add(socket);
+  }
+
+  /** New connections work again; the black-holed ones stay silent. */
+  heal(): void {
+    this.#isBlackHole = false;
+  }
+
+  /** Closes all connections, like a member that restarts. */
+  reset(): void {
+    for (const socket of this.#sockets) socket.destroy();
+  }
+
+  [Symbol.dispose](): void {
+    this.reset();
+    this.#server.close();
+  }
+
+  #track(socket: Socket): void {
+    this.#sockets.add(socket);
+    socket.setNoDelay();
+    socket.on("error", () => {});
+    socket.on("close", () => this.#sockets.delete(socket));
+  }
+
+  #forward(from: Socket, to: Socket): void {
+    from.on("data", (bytes) => this.#lost.has(from) || to.write(bytes));
+    from.on("close", () => this.#lost.has(from) || to.end());
+  }
+}
