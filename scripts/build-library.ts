@@ -8,14 +8,14 @@ import { cpSync } from "node:fs";
 import { join } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 
-/** Makes grpc-js a dependency that is loaded on demand; see `src/client/load-grpc.ts`. */
-export const grpcLoader: Plugin = {
-  name: "grpc loader",
-  setup: (hooks) => {
-    const found = { path: "./load-grpc.cjs", external: true, sideEffects: false };
-    hooks.onResolve({ filter: /^\.\/load-grpc\.ts$/ }, () => found);
-  },
-};
+/** Replaces a module that loads a package on demand with its counterpart in `entries`. */
+function loader(filter: RegExp, path: string): Plugin {
+  const found = { path, external: true, sideEffects: false };
+  return { name: path, setup: (hooks) => hooks.onResolve({ filter }, () => found) };
+}
+
+export const grpcLoader = loader(/^\.\/load-grpc\.ts$/, "./load-grpc.cjs");
+const x509Loader = loader(/\/x509-library\.ts$/, "./load-x509.cjs");
 
 /** The first import of each ES module that users import. */
 export const VERSION_CHECK = 'import "./node-version.cjs";';
@@ -29,7 +29,7 @@ export async function buildLibrary(
     // Readable in a user's debugger and stack traces.
     minifySyntax: false,
     minifyWhitespace: false,
-    plugins: [grpcLoader],
+    plugins: [grpcLoader, x509Loader],
   };
   const [{ metafile }] = await Promise.all([
     build({ ...options, format: "esm", banner: { js: VERSION_CHECK } }),

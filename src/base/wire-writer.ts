@@ -125,7 +125,8 @@ export class WireWriter {
   bytes(value: Uint8Array | string): void {
     if (typeof value === "string") return this.string(value);
     // Under Jest, a `Buffer` is a `Uint8Array` of another realm.
-    if (!(value instanceof Uint8Array || Buffer.isBuffer(value))) throw new TypeError(`no bytes or text: ${String(value)}`);
+    if (!(value instanceof Uint8Array || Buffer.isBuffer(value)))
+      throw new TypeError(`no bytes or text: ${String(value)}`);
     this.uint32(value.length);
     this.raw(value);
   }

@@ -8,6 +8,7 @@ import { dialProblem, prefaceProblem } from "./dial-error.ts";
 import { parseEndpoint } from "./endpoint.ts";
 import { GrpcCall } from "./grpc-call.ts";
 import { routeCredentials } from "./grpc-credentials.ts";
+import { RESOLVER_SCHEME, registerResolver } from "./grpc-resolver.ts";
 import { loadGrpc } from "./load-grpc.ts";
 import { dialAddress, type Route } from "./socket.ts";
 import { captureSockets } from "./socket-capture.ts";
@@ -35,6 +36,7 @@ export interface GrpcOptions {
 /** The transport on `@grpc/grpc-js`, which this loads. */
 export function grpcTransport(options: GrpcOptions = {}): Transport {
   const grpc = loadGrpc();
+  registerResolver(grpc);
   return (route, settings, events) => new GrpcLink(grpc, options, route, settings, events);
 }
 
@@ -169,7 +171,7 @@ function targetOf({ endpoint, proxy }: Route): string {
   const address = dialAddress(proxy === undefined ? endpoint : parseEndpoint(proxy.address));
   if (address.path !== undefined) return `unix:${address.path}`;
   const { host, port } = address;
-  return host.includes(":") ? `dns:[${host}]:${port}` : `dns:${host}:${port}`;
+  return `${RESOLVER_SCHEME}:${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
 function channelOptions({ endpoint }: Route, settings: LinkSettings): Grpc.ChannelOptions {
@@ -188,6 +190,5 @@ function channelOptions({ endpoint }: Route, settings: LinkSettings): Grpc.Chann
     "grpc.enable_retries": 0,
     "grpc.enable_http_proxy": 0,
     "grpc.use_local_subchannel_pool": 1,
-    "grpc.service_config_disable_resolution": 1,
   };
 }

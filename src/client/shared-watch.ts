@@ -22,15 +22,14 @@ export interface WatchCarrier {
 export class SharedWatch implements AsyncIterable<WatchResponse> {
   /** Resolves when the server has created the watch, or the watch has ended. */
   readonly started: Promise<void>;
-  /** Resolves when no more responses will arrive. */
-  readonly ended: Promise<void>;
+  /** Called when no more responses will arrive. */
+  onEnd: (() => void) | undefined;
   carrier: WatchCarrier | undefined;
   /** Whether a server has ever created it. */
   wasServed = false;
   readonly #request: Init<WatchCreateRequest>;
   readonly #resume: (watch: SharedWatch) => void;
   readonly #start = Promise.withResolvers<void>();
-  readonly #finish = Promise.withResolvers<void>();
   readonly #unread = new Fifo<{ readonly response: WatchResponse; readonly bytes: number }>();
   #unreadBytes = 0;
   #startRevision: number;
@@ -43,7 +42,6 @@ export class SharedWatch implements AsyncIterable<WatchResponse> {
     this.#request = request;
     this.#resume = resume;
     this.started = this.#start.promise;
-    this.ended = this.#finish.promise;
     this.#startRevision = request.startRevision ?? 0;
   }
 
@@ -73,7 +71,7 @@ export class SharedWatch implements AsyncIterable<WatchResponse> {
     this.#end ??= { error };
     this.carrier?.remove(this);
     this.#start.resolve();
-    this.#finish.resolve();
+    this.onEnd?.();
     this.#arrival.resolve();
   }
 

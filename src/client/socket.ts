@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Socket } from "node:net";
+import type { LookupFunction, Socket } from "node:net";
 import { reclaim } from "../base/borrowed-bytes.ts";
 import type { Endpoint, TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
@@ -74,5 +74,13 @@ export function dialAddress({ target }: Endpoint) {
   const [, path] = /^unix:(.*)$/s.exec(target) ?? [];
   if (path !== undefined) return { path };
   const [, host = "", port] = /^dns:\[?(.*?)\]?:(\d*)$/.exec(target) ?? [];
-  return { host: host === "" ? "localhost" : host, port: Number(port) };
+  return { host: host === "" ? "localhost" : host, port: Number(port), lookup };
 }
+
+/** A name whose lookups time out must not delay the other endpoints. Addresses do not load this. */
+const lookup: LookupFunction = (host, options, done) => {
+  import("../platform/name-resolver.ts").then(
+    ({ socketLookup }) => socketLookup(host, options, done),
+    (error: Error) => done(error, ""),
+  );
+};

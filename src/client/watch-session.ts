@@ -61,7 +61,7 @@ export class WatchSession {
     const keepAlive = isBackground ? undefined : setInterval(() => {}, TIMER_MS_MAX);
     const abort = (): void => watch.abort(timeIsOver(options));
     signal?.addEventListener("abort", abort);
-    void watch.ended.then(() => clearInterval(keepAlive));
+    watch.onEnd = () => clearInterval(keepAlive);
     try {
       yield* watch;
     } finally {

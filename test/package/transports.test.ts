@@ -23,6 +23,14 @@ describe.each(transports)("on $transport", ({ transport }) => {
     expect(await etcd.put("k", "v")).toBe(2);
   });
 
+  test("a host name is resolved", async () => {
+    await using server = await startEtcd();
+    await using etcd = new Etcd(server.clientUrls.join().replace("127.0.0.1", "localhost"), {
+      transport,
+    });
+    expect(await etcd.put("k", "v")).toBe(2);
+  });
+
   test("TLS failures have the same texts", async () => {
     const { flags, tls } = await mutualTls("app");
     await using server = await startEtcd({ flags });

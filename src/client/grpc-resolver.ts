@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { isIP } from "node:net";
+import type * as Grpc from "@grpc/grpc-js";
+import { errorText } from "../base/error-text.ts";
+import { addressesOf } from "../platform/name-resolver.ts";
+
+/** The scheme of channel targets `etcdx:host:port`. */
+export const RESOLVER_SCHEME = "etcdx";
+
+/** grpc-js's own resolver lets a name whose lookups time out delay those of the other endpoints. */
+export function registerResolver({ experimental, status }: typeof Grpc): void {
+  class Resolver implements Grpc.experimental.Resolver {
+    readonly #target: string;
+    #listener: Grpc.experimental.ResolverListener | undefined;
+    #isDestroyed = false;
+
+    constructor({ path }: Grpc.experimental.GrpcUri, listener: Grpc.experimental.ResolverListener) {
+      this.#target = path;
+      this.#listener = listener;
+    }
+
+    static getDefaultAuthority({ path }: Grpc.experimental.GrpcUri): string {
+      return path;
+    }
+
+    /** Once: each attempt to connect has a channel of its own. */
+    updateResolution(): void {
+      const listener = this.#listener;
+      if (listener === undefined) return;
+      this.#listener = undefined;
+      const [, name = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(this.#target) ?? [];
+      const found = isIP(name) === 0 ? addressesOf(name) : Promise.resolve([{ address: name }]);
+      const report = (result: Parameters<typeof listener>[0]): void => {
+        if (!this.#isDestroyed) listener(result, {}, null, "");
+      };
+      found.then(
+        (all) => {
+          const addresses = all.map(({ address: host }) => ({ host, port: Number(port) }));
+          report(experimental.statusOrFromValue(addresses.map((one) => ({ addresses: [one] }))));
+        },
+        (error) =>
+          report(
+            experimental.statusOrFromError({ code: status.UNAVAILABLE, details: errorText(error) }),
+          ),
+      );
+    }
+
+    destroy(): void {
+      this.#isDestroyed = true;
+    }
+  }
+  experimental.registerResolver(RESOLVER_SCHEME, Resolver);
+}
