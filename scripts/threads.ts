@@ -20,6 +20,4 @@ export const threads: Readonly<Record<string, string>> = {
   "list-thread": "src/server/grpc/list-thread.ts",
   /** Serves connections of clients. */
   "client-thread": "src/server/clients/client-thread.ts",
-  /** Sends signs of life over TLS. */
-  "signs-thread": "src/server/peers/signs-thread.ts",
 };

@@ -69,7 +69,7 @@ class PlayedGroup {
 
   /** What the member has sent since the last look. */
   sent(): Message[] {
-    return this.#sent.splice(0);
+    return this.#sent.splice(0).filter(({ from }) => from === this.self);
   }
 
   /** Lets the member do what it has to, or wait for some ticks. */

@@ -127,6 +127,7 @@ export class Judge implements SimJudge {
     const applied = replica.appliedIndex;
     this.history.onApplied(machine.name, applied, store.currentRevision);
     checkLimits(member);
+    if (store.hasPartialWrite) this.checkState(member);
   }
 
   /** Checks a member's commit index. */

@@ -3,7 +3,7 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../src/api/gen/etcdserverpb.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import type { Timers } from "../../src/base/contracts/timers.ts";
-import { Applier, type ApplyResult, type Request } from "../../src/core/apply/index.ts";
+import { Applier, type Origin, type Progress, type Request } from "../../src/core/apply/index.ts";
 import type { Backend } from "../../src/core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
@@ -23,8 +23,10 @@ const textDecoder = new TextDecoder();
 export class WatchedApplier extends Applier {
   readonly #machine: SimMachine;
   readonly #store: MvccStore;
-  /** Events taken early, to be returned by the next `takeEvents`. */
+  /** Events taken to look at them, to be returned by the next `takeEvents`. */
   #held: StoredEvent[] = [];
+  /** The events of the last revoke so far. */
+  #own: StoredEvent[] = [];
 
   constructor(
     machine: SimMachine,
@@ -34,8 +36,9 @@ export class WatchedApplier extends Applier {
     const leases = new Lessor(parts.backend, {
       minTtlSeconds: minTtlSeconds(electionTicks, tickMs),
       promotionExtensionMs: electionTicks * tickMs,
+      tickMs,
     });
-    super(parts.store, parts.backend, parts.membership, { leases });
+    super(parts.store, parts.backend, parts.membership, { leases, keysPerStep: 1 });
     this.#machine = machine;
     this.#store = parts.store;
   }
@@ -48,26 +51,40 @@ export class WatchedApplier extends Applier {
     return [...held, ...events];
   }
 
-  override apply(request: Request, nowMs: number): ApplyResult {
+  override takeEarlyEvents(): StoredEvent[] {
+    const events = super.takeEarlyEvents();
+    this.#own.push(...events);
+    return events;
+  }
+
+  override begin(request: Request, nowMs: number, origin: Origin, bytesMax: number): Progress {
+    this.#own = [];
     if (request.kind !== "leaseRevoke" || !this.leases.has(request.id)) {
-      return super.apply(request, nowMs);
+      return super.begin(request, nowMs, origin, bytesMax);
     }
     const { id } = request;
-    const store = this.#store;
-    const before = store.currentRevision;
-    const keys = store.keysOfLease(id).map((key) => textDecoder.decode(key));
+    const before = this.#store.currentRevision;
+    const keys = this.#store.keysOfLease(id).map((key) => textDecoder.decode(key));
     this.#held.push(...super.takeEvents());
-    const result = super.apply(request, nowMs);
-    const own = super.takeEvents();
-    this.#held.push(...own);
-    const deleted = own
+    const follow = (progress: Progress): Progress => {
+      if (progress.kind === "inProgress")
+        return { ...progress, step: () => follow(progress.step()) };
+      this.#revoked(id, before, keys);
+      return progress;
+    };
+    return follow(super.begin(request, nowMs, origin, bytesMax));
+  }
+
+  #revoked(id: bigint, before: number, keys: readonly string[]): void {
+    const last = super.takeEvents();
+    this.#held.push(...last);
+    const deleted = [...this.#own, ...last]
       .filter(({ kind }) => kind === "delete")
       .map(({ key }) => textDecoder.decode(key));
-    const behind = store.currentRevision;
-    const left = store.keysOfLease(id).length;
+    const behind = this.#store.currentRevision;
+    const left = this.#store.keysOfLease(id).length;
     const { name, world } = this.#machine;
     world.leases.ended({ name, id, before, behind, keys, left, deleted });
-    return result;
   }
 }
 

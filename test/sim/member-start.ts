@@ -11,6 +11,7 @@ import {
   type StateOptions,
 } from "../../src/server/bootstrap/member-state.ts";
 import { type OpenedMember, PATHS, type SimMachine } from "./contracts.ts";
+import { expectThat } from "./failure.ts";
 import type { MachineTimers } from "./timers.ts";
 
 /** Small segments, so that short runs fill and purge several. */
@@ -49,7 +50,11 @@ function openStore(machine: SimMachine, timers: MachineTimers): Backend {
     });
   return openMemoryBackend(machine.store, {
     indexOperations: machine.world.tuning.indexOperations,
-    beforeWrite: () => takes(STORE_MS_MAX),
+    beforeWrite: () => {
+      const isWhole = machine.member?.store.hasPartialWrite !== true;
+      expectThat(isWhole, "no member breaks", () => `${machine.name} commits a part of an entry`);
+      return takes(STORE_MS_MAX);
+    },
     beforeIndexOperation: () => {
       machine.isIndexing = true;
       return takes(INDEX_STEP_MS_MAX);

@@ -6,7 +6,7 @@ import type { MemberChange, RequestKind } from "../../src/core/apply/index.ts";
 import type { Backend } from "../../src/core/backend/index.ts";
 import type { Lessor } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
-import { MvccStore } from "../../src/core/mvcc/index.ts";
+import { MvccStore, type StoredEvent } from "../../src/core/mvcc/index.ts";
 import { WatchHub } from "../../src/core/mvcc/watch/index.ts";
 import { type Message, MessageType, NO_BYTES, RawNode } from "../../src/core/raft/index.ts";
 import { RequestIds } from "../../src/core/replica/index.ts";
@@ -50,6 +50,8 @@ export class Member implements SimMember {
   readonly #server: ServerMember;
   readonly #leaseWork: LeaseWork;
   readonly #purge: FilePurge;
+  readonly #earlyEvents: StoredEvent[] = [];
+  readonly #waitingSnapshots: Message[] = [];
   readonly #futureVoters: FutureVoters;
 
   constructor(machine: SimMachine) {
@@ -97,6 +99,8 @@ export class Member implements SimMember {
       readIndexRetryTicks: 3,
       catchupEntries: tuning.catchupEntries,
       priorityRequests: tuning.priorityRequests,
+      sliceMs: tuning.sliceMs,
+      renewedLease: (read) => read.renewedLease,
     });
     this.#server = new ServerMember({
       options: {
@@ -185,17 +189,21 @@ export class Member implements SimMember {
     };
     this.#server.start({
       send,
-      sendSigns: send,
       sendSnapshot: (message) => this.#sendSnapshot(message),
       hasLostConnection: () => false,
       lostEntries: () => coverage.saw("a member ended that had lost entries"),
       members: (change) => operator.onMembers(machine, change, this.replica.confState),
       events: (events) => {
         machine.step();
-        judge.onEvents(machine, events);
+        judge.onEvents(machine, [...this.#earlyEvents.splice(0), ...events]);
         this.fanout.onApplied(events);
       },
+      earlyEvents: (events) => {
+        this.#earlyEvents.push(...events);
+        this.hub.stage(events);
+      },
       restored: () => {
+        this.#earlyEvents.length = 0;
         judge.onInstalled(this);
         this.fanout.onRestored();
         operator.onInstalled(machine);
@@ -203,6 +211,10 @@ export class Member implements SimMember {
       turned: () => {
         judge.onTurn(this);
         this.#leaseWork.turned();
+        if (this.store.hasPartialWrite) {
+          coverage.saw("an entry was interrupted after it had written");
+          machine.step();
+        } else for (const message of this.#waitingSnapshots.splice(0)) this.#sendSnapshot(message);
       },
     });
     this.#leaseWork.start();
@@ -287,7 +299,9 @@ export class Member implements SimMember {
     network.send(machine, to, message);
   }
 
+  /** The server copies the store after a commit, which waits for the end of an entry. */
   #sendSnapshot(message: Message): void {
+    if (this.store.hasPartialWrite) return void this.#waitingSnapshots.push(message);
     const { world } = this.machine;
     const snapshot = { data: NO_BYTES, metadata: this.replica.snapshotPosition };
     world.coverage.saw("a snapshot was sent");

@@ -160,8 +160,13 @@ export const MUTATIONS: readonly Mutation[] = [
         find: "if (message.type === MessageType.MsgStorageAppend) {",
         replace:
           "if (message.type === MessageType.MsgStorageAppend) {\n" +
-          "for (const entry of message.entries) if (entry.type === EntryType.confChange) " +
-          "applyConfChange(entry, this.#raft, this.#applier);",
+          "for (const entry of message.entries) if (entry.type === 1) " +
+          "applyConfChange(entry, this.#raft, this.#options.applier);",
+      },
+      {
+        file: "src/core/replica/replica.ts",
+        find: "import { confChangeOf }",
+        replace: "import { applyConfChange, confChangeOf }",
       },
     ],
   },
@@ -178,9 +183,9 @@ export const MUTATIONS: readonly Mutation[] = [
     name: "store the applied index apart from the data",
     edits: [
       {
-        file: "src/core/replica/replica.ts",
-        find: "this.#backend.setConsistentIndex(entry.index, entry.term);",
-        replace: "this.#backend.setConsistentIndex(entry.index - 1, entry.term);",
+        file: "src/core/replica/entry-applier.ts",
+        find: "backend.setConsistentIndex(entry.index, entry.term);",
+        replace: "backend.setConsistentIndex(entry.index - 1, entry.term);",
       },
     ],
   },
@@ -237,7 +242,7 @@ export const MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: "src/core/apply/lease.ts",
-        find: "for (const key of keys) txn.deleteRange(key, EMPTY_BYTES);",
+        find: "yield* txn.deleteKeysOf(id, keysPerStep);",
         replace: "",
       },
     ],
@@ -247,16 +252,30 @@ export const MUTATIONS: readonly Mutation[] = [
     edits: [
       {
         file: "src/core/apply/lease.ts",
-        find:
-          "const txn = store.write();\n" +
-          "    for (const key of keys) txn.deleteRange(key, EMPTY_BYTES);\n" +
-          "    end(txn);",
+        find: "const txn = store.write();",
         replace:
-          "for (const key of keys) {\n" +
-          "      const txn = store.write();\n" +
-          "      txn.deleteRange(key, EMPTY_BYTES);\n" +
-          "      end(txn);\n" +
-          "    }",
+          "for (const key of store.keysOfLease(id)) {\n" +
+          "    const each = store.write();\n" +
+          "    each.deleteRange(key, new Uint8Array(0));\n" +
+          "    end(each);\n" +
+          "  }\n" +
+          "  const txn = store.write();",
+      },
+    ],
+  },
+  {
+    name: "commit the store in the middle of an entry",
+    edits: [
+      { file: "src/core/replica/entry-applier.ts", find: "backend.holdCommits();", replace: "" },
+    ],
+  },
+  {
+    name: "show readers a part of an entry",
+    edits: [
+      {
+        file: "src/core/mvcc/store.ts",
+        find: "const isNewest = revision === this.#newest;",
+        replace: "const isNewest = revision >= this.#current;",
       },
     ],
   },

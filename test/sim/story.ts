@@ -29,6 +29,8 @@ const QUIET: Omit<Tuning, "members"> = {
   learnersMax: 1,
   priorityRequests: false,
   indexOperations: 50_000,
+  sliceMs: 0,
+  slicePauseMs: 40,
   syncMs: 1,
   network: {
     delayMs: 0.2,

@@ -32,6 +32,11 @@ export class MachineTimers implements Timers {
   }
 
   soon(run: () => void): Cancel {
+    const { member, random, world } = this.#machine;
+    // Faults, snapshots and reads need time to happen in the middle of an entry.
+    if (member?.store.hasPartialWrite === true) {
+      return this.beside((random.intBelow(100) * world.tuning.slicePauseMs) / 100, run);
+    }
     return this.beside(this.#machine.random.intBelow(100) / TURNS_PER_MS, run);
   }
 

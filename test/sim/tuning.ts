@@ -36,6 +36,10 @@ export interface Tuning {
   readonly priorityRequests: boolean;
   /** Changes of the key index that are committed together. */
   readonly indexOperations: number;
+  /** Time for applying entries per turn; with 0, a slice ends after every step. */
+  readonly sliceMs: number;
+  /** The longest pause between two slices of an entry. */
+  readonly slicePauseMs: number;
   /** The average duration of a sync. */
   readonly syncMs: number;
   readonly network: NetworkTuning;
@@ -71,5 +75,7 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
       lateMs: 7500,
       cutChance: pick([0, 20, 50]),
     },
+    sliceMs: pick([0, 0, 0, 5]),
+    slicePauseMs: pick([1, 10, 40]),
   };
 }

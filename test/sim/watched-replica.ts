@@ -18,7 +18,7 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
   /** Appends that are not durable yet. */
   readonly #appends: AppendEffect[] = [];
 
-  constructor(machine: SimMachine, options: ReplicaOptions) {
+  constructor(machine: SimMachine, options: ReplicaOptions<ReadWaiter>) {
     super(options);
     this.#machine = machine;
     this.#life = machine.life;

@@ -1,15 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { DeleteRangeRequest, PutRequest } from "../../api/gen/etcdserverpb.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { Steps } from "../../base/steps.ts";
 import { AlarmSet } from "../alarm/index.ts";
 import { AuthStore, NOBODY } from "../auth/index.ts";
 import type { Backend } from "../backend/index.ts";
 import { Lessor } from "../lease/index.ts";
 import type { ClusterMembership, MemberChange } from "../membership/index.ts";
-import type { MvccStore, StoredEvent, WriteTxn } from "../mvcc/index.ts";
+import { KEYS_PER_STEP, type MvccStore, type StoredEvent, type WriteTxn } from "../mvcc/index.ts";
 import { executeAlarm } from "./alarm.ts";
 import { refusedByAlarm } from "./alarm-gate.ts";
 import { type AuthChanged, executeAuth, type Origin } from "./auth.ts";
+import { ApplyContext } from "./apply-context.ts";
 import { checkpointLeases, grantLease, revokeLease } from "./lease.ts";
 import { Permissions } from "./permission.ts";
 import { executeRange } from "./range.ts";
@@ -34,7 +37,19 @@ export interface ApplierOptions {
   readonly authChanged?: AuthChanged;
   /** By default, the store may grow without limit. */
   readonly quota?: SpaceQuota;
+  /** Replaces `KEYS_PER_STEP`. */
+  readonly keysPerStep?: number;
 }
+
+/** A request that has steps left. */
+export interface InProgress {
+  readonly kind: "inProgress";
+  step(): Progress;
+  /** Stops for good; the store must be replaced and reloaded. */
+  discard(): void;
+}
+
+export type Progress = ApplyResult | InProgress;
 
 function impossible(field: number): never {
   invariant(false, `the log holds a request (field ${field}) that this version cannot apply`);
@@ -55,6 +70,7 @@ export class Applier {
   readonly #membership: ClusterMembership;
   readonly #quota: SpaceQuota | undefined;
   readonly #authChanged: AuthChanged | undefined;
+  readonly #keysPerStep: number;
   #events: StoredEvent[] = [];
   #isOverQuota = false;
 
@@ -70,6 +86,7 @@ export class Applier {
     this.permissions = new Permissions(this.auth, store);
     this.#quota = options.quota;
     this.#authChanged = options.authChanged;
+    this.#keysPerStep = options.keysPerStep ?? KEYS_PER_STEP;
     this.#store = store;
     this.#membership = membership;
   }
@@ -107,43 +124,85 @@ export class Applier {
     else this.leases.demote();
   }
 
-  /**
-   * Executes one request whose entry is not yet reflected in the backend. The monotonic time is
-   * used only for the start of granted leases and tokens.
-   */
-  apply(request: Request, nowMs: number, origin: Origin = UNKNOWN_ORIGIN): ApplyResult {
-    const { counters } = this.#store;
-    const before = counters.ranges;
-    const result = this.#execute(request, nowMs, origin);
-    counters.entryRanges += counters.ranges - before;
-    return result;
+  /** Whether a request in progress has written to the backend. */
+  get hasPartialWrite(): boolean {
+    return this.#store.hasPartialWrite;
   }
 
-  #execute(request: Request, nowMs: number, origin: Origin): ApplyResult {
+  /** Events of the request in progress; `takeEvents` returns at least one more when it has ended. */
+  takeEarlyEvents(): StoredEvent[] {
+    return this.#store.takeEarlyEvents();
+  }
+
+  /** Executes one request without interruption, with its whole response by default. */
+  apply(
+    request: Request,
+    nowMs: number,
+    origin: Origin = UNKNOWN_ORIGIN,
+    responseBytesMax: number = Number.POSITIVE_INFINITY,
+  ): ApplyResult {
+    let progress = this.begin(request, nowMs, origin, responseBytesMax);
+    while (progress.kind === "inProgress") progress = progress.step();
+    return progress;
+  }
+
+  /**
+   * Executes the first step of a request whose entry is not yet reflected in the backend. No other
+   * request may begin before it has ended. The monotonic time is used only for the start of granted
+   * leases and tokens.
+   *
+   * @param responseBytesMax memory for the pairs in the result; 0 if no client waits for it
+   */
+  begin(request: Request, nowMs: number, origin: Origin, responseBytesMax: number): Progress {
+    const { counters } = this.#store;
+    const before = counters.ranges;
+    const context = new ApplyContext(this.#keysPerStep, responseBytesMax);
+    const begun = this.#execute(request, nowMs, origin, context);
+    counters.entryRanges += counters.ranges - before;
+    if ("kind" in begun) return this.#checked(begun, context, responseBytesMax);
+    const progress: InProgress = {
+      kind: "inProgress",
+      step: () => {
+        const ranges = counters.ranges;
+        const next = begun.next();
+        counters.entryRanges += counters.ranges - ranges;
+        return next.done === true ? this.#checked(next.value, context, responseBytesMax) : progress;
+      },
+      discard: () => void begun.return({ kind: "done" }),
+    };
+    return progress.step();
+  }
+
+  #checked(result: ApplyResult, context: ApplyContext, bytesMax: number): ApplyResult {
+    if (!context.isResponseTooLarge) return result;
+    return { kind: "responseTooLarge", storeRevision: this.#store.currentRevision, bytesMax };
+  }
+
+  #execute(
+    request: Request,
+    nowMs: number,
+    origin: Origin,
+    context: ApplyContext,
+  ): ApplyResult | Steps<ApplyResult> {
     const refusal =
       refusedByAlarm(this.alarms, request) ?? this.permissions.refusalOf(request, origin.caller);
     if (refusal !== undefined) return failed(refusal);
     if (this.#quota?.hasRoomFor(spaceCost(request)) === false) this.#isOverQuota = true;
     switch (request.kind) {
       case "put":
-        return this.#put(request.put);
+        return this.#put(request.put, context);
       case "txn":
-        return executeTxn(this.#store, this.leases, request.txn, this.#end);
-      case "deleteRange": {
-        const txn = this.#store.write();
-        const before = this.#store.currentRevision;
-        const result = executeDeleteRange(txn, request.deleteRange);
-        this.#end(txn);
-        return { ...result, revision: result.deleted > 0 ? before + 1 : before };
-      }
+        return executeTxn(this.#store, this.leases, request.txn, context, this.#end);
+      case "deleteRange":
+        return this.#deleteRange(request.deleteRange, context);
       case "range":
-        return executeRange(this.#store, request.range);
+        return context.wantsPairs ? executeRange(this.#store, request.range) : { kind: "done" };
       case "compaction":
         return this.#compact(request.compaction.revision);
       case "leaseGrant":
         return grantLease(this.#store, this.leases, request.grant, nowMs);
       case "leaseRevoke":
-        return revokeLease(this.#store, this.leases, request.id, this.#end);
+        return revokeLease(this.#store, this.leases, request.id, this.#keysPerStep, this.#end);
       case "leaseCheckpoint": {
         const { clusterVersion } = this.#membership;
         checkpointLeases(this.leases, request.checkpoint, nowMs, clusterVersion);
@@ -191,11 +250,18 @@ export class Applier {
     return { kind: "members", members: this.#membership.members() };
   }
 
-  #put(put: Extract<Request, { kind: "put" }>["put"]): ApplyResult {
+  *#deleteRange(request: DeleteRangeRequest, context: ApplyContext): Steps<ApplyResult> {
+    const txn = this.#store.write();
+    const result = yield* executeDeleteRange(txn, request, context);
+    this.#end(txn);
+    return result;
+  }
+
+  #put(put: PutRequest, context: ApplyContext): ApplyResult {
     const error = checkPut(this.#store, this.leases, put);
     if (error !== undefined) return failed(error);
     const txn = this.#store.write();
-    const result = executePut(txn, put);
+    const result = executePut(txn, put, context);
     this.#end(txn);
     return result;
   }

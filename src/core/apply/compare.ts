@@ -6,23 +6,55 @@ import {
   Compare_CompareTarget as CompareTarget,
 } from "../../api/gen/etcdserverpb.ts";
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
-import type { KvView } from "../mvcc/index.ts";
+import type { Steps } from "../../base/steps.ts";
+import { KvView, type RangeStore } from "../mvcc/index.ts";
 import type { RangeSource } from "./range.ts";
 
-/** Whether every pair in the compare's range satisfies it; a missing key compares as all zero. */
-export function compareHolds(source: RangeSource, compare: Compare): boolean {
-  const { target } = compare;
-  const selected = source.range(compare.key, compare.rangeEnd, {
-    revision: 0,
-    limit: 0,
-    countOnly: false,
-    keysOnly: target !== CompareTarget.VALUE && target !== CompareTarget.LEASE,
-  });
+/** Compared bytes per step; one value may exceed it. */
+const BYTES_PER_STEP = 1024 * 1024;
+
+/** Whether the compare's key satisfies it; a missing key compares as all zero. */
+export function keyCompareHolds(source: RangeSource, compare: Compare): boolean {
+  const selected = source.range(compare.key, EMPTY_BYTES, { revision: 0, limit: 0 });
   if (selected.kind !== "ok") return false;
-  if (selected.kvs.length === 0) {
-    return target !== CompareTarget.VALUE && satisfies(compare, undefined);
+  const [kv] = selected.kvs;
+  return kv === undefined ? holdsWithoutKeys(compare) : satisfies(compare, kv);
+}
+
+/**
+ * Whether every pair in the compare's range satisfies it. "compacted" only if a snapshot from the
+ * leader has replaced the revision meanwhile.
+ */
+export function* rangeCompareHolds(
+  store: RangeStore,
+  compare: Compare,
+  keysPerStep: number,
+): Steps<boolean | "compacted"> {
+  const { key, rangeEnd, target } = compare;
+  const keysOnly = target !== CompareTarget.VALUE && target !== CompareTarget.LEASE;
+  const reader = store.reader(key, rangeEnd, { revision: 0, keysOnly, holds: true });
+  if (typeof reader === "string") return "compacted";
+  const budget = { rows: keysPerStep, pairs: keysPerStep, bytes: BYTES_PER_STEP };
+  let holds = true;
+  let pairs = 0;
+  const check = (buffer: Uint8Array, start: number, end: number): void => {
+    holds &&= satisfies(compare, new KvView(buffer, start, end));
+  };
+  try {
+    for (; ; yield) {
+      const read = reader.readInto(budget, check);
+      if (read === "compacted") return read;
+      pairs += read;
+      if (!holds) return false;
+      if (reader.done) return pairs > 0 || holdsWithoutKeys(compare);
+    }
+  } finally {
+    reader.close();
   }
-  return selected.kvs.every((kv) => satisfies(compare, kv));
+}
+
+function holdsWithoutKeys(compare: Compare): boolean {
+  return compare.target !== CompareTarget.VALUE && satisfies(compare, undefined);
 }
 
 function satisfies(compare: Compare, kv: KvView | undefined): boolean {

@@ -13,6 +13,9 @@
  * revision; compares of a transaction, nested ones too, see the state before the whole request,
  * while its reads see its earlier writes.
  *
+ * Long requests run in steps, and pairs are read only for a response that a client waits for
+ * (ADR 29). Neither changes the state or the errors.
+ *
  * Not here: deciding which entries are new (`core/replica`), validating requests before they are
  * proposed, and the texts of errors (`server/grpc`).
  */
@@ -26,8 +29,9 @@ export {
   type MemberChange,
 } from "../membership/index.ts";
 export type { StoredEvent } from "../mvcc/index.ts";
-export { Applier, type ApplierOptions } from "./applier.ts";
 export type { AuthChange, AuthChanged, AuthChangeFacts, Origin } from "./auth.ts";
+export { Applier, type ApplierOptions, type InProgress, type Progress } from "./applier.ts";
+export { heldBytesOf } from "./apply-context.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";

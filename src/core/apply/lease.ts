@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { LeaseCheckpointRequest, LeaseGrantRequest } from "../../api/gen/etcdserverpb.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Steps } from "../../base/steps.ts";
 import type { Lessor } from "../lease/index.ts";
 import type { MvccStore, WriteTxn } from "../mvcc/index.ts";
 import {
@@ -30,19 +30,17 @@ export function grantLease(
  * Ends a lease and deletes its keys in byte order, all in one revision; without keys there is no
  * new revision.
  */
-export function revokeLease(
+export function* revokeLease(
   store: MvccStore,
   leases: Lessor,
   id: bigint,
+  keysPerStep: number,
   end: (txn: WriteTxn) => void,
-): LeaseRevokeResult | ErrorResult {
+): Steps<LeaseRevokeResult | ErrorResult> {
   if (!leases.has(id)) return failed("leaseNotFound");
-  const keys = store.keysOfLease(id);
-  if (keys.length > 0) {
-    const txn = store.write();
-    for (const key of keys) txn.deleteRange(key, EMPTY_BYTES);
-    end(txn);
-  }
+  const txn = store.write();
+  yield* txn.deleteKeysOf(id, keysPerStep);
+  end(txn);
   leases.revoke(id);
   return { kind: "leaseRevoke", storeRevision: store.currentRevision };
 }

@@ -106,6 +106,13 @@ export interface DoneResult {
   readonly kind: "done";
 }
 
+/** The request was applied, but the pairs for its response exceed this member's limit. */
+export interface ResponseTooLargeResult {
+  readonly kind: "responseTooLarge";
+  readonly storeRevision: number;
+  readonly bytesMax: number;
+}
+
 export interface ErrorResult {
   readonly kind: "error";
   readonly error: ApplyError;
@@ -132,6 +139,7 @@ export type ApplyResult =
   | AlarmResult
   | AuthResult
   | DoneResult
+  | ResponseTooLargeResult
   | ErrorResult
   | MembersResult
   | MembersRefusedResult;

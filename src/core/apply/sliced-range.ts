@@ -8,11 +8,12 @@ import {
 import { invariant } from "../../base/invariant.ts";
 import {
   KvView,
-  type MvccStore,
   type PairSink,
   type RangeCount,
   type RangeReader,
+  type RangeStore,
 } from "../mvcc/index.ts";
+import { heldBytesOf } from "./apply-context.ts";
 import { hasFilters, limited, orderOf, passes, projectionOf, sortKeyOf } from "./range.ts";
 import { type ErrorResult, failed, type RangeResult } from "./result.ts";
 import { ReversedPairs, SortedPairs } from "./sorted-pairs.ts";
@@ -34,7 +35,7 @@ export interface PairOutput {
  */
 export class SlicedRange {
   result: RangeResult | ErrorResult | undefined;
-  readonly #store: MvccStore;
+  readonly #store: RangeStore;
   readonly #request: RangeRequest;
   /** Undefined if there is no sink, or if pairs have to be filtered or sorted first. */
   readonly #output: PairOutput | undefined;
@@ -52,8 +53,9 @@ export class SlicedRange {
   #last: Uint8Array | undefined;
   /** The store's revision when the reading of pairs began. */
   #headerRevision = 0;
+  #heldBytes = 0;
 
-  constructor(store: MvccStore, request: RangeRequest, output?: PairOutput) {
+  constructor(store: RangeStore, request: RangeRequest, output?: PairOutput) {
     this.#store = store;
     const key = copyOf(request.key);
     const rangeEnd = copyOf(request.rangeEnd);
@@ -69,13 +71,18 @@ export class SlicedRange {
     const isWhole = this.#isPlain && projectionOf(request) !== "withoutValue";
     if (isWhole && order === undefined && !countOnly) this.#output = output;
     const counts = countOnly || (limit > 0 && this.#isPlain);
-    if (counts && revision <= 0) this.#count = store.beginCount(key, rangeEnd);
+    if (counts && revision <= 0 && store.canCount) this.#count = store.beginCount(key, rangeEnd);
     else this.#open();
   }
 
   /** Visits about `rowsMax` keys, or fewer if they are large. */
   step(rowsMax: number): void {
     if (this.result !== undefined) return;
+    if (this.#count !== undefined && !this.#store.canCount) {
+      this.#store.endCount(this.#count);
+      this.#count = undefined;
+      return this.#open();
+    }
     if (this.#count !== undefined) {
       this.#store.stepCount(this.#count, rowsMax);
       if (this.#count.done) this.#counted(this.#count);
@@ -87,6 +94,13 @@ export class SlicedRange {
     if (this.#isRead) this.#countLeft(reader, rowsMax);
     else this.#readOn(reader, rowsMax);
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
+  }
+
+  /** Memory of the pairs that were kept for the result since the last call. */
+  takeHeldBytes(): number {
+    const bytes = this.#heldBytes;
+    this.#heldBytes = 0;
+    return bytes;
   }
 
   /** Stops and releases the revision. */
@@ -173,6 +187,7 @@ export class SlicedRange {
   #take(piece: readonly KvView[]): void {
     const request = this.#request;
     const passing = hasFilters(request) ? piece.filter((kv) => passes(kv, request)) : piece;
+    this.#countHeld(passing);
     this.#passing += passing.length;
     if (this.#sorted !== undefined) return this.#sorted.add(passing);
     const room = request.limit > 0 ? request.limit - this.#kvs.length : passing.length;
@@ -180,6 +195,14 @@ export class SlicedRange {
       this.#kvs.push(passing[at] as KvView);
     }
     if (this.#isPage && this.#kvs.length === request.limit) this.#last = this.#kvs.at(-1)?.key;
+  }
+
+  /** With a limit, sorting keeps that many pairs of each piece, and other ranges that many in all. */
+  #countHeld(passing: readonly KvView[]): void {
+    const { limit } = this.#request;
+    const room = this.#sorted instanceof SortedPairs ? limit : limit - this.#passing;
+    const kept = limit > 0 ? Math.min(room, passing.length) : passing.length;
+    for (let at = 0; at < kept; at++) this.#heldBytes += heldBytesOf(passing[at] as KvView);
   }
 
   /** Passes pairs on, and keeps the key of the last one within the limit. */

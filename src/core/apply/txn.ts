@@ -2,17 +2,27 @@
 
 import type { RangeRequest, RequestOp, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { invariant } from "../../base/invariant.ts";
+import { runSteps, type Steps } from "../../base/steps.ts";
 import type { Lessor } from "../lease/index.ts";
-import type { MvccStore, WriteTxn } from "../mvcc/index.ts";
-import { compareHolds } from "./compare.ts";
-import { executeRange, type RangeSource } from "./range.ts";
+import {
+  KEYS_PER_STEP,
+  type MvccStore,
+  type RangeStore,
+  type ReadSnapshot,
+  type WriteTxn,
+} from "../mvcc/index.ts";
+import { type ApplyContext, heldBytesOf } from "./apply-context.ts";
+import { keyCompareHolds, rangeCompareHolds } from "./compare.ts";
+import { executeRange, limited, type RangeSource } from "./range.ts";
 import {
   type ApplyError,
   type ErrorResult,
   failed,
   type OperationResult,
+  type RangeResult,
   type TxnResult,
 } from "./result.ts";
+import { SlicedRange } from "./sliced-range.ts";
 import { checkPut, executeDeleteRange, executePut } from "./write.ts";
 
 /** The branch that a transaction takes, decided on the state before the whole request. */
@@ -23,21 +33,45 @@ interface TxnPlan {
   readonly nested: readonly TxnPlan[];
 }
 
-function plan(source: RangeSource, txn: TxnRequest): TxnPlan {
-  const succeeded = txn.compare.every((compare) => compareHolds(source, compare));
+/** The state that compares see. Without `keys`, single keys are read like ranges. */
+interface Compared {
+  readonly ranges: RangeStore;
+  readonly keys?: RangeSource;
+  readonly keysPerStep: number;
+}
+
+function* plan(state: Compared, txn: TxnRequest): Steps<TxnPlan | "compacted"> {
+  const { ranges, keys, keysPerStep } = state;
+  let succeeded = true;
+  let isFirst = true;
+  for (const compare of txn.compare) {
+    if (!isFirst) yield;
+    isFirst = false;
+    const holds =
+      keys !== undefined && compare.rangeEnd.length === 0
+        ? keyCompareHolds(keys, compare)
+        : yield* rangeCompareHolds(ranges, compare, keysPerStep);
+    if (holds === "compacted") return holds;
+    succeeded = holds;
+    if (!succeeded) break;
+  }
   const operations = succeeded ? txn.success : txn.failure;
   const nested: TxnPlan[] = [];
-  for (const operation of operations) {
-    if (operation.requestTxn !== undefined) nested.push(plan(source, operation.requestTxn));
+  for (const { requestTxn } of operations) {
+    if (requestTxn === undefined) continue;
+    yield;
+    const inner = yield* plan(state, requestTxn);
+    if (inner === "compacted") return inner;
+    nested.push(inner);
   }
   return { succeeded, operations, nested };
 }
 
 /** Checks all operations of the taken branches, so that execution cannot fail. */
 function check(
-  store: MvccStore,
-  leases: Lessor | undefined,
+  store: RangeStore,
   taken: TxnPlan,
+  writes?: { readonly store: RangeSource; readonly leases: Lessor },
 ): ApplyError | undefined {
   let next = 0;
   for (const operation of taken.operations) {
@@ -45,10 +79,10 @@ function check(
     if (operation.requestRange !== undefined) {
       error = checkReadRevision(store, operation.requestRange.revision);
     } else if (operation.requestPut !== undefined) {
-      invariant(leases !== undefined, "a write in a transaction of reads");
-      error = checkPut(store, leases, operation.requestPut);
+      invariant(writes !== undefined, "a write in a transaction of reads");
+      error = checkPut(writes.store, writes.leases, operation.requestPut);
     } else if (operation.requestTxn !== undefined) {
-      error = check(store, leases, planAt(taken, next++));
+      error = check(store, planAt(taken, next++), writes);
     }
     if (error !== undefined) return error;
   }
@@ -59,7 +93,7 @@ function check(
  * Ranges inside a transaction are checked more strictly than others: a negative revision is
  * compared with the compact revision (-1 if nothing was ever compacted).
  */
-function checkReadRevision(store: MvccStore, revision: number): ApplyError | undefined {
+function checkReadRevision(store: RangeStore, revision: number): ApplyError | undefined {
   if (revision === 0) return undefined;
   if (revision > store.currentRevision) return "futureRevision";
   return revision < store.compactRevision ? "compacted" : undefined;
@@ -72,78 +106,87 @@ function planAt(parent: TxnPlan, index: number): TxnPlan {
 }
 
 /** Runs the taken branches against one write transaction. */
-class TxnRun {
-  readonly #txn: WriteTxn;
-  readonly #begin: number;
-  #changed = false;
-
-  constructor(txn: WriteTxn, begin: number) {
-    this.#txn = txn;
-    this.#begin = begin;
-  }
-
-  get revision(): number {
-    return this.#changed ? this.#begin + 1 : this.#begin;
-  }
-
-  run(taken: TxnPlan): OperationResult[] {
-    let next = 0;
-    return taken.operations.map((operation) => {
-      if (operation.requestTxn === undefined) return this.#single(operation);
+function* run(txn: WriteTxn, taken: TxnPlan, context: ApplyContext): Steps<OperationResult[]> {
+  const responses: OperationResult[] = [];
+  let next = 0;
+  for (const { requestPut, requestDeleteRange, requestRange, requestTxn } of taken.operations) {
+    if (responses.length > 0) yield;
+    if (requestTxn !== undefined) {
       const nested = planAt(taken, next++);
-      const responses = this.run(nested);
+      const inner = yield* run(txn, nested, context);
       // Only the outermost header carries a revision; that of a nested one stays zero.
-      return { kind: "txn", revision: 0, succeeded: nested.succeeded, responses };
-    });
+      responses.push({ kind: "txn", revision: 0, succeeded: nested.succeeded, responses: inner });
+    } else if (requestPut !== undefined) responses.push(executePut(txn, requestPut, context));
+    else if (requestDeleteRange !== undefined) {
+      responses.push(yield* executeDeleteRange(txn, requestDeleteRange, context));
+    } else {
+      invariant(requestRange !== undefined, "an operation without a request");
+      responses.push(yield* rangeInTxn(txn, requestRange, context));
+    }
   }
+  return responses;
+}
 
-  #single(operation: RequestOp): OperationResult {
-    if (operation.requestPut !== undefined) {
-      this.#changed = true;
-      return executePut(this.#txn, operation.requestPut);
+/** A range changes nothing and was checked, so it is skipped unless its pairs are wanted. */
+function* rangeInTxn(
+  txn: WriteTxn,
+  request: RangeRequest,
+  context: ApplyContext,
+): Steps<RangeResult> {
+  if (context.wantsPairs && request.rangeEnd.length === 0) {
+    const result = rangeOf(txn, request, txn.revision);
+    for (const kv of result.kvs) context.hold(heldBytesOf(kv));
+    return result;
+  }
+  const skipped = limited(request, { count: 0, revision: txn.revision }, [], 0);
+  if (!context.wantsPairs) return skipped;
+  const range = new SlicedRange(txn.ranges(), request);
+  try {
+    for (; ; yield) {
+      range.step(context.keysPerStep);
+      context.hold(range.takeHeldBytes());
+      if (!context.wantsPairs) return skipped;
+      const { result } = range;
+      if (result === undefined) continue;
+      invariant(result.kind === "range", "a checked range was refused");
+      return result;
     }
-    if (operation.requestDeleteRange !== undefined) {
-      const result = executeDeleteRange(this.#txn, operation.requestDeleteRange);
-      if (result.deleted > 0) this.#changed = true;
-      return { ...result, revision: this.revision };
-    }
-    invariant(operation.requestRange !== undefined, "an operation without a request");
-    return rangeOf(this.#txn, operation.requestRange, this.revision);
+  } finally {
+    range.close();
   }
 }
 
-function rangeOf(
-  source: RangeSource,
-  request: NonNullable<RequestOp["requestRange"]>,
-  revision: number,
-): OperationResult {
+function rangeOf(source: RangeSource, request: RangeRequest, revision: number): RangeResult {
   const result = executeRange(source, request);
   invariant(result.kind === "range", "a checked range was refused");
   return { ...result, revision };
 }
 
 /** Executes a transaction; on an error nothing is written. `end` closes the write transaction. */
-export function executeTxn(
+export function* executeTxn(
   store: MvccStore,
   leases: Lessor,
   request: TxnRequest,
+  context: ApplyContext,
   end: (txn: WriteTxn) => void,
-): TxnResult | ErrorResult {
-  const taken = plan(store, request);
-  const error = check(store, leases, taken);
+): Steps<TxnResult | ErrorResult> {
+  const { keysPerStep } = context;
+  const taken = yield* plan({ ranges: store, keys: store, keysPerStep }, request);
+  invariant(taken !== "compacted", "the current revision can be read");
+  const error = check(store, taken, { store, leases });
   if (error !== undefined) return failed(error);
-  const begin = store.currentRevision;
   const txn = store.write();
-  const run = new TxnRun(txn, begin);
-  const responses = run.run(taken);
+  const responses = yield* run(txn, taken, context);
+  const { revision } = txn;
   end(txn);
-  return { kind: "txn", revision: run.revision, succeeded: taken.succeeded, responses };
+  return { kind: "txn", revision, succeeded: taken.succeeded, responses };
 }
 
-/** Executes a read-only transaction on the current store. */
+/** Executes a read-only transaction on the current store, without interruption. */
 export function executeReadTxn(store: MvccStore, request: TxnRequest): TxnResult | ErrorResult {
-  const taken = plan(store, request);
-  const error = check(store, undefined, taken);
+  const taken = runSteps(plan({ ranges: store, keys: store, keysPerStep: KEYS_PER_STEP }, request));
+  invariant(taken !== "compacted", "the current revision can be read");
+  const error = check(store, taken);
   if (error !== undefined) return failed(error);
   const revision = store.currentRevision;
   return { kind: "txn", revision, succeeded: taken.succeeded, responses: read(store, taken) };
@@ -170,17 +213,16 @@ export interface ReadTxnPlan {
 
 /**
  * Evaluates the compares of a read-only transaction without reading its ranges. Each range can then
- * be read separately: all of them are for the current revision or for an explicit one.
+ * be read separately: all of them are for the snapshot's revision or for an explicit one.
  */
-export function planReadTxn(
-  store: MvccStore,
+export function* planReadTxn(
+  snapshot: ReadSnapshot,
   request: TxnRequest,
-): { readonly kind: "plan"; readonly plan: ReadTxnPlan; readonly revision: number } | ErrorResult {
-  const taken = plan(store, request);
-  const error = check(store, undefined, taken);
-  if (error !== undefined) return failed(error);
-  const revision = store.currentRevision;
-  return { kind: "plan", plan: readPlan(taken, revision), revision };
+): Steps<ReadTxnPlan | ErrorResult> {
+  const taken = yield* plan({ ranges: snapshot, keysPerStep: KEYS_PER_STEP }, request);
+  if (taken === "compacted") return failed(taken);
+  const error = check(snapshot, taken);
+  return error === undefined ? readPlan(taken, snapshot.currentRevision) : failed(error);
 }
 
 function readPlan(taken: TxnPlan, current: number): ReadTxnPlan {
@@ -194,8 +236,9 @@ function readPlan(taken: TxnPlan, current: number): ReadTxnPlan {
   return { succeeded: taken.succeeded, operations };
 }
 
-/** Whether any branch, at any depth, reads more than single keys. */
+/** Whether any compare or branch, at any depth, reads more than single keys. */
 export function readsManyKeys(request: TxnRequest): boolean {
+  if (request.compare.some(({ rangeEnd }) => rangeEnd.length > 0)) return true;
   return [...request.success, ...request.failure].some(
     ({ requestRange, requestTxn }) =>
       (requestRange !== undefined && requestRange.rangeEnd.length > 0) ||

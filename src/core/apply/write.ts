@@ -2,8 +2,10 @@
 
 import type { DeleteRangeRequest, PutRequest } from "../../api/gen/etcdserverpb.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { Steps } from "../../base/steps.ts";
 import type { Lessor } from "../lease/index.ts";
-import type { KvView, WriteTxn } from "../mvcc/index.ts";
+import type { KvView, PreviousPairs, WriteTxn } from "../mvcc/index.ts";
+import { type ApplyContext, heldBytesOf } from "./apply-context.ts";
 import type { RangeSource } from "./range.ts";
 import type { ApplyError, DeleteRangeResult, PutResult } from "./result.ts";
 
@@ -31,21 +33,43 @@ export function checkPut(
 }
 
 /** Writes one pair; `checkPut` has passed. */
-export function executePut(txn: WriteTxn, put: PutRequest): PutResult {
+export function executePut(txn: WriteTxn, put: PutRequest, context: ApplyContext): PutResult {
   const { ignoreValue, ignoreLease } = put;
-  const needsPrevious = ignoreValue || ignoreLease || put.prevKv;
-  const previous = needsPrevious ? current(txn, put.key) : undefined;
+  const wantsPrevious = put.prevKv && context.wantsPairs;
+  const previous = ignoreValue || ignoreLease || wantsPrevious ? current(txn, put.key) : undefined;
   const value = ignoreValue && previous !== undefined ? previous.value : put.value;
   const lease = ignoreLease && previous !== undefined ? previous.lease : put.lease;
   const revision = txn.put(put.key, value, lease);
-  return { kind: "put", revision, previous: put.prevKv ? previous : undefined };
+  if (wantsPrevious && previous !== undefined) context.hold(heldBytesOf(previous));
+  return { kind: "put", revision, previous: wantsPrevious ? previous : undefined };
 }
 
-/** Deletes the live keys of a range. `revision` is filled in by the caller's transaction. */
-export function executeDeleteRange(
+/** Deletes the live keys of a range. */
+export function* executeDeleteRange(
   txn: WriteTxn,
-  request: DeleteRangeRequest,
-): Omit<DeleteRangeResult, "revision"> {
-  const { key, rangeEnd, prevKv: wantsPrevious } = request;
-  return { kind: "deleteRange", ...txn.deleteRange(key, rangeEnd, { wantsPrevious }) };
+  { key, rangeEnd, prevKv }: DeleteRangeRequest,
+  context: ApplyContext,
+): Steps<DeleteRangeResult> {
+  const pairs = prevKv ? new DeletedPairs(context) : undefined;
+  const deleted = yield* txn.deleteInSteps(key, rangeEnd, context.keysPerStep, pairs);
+  return { kind: "deleteRange", deleted, previous: pairs?.kvs ?? [], revision: txn.revision };
+}
+
+class DeletedPairs implements PreviousPairs {
+  kvs: KvView[] = [];
+  readonly #context: ApplyContext;
+
+  constructor(context: ApplyContext) {
+    this.#context = context;
+  }
+
+  get isWanted(): boolean {
+    return this.#context.wantsPairs;
+  }
+
+  add(pair: KvView): void {
+    this.#context.hold(heldBytesOf(pair));
+    if (this.isWanted) this.kvs.push(pair);
+    else this.kvs = [];
+  }
 }

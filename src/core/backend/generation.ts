@@ -9,7 +9,7 @@ import { TABLE_NUMBERS, TABLES } from "./tables.ts";
 /** Tables that grow at their end. */
 const APPENDED: ReadonlySet<number> = new Set([TABLE_NUMBERS.key]);
 /**
- * Tables whose scans cannot be spread over several turns: the keys of a lease, when it ends. Their
+ * Tables whose scans cannot be spread over several turns: the keys of a lease. Their
  * writes keep the keys almost sorted, so that a scan has at most this many left to sort.
  */
 const SCANNED_AT_ONCE: ReadonlySet<number> = new Set([

@@ -25,7 +25,7 @@ export class HashOverlay implements Overlay {
   #orderedCount = 0;
   /** Keys that at some time existed here but not below, or the other way round. */
   readonly #changed: number[] = [];
-  readonly #isChanged = new Set<number>();
+  readonly #isChanged: boolean[] = [];
   readonly #changedOrder = new OrderedMap<number>();
   #changedOrderCount = 0;
   #belowIsKnown = true;
@@ -53,6 +53,7 @@ export class HashOverlay implements Overlay {
       entry = this.#operations.length;
       this.#slots[slot] = entry + 1;
       this.#hashes.push(hash);
+      this.#isChanged.push(false);
       this.#operations.push(operation);
       if (this.#operations.length * 2 > this.#slots.length) this.#grow();
       if (this.#operations.length - this.#orderedCount > this.#unorderedMax) this.orderSome(1);
@@ -112,8 +113,8 @@ export class HashOverlay implements Overlay {
   }
 
   #markChanged(entry: number): void {
-    if (this.#isChanged.has(entry)) return;
-    this.#isChanged.add(entry);
+    if (this.#isChanged[entry] === true) return;
+    this.#isChanged[entry] = true;
     this.#changed.push(entry);
   }
 

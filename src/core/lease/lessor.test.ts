@@ -238,3 +238,21 @@ test("the counters count grants, renewals and revokes, and the observer hears th
   expect(lessor.counters).toEqual({ granted: 2, renewed: 1, revoked: 1 });
   expect(times).toEqual([10, 2]);
 });
+
+test("time for which the leader was blocked does not count against a lease", () => {
+  const lessor = primary({ tickMs: 100 });
+  lessor.grant(1n, 5, 0);
+  lessor.grant(2n, 5, 0);
+  const run = (fromMs: number, toMs: number): void => {
+    for (let nowMs = fromMs; nowMs <= toMs; nowMs += 100) lessor.tick(nowMs);
+  };
+  run(0, 1000);
+  // The expiry timer runs before the renewal is read, and before the next tick.
+  expect(lessor.takeExpired(31_000)).toEqual([]);
+  expect(lessor.renew(1n, 31_000)).toEqual({ kind: "renewed", ttlSeconds: 5 });
+  run(31_000, 34_800);
+  expect(lessor.takeExpired(34_800)).toEqual([]);
+  expect(lessor.takeExpired(34_900)).toEqual([2n]);
+  run(34_900, 36_000);
+  expect(lessor.takeExpired(36_000)).toEqual([1n]);
+});

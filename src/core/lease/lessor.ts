@@ -14,6 +14,9 @@ export const EXPIRY_INTERVAL_MS = 500;
 /** Maximum number of expired leases returned at once: half of what etcd revokes per second. */
 export const EXPIRED_PER_INTERVAL_MAX = 500;
 
+/** Ticks without a call after which the member counts as blocked. */
+const BLOCKED_TICKS = 3;
+
 export interface LessorOptions {
   /** Minimum time to live, see `minTtlSeconds`. */
   readonly minTtlSeconds: number;
@@ -28,6 +31,11 @@ export interface LessorOptions {
    * do so.
    */
   readonly persistCheckpoints: boolean;
+  /**
+   * The interval of `tick`, in milliseconds. After three intervals without a call, this member
+   * counts as blocked; infinite if nothing calls `tick`.
+   */
+  readonly tickMs: number;
   /** Called with the TTL of each grant, in seconds. */
   readonly granted: (ttlSeconds: number) => void;
 }
@@ -38,6 +46,7 @@ const DEFAULTS: LessorOptions = {
   retryMs: 7000,
   checkpoints: false,
   persistCheckpoints: false,
+  tickMs: Number.POSITIVE_INFINITY,
   granted: () => {},
 };
 
@@ -63,6 +72,8 @@ export class Lessor {
   readonly #looks = new ExpiryQueue<LeaseTimer>();
   readonly #notes = new CheckpointSchedule();
   #isPrimary = false;
+  #seenMs = Number.NaN;
+  #blockedMs = 0;
 
   /** Reads all rows of `lease`, and none of the key space. */
   constructor(backend: Backend, options: Partial<LessorOptions> = {}) {
@@ -117,7 +128,7 @@ export class Lessor {
     const lease = new Lease(id, Math.max(ttlSeconds, this.#options.minTtlSeconds), 0);
     this.#leases.set(id, lease);
     this.#store(lease);
-    if (this.#isPrimary) this.#start(lease, nowMs);
+    if (this.#isPrimary) this.#start(lease, this.#time(nowMs));
     this.counters.granted++;
     this.#options.granted(lease.ttl);
     return lease;
@@ -140,14 +151,36 @@ export class Lessor {
     if (lease === undefined) return;
     lease.remainingTtl = Math.max(remainingTtl, 0);
     if (persist || this.#options.persistCheckpoints) this.#store(lease);
-    if (this.#isPrimary) this.#plan(lease, nowMs);
+    if (this.#isPrimary) this.#plan(lease, this.#time(nowMs));
   }
 
   // Time, which only a leader measures.
 
+  /** This member is running. */
+  tick(nowMs: number): void {
+    this.#time(nowMs);
+  }
+
+  /** Lease time stands still while this member is blocked, since it reads no renewals then. */
+  #time(nowMs: number): number {
+    const { tickMs } = this.#options;
+    const gapMs = nowMs - this.#seenMs;
+    if (gapMs > BLOCKED_TICKS * tickMs) this.#blockedMs += gapMs - tickMs;
+    // Entries carry the time at which their slice began, which may be older.
+    if (gapMs < 0 && this.#blockedMs > 0) return this.#seenMs - this.#blockedMs;
+    this.#seenMs = gapMs < 0 ? this.#seenMs : nowMs;
+    return nowMs - this.#blockedMs;
+  }
+
+  /** The seconds that a lease has left, with fractions; negative after its expiry. */
+  remaining(lease: Readonly<Lease>, nowMs: number): number {
+    return lease.remaining(this.#time(nowMs));
+  }
+
   /** This member leads: every lease's remaining time restarts, with some extra. */
-  promote(nowMs: number): void {
+  promote(monotonicMs: number): void {
     if (this.#isPrimary) return;
+    const nowMs = this.#time(monotonicMs);
     this.#isPrimary = true;
     for (const lease of this.#leases.values()) {
       lease.refresh(nowMs, this.#options.promotionExtensionMs);
@@ -169,7 +202,8 @@ export class Lessor {
   }
 
   /** Renews a lease. The caller has checked that this member still leads. */
-  renew(id: bigint, nowMs: number): Renewal {
+  renew(id: bigint, monotonicMs: number): Renewal {
+    const nowMs = this.#time(monotonicMs);
     if (!this.#isPrimary) return { kind: "notPrimary" };
     const lease = this.#leases.get(id);
     if (lease === undefined) return { kind: "notFound" };
@@ -187,14 +221,15 @@ export class Lessor {
 
   isExpired(id: bigint, nowMs: number): boolean {
     const lease = this.#leases.get(id);
-    return this.#isPrimary && lease !== undefined && lease.expiryMs <= nowMs;
+    return this.#isPrimary && lease !== undefined && lease.expiryMs <= this.#time(nowMs);
   }
 
   /**
    * Expired leases to revoke, a limited number. Called on an interval; a lease is returned again if
    * it still exists after the retry time.
    */
-  takeExpired(nowMs: number): bigint[] {
+  takeExpired(monotonicMs: number): bigint[] {
+    const nowMs = this.#time(monotonicMs);
     const expired: bigint[] = [];
     while (expired.length < EXPIRED_PER_INTERVAL_MAX) {
       const timer = this.#looks.firstDue(nowMs);
@@ -207,7 +242,7 @@ export class Lessor {
 
   /** Checkpoints to propose now, up to one batch; none if they are disabled. */
   takeCheckpoints(nowMs: number): Checkpoint[] {
-    return this.#notes.takeDue(nowMs);
+    return this.#notes.takeDue(this.#time(nowMs));
   }
 
   #start(lease: Lease, nowMs: number): void {

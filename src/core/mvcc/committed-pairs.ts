@@ -4,9 +4,9 @@ import { compareBytes } from "../../base/bytes.ts";
 import { indexRevisionOf, type PinnedView, type RowStore, type Table } from "../backend/index.ts";
 import { Arena } from "./arena.ts";
 import { KeyIndex, type PairSink } from "./key-index.ts";
+import { openEnd } from "./range-store.ts";
 import { encodeRevision } from "./revision.ts";
 import { Rows } from "./rows.ts";
-import { openEnd } from "./store.ts";
 
 const FIRST = Uint8Array.of(0);
 const SLICE = { rows: 10_000, pairs: 10_000, bytes: 8 * 1024 * 1024 };

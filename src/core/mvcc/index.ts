@@ -23,7 +23,8 @@
  * same rows.
  *
  * Reads of many keys run in slices (`RangeReader`, `RangeCounts`) and do not hold up other
- * requests. At most `RANGE_COUNTS_MAX` counts are under way or kept.
+ * requests. At most `RANGE_COUNTS_MAX` counts are under way or kept. A write transaction may stay
+ * open across slices too: until it ends, all other readers see the previous revision.
  *
  * Not here: checks of requests, leases and permissions (`core/apply`), watching
  * (`core/mvcc/watch`), and when to run `compactStep` and the steps of a hash (the shell).
@@ -40,6 +41,7 @@ export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
+export type { RangeStore, ReadSnapshot } from "./range-store.ts";
 export { INLINE_BYTES_MAX } from "./row-writer.ts";
 export {
   type MvccCounters,
@@ -47,5 +49,5 @@ export {
   MvccStore,
   type RangeOptions,
   type StoreRange,
-  WriteTxn,
 } from "./store.ts";
+export { KEYS_PER_STEP, type PreviousPairs, WriteTxn } from "./write-txn.ts";

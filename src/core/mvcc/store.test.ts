@@ -410,18 +410,3 @@ function rowKey(row: TwinRow): Uint8Array {
   at.writeBigUInt64BE(BigInt(row.sub), 9);
   return at;
 }
-
-it("lets others hear of the member while a request deletes many keys", () => {
-  const store = new MvccStore(openMemoryBackend(new MemoryDisk()));
-  const keys = 5000;
-  const puts = store.write();
-  for (let at = 0; at < keys; at++) puts.put(bytes(`k${at}`), bytes(""), 0n);
-  puts.end();
-  let calls = 0;
-  store.whileBusy = () => calls++;
-  const deletion = store.write();
-  expect(deletion.deleteRange(bytes("k"), bytes("l")).deleted).toBe(keys);
-  deletion.end();
-  // Once per thousand keys found, and once per thousand deleted.
-  expect(calls).toBe(10);
-});

@@ -10,7 +10,6 @@ import { impossibility } from "./impossible.ts";
 import { proposeData } from "./proposals.ts";
 import { Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
-import { signsOfLife } from "./signs-of-life.ts";
 import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
 import { step } from "./step.ts";
 import { entriesSize } from "./storage.ts";
@@ -323,11 +322,6 @@ export class RawNode {
 
   status(): Status {
     return status(this.#raft);
-  }
-
-  /** See `signsOfLife`; may be called while committed entries are applied. */
-  signsOfLife(): Message[] {
-    return signsOfLife(this.#raft);
   }
 
   basicStatus(): BasicStatus {

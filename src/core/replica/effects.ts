@@ -60,6 +60,15 @@ export interface EventsEffect {
 }
 
 /**
+ * The first events of an entry that is still being applied. The next `EventsEffect` completes their
+ * revision, unless a snapshot is installed first. Watchers must not receive them before that.
+ */
+export interface EarlyEventsEffect {
+  readonly kind: "earlyEvents";
+  readonly events: readonly StoredEvent[];
+}
+
+/**
  * Why a proposal or a read has no result. `leaderFailed`: it went to a leader that was replaced
  * before the entry was committed.
  */
@@ -137,6 +146,7 @@ export type Effect<P extends Proposal, R> =
   | SendSnapshotEffect
   | MembersEffect
   | EventsEffect
+  | EarlyEventsEffect
   | AnswerEffect<P>
   | ReadEffect<R>
   | UnreadEffect<R>

@@ -12,7 +12,8 @@
  * counts only after the `persisted` call. The shell runs effects in order, and calls `persisted` in
  * the order of the appends. So no answer is sent before its entry is durable on a quorum. Entries
  * at or below the backend's consistent index are skipped; for all others the index moves with their
- * changes in one store transaction.
+ * changes in one store transaction. Entries are applied in slices (`entry-applier.ts`): the shell
+ * calls `advance` again while `hasEntriesToApply`.
  *
  * Conf changes (`conf-change.ts`) add and remove members; each is checked against the stored
  * membership when it is applied. A member that is too far behind gets the state: "send snapshot"

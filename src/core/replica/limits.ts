@@ -37,3 +37,5 @@ export const HELD_LOG_BYTES_MAX = 512 * 1024 * 1024;
 export const HELD_LOG_MS = 30_000;
 /** Applied entries between two compactions of the raft log in memory (etcd's value). */
 export const MEMORY_LOG_COMPACTION_STEP = 100;
+/** Time for applying entries in one event-loop iteration; the step that exceeds it is the last. */
+export const APPLY_SLICE_MS = 5;

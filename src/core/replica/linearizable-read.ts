@@ -14,6 +14,8 @@ interface Asked<R> extends Batch<R> {
 
 interface Confirmed<R> extends Batch<R> {
   readonly index: number;
+  /** Whether no read of the batch can be served early. */
+  hasNoEarly?: boolean;
 }
 
 /**
@@ -96,6 +98,40 @@ export class ReadQueue<R> {
     const reads = servable.flatMap((batch) => batch.reads);
     this.#size -= reads.length;
     return reads;
+  }
+
+  /** Whether reads wait for entries to be applied. */
+  get hasConfirmed(): boolean {
+    return this.#confirmed.length > 0;
+  }
+
+  /**
+   * Returns confirmed reads that depend on one subject only, if `isCurrent` says that the entries up
+   * to their read index do not change it.
+   */
+  takeEarly<S>(
+    subjectOf: (read: R) => S | undefined,
+    isCurrent: (subject: S, index: number) => boolean,
+  ): R[] {
+    const early: R[] = [];
+    for (const batch of this.#confirmed) {
+      if (batch.hasNoEarly === true) continue;
+      const { reads, index } = batch;
+      let kept = 0;
+      batch.hasNoEarly = true;
+      for (const read of reads) {
+        const subject = subjectOf(read);
+        if (subject !== undefined && isCurrent(subject, index)) early.push(read);
+        else {
+          reads[kept++] = read;
+          if (subject !== undefined) batch.hasNoEarly = false;
+        }
+      }
+      reads.length = kept;
+    }
+    if (early.length > 0) this.#confirmed = this.#confirmed.filter(({ reads }) => reads.length > 0);
+    this.#size -= early.length;
+    return early;
   }
 
   /** Returns the batches that began at or before `tick`: they have waited too long. */

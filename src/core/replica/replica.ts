@@ -1,23 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { META_KEYS } from "../../api/storage-schema.ts";
-import type { Clock } from "../../base/contracts/clock.ts";
-import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
-import {
-  type Applier,
-  type ApplyResult,
-  decodeRequest,
-  type MemberChange,
-  NOBODY,
-  type Request,
-} from "../apply/index.ts";
-import type { Backend } from "../backend/index.ts";
 import {
   type BasicStatus,
   type ConfState,
   type Entry,
-  EntryType,
   type MemoryStorage,
   type Message,
   MessageType,
@@ -28,33 +15,23 @@ import {
   type SnapshotMetadata,
   type Status,
 } from "../raft/index.ts";
-import { applyConfChange, confChangeOf } from "./conf-change.ts";
-import { encodeConfState } from "./conf-state.ts";
+import { confChangeOf } from "./conf-change.ts";
 import type { Answer, Effect, Unserved } from "./effects.ts";
+import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
 import { APPLY_GAP_MAX, PRIORITY_APPLY_GAP_MAX } from "./limits.ts";
 import { ReadQueue } from "./linearizable-read.ts";
 import { LostEntries } from "./lost-entries.ts";
 import { MemoryLog, type MemoryLogOptions } from "./memory-log.ts";
 import { type PeerRules, RefusedMessages, refusalOf } from "./peer-messages.ts";
+import { PendingRevokes } from "./pending-revokes.ts";
 import { type Proposal, ProposalQueue } from "./proposals.ts";
-import type { RequestIds } from "./request-ids.ts";
 
 /** The context of a read index is a 64-bit number. */
 const READ_CONTEXT_BYTES = 8;
 
-export interface ReplicaOptions extends MemoryLogOptions {
-  readonly raft: RawNode;
-  readonly applier: Applier;
-  readonly backend: Backend;
-  /** Distinguishes this member's requests from those of others. */
-  readonly requestIds: RequestIds;
-  readonly clock: Clock;
-  /** Applying one request for longer than this gives a slow-apply effect, in milliseconds. */
-  readonly slowApplyMs: number;
-  /** Called with the time that each request took to apply, in milliseconds, for metrics. */
-  readonly applied?: (request: Request, result: ApplyResult, tookMs: number) => void;
-  /** The last entry whose effects the backend already has. */
-  readonly consistentIndex: number;
+export interface ReplicaOptions<R = unknown> extends MemoryLogOptions, EntryApplierOptions {
+  /** The lease that a read is made to renew, if any: it need not wait for unrelated entries. */
+  renewedLease?(read: R): bigint | undefined;
   /** Ticks after which an unanswered proposal or read fails. */
   readonly requestTimeoutTicks: number;
   readonly readIndexRetryTicks: number;
@@ -79,17 +56,14 @@ export interface ReplicaCounters {
 export class Replica<P extends Proposal, R> {
   readonly #raft: RawNode;
   readonly #storage: MemoryStorage;
-  readonly #applier: Applier;
-  readonly #backend: Backend;
-  readonly #options: ReplicaOptions;
+  readonly #options: ReplicaOptions<R>;
+  readonly #entries: EntryApplier<P>;
+  readonly #revokes: PendingRevokes;
   readonly #proposals = new ProposalQueue<P>();
   readonly #reads: ReadQueue<R>;
   #unproposed: Uint8Array[] = [];
   #unproposedChanges: P[] = [];
   #unproposedLeaders: P[] = [];
-  #consistentIndex: number;
-  #appliedIndex: number;
-  #appliedTerm = 0;
   /** The term in which proposals are passed to raft; 0 while there is no leader. */
   #proposalTerm = 0;
   #tick = 0;
@@ -98,45 +72,42 @@ export class Replica<P extends Proposal, R> {
     leaderChangesSeen: 0,
     proposalsFailed: 0,
     readsFailed: 0,
-    slowApplies: 0,
     messagesRefused: 0,
   };
   readonly #peerRules: PeerRules;
   readonly #refused = new RefusedMessages();
   readonly #lost = new LostEntries();
-  /** When the previous request was applied. */
-  #appliedMs = 0;
   readonly #memoryLog: MemoryLog;
   #status: BasicStatus;
-  #confState: ConfState;
   #leader = NONE;
 
-  constructor(options: ReplicaOptions) {
+  constructor(options: ReplicaOptions<R>) {
     this.#options = options;
     const { requestIds } = options;
     this.#reads = new ReadQueue<R>(() => requestIds.idOf(requestIds.next()));
     this.#raft = options.raft;
     this.#storage = options.storage;
     this.#memoryLog = new MemoryLog(options);
-    this.#applier = options.applier;
-    this.#backend = options.backend;
-    this.#consistentIndex = options.consistentIndex;
-    this.#confState = options.storage.initialState().confState;
+    this.#entries = new EntryApplier(options, {
+      proposals: this.#proposals,
+      emit: (effect) => this.#effects.push(effect),
+      unserved: (proposals, reason) => this.#unserved(proposals, reason),
+    });
+    this.#revokes = new PendingRevokes(options.storage);
     this.#status = options.raft.basicStatus();
-    this.#appliedIndex = this.#status.applied;
     this.#peerRules = {
       ownId: this.#status.id,
-      isRemoved: (id) => this.#applier.isRemovedMember(id),
+      isRemoved: (id) => options.applier.isRemovedMember(id),
     };
   }
 
   get counters(): ReplicaCounters {
-    return this.#counters;
+    return { ...this.#counters, slowApplies: this.#entries.slowApplies };
   }
 
   /** The members of the group after the last applied entry. */
   get confState(): ConfState {
-    return this.#confState;
+    return this.#entries.confState;
   }
 
   /** Raft's state after the last call that could change it. */
@@ -146,7 +117,7 @@ export class Replica<P extends Proposal, R> {
 
   /** The last entry that was applied to the state. */
   get appliedIndex(): number {
-    return this.#appliedIndex;
+    return this.#entries.appliedIndex;
   }
 
   get pendingProposals(): number {
@@ -158,12 +129,12 @@ export class Replica<P extends Proposal, R> {
    */
   get isReadyLeader(): boolean {
     const { leader, id, term } = this.#status;
-    return leader === id && this.#appliedTerm === term;
+    return leader === id && this.#entries.appliedTerm === term;
   }
 
   /** Accepts a proposal, which an effect will answer, or refuses it. */
   propose(proposal: P): "accepted" | "tooManyRequests" {
-    const behind = this.#status.commit - this.#appliedIndex;
+    const behind = this.#status.commit - this.appliedIndex;
     if (behind > this.#gapMax(proposal) || !this.#proposals.hasRoomFor(proposal.data.length))
       return "tooManyRequests";
     this.#push(proposal);
@@ -197,6 +168,7 @@ export class Replica<P extends Proposal, R> {
   tick(): void {
     this.#tick++;
     this.#raft.tick();
+    this.#options.applier.leases.tick(this.#options.clock.monotonicMs());
     this.#expire();
   }
 
@@ -216,7 +188,7 @@ export class Replica<P extends Proposal, R> {
   }
 
   #onLostEntries(message: Message): void {
-    if (!this.#confState.voters.includes(message.from) || !this.#lost.isCertain(message)) return;
+    if (!this.confState.voters.includes(message.from) || !this.#lost.isCertain(message)) return;
     const lastIndex = this.#storage.lastIndex();
     this.#effects.push({ kind: "lostEntries", lastIndex, acknowledgedIndex: message.commit });
   }
@@ -224,11 +196,6 @@ export class Replica<P extends Proposal, R> {
   /** Includes the leader's knowledge of each member; created by each call. */
   raftStatus(): Status {
     return this.#raft.status();
-  }
-
-  /** Tells the others that this member lives; may be called while a request is applied. */
-  signsOfLife(): Message[] {
-    return this.#raft.signsOfLife();
   }
 
   /** Asks the leader, here or elsewhere, to transfer its leadership to a voter. */
@@ -249,20 +216,16 @@ export class Replica<P extends Proposal, R> {
 
   /** The backend's current position in the log, for a copy of its state. */
   get snapshotPosition(): SnapshotMetadata {
-    const { consistentIndex: index, term } = this.#backend.boundary;
-    return { index, term, confState: this.#confState };
+    const { consistentIndex: index, term } = this.#options.backend.boundary;
+    return { index, term, confState: this.confState };
   }
 
   /** The backend now has the state of `snapshot`; `persisted` comes next. */
   restored(snapshot: Snapshot): void {
-    const { index, term, confState } = snapshot.metadata;
-    const { consistentIndex } = this.#backend.boundary;
+    const { index } = snapshot.metadata;
+    const { consistentIndex } = this.#options.backend.boundary;
     invariant(consistentIndex === index, `the state of ${index} stands at ${consistentIndex}`);
-    this.#applier.reload();
-    this.#consistentIndex = index;
-    this.#appliedIndex = index;
-    this.#appliedTerm = term;
-    this.#confState = confState;
+    this.#entries.restored(snapshot.metadata);
     this.#storage.applySnapshot(snapshot);
   }
 
@@ -279,13 +242,19 @@ export class Replica<P extends Proposal, R> {
 
   /** Fails everything that waits: the member stops. */
   stop(): Effect<P, R>[] {
+    this.#entries.stop();
     this.#unserved(this.#proposals.takeAll(), "stopped");
     const reads = this.#reads.takeStartedBefore(Number.POSITIVE_INFINITY);
     if (reads.length > 0) this.#effects.push({ kind: "unread", reads, reason: "stopped" });
     return this.#takeEffects();
   }
 
-  /** Works until nothing is left to do without I/O; returns the effects for the shell. */
+  /** Whether committed entries are left for the next `advance`, which needs no new input. */
+  get hasEntriesToApply(): boolean {
+    return this.#entries.hasWork;
+  }
+
+  /** Does the work that needs no I/O, with one slice of applying; returns the shell's effects. */
   advance(): Effect<P, R>[] {
     this.#status = this.#raft.basicStatus();
     this.#proposeWaiting();
@@ -296,21 +265,48 @@ export class Replica<P extends Proposal, R> {
       this.#work();
     }
     this.#status = this.#raft.basicStatus();
-    const servable = this.#reads.takeServable(this.#appliedIndex);
+    const servable = this.#reads.takeServable(this.appliedIndex);
     if (servable.length > 0) this.#effects.push({ kind: "read", reads: servable });
+    if (this.#reads.hasConfirmed) this.#serveRenewals();
     return this.#takeEffects();
   }
 
   #work(): void {
-    while (this.#raft.hasReady()) this.#handle(this.#raft.ready());
+    const entries = this.#entries;
+    let untilMs: number | undefined;
+    let hasTime = true;
+    for (;;) {
+      while (this.#raft.hasReady()) this.#handle(this.#raft.ready());
+      if (!hasTime || !entries.hasWork) return;
+      const before = entries.appliedIndex;
+      untilMs ??= entries.sliceEndMs();
+      hasTime = entries.applyUntil(untilMs);
+      const { appliedIndex, confState } = entries;
+      if (appliedIndex > before) this.#memoryLog.compact(appliedIndex, confState, this.#tick);
+    }
+  }
+
+  /** A renewal depends only on its lease, so a long entry must not make it wait. */
+  #serveRenewals(): void {
+    const { renewedLease, applier } = this.#options;
+    const { role, commit } = this.#status;
+    // Only a leader's storage is certain to have no entries that are about to be overwritten.
+    if (renewedLease === undefined || role !== "leader") return;
+    let isScanned = false;
+    const reads = this.#reads.takeEarly(renewedLease, (id, index) => {
+      if (!isScanned) this.#revokes.scan(this.appliedIndex, commit);
+      isScanned = true;
+      return applier.leases.has(id) && this.#revokes.spares(id, index);
+    });
+    if (reads.length > 0) this.#effects.push({ kind: "read", reads });
   }
 
   /** The only voter need not wait for an election timeout. */
   #isAloneWithoutLeader(): boolean {
-    const { voters, votersOutgoing } = this.#confState;
+    const { voters, votersOutgoing } = this.confState;
     if (voters.length !== 1 || votersOutgoing.length > 0) return false;
     const { id, role, leader, commit } = this.#raft.basicStatus();
-    const isIdle = role === "follower" && leader === NONE && commit === this.#appliedIndex;
+    const isIdle = role === "follower" && leader === NONE && commit === this.appliedIndex;
     return isIdle && voters[0] === id;
   }
 
@@ -391,6 +387,7 @@ export class Replica<P extends Proposal, R> {
   }
 
   #handle(ready: Ready): void {
+    if (ready.snapshot !== undefined) this.#entries.dropQueued();
     if (ready.softState !== undefined) this.#onLeader(ready.softState.lead);
     for (const { requestCtx, index } of ready.readStates) {
       // Contexts of another length are not from this member.
@@ -410,8 +407,7 @@ export class Replica<P extends Proposal, R> {
           responses: message.responses ?? [],
         });
       } else if (message.type === MessageType.MsgStorageApply) {
-        this.#apply(message.entries);
-        for (const response of message.responses ?? []) this.#raft.step(response);
+        this.#entries.push(message);
       } else if (message.type === MessageType.MsgSnap) {
         this.#memoryLog.stateIsSent(message.to);
         this.#effects.push({ kind: "sendSnapshot", message });
@@ -426,105 +422,7 @@ export class Replica<P extends Proposal, R> {
       this.#reads.askAgain();
     }
     this.#leader = leader;
-    this.#applier.lead(leader === this.#status.id, this.#options.clock.monotonicMs());
-  }
-
-  #apply(entries: readonly Entry[]): void {
-    const answers: Answer<P>[] = [];
-    this.#appliedMs = this.#options.clock.monotonicMs();
-    for (const entry of entries) {
-      const answer = this.#applyEntry(entry);
-      if (answer !== undefined) answers.push(answer);
-    }
-    const last = entries.at(-1);
-    if (last !== undefined) this.#memoryLog.compact(last.index, this.#confState, this.#tick);
-    const events = this.#applier.takeEvents();
-    if (events.length > 0) this.#effects.push({ kind: "events", events });
-    if (this.#applier.takeOverQuota()) this.#effects.push({ kind: "overQuota" });
-    if (answers.length > 0) this.#effects.push({ kind: "answer", answers });
-  }
-
-  #applyEntry(entry: Entry): Answer<P> | undefined {
-    invariant(
-      entry.index === this.#appliedIndex + 1,
-      () => `entry ${entry.index} applied out of order`,
-    );
-    this.#appliedIndex = entry.index;
-    if (entry.term !== this.#appliedTerm) this.#beginTerm(entry.term);
-    if (entry.index <= this.#consistentIndex) return undefined;
-    const answer = this.#execute(entry);
-    failpoint("beforeWritebackBuf");
-    this.#consistentIndex = entry.index;
-    this.#backend.setConsistentIndex(entry.index, entry.term);
-    failpoint("afterWritebackBuf");
-    return answer;
-  }
-
-  /**
-   * Proposals of an earlier term that are still missing were lost with its leader. Their callers
-   * get an error now instead of after the timeout.
-   */
-  #beginTerm(term: number): void {
-    this.#appliedTerm = term;
-    if (this.#proposals.size > 0) {
-      this.#unserved(this.#proposals.takeBeforeTerm(term), "leaderFailed");
-    }
-  }
-
-  #execute(entry: Entry): Answer<P> | undefined {
-    if (entry.type !== EntryType.normal) return this.#applyConfChange(entry);
-    failpoint("beforeApplyOneEntryNormal");
-    // A leader's first entry of its term is empty.
-    if (entry.data.length === 0) return undefined;
-    const own = this.#proposals.takeHead(entry.data);
-    if (own !== undefined) {
-      return this.#answer(own, this.#applyRequest(own.request, own.caller, entry));
-    }
-    const { id, request, caller } = decodeRequest(entry.data);
-    const outcome = this.#applyRequest(request, caller, entry);
-    const suffix = this.#options.requestIds.suffixOf(id);
-    const found = suffix === undefined ? undefined : this.#proposals.takeById(suffix);
-    return found === undefined ? undefined : this.#answer(found, outcome);
-  }
-
-  #applyRequest(request: Request, caller = NOBODY, { data, index }: Entry): ApplyResult {
-    const result = this.#applier.apply(request, this.#appliedMs, { caller, index });
-    const { clock, slowApplyMs } = this.#options;
-    const nowMs = clock.monotonicMs();
-    const tookMs = nowMs - this.#appliedMs;
-    this.#appliedMs = nowMs;
-    this.#options.applied?.(request, result, tookMs);
-    if (tookMs > slowApplyMs) {
-      this.#counters.slowApplies++;
-      this.#effects.push({ kind: "slowApply", request, data, tookMs });
-    }
-    return result;
-  }
-
-  #answer(proposal: P, outcome: Answer<P>["outcome"]): Answer<P> | undefined {
-    if (proposal.answered) return undefined;
-    proposal.answered = true;
-    return { proposal, outcome };
-  }
-
-  #applyConfChange(entry: Entry): Answer<P> | undefined {
-    failpoint("beforeApplyOneConfChange");
-    const { id, change, applied } = applyConfChange(entry, this.#raft, this.#applier);
-    const { result, confState } = applied;
-    this.#onMembers(entry, result.kind === "members" ? change : undefined, confState);
-    return this.#answerById(id, result);
-  }
-
-  #answerById(id: bigint, result: ApplyResult): Answer<P> | undefined {
-    const suffix = this.#options.requestIds.suffixOf(id);
-    const own = suffix === undefined ? undefined : this.#proposals.takeById(suffix);
-    return own === undefined ? undefined : this.#answer(own, result);
-  }
-
-  #onMembers({ index }: Entry, change: MemberChange | undefined, confState: ConfState): void {
-    this.#confState = confState;
-    this.#backend.put("meta", META_KEYS.confState, encodeConfState(confState));
-    this.#effects.push({ kind: "members", change, index, confState });
+    this.#options.applier.lead(leader === this.#status.id, this.#options.clock.monotonicMs());
   }
 
   #expire(): void {
@@ -539,8 +437,9 @@ export class Replica<P extends Proposal, R> {
   #unserved(proposals: readonly P[], reason: Unserved): void {
     const answers: Answer<P>[] = [];
     for (const proposal of proposals) {
-      const answer = this.#answer(proposal, { kind: "unserved", reason });
-      if (answer !== undefined) answers.push(answer);
+      if (proposal.answered) continue;
+      proposal.answered = true;
+      answers.push({ proposal, outcome: { kind: "unserved", reason } });
     }
     this.#counters.proposalsFailed += answers.length;
     if (answers.length > 0) this.#effects.push({ kind: "answer", answers });

@@ -25,7 +25,7 @@ export function replayEntries(backend: Backend, entries: readonly Entry[]): Mvcc
     if (type !== EntryType.normal) applier.changeMembers(memberChangeOf(decodeConfChange(data)));
     else if (data.length > 0) {
       const { request, caller } = decodeRequest(data);
-      applier.apply(request, 0, { caller, index });
+      applier.apply(request, 0, { caller, index }, 0);
       applier.takeEvents();
     }
     backend.setConsistentIndex(index, term);

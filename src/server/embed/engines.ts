@@ -25,6 +25,7 @@ import {
 import { hashPassword } from "../../platform/bcrypt.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
+import { defaultLimits } from "../h2/index.ts";
 import type { ReadWaiter, WaitingProposal } from "../replica/index.ts";
 import { BackendQuota } from "../replica/index.ts";
 
@@ -101,6 +102,7 @@ export function buildEngines(
     minTtlSeconds: minTtlSeconds(config.electionTicks, heartbeatIntervalMs),
     promotionExtensionMs: electionTimeoutMs,
     retryMs: timeoutMs,
+    tickMs: heartbeatIntervalMs,
     checkpoints: config.leaseCheckpoint,
     persistCheckpoints: config.leaseCheckpointPersist,
     granted: observer.leaseGranted,
@@ -128,6 +130,8 @@ export function buildEngines(
     catchupEntries: config.snapshotCatchupEntries,
     catchupBytes: config.keepsMoreForCatchup ? CATCHUP_BYTES_MAX : 0,
     heldLogTicks: Math.ceil(HELD_LOG_MS / heartbeatIntervalMs),
+    responseBytesMax: defaultLimits.heldBytesMax / 2,
+    renewedLease: (read) => read.renewedLease,
     priorityRequests: config.priorityRequests,
   });
   const { permissions } = applier;

@@ -56,7 +56,6 @@ export function startMember(
   peers.links.update();
   member.start({
     send: (messages) => peers.links.transport.send(messages),
-    sendSigns: (messages) => peers.links.transport.sendSigns(messages),
     sendSnapshot: (message) => void peers.snapshots.send(message),
     hasLostConnection: () => peers.links.hasLostConnection(config.requestTimeoutMs),
     members: follow,
@@ -69,6 +68,7 @@ export function startMember(
       endpoint.watch.checkRights();
       endpoint.fanout.onApplied(events);
     },
+    earlyEvents: (events) => endpoint.hub.stage(events),
     turned: () => {
       endpoint.watch.checkRights();
       storageVersion.onTurn();

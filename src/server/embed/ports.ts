@@ -18,7 +18,7 @@ import {
   withReservedPorts,
 } from "../clients/index.ts";
 import { isSecure, type MemberUrl, type ServerConfig } from "../config/index.ts";
-import { PeerClient, SignsBeside } from "../peers/index.ts";
+import { PeerClient } from "../peers/index.ts";
 import { outgoingTls, RenewedIdentity } from "../tls/index.ts";
 import { logListeners, logTls } from "./logs/start-log.ts";
 import { type PortSecurity, portSecurity } from "./port-security.ts";
@@ -57,7 +57,6 @@ export class Ports {
       tls: outgoingTls(peers, logger),
       readTimeoutMs: config.raftReadTimeoutMs,
       localAddress,
-      signs: new SignsBeside({ tls: peers, localAddress }),
     });
   }
 

@@ -10,7 +10,6 @@ import {
   executeReadTxn,
   isWholeRange,
   type OperationResult,
-  planReadTxn,
   type RangeResult,
   type Request,
   readsManyKeys,
@@ -28,6 +27,7 @@ import type { Access } from "./access.ts";
 import { AnswerPages } from "./answer-pages.ts";
 import { applyErrorStatus, refusalStatus } from "./error-status.ts";
 import { writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
+import { failApplied, isLargeResult, respondInSteps } from "./large-write-response.ts";
 import type { ListPages } from "./list-thread.ts";
 import type { ListsBeside } from "./lists-beside.ts";
 import { LongRange } from "./long-range.ts";
@@ -190,22 +190,18 @@ export class KvAnswers {
   }
 
   #manyReads(call: UnaryCall, txn: TxnRequest, times: RequestTimes, requestBytes: number): void {
-    const { store } = this.#replica;
     const request: Request = { kind: "txn", txn };
-    const planned = planReadTxn(store, txn);
-    if (planned.kind === "error") {
-      refuse(call, applyErrorStatus[planned.error]);
-      this.#finished("ReadonlyTxn", call, times, request, requestBytes, planned);
-      return;
-    }
-    const { plan, revision } = planned;
-    const { succeeded } = plan;
     const work = new ReadTxnWork({
       call,
-      store,
-      plan,
-      writeHeader: (writer) => this.#headers.write(writer, revision, this.#replica.status().term),
-      responded: (bytes) => {
+      store: this.#replica.store,
+      request: txn,
+      writeHeader: (writer, revision) =>
+        this.#headers.write(writer, revision, this.#replica.status().term),
+      refuse: (result) => {
+        refuse(call, applyErrorStatus[result.error]);
+        this.#finished("ReadonlyTxn", call, times, request, requestBytes, result);
+      },
+      responded: (revision, succeeded, bytes) => {
         const result: ApplyResult = { kind: "txn", revision, succeeded, responses: [] };
         this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
       },
@@ -225,12 +221,37 @@ export class KvAnswers {
   ): void {
     if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
     else if (result.kind === "compaction") this.#compaction(call, result.revision);
-    else {
+    else if (result.kind === "responseTooLarge") {
+      const limit = `${Math.floor(result.bytesMax / 2 ** 20)} MiB`;
+      failApplied(
+        call,
+        `it needs more than the limit of ${limit} for the response to a write (see --memory-limit); ` +
+          `read the keys at revision ${result.storeRevision} or before in separate requests`,
+      );
+    } else {
       const { kind } = result;
       invariant("revision" in result, `a client request was answered with ${kind}`);
+      if (isLargeResult(result)) {
+        return this.#largeResult(call, result, (bytes) =>
+          this.#finished(undefined, call, times, request, requestBytes, result, bytes),
+        );
+      }
       this.#operation(call, result, result.revision);
     }
     this.#finished(undefined, call, times, request, requestBytes, result);
+  }
+
+  #largeResult(call: UnaryCall, result: OperationResult, sent: (bytes: number) => void): void {
+    const header = new WireWriter();
+    this.#headers.write(header, result.revision, this.#replica.status().term);
+    const steps = respondInSteps(call, result, header.view());
+    const step = (): boolean => {
+      const next = steps.next();
+      if (next.done === true) sent(next.value);
+      return next.done === true;
+    };
+    // The first step counts the result's memory, also if the others have to wait.
+    if (!step() && !this.#slices.run(step)) failApplied(call, "too many requests");
   }
 
   /** Lends the writer, or a new one while it is borrowed for longer. */

@@ -4,7 +4,7 @@
 // numbers are those of proto/rpc.proto.
 
 import { unreachable } from "../../base/invariant.ts";
-import type { WireWriter } from "../../base/wire-writer.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
 import type {
   DeleteRangeResult,
   KvProjection,
@@ -18,7 +18,7 @@ import { writeInnerHeader } from "./response-header.ts";
 
 const LENGTH_DELIMITED = 2;
 /** The response of an operation within a transaction's. */
-export const TAG_RESPONSE = (3 << 3) | LENGTH_DELIMITED;
+const TAG_RESPONSE = (3 << 3) | LENGTH_DELIMITED;
 const TAG_PAIR = (2 << 3) | LENGTH_DELIMITED;
 
 function tag(field: number): number {
@@ -117,8 +117,29 @@ export function writeSucceeded(writer: WireWriter, succeeded: boolean): void {
   writer.bool(true);
 }
 
+/** An operation's encoded response as an element of its transaction's. */
+export function framedResponse(
+  kind: OperationResult["kind"],
+  body: readonly Uint8Array[],
+): Uint8Array[] {
+  const bytes = sizeOf(body);
+  const inner = new WireWriter();
+  inner.uint32(operationTag(kind));
+  inner.uint32(bytes);
+  const outer = new WireWriter();
+  outer.uint32(TAG_RESPONSE);
+  outer.uint32(inner.length + bytes);
+  return [outer.view(), inner.view(), ...body];
+}
+
+export function sizeOf(pieces: readonly Uint8Array[]): number {
+  let bytes = 0;
+  for (const { length } of pieces) bytes += length;
+  return bytes;
+}
+
 /** The field for the kind of an operation's response. */
-export function operationTag(kind: OperationResult["kind"]): number {
+function operationTag(kind: OperationResult["kind"]): number {
   switch (kind) {
     case "range":
       return tag(1);
@@ -133,7 +154,12 @@ export function operationTag(kind: OperationResult["kind"]): number {
   }
 }
 
-function writeKv(writer: WireWriter, field: number, kv: KvView, projection: KvProjection): void {
+export function writeKv(
+  writer: WireWriter,
+  field: number,
+  kv: KvView,
+  projection: KvProjection,
+): void {
   writer.uint32(tag(field));
   if (projection === "full") {
     writer.slice(kv.buffer, kv.start, kv.end);

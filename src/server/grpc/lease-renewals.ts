@@ -40,6 +40,7 @@ export class LeaseRenewals {
   /** Renews a lease after this member has confirmed that it leads. */
   renew(id: bigint, waiter: RenewalWaiter): void {
     this.#replica.read({
+      renewedLease: id,
       serve: () => this.#renew({ id, waiter }),
       unserved: (reason) => {
         const isAlone = reason === "timeout" && this.#replica.status().leader === 0n;

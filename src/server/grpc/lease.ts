@@ -53,7 +53,7 @@ export function leaseTimeToLive(
   if (lease === undefined) return undefined;
   return LeaseTimeToLiveResponse.create({
     ID: id,
-    TTL: Math.trunc(lease.remaining(clock.monotonicMs())),
+    TTL: Math.trunc(leases.remaining(lease, clock.monotonicMs())),
     grantedTTL: lease.ttl,
     keys: wantsKeys ? store.keysOfLease(id) : [],
   });

@@ -3,7 +3,7 @@
 import type { RangeRequest } from "../../api/gen/etcdserverpb.ts";
 import type { WireWriter } from "../../base/wire-writer.ts";
 import { type ErrorResult, type RangeResult, SlicedRange } from "../../core/apply/index.ts";
-import type { MvccStore } from "../../core/mvcc/index.ts";
+import type { RangeStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import { type AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
 import { writePair, writePairs, writeRangeEnd } from "./kv-encoding.ts";
@@ -16,7 +16,7 @@ export const LONG_BYTES: number = 4 * 1024 * 1024;
 
 export interface LongRangeOptions {
   readonly call: UnaryCall;
-  readonly store: MvccStore;
+  readonly store: RangeStore;
   readonly request: RangeRequest;
   readonly pages: AnswerPages;
   /** Writes the answer's header. */
@@ -65,7 +65,7 @@ export class LongRange {
       return true;
     }
     // The call has failed because of its size.
-    if (!call.ended) call.making(pages.turn());
+    if (!call.ended) call.making(pages.turn() + this.#run.takeHeldBytes());
     if (!call.ended) return false;
     this.close();
     call.release();

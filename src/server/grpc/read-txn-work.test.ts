@@ -2,6 +2,8 @@
 
 import { expect, test } from "vitest";
 import {
+  Compare_CompareResult as CompareResult,
+  Compare_CompareTarget as CompareTarget,
   type RangeRequest,
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
@@ -9,7 +11,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { executeReadTxn, planReadTxn } from "../../core/apply/index.ts";
+import { executeReadTxn } from "../../core/apply/index.ts";
 import { type Backend, MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import type { Metadata, UnaryCall } from "../h2/index.ts";
@@ -66,6 +68,8 @@ const read = (range: Init<RangeRequest> = {}) => ({ requestRange: { ...all, ...r
 function sample(): TxnRequest {
   const value = { sortTarget: SortTarget.VALUE, sortOrder: SortOrder.DESCEND };
   const message = TxnRequest.encode({
+    // Holds only as long as no key is written again.
+    compare: [{ ...all, target: CompareTarget.MOD, result: CompareResult.LESS, modRevision: 3002 }],
     success: [
       read(),
       read({ key: Buffer.from("key5"), rangeEnd: new Uint8Array(0) }),
@@ -89,10 +93,9 @@ function atOnce(store: MvccStore, request: TxnRequest): Buffer {
 }
 
 function begin(store: MvccStore, request: TxnRequest, call: UnaryCall): ReadTxnWork {
-  const planned = planReadTxn(store, request);
-  if (planned.kind === "error") throw new Error(planned.error);
-  const { plan } = planned;
-  return new ReadTxnWork({ call, store, plan, writeHeader: () => {}, responded: () => {} });
+  const ignore = (): void => {};
+  const refuse = ({ error }: { error: string }): void => expect.unreachable(error);
+  return new ReadTxnWork({ call, store, request, refuse, writeHeader: ignore, responded: ignore });
 }
 
 test("in pieces, with writes and a compaction between, it is answered as at once", () => {

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { invariant } from "../../base/invariant.ts";
+import type { RangeRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import type { Steps } from "../../base/steps.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import type { ReadTxnPlan } from "../../core/apply/index.ts";
-import type { MvccStore } from "../../core/mvcc/index.ts";
+import { type ErrorResult, planReadTxn, type ReadTxnPlan } from "../../core/apply/index.ts";
+import type { MvccStore, ReadSnapshot } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import { AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
-import { operationTag, TAG_RESPONSE, writeSucceeded } from "./kv-encoding.ts";
+import { framedResponse, sizeOf, writeSucceeded } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
 import { writeInnerHeader } from "./response-header.ts";
 
@@ -16,107 +17,97 @@ const FIRST_PAGE_BYTES = 1024;
 export interface ReadTxnOptions {
   readonly call: UnaryCall;
   readonly store: MvccStore;
-  readonly plan: ReadTxnPlan;
-  readonly writeHeader: (writer: WireWriter) => void;
-  /** The answer was sent; its size in bytes. */
-  readonly responded: (bytes: number) => void;
-}
-
-interface TxnNode {
-  readonly succeeded: boolean;
-  readonly operations: readonly (AnswerPages | TxnNode)[];
+  /** Its bytes must stay valid. */
+  readonly request: TxnRequest;
+  readonly writeHeader: (writer: WireWriter, revision: number) => void;
+  readonly refuse: (result: ErrorResult) => void;
+  /** The response was sent; its size in bytes. */
+  readonly responded: (revision: number, succeeded: boolean, bytes: number) => void;
 }
 
 /**
- * A read-only transaction: its ranges are read one after another in slices, all at the plan's
- * revision, which is held from the start. The surrounding messages are encoded last, since they
- * contain the ranges' sizes.
+ * A read-only transaction: its compares, then its ranges, one after another in slices and all at the
+ * revision at which it began. The surrounding messages are encoded last, since they contain the
+ * ranges' sizes.
  */
 export class ReadTxnWork {
   readonly #options: ReadTxnOptions;
-  readonly #works: LongRange[] = [];
-  readonly #root: TxnNode;
-  #next = 0;
+  readonly #snapshot: ReadSnapshot;
+  readonly #steps: Steps<void>;
+  readonly #ranges: LongRange[] = [];
 
   constructor(options: ReadTxnOptions) {
     this.#options = options;
-    this.#root = this.#begin(options.plan);
+    this.#snapshot = options.store.snapshot();
+    this.#steps = this.#run();
   }
 
   /** Cancels the work. */
   close(): void {
-    for (const work of this.#works) work.close();
+    this.#steps.return();
+    for (const range of this.#ranges) range.close();
+    this.#snapshot.close();
   }
 
   /** Does one slice; true if the transaction is answered or its caller has left. */
   readonly step = (): boolean => {
-    if (this.#options.call.ended) {
+    const { call } = this.#options;
+    if (call.ended) {
       this.close();
-      this.#options.call.release();
+      call.release();
       return true;
     }
-    const work = this.#works[this.#next];
-    if (work === undefined) {
-      this.#respond();
-      return true;
-    }
-    if (work.step()) this.#next++;
-    return false;
+    if (this.#steps.next().done !== true) return false;
+    this.#snapshot.close();
+    return true;
   };
 
-  #begin(plan: ReadTxnPlan): TxnNode {
-    const { call, store } = this.#options;
-    const operations = plan.operations.map((operation): AnswerPages | TxnNode => {
-      if ("operations" in operation) return this.#begin(operation);
-      const pages = new AnswerPages(
-        () => new WireWriter(FIRST_PAGE_BYTES),
-        () => {},
-      );
-      const work = new LongRange({
-        call,
-        store,
-        request: operation,
-        pages,
-        writeHeader: writeInnerHeader,
-        refuse: ({ error }) => invariant(false, `a checked range was refused: ${error}`),
-        respond: () => {},
-      });
-      this.#works.push(work);
-      return pages;
-    });
-    return { succeeded: plan.succeeded, operations };
-  }
-
-  #respond(): void {
-    const { call, writeHeader, responded } = this.#options;
+  *#run(): Steps<void> {
+    const { call, request, writeHeader, refuse, responded } = this.#options;
+    const plan = yield* planReadTxn(this.#snapshot, request);
+    if ("error" in plan) return refuse(plan);
+    const body = yield* this.#bodyOf(plan);
+    const revision = this.#snapshot.currentRevision;
     const header = new WireWriter();
-    writeHeader(header);
-    const pieces = [header.view(), ...bodyOf(this.#root)];
+    writeHeader(header, revision);
+    const pieces = [header.view(), ...body];
     const bytes = sizeOf(pieces);
     if (bytes <= PAGE_BYTES) call.respond(Buffer.concat(pieces));
     else call.respondPages(pieces);
-    responded(bytes);
+    responded(revision, plan.succeeded, bytes);
   }
-}
 
-/** The fields after the header of a transaction's answer. */
-function bodyOf({ succeeded, operations }: TxnNode): Uint8Array[] {
-  const start = new WireWriter();
-  writeSucceeded(start, succeeded);
-  return [start.view(), ...operations.flatMap(responseOf)];
-}
+  /** The fields after the header of a transaction's response. */
+  *#bodyOf({ succeeded, operations }: ReadTxnPlan): Steps<Uint8Array[]> {
+    const start = new WireWriter();
+    writeSucceeded(start, succeeded);
+    const pieces = [start.view()];
+    for (const operation of operations) {
+      if ("operations" in operation) {
+        const body = yield* this.#bodyOf(operation);
+        pieces.push(...framedResponse("txn", [innerHeader(), ...body]));
+      } else pieces.push(...framedResponse("range", yield* this.#read(operation)));
+    }
+    return pieces;
+  }
 
-function responseOf(operation: AnswerPages | TxnNode): Uint8Array[] {
-  const isRange = operation instanceof AnswerPages;
-  const body = isRange ? operation.parts : [innerHeader(), ...bodyOf(operation)];
-  const bytes = sizeOf(body);
-  const inner = new WireWriter();
-  inner.uint32(operationTag(isRange ? "range" : "txn"));
-  inner.uint32(bytes);
-  const outer = new WireWriter();
-  outer.uint32(TAG_RESPONSE);
-  outer.uint32(inner.length + bytes);
-  return [outer.view(), inner.view(), ...body];
+  /** Ends with a yield, so that a call that has failed meanwhile gets no further. */
+  *#read(request: RangeRequest): Steps<readonly Uint8Array[]> {
+    const { call, refuse } = this.#options;
+    const pages = new AnswerPages(
+      () => new WireWriter(FIRST_PAGE_BYTES),
+      () => {},
+    );
+    const range = new LongRange({
+      ...{ call, request, pages, refuse },
+      store: this.#snapshot,
+      writeHeader: writeInnerHeader,
+      respond: () => void call.making(pages.writer.length),
+    });
+    this.#ranges.push(range);
+    for (let isDone = false; !isDone; yield) isDone = range.step();
+    return pages.parts;
+  }
 }
 
 /** The header of a nested transaction has no revision. */
@@ -124,10 +115,4 @@ function innerHeader(): Uint8Array {
   const writer = new WireWriter();
   writeInnerHeader(writer, 0);
   return writer.view();
-}
-
-function sizeOf(pieces: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const { length } of pieces) bytes += length;
-  return bytes;
 }

@@ -53,9 +53,9 @@ export interface UnaryCall extends CallInfo {
   respondPages(pages: readonly Uint8Array[]): void;
   /**
    * Counts bytes of an answer that is being built. After `false` the endpoint holds too much for
-   * slow clients, and the call has failed.
+   * slow clients, and the call has failed; its error begins with `consequence`, if given.
    */
-  making(bytes: number): boolean;
+  making(bytes: number, consequence?: string): boolean;
   /** Ends the call with a status other than OK. */
   fail(code: number, message: string, trailers?: Trailers): void;
   /**

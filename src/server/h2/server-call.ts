@@ -124,11 +124,12 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     for (const observer of this.#observers) observer.ended?.(code, message);
   }
 
-  making(bytes: number): boolean {
+  making(bytes: number, consequence?: string): boolean {
     if (this.ended) return false;
     this.#madeBytes += bytes;
     if (this.host.makingGrew(bytes)) return true;
-    this.abort(GrpcCode.resourceExhausted, HELD_TOO_MUCH);
+    const text = `etcdx: ${consequence}: responses use too much memory`;
+    this.abort(GrpcCode.resourceExhausted, consequence === undefined ? HELD_TOO_MUCH : text);
     return false;
   }
 

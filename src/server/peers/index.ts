@@ -39,7 +39,6 @@ export { PeerPort } from "./peer-port.ts";
 export { PeerClient } from "./peer-request.ts";
 export { PeerRejoining } from "./rejoining.ts";
 export { fetchHash, fetchLastBackup, fetchVersions, readsLinearizably } from "./remote-cluster.ts";
-export { SignsBeside } from "./signs-beside.ts";
 export { storeExporter } from "./state/export-store.ts";
 export { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 export { SnapshotSender } from "./state/snapshot-sender.ts";

@@ -11,8 +11,6 @@ import { LEASES_INTERNAL_PATH, LEASES_PATH } from "./leader-client.ts";
 import { readQuestion } from "./read-question.ts";
 import type { PeerPaths } from "./server.ts";
 
-/** How long a member may take to apply what is agreed before it answers. */
-const CATCH_UP_MS_MAX = 1000;
 const PROTOBUF = "application/protobuf";
 
 export interface LeaseRouteOptions {
@@ -41,14 +39,6 @@ function leaseRoute(options: LeaseRouteOptions, handle: LeaseHandler): Http1Endp
     if (request.method !== "POST") return respondError(response, 405, "Method Not Allowed");
     const body = await readQuestion(request, response);
     if (body === undefined) return;
-    const isCaughtUp = (): boolean => {
-      const { appliedIndex, committedIndex } = options.loop.status();
-      return appliedIndex >= committedIndex;
-    };
-    if (!(await options.loop.until(isCaughtUp, CATCH_UP_MS_MAX))) {
-      const text = "waiting for node to catch up its applied index has timed out";
-      return respondError(response, 408, text);
-    }
     try {
       await handle(options, body, response);
     } catch {

@@ -8,7 +8,6 @@ import { isSecureUrl } from "../../base/secure-url.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
 import { socketLookup } from "../../platform/name-resolver.ts";
 import type { OutgoingTls } from "../tls/index.ts";
-import type { SignsBeside } from "./signs-beside.ts";
 
 const READ_TIMEOUT_MS = 5000;
 /** Maximum size of a buffered answer; peers' answers are short. */
@@ -39,15 +38,12 @@ export interface PeerClientOptions {
   readonly readTimeoutMs?: number;
   /** The local address of connections; chosen by the system if absent. */
   readonly localAddress?: string | undefined;
-  /** Sends over TLS while this thread is busy. */
-  readonly signs?: SignsBeside;
 }
 
 /** Sends requests to other members, over plain connections or TLS according to their URLs. */
 export class PeerClient {
   /** A stream without data for this long is dead: a live one has a heartbeat every 1.6 s. */
   readonly readTimeoutMs: number;
-  readonly signs: SignsBeside | undefined;
   readonly #tls: OutgoingTls | undefined;
   readonly #localAddress: string | undefined;
   readonly #kept = new Agent({ keepAlive: true });
@@ -57,7 +53,6 @@ export class PeerClient {
     this.#tls = options.tls;
     this.readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
     this.#localAddress = options.localAddress;
-    this.signs = options.signs;
   }
 
   /**

@@ -116,14 +116,6 @@ export class Transport {
     for (const [to, own] of byPeer) this.#sendTo(to, own);
   }
 
-  /** Sends signs of life in the middle of a long turn. */
-  sendSigns(messages: readonly Message[]): void {
-    if (this.#isStopped) return;
-    this.send(messages);
-    const { signs } = this.#options.client;
-    for (const message of messages) signs?.send(this.own, this.urlsOf(message.to), message);
-  }
-
   #sendTo(to: bigint, messages: readonly Message[]): void {
     const peer = this.#peers.get(to) ?? this.#parting.get(to);
     if (peer !== undefined) return peer.send(withoutOldAcks(messages));
@@ -174,7 +166,6 @@ export class Transport {
   stop(): void {
     this.#isStopped = true;
     clearInterval(this.#timer);
-    this.#options.client.signs?.stop();
     for (const id of [...this.#peers.keys()]) this.#part(id);
     for (const id of [...this.#parting.keys()]) this.#parted(id);
     for (const id of [...this.#remotes.keys()]) this.#forget(id);

@@ -84,8 +84,6 @@ export interface LoopOptions {
 export interface LoopCallbacks {
   readonly log: LogWriter;
   send(messages: readonly Message[]): void;
-  /** The same in the middle of a turn. */
-  sendSigns(messages: readonly Message[]): void;
   /** Sends the state with this message, and reports the outcome with `snapshotSent`. */
   sendSnapshot(message: Message): void;
   /** Whether a request without an answer may have been lost on a broken connection. */
@@ -93,6 +91,8 @@ export interface LoopCallbacks {
   /** Members were added, removed or moved. */
   members(change: MemberChange | undefined): void;
   events(events: readonly StoredEvent[]): void;
+  /** See `EarlyEventsEffect`. */
+  earlyEvents(events: readonly StoredEvent[]): void;
   /** A turn has ended. */
   turned(): void;
   whenCompacted(done: () => void): void;
@@ -137,8 +137,6 @@ export class ReplicaLoop implements ReplicaHandle {
   readonly #conditions = new Set<Condition>();
   #leader = NONE;
   #lateHeartbeats = 0;
-  /** When the others last heard of this member in the middle of a long request. */
-  #signMs = 0;
   #pendingReads = 0;
 
   constructor(dependencies: LoopDependencies, options: LoopOptions) {
@@ -154,7 +152,6 @@ export class ReplicaLoop implements ReplicaHandle {
       this.#callbacks?.send(messages),
     );
     this.store = dependencies.store;
-    this.store.whileBusy = () => this.#whileBusy();
     this.leases = dependencies.leases;
     this.clusterId = options.clusterId;
     this.memberId = options.memberId;
@@ -363,6 +360,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#tellLeader();
     for (const condition of this.#conditions) if (condition.holds()) condition.end(true);
     callbacks.turned();
+    if (this.#replica.hasEntriesToApply) this.wake();
   };
 
   /** Logs changes of the leader, in etcd's words. */
@@ -382,14 +380,6 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#logger.log("info", CALLER, `raft.node: ${own} ${change} at term ${term}`);
   }
 
-  /** A request that changes very many keys must not cost the leader its lead. */
-  #whileBusy(): void {
-    const now = this.#clock.monotonicMs();
-    if (now - this.#signMs < this.#options.tickMs || this.role === "alone") return;
-    this.#signMs = now;
-    this.#callbacks?.sendSigns(this.#replica.signsOfLife());
-  }
-
   /** A leader that is more than two intervals late risks an election. */
   #checkHeartbeat(lateMs: number): void {
     const { tickMs } = this.#options;
@@ -405,7 +395,7 @@ export class ReplicaLoop implements ReplicaHandle {
 
   #onTimer(): void {
     const now = this.#clock.monotonicMs();
-    this.#checkHeartbeat(now - Math.max(this.#nextTickMs, this.#signMs + this.#options.tickMs));
+    this.#checkHeartbeat(now - this.#nextTickMs);
     // A late timer stands for the ticks it missed, but after a suspended process these do not count
     // against the leader all at once.
     if (now - this.#nextTickMs > this.#options.tickMs * 5) this.#nextTickMs = now;
@@ -459,6 +449,9 @@ export class ReplicaLoop implements ReplicaHandle {
         return;
       case "events":
         this.#callbacks?.events(effect.events);
+        return;
+      case "earlyEvents":
+        this.#callbacks?.earlyEvents(effect.events);
         return;
       case "answer":
         this.turns.answersMs = this.#clock.monotonicMs();

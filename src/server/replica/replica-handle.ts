@@ -10,6 +10,8 @@ export type Refusal = Unserved | "connectionLost" | "tooManyRequests" | "tooLarg
 
 /** The callbacks of a linearizable read. Exactly one of the two is called, once. */
 export interface ReadWaiter {
+  /** Set by a renewal, which depends on nothing but this lease. */
+  readonly renewedLease?: bigint;
   /** The state may be read now, during this call. */
   serve(): void;
   unserved(reason: Refusal): void;

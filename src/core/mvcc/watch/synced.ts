@@ -15,6 +15,8 @@ export class LiveFanOut {
   readonly #limits: WatchLimits;
   /** Scratch space of one lookup, kept to avoid an allocation per event. */
   readonly #found: WatcherSet[] = [];
+  /** Watchers with `pending` events of the revision that is being gathered. */
+  #touched: Watcher[] = [];
   #responsesLeft = 0;
   #bytesLeft = 0;
   /** Responses with events; one that is split counts once. */
@@ -32,6 +34,29 @@ export class LiveFanOut {
     return this.#eventsSentCount;
   }
 
+  /** Matches the first events of the next revision; `serve` gets the rest, and sends them all. */
+  stage(events: readonly StoredEvent[]): void {
+    this.#states.joined ??= new Set();
+    for (const event of events) this.#gather(event);
+  }
+
+  /** The staged revision will not be completed. */
+  discardStaged(): void {
+    this.#states.joined = undefined;
+    for (const watcher of this.#touched.splice(0)) watcher.pending = undefined;
+  }
+
+  /** Watchers that became synced after the first staged event read the revision from history. */
+  #endStaging(joined: ReadonlySet<Watcher>, revision: number): void {
+    this.#states.joined = undefined;
+    for (const watcher of joined) {
+      if (watcher.nextRevision > revision) continue;
+      watcher.pending = undefined;
+      watcher.nextRevision = revision;
+      this.#states.toUnsynced(watcher);
+    }
+  }
+
   /**
    * Sends the events of whole revisions, which follow the given one without a gap, and returns the
    * last of these revisions.
@@ -46,7 +71,9 @@ export class LiveFanOut {
       revision = first.main;
       let end = start + 1;
       while (events[end]?.main === revision) end++;
-      if (end === start + 1) this.#serveSingle(first);
+      const { joined } = this.#states;
+      if (joined !== undefined) this.#endStaging(joined, revision);
+      if (end === start + 1 && joined === undefined) this.#serveSingle(first);
       else this.#serveRevision(events, start, end);
       start = end;
     }
@@ -68,14 +95,15 @@ export class LiveFanOut {
 
   /** A revision with several events: each watcher gets all of its own in one response. */
   #serveRevision(events: readonly StoredEvent[], start: number, end: number): void {
-    const touched: Watcher[] = [];
     let revision = 0;
     for (let index = start; index < end; index++) {
       const event = events[index];
       if (event === undefined) continue;
       revision = event.main;
-      this.#gather(event, touched);
+      this.#gather(event);
     }
+    const touched = this.#touched;
+    this.#touched = [];
     for (const watcher of touched) {
       const { pending } = watcher;
       watcher.pending = undefined;
@@ -83,7 +111,7 @@ export class LiveFanOut {
     }
   }
 
-  #gather(event: StoredEvent, touched: Watcher[]): void {
+  #gather(event: StoredEvent): void {
     const found = this.#lookUp(event.key);
     if (found.length === 0) return;
     const outgoing = new OutgoingEvent(event, this.#history);
@@ -92,7 +120,7 @@ export class LiveFanOut {
         if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
         if (watcher.pending === undefined) {
           watcher.pending = [];
-          touched.push(watcher);
+          this.#touched.push(watcher);
         }
         watcher.pending.push(outgoing.field(watcher.options.withPrevious));
       }

@@ -49,6 +49,22 @@ const upTo = (from: number, to: number): number[] =>
   Array.from({ length: to - from + 1 }, (_, index) => from + index);
 
 describe("WatchHub", () => {
+  it("sends a staged revision whole, also to a watcher that joins in its middle", () => {
+    const { store, hub } = setUp();
+    const [early, late] = [new RecordingSink(), new RecordingSink()];
+    hub.create(hub.openStream(early), request("a", { end: "z" }));
+    const events = store.change(["a", "b", "c"].map((key) => ({ kind: "put", key })));
+    hub.stage(events.slice(0, 1));
+    hub.create(hub.openStream(late), request("a", { end: "z" }));
+    hub.stage(events.slice(1, 2));
+    settle(hub);
+    expect([early.take(), late.take()]).toEqual([[], []]);
+    hub.notify(events.slice(2));
+    settle(hub);
+    for (const sink of [early, late])
+      expect(sink.take().map((each) => eventsOf(each).length)).toEqual([3]);
+  });
+
   it("shares one encoding of an event among all its watchers", () => {
     const { store, hub } = setUp();
     const sinks = [new RecordingSink(), new RecordingSink()];

@@ -130,6 +130,11 @@ export class WatchHub {
     if (events.length > 0) this.#revision = this.#live.serve(events, this.#revision);
   }
 
+  /** Takes the first events of a revision that is still being written; `notify` gets the rest. */
+  stage(events: readonly StoredEvent[]): void {
+    this.#live.stage(events);
+  }
+
   /** Whether watchers wait for history. */
   hasWork(): boolean {
     return this.#states.unsynced.size > 0;
@@ -160,6 +165,7 @@ export class WatchHub {
 
   /** The store was replaced by a snapshot: events in between are read from its history. */
   restore(): void {
+    this.#live.discardStaged();
     for (const stream of this.#streams) {
       for (const watcher of stream.watchers.values()) {
         if (watcher.state !== "synced") continue;

@@ -14,6 +14,8 @@ export class WatcherStates {
   readonly synced: WatcherGroup;
   /** Unsynced watchers in the order of their turns. */
   readonly unsynced: Set<Watcher> = new Set();
+  /** If set, collects the watchers that become synced. */
+  joined: Set<Watcher> | undefined;
   #watcherCount = 0;
   #laggingCount = 0;
 
@@ -71,6 +73,7 @@ export class WatcherStates {
     watcher.state = state;
     if (state === "synced") {
       this.synced.add(watcher);
+      this.joined?.add(watcher);
       return;
     }
     watcher.stream.laggingCount++;
@@ -83,6 +86,7 @@ export class WatcherStates {
     invariant(watcher.state !== "closed", "a closed watcher changes no more");
     if (watcher.state === "synced") {
       this.synced.delete(watcher);
+      this.joined?.delete(watcher);
       return;
     }
     watcher.stream.laggingCount--;

@@ -1,0 +1,123 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { GrpcCode } from "../../base/grpc-code.ts";
+import type { Steps } from "../../base/steps.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { heldBytesOf, type OperationResult } from "../../core/apply/index.ts";
+import type { KvView } from "../../core/mvcc/index.ts";
+import type { UnaryCall } from "../h2/index.ts";
+import { AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
+import {
+  framedResponse,
+  sizeOf,
+  writeKv,
+  writeRangeEnd,
+  writeResultBody,
+  writeSucceeded,
+} from "./kv-encoding.ts";
+import { writeInnerHeader } from "./response-header.ts";
+
+/** Pairs encoded in one step. */
+const PAIRS_PER_STEP = 1000;
+const FIRST_PAGE_BYTES = 1024;
+const RANGE_PAIRS_FIELD = 2;
+const DELETED_PAIRS_FIELD = 3;
+
+/** The client must not conclude that nothing was written. */
+const APPLIED = "the request was applied, but its response is lost";
+
+export function failApplied(call: UnaryCall, cause: string): void {
+  call.fail(GrpcCode.resourceExhausted, `etcdx: ${APPLIED}: ${cause}`);
+}
+
+/** Whether the response to a write is too large to be encoded in one step. */
+export function isLargeResult(result: OperationResult): boolean {
+  return heldBytesUpTo(result, PAGE_BYTES) > PAGE_BYTES;
+}
+
+function heldBytesUpTo(result: OperationResult, bytesMax: number): number {
+  let bytes = 0;
+  if (result.kind === "txn") {
+    for (const each of result.responses) bytes += heldBytesUpTo(each, bytesMax - bytes);
+  } else if (result.kind === "put") {
+    if (result.previous !== undefined) bytes = heldBytesOf(result.previous);
+  } else {
+    for (const kv of result.kind === "range" ? result.kvs : result.previous) {
+      if (bytes > bytesMax) break;
+      bytes += heldBytesOf(kv);
+    }
+  }
+  return bytes;
+}
+
+/** Encodes and sends the response to a write in steps; returns its size, or 0 if it was not sent. */
+export function* respondInSteps(
+  call: UnaryCall,
+  result: OperationResult,
+  header: Uint8Array,
+): Steps<number> {
+  const isHeld = call.making(heldBytesUpTo(result, Number.POSITIVE_INFINITY), APPLIED);
+  const body = isHeld ? yield* bodyOf(call, result) : [];
+  if (call.ended) {
+    call.release();
+    return 0;
+  }
+  const pieces = [header, ...body];
+  const bytes = sizeOf(pieces);
+  call.respondPages(pieces);
+  return bytes;
+}
+
+/** The fields after the header; incomplete if the call has ended. */
+function* bodyOf(call: UnaryCall, result: OperationResult): Steps<readonly Uint8Array[]> {
+  const pages = new AnswerPages(
+    () => new WireWriter(FIRST_PAGE_BYTES),
+    () => {},
+  );
+  switch (result.kind) {
+    case "txn": {
+      writeSucceeded(pages.writer, result.succeeded);
+      const pieces = [...pages.parts];
+      for (const response of result.responses) {
+        const header = new WireWriter();
+        writeInnerHeader(header, response.revision);
+        const body = yield* bodyOf(call, response);
+        pieces.push(...framedResponse(response.kind, [header.view(), ...body]));
+        if (call.ended) break;
+        yield;
+      }
+      return pieces;
+    }
+    case "range":
+      yield* writeAll(call, pages, result.kvs, (kv) =>
+        writeKv(pages.writer, RANGE_PAIRS_FIELD, kv, result.projection),
+      );
+      writeRangeEnd(pages.writer, result);
+      break;
+    case "deleteRange":
+      writeResultBody(pages.writer, { ...result, previous: [] });
+      yield* writeAll(call, pages, result.previous, (kv) =>
+        writeKv(pages.writer, DELETED_PAIRS_FIELD, kv, "full"),
+      );
+      break;
+    case "put":
+      writeResultBody(pages.writer, result);
+  }
+  call.making(pages.writer.length, APPLIED);
+  return pages.parts;
+}
+
+function* writeAll(
+  call: UnaryCall,
+  pages: AnswerPages,
+  kvs: readonly KvView[],
+  write: (kv: KvView) => void,
+): Steps<void> {
+  let pairs = 0;
+  for (const kv of kvs) {
+    write(kv);
+    if (++pairs % PAIRS_PER_STEP !== 0 && pages.writer.length < PAGE_BYTES) continue;
+    if (!call.making(pages.turn(), APPLIED)) return;
+    yield;
+  }
+}
