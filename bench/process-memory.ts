@@ -8,3 +8,13 @@ export function residentMegabytes(pid: number): number {
   if (kilobytes === undefined) throw new Error(`/proc/${pid}/status is not understood:\n${text}`);
   return Number(kilobytes) / 1024;
 }
+
+/** Memory that the kernel cannot reclaim; 0 for a process that has exited. */
+export function anonymousMegabytes(pid: number): number {
+  try {
+    const text = readFileSync(`/proc/${pid}/status`, "latin1");
+    return Number(/^RssAnon:\s+(\d+) kB$/m.exec(text)?.[1] ?? 0) / 1024;
+  } catch {
+    return 0;
+  }
+}

@@ -32,6 +32,8 @@ const programs = ["etcdx", "etcd", "etcdctl", "etcdutl"];
 const launcher = `#!/bin/sh
 self=$(readlink -f "$0")
 lib=\${self%/*}/../lib
+# As in bin/etcdx: without it, malloc keeps what a large store has once needed for its writes.
+export MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_-262144}"
 exec "$lib/node" "$lib/etcdx/bin/\${self##*/}" "$@"
 `;
 

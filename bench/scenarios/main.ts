@@ -17,6 +17,7 @@ import { largeValues } from "./large-values.ts";
 import { lease, leaseStorm } from "./lease.ts";
 import { list } from "./list.ts";
 import { million, millionPuts } from "./million.ts";
+import { overload, overloadThreads } from "./overload.ts";
 import { pages } from "./pages.ts";
 import { restarts } from "./restarts.ts";
 import { runScenario } from "./run.ts";
@@ -42,6 +43,8 @@ const scenarios: readonly Scenario[] = [
   kubernetes,
   tls,
   clientThreads,
+  overload,
+  overloadThreads,
   watchFan,
   watchMany,
   lease,

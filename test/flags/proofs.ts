@@ -34,6 +34,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "max-txn-ops": [`${cases}/txn-validation.test.ts`, "S-092"],
   "max-request-bytes": [`${cases}/header.test.ts`, "S-011"],
   "client-threads": ["test/e2e/client-threads.test.ts", "--client-threads: calls"],
+  "memory-limit": ["test/e2e/overload.test.ts", "--memory-limit"],
   "max-concurrent-streams": ["test/hostile/connections.test.ts", "one stream more than allowed"],
   "grpc-keepalive-min-time": [`${cases}/transport.test.ts`, "O-grpc-4"],
   "grpc-keepalive-interval": [`${ownFlags}/member.test.ts`, "--grpc-keepalive-interval"],

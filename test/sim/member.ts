@@ -9,7 +9,7 @@ import type { ClusterMembership } from "../../src/core/membership/index.ts";
 import { MvccStore, type StoredEvent } from "../../src/core/mvcc/index.ts";
 import { WatchHub } from "../../src/core/mvcc/watch/index.ts";
 import { type Message, MessageType, NO_BYTES, RawNode } from "../../src/core/raft/index.ts";
-import { RequestIds } from "../../src/core/replica/index.ts";
+import { DEFAULT_LOG_MEMORY, RequestIds } from "../../src/core/replica/index.ts";
 import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
 import { ownPace } from "../../src/server/config/index.ts";
 import { raftLimits } from "../../src/server/embed/engines.ts";
@@ -69,6 +69,7 @@ export class Member implements SimMember {
     }
     world.judge.onStart(machine, opened);
     const { tuning } = world;
+    backend.limitBuffer(tuning.bufferBytes);
     this.raft = new RawNode({
       id: machine.id,
       electionTick: tuning.electionTicks,
@@ -100,6 +101,7 @@ export class Member implements SimMember {
       catchupEntries: tuning.catchupEntries,
       priorityRequests: tuning.priorityRequests,
       sliceMs: tuning.sliceMs,
+      memory: { ...DEFAULT_LOG_MEMORY, logBytesMax: tuning.logBytes },
       renewedLease: (read) => read.renewedLease,
     });
     this.#server = new ServerMember({

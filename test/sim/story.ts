@@ -29,6 +29,8 @@ const QUIET: Omit<Tuning, "members"> = {
   learnersMax: 1,
   priorityRequests: false,
   indexOperations: 50_000,
+  logBytes: 100_000_000,
+  bufferBytes: 100_000_000,
   sliceMs: 0,
   slicePauseMs: 40,
   syncMs: 1,

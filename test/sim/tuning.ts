@@ -40,6 +40,10 @@ export interface Tuning {
   readonly sliceMs: number;
   /** The longest pause between two slices of an entry. */
   readonly slicePauseMs: number;
+  /** Unapplied entries from which a follower drops appends. */
+  readonly logBytes: number;
+  /** The size at which the write buffer is full. */
+  readonly bufferBytes: number;
   /** The average duration of a sync. */
   readonly syncMs: number;
   readonly network: NetworkTuning;
@@ -77,5 +81,7 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
     },
     sliceMs: pick([0, 0, 0, 5]),
     slicePauseMs: pick([1, 10, 40]),
+    logBytes: pick([200, 1_000_000]),
+    bufferBytes: pick([20_000, 1_000_000]),
   };
 }

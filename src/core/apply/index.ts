@@ -29,9 +29,9 @@ export {
   type MemberChange,
 } from "../membership/index.ts";
 export type { StoredEvent } from "../mvcc/index.ts";
-export type { AuthChange, AuthChanged, AuthChangeFacts, Origin } from "./auth.ts";
 export { Applier, type ApplierOptions, type InProgress, type Progress } from "./applier.ts";
 export { heldBytesOf } from "./apply-context.ts";
+export type { AuthChange, AuthChanged, AuthChangeFacts, Origin } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";

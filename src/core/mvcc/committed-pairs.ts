@@ -20,12 +20,14 @@ export interface CommittedPairs {
 /**
  * Passes all current pairs of a range to a sink, as the store on disk has them: for threads that do
  * not own the store. Undefined, with nothing passed, if the index there is older than the rows.
+ * Stops early once `wantsMore` returns false.
  */
 export function readCommittedPairs(
   view: PinnedView,
   from: Uint8Array,
   end: Uint8Array,
   sink: PairSink,
+  wantsMore: () => boolean = () => true,
 ): CommittedPairs | undefined {
   const store = new CommittedRows(view);
   const revision = indexRevisionOf(store);
@@ -39,7 +41,7 @@ export function readCommittedPairs(
   const to = openEnd(end);
   const state = { revision, isCurrent: true };
   let count = 0;
-  for (let next: Uint8Array | undefined = from; next !== undefined; ) {
+  for (let next: Uint8Array | undefined = from; next !== undefined && wantsMore(); ) {
     const slice = index.sink({ from: next, to }, state, SLICE, sink);
     count += slice.pairs;
     next = slice.next;

@@ -41,13 +41,10 @@ export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
-export type { RangeStore, ReadSnapshot } from "./range-store.ts";
+export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";
 export { INLINE_BYTES_MAX } from "./row-writer.ts";
 export {
-  type MvccCounters,
   type MvccOptions,
   MvccStore,
-  type RangeOptions,
-  type StoreRange,
 } from "./store.ts";
-export { KEYS_PER_STEP, type PreviousPairs, WriteTxn } from "./write-txn.ts";
+export { KEYS_PER_STEP, type MvccCounters, type PreviousPairs, WriteTxn } from "./write-txn.ts";

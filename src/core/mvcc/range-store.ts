@@ -1,8 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { KvView } from "./kv-view.ts";
 import type { PageCounts } from "./page-counts.ts";
 import type { RangeCount } from "./range-counts.ts";
 import type { RangeReader } from "./range-reader.ts";
+
+export interface RangeOptions {
+  /** The state at this revision; 0 or less: as it is now. */
+  readonly revision: number;
+  /** At most so many pairs; 0 or less for all. */
+  readonly limit: number;
+  /** Only the count; no pairs. */
+  readonly countOnly?: boolean;
+  /** Pairs without value and lease. */
+  readonly keysOnly?: boolean;
+}
+
+export type StoreRange =
+  | {
+      readonly kind: "ok";
+      /** In ascending byte order of their keys. */
+      readonly kvs: KvView[];
+      /** How many there are, with those that the limit left out. */
+      readonly count: number;
+      /** The store's revision: that of the transaction once it has written. */
+      readonly revision: number;
+    }
+  | { readonly kind: "compacted" }
+  | { readonly kind: "future" };
 
 export interface ReadOptions {
   /** 0 or less: the current one. */

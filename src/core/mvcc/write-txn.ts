@@ -5,14 +5,26 @@ import { runSteps, type Steps } from "../../base/steps.ts";
 import type { StoredEvent } from "./event.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KvView } from "./kv-view.ts";
-import { openEnd, type RangeStore } from "./range-store.ts";
+import { openEnd, type RangeOptions, type RangeStore, type StoreRange } from "./range-store.ts";
 import type { RowWriter } from "./row-writer.ts";
-import type { MvccCounters, RangeOptions, StoreRange } from "./store.ts";
 
 /** Keys that one step of a long request reads or deletes. */
 export const KEYS_PER_STEP = 250;
 /** A step ends after this many bytes of previous pairs, however few they are. */
 const BYTES_PER_STEP = 512 * 1024;
+
+/** What was executed since the start, for metrics. */
+export interface MvccCounters {
+  ranges: number;
+  /** Those of them that entries read while they were applied, such as the compares of a txn. */
+  entryRanges: number;
+  puts: number;
+  deletes: number;
+  /** Write transactions of more than one operation. */
+  txns: number;
+  /** Bytes of keys and values of all puts. */
+  putBytes: number;
+}
 
 export interface TxnHost {
   readonly counters: MvccCounters;

@@ -104,6 +104,11 @@ export class EntryApplier<P extends Proposal> {
     return this.#batches.length > 0 && !this.#options.backend.isFull;
   }
 
+  /** Whether committed entries were left over by the last slice. */
+  get isBehind(): boolean {
+    return this.#batches.length > 0;
+  }
+
   /** Queues the entries of a `MsgStorageApply`. */
   push(message: Message): void {
     this.#batches.push({ message, next: 0, told: 0 });

@@ -50,7 +50,13 @@ export type {
   UnreadEffect,
   Unserved,
 } from "./effects.ts";
-export { CATCHUP_BYTES_MAX, HELD_LOG_MS, READ_INDEX_RETRY_MS } from "./limits.ts";
+export {
+  CATCHUP_BYTES_MAX,
+  DEFAULT_LOG_MEMORY,
+  HELD_LOG_MS,
+  type LogMemory,
+  READ_INDEX_RETRY_MS,
+} from "./limits.ts";
 export type { MessageRefusal } from "./peer-messages.ts";
 export type { Proposal } from "./proposals.ts";
 export { Replica, type ReplicaCounters, type ReplicaOptions } from "./replica.ts";

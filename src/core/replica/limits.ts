@@ -39,3 +39,16 @@ export const HELD_LOG_MS = 30_000;
 export const MEMORY_LOG_COMPACTION_STEP = 100;
 /** Time for applying entries in one event-loop iteration; the step that exceeds it is the last. */
 export const APPLY_SLICE_MS = 5;
+
+/** The limits above that depend on the member's memory. */
+export interface LogMemory {
+  readonly proposalBytesMax: number;
+  readonly logBytesMax: number;
+  readonly heldLogBytesMax: number;
+}
+
+export const DEFAULT_LOG_MEMORY: LogMemory = {
+  proposalBytesMax: PENDING_PROPOSAL_BYTES_MAX,
+  logBytesMax: MEMORY_LOG_BYTES_MAX,
+  heldLogBytesMax: HELD_LOG_BYTES_MAX,
+};

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ConfState, type MemoryStorage, NO_BYTES } from "../raft/index.ts";
-import { HELD_LOG_BYTES_MAX, MEMORY_LOG_BYTES_MAX, MEMORY_LOG_COMPACTION_STEP } from "./limits.ts";
+import { DEFAULT_LOG_MEMORY, type LogMemory, MEMORY_LOG_COMPACTION_STEP } from "./limits.ts";
 
 /** What stays of a log that was too large, so that not every entry makes it so again. */
 const KEPT_SHARE = 0.75;
@@ -19,6 +19,7 @@ export interface MemoryLogOptions {
   readonly catchupBytes?: number;
   /** Ticks for which the log is kept after a state was sent. */
   readonly heldLogTicks?: number;
+  readonly memory?: LogMemory;
 }
 
 /** Decides how many applied entries stay in memory for members that need them. */
@@ -39,6 +40,13 @@ export class MemoryLog {
   stateWasSent(to: bigint, tick: number): void {
     this.#receivers.delete(to);
     this.#heldUntilTick = tick + (this.#options.heldLogTicks ?? 0);
+  }
+
+  /** Whether the entries that are not applied yet, which cannot be dropped, exceed the limit. */
+  isFull(appliedIndex: number): boolean {
+    const { storage, memory = DEFAULT_LOG_MEMORY } = this.#options;
+    const bytesMax = memory.logBytesMax;
+    return storage.dataBytes > bytesMax && storage.firstWithin(bytesMax) > appliedIndex + 1;
   }
 
   compact(appliedIndex: number, confState: ConfState, tick: number): void {
@@ -63,16 +71,14 @@ export class MemoryLog {
    * unless a number of entries was configured.
    */
   #limits({ voters, learners }: ConfState, tick: number): Limits {
-    const { catchupBytes = 0 } = this.#options;
+    const { catchupBytes = 0, memory = DEFAULT_LOG_MEMORY } = this.#options;
     const isBounded = catchupBytes > 0;
     if (voters.length + learners.length <= 1) {
       return { keptBytes: 0, bytesMax: isBounded ? catchupBytes : Number.POSITIVE_INFINITY };
     }
     const isHeld = this.#receivers.size > 0 || tick < this.#heldUntilTick;
-    const keptBytes = isHeld ? Math.max(catchupBytes, HELD_LOG_BYTES_MAX) : catchupBytes;
-    const bytesMax = isBounded
-      ? Math.max(keptBytes, MEMORY_LOG_BYTES_MAX)
-      : Number.POSITIVE_INFINITY;
+    const keptBytes = isHeld ? Math.max(catchupBytes, memory.heldLogBytesMax) : catchupBytes;
+    const bytesMax = isBounded ? Math.max(keptBytes, memory.logBytesMax) : Number.POSITIVE_INFINITY;
     return { keptBytes, bytesMax };
   }
 }

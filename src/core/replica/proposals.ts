@@ -37,13 +37,18 @@ export class ProposalQueue<P extends Proposal> {
   #waiting: (Waiting<P> | undefined)[] = [];
   #head = 0;
   #bytes = 0;
+  readonly #bytesMax: number;
+
+  constructor(bytesMax: number = PENDING_PROPOSAL_BYTES_MAX) {
+    this.#bytesMax = bytesMax;
+  }
 
   get size(): number {
     return this.#waiting.length - this.#head;
   }
 
   hasRoomFor(bytes: number): boolean {
-    return this.size < PENDING_PROPOSALS_MAX && this.#bytes + bytes <= PENDING_PROPOSAL_BYTES_MAX;
+    return this.size < PENDING_PROPOSALS_MAX && this.#bytes + bytes <= this.#bytesMax;
   }
 
   push(proposal: P, deadlineTick: number, term: number): void {

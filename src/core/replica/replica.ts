@@ -59,7 +59,7 @@ export class Replica<P extends Proposal, R> {
   readonly #options: ReplicaOptions<R>;
   readonly #entries: EntryApplier<P>;
   readonly #revokes: PendingRevokes;
-  readonly #proposals = new ProposalQueue<P>();
+  readonly #proposals: ProposalQueue<P>;
   readonly #reads: ReadQueue<R>;
   #unproposed: Uint8Array[] = [];
   #unproposedChanges: P[] = [];
@@ -84,6 +84,7 @@ export class Replica<P extends Proposal, R> {
   constructor(options: ReplicaOptions<R>) {
     this.#options = options;
     const { requestIds } = options;
+    this.#proposals = new ProposalQueue(options.memory?.proposalBytesMax);
     this.#reads = new ReadQueue<R>(() => requestIds.idOf(requestIds.next()));
     this.#raft = options.raft;
     this.#storage = options.storage;
@@ -178,6 +179,7 @@ export class Replica<P extends Proposal, R> {
    * must be durable before this call.
    */
   step(message: Message): void {
+    if (this.#lacksMemoryFor(message)) return;
     const refusal = refusalOf(message, this.#peerRules) ?? this.#raft.step(message);
     // A dropped proposal was valid, but came at the wrong time.
     if (refusal === "ok" || refusal === "dropped") return this.#lost.accepted(message);
@@ -185,6 +187,12 @@ export class Replica<P extends Proposal, R> {
     if (refusal === "commit-beyond-log") this.#onLostEntries(message);
     if (!this.#refused.isFirst(refusal, message.from)) return;
     this.#effects.push({ kind: "refusedMessage", refusal, message });
+  }
+
+  /** A follower that cannot keep up with applying drops appends; the leader sends them again. */
+  #lacksMemoryFor({ type, entries }: Message): boolean {
+    if (type !== MessageType.MsgApp || entries.length === 0) return false;
+    return this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex);
   }
 
   #onLostEntries(message: Message): void {

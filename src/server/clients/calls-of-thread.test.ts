@@ -72,3 +72,35 @@ test("watchers of more events than there are numbers for get each of them right"
   const expected = texts.map((text, at) => text + texts[(at + 1) % texts.length]);
   expect(got).toEqual([...expected, ...expected]);
 });
+
+test("a paused handler gets one window of requests, and the rest when it resumes", async () => {
+  let handled = 0;
+  let stream: StreamCall | undefined;
+  const handler = (call: StreamCall) => {
+    stream = call;
+    call.pause();
+    return { onMessage: () => void handled++, onHalfClose() {}, onCancel() {} };
+  };
+  const served = LocalCalls.of(new Map([["/t/In", { kind: "stream", handler }]]), systemClock);
+  const [requests, answers] = [newRing(), newRing()];
+  const toClients = new RingWriter(answers, () => setImmediate(() => fromMember.read()));
+  const calls = new CallsOfThread(served, ["/t/In"], toClients, () => {});
+  let crossed = 0;
+  const take: typeof calls.take = (...record) => {
+    crossed++;
+    calls.take(...record);
+  };
+  const fromClients = new RingReader(requests, take, () => {});
+  const toMember = new RingWriter(requests, () => setImmediate(() => fromClients.read()));
+  const passed = new PassedOn([{ path: "/t/In", kind: "stream" }], toMember, () => 0);
+  const fromMember: RingReader = new RingReader(answers, passed.take, () => {});
+  const origin = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
+  const listener = { bufferedBytes: 0, onMessage: () => true, onEnd() {}, onReleased() {} };
+  const clients = LocalCalls.of(passed.methods, systemClock);
+  const call = clients.begin("/t/In", { ...origin, deadlineMs: undefined }, listener);
+  for (let at = 0; at < 5000; at++) call.send(Buffer.from("request"));
+  for (let turn = 0; turn < 10; turn++) await new Promise(setImmediate);
+  expect(crossed).toBeLessThan(300);
+  stream?.resume();
+  while (handled < 5000) await new Promise(setImmediate);
+});

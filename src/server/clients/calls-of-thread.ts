@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { GrpcCode } from "../../base/grpc-code.ts";
 import {
   type AnswerListener,
   type CallOrigin,
@@ -18,13 +17,11 @@ import {
   SHARED_MAX,
   ToClient,
   ToMember,
-  WAITING_BYTES_MAX,
 } from "./records.ts";
 import type { RingWriter, TakeRecord } from "./ring.ts";
 
 /** Bytes of a stream's answer that may be on their way; behind them the handler waits. */
 const AHEAD_BYTES = 1024 * 1024;
-const TOO_MUCH = "etcdx: answers to slow clients use too much memory: try again later";
 
 /** Hands the memory of a long answer over, which is its end. */
 export type SendPages = (call: number, pages: readonly Uint8Array[]) => void;
@@ -102,6 +99,9 @@ export class CallsOfThread {
       case ToMember.cancel:
         open[id]?.call?.cancel();
         break;
+      case ToMember.windowFull:
+        open[id]?.windowFull();
+        break;
       case ToMember.accepted:
         open[id]?.accepted(first);
     }
@@ -144,6 +144,8 @@ class RemoteClient implements AnswerListener {
   protected readonly id: number;
   protected readonly thread: Thread;
   #isOver = false;
+  #isPaused = false;
+  #owesResume = false;
 
   constructor(id: number, thread: Thread) {
     this.id = id;
@@ -151,11 +153,18 @@ class RemoteClient implements AnswerListener {
   }
 
   send(message: Uint8Array): void {
-    if (this.call?.send(message) === false && !this.#isOver) this.#write(ToClient.pause);
+    this.#isPaused = this.call?.send(message) === false;
+  }
+
+  windowFull(): void {
+    this.#owesResume = true;
+    if (!this.#isPaused) this.onReady();
   }
 
   onReady(): void {
-    this.#write(ToClient.resume);
+    this.#isPaused = false;
+    if (this.#owesResume) this.#write(ToClient.resume);
+    this.#owesResume = false;
   }
 
   accepted(bytes: number): void {
@@ -164,11 +173,6 @@ class RemoteClient implements AnswerListener {
   }
 
   onMessage(message: Uint8Array): boolean {
-    if (this.thread.answers.waitingBytes > WAITING_BYTES_MAX) {
-      this.onEnd(GrpcCode.resourceExhausted, TOO_MUCH);
-      this.call?.cancel();
-      return false;
-    }
     return this.sendMessage(ToClient.message, 0, message, message.length);
   }
 

@@ -7,12 +7,17 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import type { HeldBytes } from "../h2/index.ts";
 import { ClientPorts } from "./client-ports.ts";
 import { DistantEndpoints } from "./distant-endpoint.ts";
 import { Front } from "./front.ts";
 import { PassedOn } from "./passed-on.ts";
 import { RingReader, RingWriter } from "./ring.ts";
+import { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
+
+/** With more requests than this on their way to the main thread, clients have to wait. */
+const UNREAD_BYTES_BUSY = 128 * 1024;
 
 const port = parentPort;
 invariant(port !== null, "this module runs as a thread");
@@ -43,8 +48,11 @@ const endpoints = new DistantEndpoints(
 let front: Front | undefined;
 let passed: PassedOn | undefined;
 let answers: RingReader | undefined;
+let held: HeldBytes | undefined;
 
-function serve(methods: Extract<ToThread, { kind: "serve" }>["methods"]): void {
+function serve({ methods, load: memory }: Extract<ToThread, { kind: "serve" }>): void {
+  const load = new SharedLoad(memory);
+  held = load.held;
   passed = new PassedOn(methods, requests, nowMs);
   answers = new RingReader(setup.answers, passed.take, wake);
   front = new Front({
@@ -53,8 +61,8 @@ function serve(methods: Extract<ToThread, { kind: "serve" }>["methods"]): void {
     logger,
     clock: systemClock,
     methods: passed.methods,
-    heldBytesMax: setup.heldBytesMax,
-    isBusy: () => requests.waitingBytes > 0,
+    load,
+    isBusy: () => load.isBusy || requests.unreadBytes > UNREAD_BYTES_BUSY,
   });
   ports.serve(front);
 }
@@ -62,8 +70,10 @@ function serve(methods: Extract<ToThread, { kind: "serve" }>["methods"]): void {
 function take(message: ToThread): void {
   switch (message.kind) {
     case "serve":
-      return serve(message.methods);
+      return serve(message);
     case "pages":
+      // The main thread counted them for their way here; the connection counts them from now on.
+      held?.add(-message.pages.reduce((sum, { length }) => sum + length, 0));
       return passed?.takePages(message.call, message.pages);
     case "http":
       return endpoints.answered(message.answer);

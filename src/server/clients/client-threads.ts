@@ -5,16 +5,19 @@ import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { ServerConfig, TlsConfig } from "../config/index.ts";
-import { defaultLimits, type LocalCalls, type Method } from "../h2/index.ts";
+import type { LocalCalls, Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
 import { CallsOfThread } from "./calls-of-thread.ts";
 import type { ClientUrls } from "./client-ports.ts";
 import { answerQuestion, type HttpQuestion } from "./distant-endpoint.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
+import type { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
 
 const CALLER = "clients/client-threads.ts";
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error", "panic", "fatal"];
+/** Time for one thread's requests per event-loop iteration; Raft and other threads wait that long. */
+const READ_MS = 2;
 /** How often the threads hear from an idle member. */
 const ALIVE_EVERY_MS = 250;
 
@@ -40,6 +43,9 @@ export interface Served {
   readonly calls: LocalCalls;
   readonly methods: ReadonlyMap<string, Method>;
   readonly endpoints: Endpoints;
+  readonly load: SharedLoad;
+  /** Tells the threads whether the member has enough work. */
+  publishLoad(): void;
 }
 
 export interface ClientThreadsOptions {
@@ -71,7 +77,6 @@ export class ClientThreads {
       reusePort: count > 1 || options.config.reusePort,
       levels: LEVELS.filter((level) => logger.enabled(level)),
       connectionsMax: Math.ceil(connectionsMax / count),
-      heldBytesMax: Math.floor(defaultLimits.heldBytesMax / count),
     };
     const threads = Array.from({ length: count }, () => new ClientThread(setup, logger));
     const started = new ClientThreads(threads);
@@ -169,19 +174,24 @@ class ClientThread {
     await heard.promise;
   }
 
-  serve({ calls, methods, endpoints }: Served): void {
+  serve({ calls, methods, endpoints, load, publishLoad }: Served): void {
     const all = [...methods].map(([path, { kind }]) => ({ path, kind }));
     const sendPages = (call: number, given: readonly Uint8Array[]): void => {
       const pages = given.map(withOwnMemory);
       const memory = pages.map(({ buffer }) => buffer);
+      load.held.add(pages.reduce((sum, { length }) => sum + length, 0));
       this.tell({ kind: "pages", call, pages }, memory);
     };
     const paths = all.map(({ path }) => path);
     this.#calls = new CallsOfThread(calls, paths, this.#answers, sendPages);
     const wake = (): void => this.#worker.postMessage(WAKE);
-    this.#reader = new RingReader(this.#requests, this.#calls.take, wake);
+    this.#reader = new RingReader(this.#requests, this.#calls.take, wake, {
+      readMs: READ_MS,
+      afterRead: publishLoad,
+    });
+    this.#answers.onWaiting = (bytes) => load.held.add(bytes);
     this.#endpoints = endpoints;
-    this.tell({ kind: "serve", methods: all });
+    this.tell({ kind: "serve", methods: all, load: load.memory });
   }
 
   #take(message: typeof WAKE | FromThread): void {
@@ -224,5 +234,8 @@ class ClientThread {
 function withOwnMemory(page: Uint8Array): Uint8Array<ArrayBuffer> {
   const { buffer, byteLength } = page;
   const isAlone = buffer instanceof ArrayBuffer && buffer.byteLength === byteLength;
-  return isAlone ? new Uint8Array(buffer) : new Uint8Array(page);
+  if (isAlone) return new Uint8Array(buffer);
+  // Large memory is never shared, as for `freeBytes`.
+  const isLarge = buffer instanceof ArrayBuffer && buffer.resizable;
+  return isLarge ? new Uint8Array(buffer, page.byteOffset, byteLength) : new Uint8Array(page);
 }

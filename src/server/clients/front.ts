@@ -7,6 +7,7 @@ import { createHttpHandler, type Endpoints, Protocols } from "../http/index.ts";
 import { JsonGateway } from "../json-gateway/index.ts";
 import { certificateNameOf } from "../tls/index.ts";
 import type { Acceptor } from "./client-ports.ts";
+import type { SharedLoad } from "./shared-load.ts";
 
 const CALLER = "clients/front.ts";
 /** gRPC takes this much more than `--max-request-bytes`, as etcd does. */
@@ -20,8 +21,7 @@ export interface FrontOptions
   /** The paths of HTTP besides the JSON gateway. */
   readonly endpoints: Endpoints;
   readonly logger: Logger;
-  /** Bytes that may be held for clients; by default as many as a whole process may. */
-  readonly heldBytesMax?: number;
+  readonly load: SharedLoad;
 }
 
 /** Everything between the sockets of clients and the methods: gRPC, JSON and HTTP on one port. */
@@ -29,7 +29,7 @@ export class Front implements Acceptor {
   readonly grpc: GrpcEndpoint;
   readonly #protocols: Protocols;
 
-  constructor({ config, endpoints, logger, heldBytesMax, ...options }: FrontOptions) {
+  constructor({ config, endpoints, logger, load, ...options }: FrontOptions) {
     const requestBytesMax = config.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     const http = createHttpHandler({
       ...{ access: config.http, endpoints, logger },
@@ -42,8 +42,9 @@ export class Front implements Acceptor {
       limits: {
         maxReceiveBytes: requestBytesMax,
         maxConcurrentStreams: config.maxConcurrentStreams,
-        ...(heldBytesMax === undefined ? {} : { heldBytesMax }),
+        heldBytesMax: load.memory.heldBytesMax,
       },
+      held: load.held,
       keepalive: config.grpcKeepalive,
       http,
       certificateNameOf,

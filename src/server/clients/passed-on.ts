@@ -27,6 +27,9 @@ export interface MethodText {
 
 /** Accepted bytes of a stream are told in portions, or when it is the client's turn again. */
 const TOLD_BYTES = 256 * 1024;
+/** Requests of a stream that may be on their way to its handler, each counted with an overhead. */
+const WINDOW_BYTES = 256 * 1024;
+const MESSAGE_OVERHEAD_BYTES = 1024;
 
 /** The client thread's end: methods that pass each call on to the member's thread. */
 export class PassedOn {
@@ -156,6 +159,7 @@ class PassedStream implements StreamListener {
   readonly #call: StreamCall;
   readonly #requests: RingWriter;
   #accepted = 0;
+  #sent = 0;
   #isFull = false;
 
   constructor(id: number, call: StreamCall, requests: RingWriter) {
@@ -170,6 +174,11 @@ class PassedStream implements StreamListener {
 
   onMessage(message: Uint8Array): void {
     this.#tell(ToMember.message, 0, message);
+    this.#sent += message.length + MESSAGE_OVERHEAD_BYTES;
+    if (this.#sent < WINDOW_BYTES) return;
+    this.#sent = 0;
+    this.#call.pause();
+    this.#tell(ToMember.windowFull);
   }
 
   onHalfClose(): void {
@@ -204,9 +213,6 @@ class PassedStream implements StreamListener {
       case ToClient.end:
         if (code === 0) this.#call.end();
         else this.#call.fail(code, payload.toString());
-        break;
-      case ToClient.pause:
-        this.#call.pause();
         break;
       case ToClient.resume:
         this.#call.resume();

@@ -19,6 +19,8 @@ export const ToMember = {
   cancel: 7,
   /** `first`: bytes of the answer that the client has accepted. */
   accepted: 8,
+  /** The stream has sent a window of requests, and waits for `resume`. */
+  windowFull: 9,
 } as const;
 
 /** From the member's thread to a client's. */
@@ -30,8 +32,7 @@ export const ToClient = {
   end: 3,
   /** Work for a call that the client has left is over. */
   released: 4,
-  /** The handler wants no more requests for now. */
-  pause: 5,
+  /** The handler has taken the stream's requests, and wants more. */
   resume: 6,
   /** Bytes that messages have in common. `first`: their number; with 0 all earlier ones are over. */
   shared: 7,
@@ -68,8 +69,5 @@ export interface CallerText {
   readonly certificateName?: string | undefined;
   readonly fields: readonly (readonly [name: string, value: string])[];
 }
-
-/** Answers that wait for room between the threads; above it, further ones fail. */
-export const WAITING_BYTES_MAX: number = 256 * 1024 * 1024;
 
 export const NO_BYTES: Uint8Array = new Uint8Array(0);

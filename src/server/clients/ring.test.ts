@@ -106,3 +106,25 @@ test("no record is lost or left waiting, wherever one end is paused while the ot
     expect(got, `seed ${seed}`).toEqual([...Array(12).keys()]);
   }
 });
+
+test("a reader that has used up its time lets the event loop run, and then continues", async () => {
+  const ring = newRing();
+  const got: number[] = [];
+  const pace = { readMs: 0, afterRead: () => {} };
+  const reader = new RingReader(
+    ring,
+    (_, call) => got.push(call),
+    () => {},
+    pace,
+  );
+  const writer = new RingWriter(ring, () => {});
+  for (let call = 0; call < 100; call++) writer.write(1, call, 0, 0, new Uint8Array(4));
+  await Promise.resolve();
+  reader.read();
+  reader.read();
+  expect(got.length).toBeLessThan(100);
+  expect(writer.unreadBytes).toBe((100 - got.length) * 24);
+  while (got.length < 100) await new Promise(setImmediate);
+  expect(got).toEqual([...Array(100).keys()]);
+  expect(writer.unreadBytes).toBe(0);
+});

@@ -22,6 +22,9 @@ const MORE = 0x100;
 /** A longer payload goes in parts. */
 const PART_BYTES = 128 * 1024;
 
+/** Records between two looks at the clock. */
+const RECORDS_PER_LOOK = 16;
+
 export const RING_BYTES: number = 4 * 1024 * 1024;
 
 /** Receives records in order; the payload is valid only during the call. */
@@ -69,11 +72,18 @@ export class RingWriter extends Ring {
   #isDue = false;
   /** Bytes that wait for room. */
   waitingBytes = 0;
+  /** Called with each change of `waitingBytes`. */
+  onWaiting: (bytes: number) => void = () => {};
 
   /** @param wake makes the other thread read */
   constructor(shared: SharedArrayBuffer, wake: () => void) {
     super(shared);
     this.#wake = wake;
+  }
+
+  /** Bytes that were written and that the reader has not released yet. */
+  get unreadBytes(): number {
+    return 4 * ((this.#position - Atomics.load(this.control, READ_AT)) >>> 0) + this.waitingBytes;
   }
 
   /** The payload may be reused when this returns. */
@@ -95,6 +105,7 @@ export class RingWriter extends Ring {
     if (this.#waiting.length === 0 && this.#put(kind, call, first, second, payload)) return;
     this.#waiting.push({ kind, call, first, second, payload: Buffer.from(payload) });
     this.waitingBytes += payload.length;
+    this.onWaiting(payload.length);
   }
 
   /** False without room. */
@@ -133,6 +144,7 @@ export class RingWriter extends Ring {
     for (const { kind, call, first, second, payload } of this.#waiting) {
       if (!this.#put(kind, call, first, second, payload)) break;
       this.waitingBytes -= payload.length;
+      this.onWaiting(-payload.length);
       done++;
     }
     this.#waiting.splice(0, done);
@@ -140,32 +152,65 @@ export class RingWriter extends Ring {
   }
 }
 
+/** For a reader whose thread has other work. */
+export interface ReadPace {
+  /** Time for reading in one event-loop iteration. */
+  readonly readMs: number;
+  /** Called before the writer learns that records were taken. */
+  afterRead(): void;
+}
+
 /** The end that reads. */
 export class RingReader extends Ring {
   readonly #take: TakeRecord;
   readonly #wake: () => void;
+  readonly #pace: ReadPace | undefined;
   readonly #parts: Buffer[] = [];
+  /** The end of this iteration's time; undefined before its first read. */
+  #untilMs: number | undefined;
+  /** Records are left for the next iteration, and the writer will not send a wake-up for them. */
+  #isInterrupted = false;
+  #records = 0;
   #position = 0;
 
   /** @param wake makes the other thread try again what found no room */
-  constructor(shared: SharedArrayBuffer, take: TakeRecord, wake: () => void) {
+  constructor(shared: SharedArrayBuffer, take: TakeRecord, wake: () => void, pace?: ReadPace) {
     super(shared);
+    this.#pace = pace;
     this.#take = take;
     this.#wake = wake;
   }
 
-  /** Takes all records that are there. */
+  /** Takes the records that are there, in later iterations of the event loop if they are many. */
   read(): void {
+    if (this.#isInterrupted) return;
+    if (this.#untilMs === undefined && this.#pace !== undefined) {
+      // Node delivers many messages of a port before it returns to the loop: they share this time.
+      this.#untilMs = performance.now() + this.#pace.readMs;
+      setImmediate(this.#nextIteration);
+    }
     const { control } = this;
     do {
-      this.#readTo(Atomics.load(control, WRITTEN_TO) >>> 0);
+      this.#readTo(
+        Atomics.load(control, WRITTEN_TO) >>> 0,
+        this.#untilMs ?? Number.POSITIVE_INFINITY,
+      );
+      this.#pace?.afterRead();
       failpoint("xRingBeforeRelease");
       Atomics.store(control, READ_AT, this.#position | 0);
       if (Atomics.exchange(control, IS_FULL, 0) === 1) this.#wake();
+      if (this.#isInterrupted) return;
       Atomics.store(control, IS_ASLEEP, 1);
       // What came before the reader slept has woken nobody.
     } while (this.#isNeeded && Atomics.exchange(control, IS_ASLEEP, 0) === 1);
   }
+
+  readonly #nextIteration = (): void => {
+    this.#untilMs = undefined;
+    if (!this.#isInterrupted) return;
+    this.#isInterrupted = false;
+    this.read();
+  };
 
   get #isNeeded(): boolean {
     const { control } = this;
@@ -173,10 +218,14 @@ export class RingReader extends Ring {
     return !isRead || Atomics.load(control, IS_FULL) === 1;
   }
 
-  #readTo(end: number): void {
+  #readTo(end: number, untilMs: number): void {
     const { words } = this;
     const size = words.length;
     while (this.#position !== end) {
+      if (++this.#records % RECORDS_PER_LOOK === 0 && performance.now() > untilMs) {
+        this.#isInterrupted = true;
+        return;
+      }
       const at = this.#position % size;
       const length = words[at] ?? 0;
       if (length === SKIP) {

@@ -5,6 +5,7 @@ import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { ClientUrls } from "./client-ports.ts";
 import type { HttpAnswer, HttpQuestion } from "./distant-endpoint.ts";
 import type { MethodText } from "./passed-on.ts";
+import type { SharedLoadMemory } from "./shared-load.ts";
 
 /** What a client thread is started with. */
 export interface ThreadSetup {
@@ -15,7 +16,6 @@ export interface ThreadSetup {
   /** Which levels of the log are written. */
   readonly levels: readonly LogLevel[];
   readonly connectionsMax: number;
-  readonly heldBytesMax: number;
   /** Rings of records to the member's thread, and back. */
   readonly requests: SharedArrayBuffer;
   readonly answers: SharedArrayBuffer;
@@ -23,7 +23,11 @@ export interface ThreadSetup {
 
 /** Besides these, `WAKE` says that there are records, or room for them. */
 export type ToThread =
-  | { readonly kind: "serve"; readonly methods: readonly MethodText[] }
+  | {
+      readonly kind: "serve";
+      readonly methods: readonly MethodText[];
+      readonly load: SharedLoadMemory;
+    }
   | { readonly kind: "pages"; readonly call: number; readonly pages: readonly Uint8Array[] }
   | { readonly kind: "http"; readonly answer: HttpAnswer }
   | { readonly kind: "limitStreams"; readonly streamsMax: number }

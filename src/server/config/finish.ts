@@ -16,6 +16,7 @@ import {
   SET_MEMBER_LOCAL_ADDR,
   switchedOn,
 } from "./feature-gates.ts";
+import { readMemoryLimit } from "./memory-limit.ts";
 import type {
   GrpcKeepalive,
   HttpConfig,
@@ -220,6 +221,7 @@ function readNumbers(settings: Settings) {
     maxRequestBytes: number("max-request-bytes"),
     maxTxnOps: number("max-txn-ops"),
     clientThreads: number("client-threads"),
+    memoryLimitBytes: readMemoryLimit(settings),
     maxConcurrentStreams: number("max-concurrent-streams"),
     authTokenTtlMs: (number("auth-token-ttl") || AUTH_TOKEN_TTL_S_DEFAULT) * 1000,
     grpcKeepalive: grpcKeepalive(

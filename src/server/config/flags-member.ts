@@ -126,6 +126,15 @@ export const memberFlags: readonly FlagRow[] = [
     { isOwn: true },
   ),
   row(
+    "memory-limit",
+    "string",
+    "",
+    "member",
+    "Memory that the member sizes its buffers, responses and threads for, such as 512MiB; by " +
+      "default the limit of its cgroup, or the machine's memory.",
+    { isOwn: true },
+  ),
+  row(
     "max-concurrent-streams",
     "uint32",
     "4294967295",

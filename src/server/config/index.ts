@@ -29,6 +29,7 @@ export {
   parseMemberUrls,
 } from "../../cluster-urls/index.ts";
 export type { BackupConfig } from "./backup-config.ts";
+export { parseByteSize } from "./byte-size.ts";
 export {
   type ConfigReport,
   type ConfigRow,

@@ -44,7 +44,8 @@ test("every option of the reference is in the table once, with its variable", ()
   // Ours.
   const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
-  for (const name of [...own, ...backups]) names.delete(name);
+  const limits = ["memory-limit"];
+  for (const name of [...own, ...backups, ...limits]) names.delete(name);
   expect(names.size).toBe(128);
   expect(flagTable.filter((row) => row.type === "ignored").length).toBe(15);
   expect(flagTable.find((row) => row.name === "wal-dir")?.env).toBe("ETCD_WAL_DIR");
@@ -351,7 +352,7 @@ test("an empty configuration file means the defaults", () => {
 
 test.each([
   ["etcd", 111],
-  ["etcdx", 119],
+  ["etcdx", 120],
 ])("--help of %s answers on both streams with code 0, and lists %i flags", (programName, count) => {
   const loaded = loadServerConfig(["-h"], {}, noFile, { programName });
   if (loaded.kind !== "exit") throw new Error("was accepted");

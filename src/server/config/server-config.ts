@@ -177,6 +177,8 @@ export interface ServerConfig {
   readonly maxTxnOps: number;
   /** Threads for clients' connections: 0 for the main thread, below 0 to choose by processors. */
   readonly clientThreads: number;
+  /** `--memory-limit`; 0 for that of the cgroup or the machine. */
+  readonly memoryLimitBytes: number;
   /** HTTP/2 streams per client connection. */
   readonly maxConcurrentStreams: number;
 

@@ -13,6 +13,7 @@ import { checkDiscovery } from "./discovery-config.ts";
 import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./feature-gates.ts";
 import { flagTable } from "./flag-table.ts";
 import { readLogRotation } from "./log-rotation.ts";
+import { memoryLimitProblem } from "./memory-limit.ts";
 import type { LoggingConfig, LogThreshold } from "./server-config.ts";
 import type { Settings } from "./settings.ts";
 import { tlsRangeProblem, tlsVersionProblem } from "./tls-config.ts";
@@ -133,6 +134,7 @@ export function* settingsProblems(
   yield* found(checkGates(settings.list("feature-gates")));
   yield* found(checkTlsVersions(settings));
   yield* found(backupProblem(settings));
+  yield* found(memoryLimitProblem(settings));
   if (settings.text("name") === DEFAULT_NAME) {
     warn(
       "it isn't recommended to use default name, please set a value for --name. " +

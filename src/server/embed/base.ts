@@ -5,6 +5,7 @@ import type { Backend } from "../../core/backend/index.ts";
 import { LastBackup } from "../backups/index.ts";
 import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
+import { SharedLoad } from "../clients/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { HashJobs, LeaseRenewals, type MaintenanceTimes } from "../grpc/index.ts";
 import { MetricRegistry } from "../observe/index.ts";
@@ -16,8 +17,10 @@ import { buildEngines, type Engines } from "./engines.ts";
 import type { LiveConfig } from "./live-config.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
 import { authLog } from "./logs/auth-log.ts";
+import { logMemory } from "./logs/memory-log.ts";
 import { raftLog } from "./logs/raft-log.ts";
 import { logCompactions } from "./logs/store-log.ts";
+import { type MemoryBudget, memoryBudget } from "./memory-budget.ts";
 import { diskMetrics } from "./metrics/disk-metrics.ts";
 import {
   applyTimes,
@@ -52,6 +55,8 @@ export interface MemberBase extends Opened {
   readonly member: Member;
   readonly storage: BackendStorage;
   readonly slices: Slices;
+  readonly memory: MemoryBudget;
+  readonly load: SharedLoad;
   readonly hashes: HashJobs;
   readonly renewals: LeaseRenewals;
   readonly lastBackup: LastBackup;
@@ -96,6 +101,8 @@ export function buildBase(opened: Opened): MemberBase {
   });
   const storage = new BackendStorage(backend, engines.quota, clock, logger);
   const slices = new Slices(clock, (turn) => timers.soon(turn));
+  const memory = memoryBudget(config);
+  logMemory(memory, logger);
   const times = maintenanceTimes(metrics);
   return {
     ...opened,
@@ -105,6 +112,8 @@ export function buildBase(opened: Opened): MemberBase {
     member,
     storage,
     slices,
+    memory,
+    load: SharedLoad.create(memory.heldBytesMax),
     hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     lastBackup: new LastBackup(),

@@ -78,19 +78,13 @@ export function buildEndpoint(
   const hub = new WatchHub({ history: loop.store, hashSeed: random.intBelow(2 ** 32) });
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
   const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
-  const keepAlive = new LeaseKeepAliveService({
-    replica: loop,
-    renewals: base.renewals,
-    access: logins.access,
-    receiveFailed: streams.keepAliveReceiveFailed,
-    leader: peers.leader,
-    logger,
-  });
+  const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
   const slowRequests = buildSlowRequests(base);
   const { access } = logins;
   const activity = config.tellsActivity
     ? new ActivityService({ replica: loop, slowRequests, access, clock, timers })
     : undefined;
+  const { load } = base;
   const methods = buildMethods(base, peers, logins, { slowRequests, watch, keepAlive, activity });
   const front = new Front({
     config,
@@ -99,6 +93,7 @@ export function buildEndpoint(
     clock,
     methods,
     observers: activity === undefined ? observers : [...observers, activity.observe],
+    load,
     isBusy: () => loop.isBusy,
     callTook: config.http.measuresCalls ? callTimes(metrics, callTypes()) : undefined,
   });
@@ -111,6 +106,10 @@ export function buildEndpoint(
     methods,
     endpoints,
     calls: grpc.calls,
+    load,
+    publishLoad: () => {
+      load.isBusy = loop.isBusy;
+    },
     hub,
     fanout,
     watch,
@@ -131,6 +130,16 @@ export function buildEndpoint(
       front.close();
     },
   };
+}
+
+function buildKeepAlive(
+  { member, renewals, logger }: MemberBase,
+  { leader }: Peers,
+  { access }: Logins,
+  receiveFailed: () => void,
+): LeaseKeepAliveService {
+  const replica = member.loop;
+  return new LeaseKeepAliveService({ replica, renewals, access, receiveFailed, leader, logger });
 }
 
 function buildWatchService(
@@ -252,12 +261,17 @@ function unaryMethods(
 }
 
 /** Reads long lists from the disk, after a commit of all that is applied. */
-function listsBeside({ paths, backend, member, cleanup, logger }: MemberBase): ListsBeside {
+function listsBeside({ paths, backend, member, load, cleanup, logger }: MemberBase): ListsBeside {
   const commit = (): Promise<void> => {
     backend.wantIndex();
     return member.commitStore();
   };
-  const lists = new ListsBeside(paths.store, commit, logger);
+  const lists = new ListsBeside({
+    directory: paths.store,
+    commit,
+    freeBytes: () => load.freeBytes,
+    logger,
+  });
   cleanup.add(() => lists.close());
   return lists;
 }

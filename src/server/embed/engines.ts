@@ -15,19 +15,13 @@ import type { Backend } from "../../core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../core/lease/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { type RaftLogger, RawNode } from "../../core/raft/index.ts";
-import {
-  CATCHUP_BYTES_MAX,
-  HELD_LOG_MS,
-  READ_INDEX_RETRY_MS,
-  Replica,
-  RequestIds,
-} from "../../core/replica/index.ts";
+import { HELD_LOG_MS, READ_INDEX_RETRY_MS, Replica, RequestIds } from "../../core/replica/index.ts";
 import { hashPassword } from "../../platform/bcrypt.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { defaultLimits } from "../h2/index.ts";
 import type { ReadWaiter, WaitingProposal } from "../replica/index.ts";
 import { BackendQuota } from "../replica/index.ts";
+import { memoryBudget } from "./memory-budget.ts";
 
 /** Limits of raft: those of etcd, and `maxInflightBytes`. */
 export const raftLimits = {
@@ -81,7 +75,7 @@ export function buildEngines(
   },
   observer: EngineObserver,
 ): Engines {
-  const { heartbeatIntervalMs, electionTimeoutMs } = config;
+  const { heartbeatIntervalMs } = config;
   const raft = new RawNode({
     id: state.identity.memberId,
     electionTick: config.electionTicks,
@@ -95,18 +89,12 @@ export function buildEngines(
     preVote: config.preVote,
     logger: observer.raft,
   });
+  const memory = memoryBudget(config);
+  backend.limitBuffer(memory.writeBufferBytesMax);
   const store = new MvccStore(backend);
   const requestIds = new RequestIds(state.identity.memberId, clock.unixMs());
   const timeoutMs = config.requestTimeoutMs;
-  const leases = new Lessor(backend, {
-    minTtlSeconds: minTtlSeconds(config.electionTicks, heartbeatIntervalMs),
-    promotionExtensionMs: electionTimeoutMs,
-    retryMs: timeoutMs,
-    tickMs: heartbeatIntervalMs,
-    checkpoints: config.leaseCheckpoint,
-    persistCheckpoints: config.leaseCheckpointPersist,
-    granted: observer.leaseGranted,
-  });
+  const leases = buildLessor(config, backend, observer);
   const alarms = new AlarmSet(backend, { changed: observer.alarmChanged });
   const quota = new BackendQuota(config.quotaBackendBytes, backend);
   // Only entries of etcd 3.4 carry passwords; all others have the hash with them.
@@ -128,12 +116,26 @@ export function buildEngines(
     requestTimeoutTicks: Math.ceil(timeoutMs / heartbeatIntervalMs),
     readIndexRetryTicks: Math.ceil(READ_INDEX_RETRY_MS / heartbeatIntervalMs),
     catchupEntries: config.snapshotCatchupEntries,
-    catchupBytes: config.keepsMoreForCatchup ? CATCHUP_BYTES_MAX : 0,
+    catchupBytes: config.keepsMoreForCatchup ? memory.catchupBytes : 0,
     heldLogTicks: Math.ceil(HELD_LOG_MS / heartbeatIntervalMs),
-    responseBytesMax: defaultLimits.heldBytesMax / 2,
+    responseBytesMax: memory.writeResponseBytesMax,
+    memory: memory.log,
     renewedLease: (read) => read.renewedLease,
     priorityRequests: config.priorityRequests,
   });
   const { permissions } = applier;
   return { raft, store, leases, alarms, auth, permissions, quota, replica, requestIds };
+}
+
+function buildLessor(config: ServerConfig, backend: Backend, observer: EngineObserver): Lessor {
+  const { heartbeatIntervalMs, electionTimeoutMs } = config;
+  return new Lessor(backend, {
+    minTtlSeconds: minTtlSeconds(config.electionTicks, heartbeatIntervalMs),
+    promotionExtensionMs: electionTimeoutMs,
+    retryMs: config.requestTimeoutMs,
+    tickMs: heartbeatIntervalMs,
+    checkpoints: config.leaseCheckpoint,
+    persistCheckpoints: config.leaseCheckpointPersist,
+    granted: observer.leaseGranted,
+  });
 }

@@ -74,6 +74,7 @@ export function startMember(
       storageVersion.onTurn();
       clusterVersion.onTurn();
       renewals.onTurn();
+      endpoint.publishLoad();
       endpoint.activity?.onTurn();
     },
   });

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isIP } from "node:net";
-import { availableParallelism } from "node:os";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import {
@@ -11,7 +10,6 @@ import {
   type ClientUrls,
   ConnectionGate,
   type ConnectionLimit,
-  clientThreadCount,
   connectionLimit,
   PortGroup,
   type Served,
@@ -21,6 +19,7 @@ import { isSecure, type MemberUrl, type ServerConfig } from "../config/index.ts"
 import { PeerClient } from "../peers/index.ts";
 import { outgoingTls, RenewedIdentity } from "../tls/index.ts";
 import { logListeners, logTls } from "./logs/start-log.ts";
+import { memoryBudget } from "./memory-budget.ts";
 import { type PortSecurity, portSecurity } from "./port-security.ts";
 
 const CALLER = "embed/ports.ts";
@@ -94,7 +93,7 @@ export class Ports {
       http: config.listenClientHttpUrls,
       metrics: config.listenMetricsUrls,
     };
-    const count = clientThreadCount(config.clientThreads, availableParallelism());
+    const count = memoryBudget(config).clientThreads;
     if (count === 0) return this.#clients.listen(urls, config.reusePort);
     // Threads cannot share a unix socket.
     await this.#clients.listen(

@@ -27,7 +27,13 @@ import type { Access } from "./access.ts";
 import { AnswerPages } from "./answer-pages.ts";
 import { applyErrorStatus, refusalStatus } from "./error-status.ts";
 import { writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
-import { failApplied, isLargeResult, respondInSteps } from "./large-write-response.ts";
+import {
+  APPLIED,
+  failApplied,
+  heldBytesIn,
+  isLargeResult,
+  respondInSteps,
+} from "./large-response.ts";
 import type { ListPages } from "./list-thread.ts";
 import type { ListsBeside } from "./lists-beside.ts";
 import { LongRange } from "./long-range.ts";
@@ -107,6 +113,7 @@ export class KvAnswers {
     const result = executeRange(this.#replica.store, request);
     this.#slow.rangeDone(result.kind === "range", beganMs);
     if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
+    else if (isLargeResult(result) && !call.making(heldBytesIn(result))) return call.release();
     else this.#operation(call, result, this.#replica.store.currentRevision);
     const finished: Request = { kind: "range", range: request };
     this.#finished("Range", call, times, finished, requestBytes, result);
@@ -141,7 +148,7 @@ export class KvAnswers {
         this.#finished("Range", call, times, request, requestBytes, result, length);
       },
     });
-    if (this.#slices.run(work.step)) return;
+    if (this.#slices.run(work.step, call.peerAddress)) return;
     work.close();
     refuse(call, rpcErrors.requestTooManyRequests);
   }
@@ -155,9 +162,14 @@ export class KvAnswers {
     requestBytes: number,
   ): void {
     const beganMs = this.now();
-    const answer = (list: ListPages | undefined): void => {
+    const answer = (list: ListPages | number | undefined): void => {
       if (call.ended) return call.release();
-      if (list === undefined) return this.#manyKeys(call, range, times, requestBytes);
+      if (typeof list === "number") {
+        // Unless memory has become free meanwhile, this fails the call.
+        if (!call.making(list)) return call.release();
+        call.making(-list);
+      }
+      if (typeof list !== "object") return this.#manyKeys(call, range, times, requestBytes);
       const { revision, count, pages } = list;
       const { term } = this.#replica.status();
       const [head, end] = [new WireWriter(), new WireWriter()];
@@ -172,7 +184,7 @@ export class KvAnswers {
       const request: Request = { kind: "range", range };
       this.#finished("Range", call, times, request, requestBytes, result, bytes);
     };
-    lists.read(range.key, range.rangeEnd).then(answer, () => answer(undefined));
+    lists.read({ from: range.key, end: range.rangeEnd }, call, answer);
   }
 
   /** Runs a read-only transaction on the state and answers. */
@@ -184,7 +196,12 @@ export class KvAnswers {
     }
     const result = executeReadTxn(this.#replica.store, request);
     if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
-    else this.#operation(call, result, result.revision);
+    else if (isLargeResult(result)) {
+      const txn: Request = { kind: "txn", txn: request };
+      return this.#largeResult(call, result, undefined, (bytes) =>
+        this.#finished("ReadonlyTxn", call, times, txn, requestBytes, result, bytes),
+      );
+    } else this.#operation(call, result, result.revision);
     const finished: Request = { kind: "txn", txn: request };
     this.#finished("ReadonlyTxn", call, times, finished, requestBytes, result);
   }
@@ -206,7 +223,7 @@ export class KvAnswers {
         this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
       },
     });
-    if (this.#slices.run(work.step)) return;
+    if (this.#slices.run(work.step, call.peerAddress)) return;
     work.close();
     refuse(call, rpcErrors.requestTooManyRequests);
   }
@@ -232,7 +249,7 @@ export class KvAnswers {
       const { kind } = result;
       invariant("revision" in result, `a client request was answered with ${kind}`);
       if (isLargeResult(result)) {
-        return this.#largeResult(call, result, (bytes) =>
+        return this.#largeResult(call, result, APPLIED, (bytes) =>
           this.#finished(undefined, call, times, request, requestBytes, result, bytes),
         );
       }
@@ -241,17 +258,24 @@ export class KvAnswers {
     this.#finished(undefined, call, times, request, requestBytes, result);
   }
 
-  #largeResult(call: UnaryCall, result: OperationResult, sent: (bytes: number) => void): void {
+  #largeResult(
+    call: UnaryCall,
+    result: OperationResult,
+    consequence: string | undefined,
+    sent: (bytes: number) => void,
+  ): void {
     const header = new WireWriter();
     this.#headers.write(header, result.revision, this.#replica.status().term);
-    const steps = respondInSteps(call, result, header.view());
+    const steps = respondInSteps({ call, consequence }, result, header.view());
     const step = (): boolean => {
       const next = steps.next();
       if (next.done === true) sent(next.value);
       return next.done === true;
     };
     // The first step counts the result's memory, also if the others have to wait.
-    if (!step() && !this.#slices.run(step)) failApplied(call, "too many requests");
+    if (step() || this.#slices.run(step, call.peerAddress)) return;
+    if (consequence === undefined) refuse(call, rpcErrors.requestTooManyRequests);
+    else failApplied(call, "too many requests");
   }
 
   /** Lends the writer, or a new one while it is borrowed for longer. */

@@ -168,7 +168,7 @@ export class LeaseService {
       call.respond(LeaseLeasesResponse.encode({ header, leases: ids.map((ID) => ({ ID })) }));
     };
     if (this.#access.refusal(call, "root") === undefined) return answer();
-    if (!this.#slices.run(this.#readableLeases(call, ids, answer))) {
+    if (!this.#slices.run(this.#readableLeases(call, ids, answer), call.peerAddress)) {
       refuse(call, rpcErrors.requestTooManyRequests);
     }
   };

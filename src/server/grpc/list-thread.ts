@@ -4,16 +4,18 @@
 
 import { parentPort, workerData } from "node:worker_threads";
 import { errorText } from "../../base/error-text.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { openLmdbView } from "../../core/backend/index.ts";
-import { type CommittedPairs, readCommittedPairs } from "../../core/mvcc/index.ts";
+import { type CommittedPairs, type PairSink, readCommittedPairs } from "../../core/mvcc/index.ts";
 import { PAGE_BYTES } from "./answer-pages.ts";
 import { writePair } from "./kv-encoding.ts";
 
 export interface ListOrder {
-  readonly id: number;
   readonly from: Uint8Array;
   readonly end: Uint8Array;
+  /** Reading stops after more than this. */
+  readonly bytesMax: number;
 }
 
 export interface ListPages extends CommittedPairs {
@@ -22,44 +24,54 @@ export interface ListPages extends CommittedPairs {
 }
 
 export interface ListAnswer {
-  readonly id: number;
-  /** Undefined if the index on disk is older than the rows, or if reading failed. */
-  readonly list: ListPages | undefined;
+  /**
+   * The bytes that were read, if they exceed the limit. Undefined if the index on disk is older than
+   * the rows, or if reading failed.
+   */
+  readonly list: ListPages | number | undefined;
   readonly error: string | undefined;
 }
 
 const directory: string = workerData;
 
-function read({ from, end }: ListOrder): ListPages | undefined {
+function read({ from, end, bytesMax }: ListOrder): ListAnswer["list"] {
   const pages: Uint8Array<ArrayBuffer>[] = [];
-  let writer = new WireWriter(2 * PAGE_BYTES);
+  const writer = new WireWriter(2 * PAGE_BYTES);
+  let bytes = 0;
   const take = (): void => {
     if (writer.length > 0) pages.push(new Uint8Array(writer.view()));
-    writer = new WireWriter(2 * PAGE_BYTES);
+    bytes += writer.length;
+    writer.reset();
   };
   const view = openLmdbView(directory);
   try {
-    const found = readCommittedPairs(view, from, end, (buffer, start, end) => {
+    const sink: PairSink = (buffer, start, end) => {
       writePair(writer, buffer, start, end);
       if (writer.length >= PAGE_BYTES) take();
-    });
+    };
+    const found = readCommittedPairs(view, from, end, sink, () => bytes <= bytesMax);
     take();
-    return found === undefined ? undefined : { ...found, pages };
+    if (found === undefined) return undefined;
+    if (bytes <= bytesMax) return { ...found, pages };
+    for (const page of pages) freeBytes(page);
+    return bytes;
   } finally {
     view.close();
+    freeBytes(writer.view());
   }
 }
 
 function answer(order: ListOrder): ListAnswer {
   try {
-    return { id: order.id, list: read(order), error: undefined };
+    return { list: read(order), error: undefined };
   } catch (error) {
-    return { id: order.id, list: undefined, error: errorText(error) };
+    return { list: undefined, error: errorText(error) };
   }
 }
 
 parentPort?.on("message", (order: ListOrder) => {
   const answered = answer(order);
-  const memory = answered.list?.pages.map(({ buffer }) => buffer) ?? [];
+  const memory =
+    typeof answered.list === "object" ? answered.list.pages.map(({ buffer }) => buffer) : [];
   parentPort?.postMessage(answered, memory);
 });

@@ -134,7 +134,8 @@ class RangeStream implements SingleRequest {
   #goOn(): void {
     if (this.#chunks === undefined) return;
     this.#beganMs = this.#options.times.now();
-    if (!this.#options.slices.run(this.#step)) this.#fail(rpcErrors.requestTooManyRequests);
+    const isTaken = this.#options.slices.run(this.#step, this.#call.peerAddress);
+    if (!isTaken) this.#fail(rpcErrors.requestTooManyRequests);
   }
 
   readonly #step = (): boolean => {

@@ -18,14 +18,15 @@ import type { HttpHandler } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import { FrameHandler, type FrameHandlerDependencies } from "./frame-handler.ts";
 import { HeaderBlocks } from "./header-blocks.ts";
-import type { Intake, Waiting } from "./intake.ts";
+import type { HeldBytes } from "./held-bytes.ts";
+import { type Intake, Usage, type Waiting } from "./intake.ts";
 import { type KeepaliveTarget, KeepaliveTimer } from "./keepalive-timer.ts";
 import type { H2Limits, KeepaliveOptions } from "./limits.ts";
 import type { MethodTable } from "./method-table.ts";
 import { Output, type OutputShare } from "./output.ts";
 import { ownSettings } from "./peer-settings.ts";
 import { PingPolicy } from "./ping-policy.ts";
-import { type HeldBytes, Sender } from "./sender.ts";
+import { Sender } from "./sender.ts";
 import { StreamTable } from "./stream-table.ts";
 import { WindowWork } from "./window-work.ts";
 
@@ -78,6 +79,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   readonly #frames: FrameHandler;
   readonly #splitter: FrameSplitter;
   readonly #keepaliveTimer: KeepaliveTimer;
+  readonly #usage = new Usage();
   #prefaceBytesSeen = 0;
   #draining = false;
   /** Input that has to wait; nothing more is read meanwhile. */
@@ -134,7 +136,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     if (this.closing) return;
     const nowMs = this.#share.clock.monotonicMs();
     this.#frames.nowMs = nowMs;
-    if (this.#share.intake.admits(this, chunk.length, nowMs)) return this.#take(chunk);
+    if (this.#share.intake.admits(this, this.#usage, chunk.length, nowMs)) return this.#take(chunk);
     this.#heldChunk = chunk;
     this.socket.pause();
   }

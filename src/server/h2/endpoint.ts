@@ -8,18 +8,20 @@ import type { Observe } from "./call.ts";
 import { Connection, type ConnectionShare, type RequestKinds } from "./connection.ts";
 import { DeadlineWheel } from "./deadline-wheel.ts";
 import { FlushQueue } from "./flush-queue.ts";
+import { HeldBytes } from "./held-bytes.ts";
 import { Intake } from "./intake.ts";
 import { defaultKeepalive, defaultLimits, type H2Limits, type KeepaliveOptions } from "./limits.ts";
 import { LocalCalls } from "./local-call.ts";
 import { type CallTook, type Method, type MethodCounters, MethodTable } from "./method-table.ts";
 import { OutputPool } from "./output.ts";
-import { HeldBytes } from "./sender.ts";
 
 export interface GrpcEndpointOptions {
   /** By path: `/package.Service/Method`. */
   readonly methods: ReadonlyMap<string, Method>;
   readonly clock: Clock;
   readonly limits?: Partial<H2Limits>;
+  /** Shared with the endpoints of other threads; by default the endpoint has its own. */
+  readonly held?: HeldBytes;
   readonly keepalive?: Partial<KeepaliveOptions>;
   /** Answers plain HTTP requests, on connections that may make them. */
   readonly http?: HttpHandler;
@@ -48,7 +50,7 @@ export class GrpcEndpoint {
   readonly #share: ConnectionShare;
   readonly #limits: { -readonly [name in keyof H2Limits]: H2Limits[name] };
   readonly #wheel: DeadlineWheel;
-  readonly #held = new HeldBytes();
+  readonly #held: HeldBytes;
   #draining = false;
   #onEmpty: (() => void)[] = [];
 
@@ -56,6 +58,7 @@ export class GrpcEndpoint {
     const given = { ...defaultLimits, ...options.limits };
     const limits = { ...given, maxConcurrentStreams: streamsMax(given.maxConcurrentStreams) };
     this.#limits = limits;
+    this.#held = options.held ?? new HeldBytes();
     this.#methods = new MethodTable(options.methods, options.observers, options.callTook);
     this.#wheel = new DeadlineWheel(options.clock);
     this.calls = new LocalCalls(this.#methods, {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { HpackDecoder, HpackError } from "../../http2/hpack/hpack-decoder.ts";
+import type { HeldBytes } from "./held-bytes.ts";
 import type { H2Limits } from "./limits.ts";
 import type { MethodTable } from "./method-table.ts";
 import { type RequestHead, readHead } from "./request-head.ts";
-import type { HeldBytes } from "./sender.ts";
 
 /** Decoded blocks kept per connection; a power of two. A further one replaces its slot. */
 const CACHE_SLOTS = 16;
@@ -51,7 +51,7 @@ export class HeaderBlocks {
     if (needed > this.#limits.headerBlockBytesMax) return false;
     if (needed > this.#collected.length) {
       const grown = Buffer.allocUnsafeSlow(Math.max(needed, 2 * this.#collected.length));
-      this.#held.total += grown.length - this.#collected.length;
+      this.#held.add(grown.length - this.#collected.length);
       this.#collected.copy(grown, 0, 0, this.#collectedBytes);
       this.#collected = grown;
       if (this.#held.total > this.#limits.heldBytesMax) return false;
@@ -71,7 +71,7 @@ export class HeaderBlocks {
 
   /** Drops an incomplete block. */
   discard(): void {
-    this.#held.total -= this.#collected.length;
+    this.#held.add(-this.#collected.length);
     this.#collected = NOTHING;
     this.#collectedBytes = 0;
   }

@@ -46,7 +46,14 @@ export type {
 } from "./call.ts";
 export type { RequestKinds } from "./connection.ts";
 export { GrpcEndpoint, type GrpcEndpointOptions } from "./endpoint.ts";
-export { defaultKeepalive, defaultLimits, type H2Limits, type KeepaliveOptions } from "./limits.ts";
+export { HeldBytes } from "./held-bytes.ts";
+export {
+  defaultKeepalive,
+  defaultLimits,
+  type H2Limits,
+  heldTooMuch,
+  type KeepaliveOptions,
+} from "./limits.ts";
 export { type AnswerListener, type CallOrigin, type LocalCall, LocalCalls } from "./local-call.ts";
 export { Metadata } from "./metadata.ts";
 export type { Method, MethodCounters } from "./method-table.ts";

@@ -1,15 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { Intake } from "./intake.ts";
+import { Intake, Usage } from "./intake.ts";
 
 const LARGE = 60_000;
 
-/** An intake whose pieces take 8 ms each, and the processed pieces by connection. */
+/** An intake whose pieces take 2 ms each, and the processed pieces by connection. */
 class Bench {
   nowMs = 0;
   isBusy = false;
   readonly taken: string[] = [];
+  readonly #usages = new Map<string, Usage>();
   readonly #intake = new Intake(
     { monotonicMs: () => this.nowMs, unixMs: () => 0 },
     () => this.isBusy,
@@ -17,11 +18,13 @@ class Bench {
 
   /** A piece arrives; it is processed at once or later. */
   arrive(name: string, bytes: number): void {
+    const usage = this.#usages.get(name) ?? new Usage();
+    this.#usages.set(name, usage);
     const take = (): void => {
-      this.nowMs += 8;
+      this.nowMs += 2;
       this.taken.push(name);
     };
-    if (this.#intake.admits({ takeHeld: take }, bytes, this.nowMs)) take();
+    if (this.#intake.admits({ takeHeld: take }, usage, bytes, this.nowMs)) take();
   }
 }
 
@@ -53,4 +56,19 @@ test("nothing large is taken while the server has enough to do", async () => {
   bench.isBusy = false;
   while (bench.taken.length < 2) await pass();
   expect(bench.taken).toEqual(["b", "a"]);
+});
+
+test("under load, light connections do not wait, and the heaviest waits longest", async () => {
+  const bench = new Bench();
+  bench.arrive("heavy", LARGE);
+  bench.arrive("heavy", LARGE);
+  bench.taken.length = 0;
+  bench.isBusy = true;
+  bench.arrive("heavy", LARGE);
+  bench.arrive("medium", LARGE);
+  bench.arrive("light", 20_000);
+  expect(bench.taken).toEqual(["light"]);
+  bench.isBusy = false;
+  while (bench.taken.length < 3) await pass();
+  expect(bench.taken).toEqual(["light", "medium", "heavy"]);
 });

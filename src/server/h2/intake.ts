@@ -3,9 +3,13 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 
 /** Time for handling input in one pass of the event loop, which has other work too. */
-const PASS_MS = 20;
+const PASS_MS = 5;
 /** Pieces up to this size never wait: small requests need not wait for large ones. */
 const SMALL_BYTES = 1024;
+/** Nor does a connection whose recent input, with this piece, is no more than this. */
+const LIGHT_BYTES = 32 * 1024;
+/** After this time, input counts half as recent input. */
+const HALF_LIFE_MS = 250;
 /** Interval between checks for room for more work. */
 const LOOK_GAP_MS = 1;
 
@@ -14,15 +18,31 @@ export interface Waiting {
   takeHeld(): void;
 }
 
+/** A connection's recent input. */
+export class Usage {
+  #bytes = 0;
+  #atMs = 0;
+
+  bytesAt(nowMs: number): number {
+    return this.#bytes * 0.5 ** ((nowMs - this.#atMs) / HALF_LIFE_MS);
+  }
+
+  add(bytes: number, nowMs: number): number {
+    this.#bytes = this.bytesAt(nowMs) + bytes;
+    this.#atMs = nowMs;
+    return this.#bytes;
+  }
+}
+
 /**
  * Keeps a flood of requests from blocking the event loop: each pass handles a limited amount of
- * input, one piece per connection in turn, and none while the server has enough work. The rest
- * stays in the sockets, which slows down the clients.
+ * input, and none while the server has enough work. The connections that have sent least recently
+ * come first. The rest stays in the sockets, which slows down the clients that send most.
  */
 export class Intake {
   readonly #clock: Clock;
   readonly #isBusy: () => boolean;
-  readonly #waiting: Waiting[] = [];
+  readonly #waiting: { readonly connection: Waiting; readonly usage: Usage }[] = [];
   #isInPass = false;
   #passUntilMs = 0;
 
@@ -32,30 +52,34 @@ export class Intake {
   }
 
   /** Whether a piece may be handled now; if not, `takeHeld` is called later. */
-  admits(connection: Waiting, bytes: number, nowMs: number): boolean {
-    if (bytes <= SMALL_BYTES) return true;
+  admits(connection: Waiting, usage: Usage, bytes: number, nowMs: number): boolean {
+    if (bytes <= SMALL_BYTES || usage.add(bytes, nowMs) <= LIGHT_BYTES) return true;
     if (!this.#isInPass) {
       this.#isInPass = true;
       this.#passUntilMs = nowMs + PASS_MS;
       setImmediate(this.#nextPass);
     }
     if (this.#waiting.length === 0 && nowMs < this.#passUntilMs && !this.#isBusy()) return true;
-    this.#waiting.push(connection);
+    this.#waiting.push({ connection, usage });
     return false;
   }
 
   readonly #nextPass = (): void => {
-    const untilMs = this.#clock.monotonicMs() + PASS_MS;
-    while (this.#clock.monotonicMs() < untilMs && !this.#isBusy()) {
-      const next = this.#waiting.shift();
-      if (next === undefined) break;
-      next.takeHeld();
-    }
+    if (!this.#isBusy()) this.#serve();
     this.#isInPass = this.#waiting.length > 0;
     if (!this.#isInPass) return;
-    // New input waits behind the others.
+    // New input waits with the others.
     this.#passUntilMs = 0;
     if (this.#isBusy()) setTimeout(this.#nextPass, LOOK_GAP_MS);
     else setImmediate(this.#nextPass);
   };
+
+  #serve(): void {
+    const nowMs = this.#clock.monotonicMs();
+    // The usage of a waiting connection decays, so none waits forever.
+    this.#waiting.sort((a, b) => a.usage.bytesAt(nowMs) - b.usage.bytesAt(nowMs));
+    const untilMs = this.#clock.monotonicMs() + PASS_MS;
+    do this.#waiting.shift()?.connection.takeHeld();
+    while (this.#waiting.length > 0 && this.#clock.monotonicMs() < untilMs && !this.#isBusy());
+  }
 }

@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { totalmem } from "node:os";
-
 /**
  * All limits of the endpoint, with what happens when they are reached. Sizes are bytes, times
  * milliseconds. The defaults accept all legitimate gRPC clients and keep the memory of one hostile
@@ -31,7 +29,7 @@ export interface H2Limits {
   /** Response bytes waiting on a connection; above it new streams get REFUSED_STREAM. */
   readonly connectionQueueBytesMax: number;
   /**
-   * Over all connections: response bytes that wait, parts of unfinished long answers, incomplete
+   * Over all connections and threads: response bytes that wait, parts of unfinished long answers, incomplete
    * messages, and long header lists. Above it, such answers and messages fail with
    * RESOURCE_EXHAUSTED, and requests are refused if they have long headers or if much waits on
    * their connection.
@@ -65,11 +63,8 @@ export interface KeepaliveOptions {
 
 const MIB = 1024 * 1024;
 
-/** Memory available to this process according to the system; 0 or a huge value: no limit. */
-function memoryBytes(): number {
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
-}
+/** Requests of connections that send little may exceed `heldBytesMax` by this share of it. */
+export const REQUEST_RESERVE_SHARE: number = 1 / 8;
 
 export const defaultLimits: H2Limits = {
   maxConcurrentStreams: 0xffff_ffff,
@@ -83,7 +78,7 @@ export const defaultLimits: H2Limits = {
   streamQueueBytesHigh: MIB,
   streamQueueBytesMax: 64 * MIB,
   connectionQueueBytesMax: 512 * MIB,
-  heldBytesMax: Math.min(4096 * MIB, Math.floor(memoryBytes() / 2)),
+  heldBytesMax: 4096 * MIB,
   socketBacklogBytesMax: 256 * 1024,
   windowChangesPerPeriodMax: 5_000_000,
   windowWorkPeriodMs: 10_000,
@@ -101,5 +96,14 @@ export const defaultKeepalive: KeepaliveOptions = {
 
 /** What a call is told that ends at a limit of memory. */
 export const TOO_SLOW = "etcdx: too many response bytes are waiting for the client";
-export const HELD_TOO_MUCH =
-  "etcdx: responses to slow clients use too much memory: request less at once, or try again later";
+
+export function heldLimitText({ heldBytesMax }: H2Limits): string {
+  return `the limit for all clients is ${Math.round(heldBytesMax / MIB)} MiB, see --memory-limit`;
+}
+
+export function heldTooMuch(limits: H2Limits): string {
+  return (
+    `etcdx: responses to slow clients use too much memory (${heldLimitText(limits)}): ` +
+    "request less at once, or try again later"
+  );
+}

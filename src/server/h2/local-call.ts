@@ -19,10 +19,10 @@ import type {
   UnaryHandler,
 } from "./call.ts";
 import { DeadlineWheel } from "./deadline-wheel.ts";
+import { HeldBytes } from "./held-bytes.ts";
 import { defaultLimits, type H2Limits, TOO_SLOW } from "./limits.ts";
 import type { Metadata } from "./metadata.ts";
 import { type Method, type MethodCounters, MethodTable } from "./method-table.ts";
-import { HeldBytes } from "./sender.ts";
 import { type CallHost, ServerCall } from "./server-call.ts";
 import { failUnreadable } from "./unreadable.ts";
 
@@ -105,7 +105,7 @@ export class LocalCalls implements CallHost {
 
   /** Counts bytes that are held for clients; false if there are too many. */
   makingGrew(bytes: number): boolean {
-    this.#held.total += bytes;
+    this.#held.add(bytes);
     return this.#held.total <= this.limits.heldBytesMax;
   }
 

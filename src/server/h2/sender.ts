@@ -17,17 +17,13 @@ import {
 } from "../../http2/frames.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import type { Trailers } from "./call.ts";
+import type { HeldBytes } from "./held-bytes.ts";
 import { BURST_BYTES, type Output } from "./output.ts";
 import type { PingPolicy } from "./ping-policy.ts";
 import { ResponseHeaders } from "./response-headers.ts";
 
 /** Below this size, copying byte by byte is cheaper than a call. */
 const SHORT_COPY_BYTES = 16;
-
-/** Bytes that an endpoint holds: answers that wait or are being built, and incomplete requests. */
-export class HeldBytes {
-  total = 0;
-}
 
 /** How a response ends. */
 interface Ending {
@@ -84,7 +80,7 @@ export class Sender {
 
   #queued(bytes: number): void {
     this.queuedBytes += bytes;
-    this.#held.total += bytes;
+    this.#held.add(bytes);
   }
 
   /** A complete successful response with one message. */

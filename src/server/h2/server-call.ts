@@ -4,11 +4,13 @@ import { GrpcCode } from "../../base/grpc-code.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { CallInfo, CallObserver, CancelReason, Trailers } from "./call.ts";
 import type { Deadlined } from "./deadline-wheel.ts";
-import { type H2Limits, HELD_TOO_MUCH } from "./limits.ts";
+import { type H2Limits, heldLimitText, heldTooMuch } from "./limits.ts";
 import type { Metadata } from "./metadata.ts";
 import type { MethodCounters } from "./method-table.ts";
 
 const NO_TRAILERS: Trailers = [];
+/** Responses up to this size do not fail because other clients hold too much. */
+const SMALL_RESPONSE_BYTES = 32 * 1024;
 
 /** What calls share with all others of their endpoint or connection. */
 export interface CallHost {
@@ -127,9 +129,10 @@ export abstract class ServerCall implements CallInfo, Deadlined {
   making(bytes: number, consequence?: string): boolean {
     if (this.ended) return false;
     this.#madeBytes += bytes;
-    if (this.host.makingGrew(bytes)) return true;
-    const text = `etcdx: ${consequence}: responses use too much memory`;
-    this.abort(GrpcCode.resourceExhausted, consequence === undefined ? HELD_TOO_MUCH : text);
+    if (this.host.makingGrew(bytes) || this.#madeBytes <= SMALL_RESPONSE_BYTES) return true;
+    const { limits } = this.host;
+    const text = `etcdx: ${consequence}: responses use too much memory (${heldLimitText(limits)})`;
+    this.abort(GrpcCode.resourceExhausted, consequence === undefined ? heldTooMuch(limits) : text);
     return false;
   }
 

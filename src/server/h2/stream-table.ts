@@ -9,12 +9,13 @@ import {
 } from "../../http2/frames.ts";
 import { type HttpHandler, localAddressOf } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
+import type { HeldBytes } from "./held-bytes.ts";
 import { HttpStream } from "./http-stream.ts";
-import type { H2Limits } from "./limits.ts";
+import { type H2Limits, REQUEST_RESERVE_SHARE } from "./limits.ts";
 import { MessageStream } from "./message-stream.ts";
 import type { Output } from "./output.ts";
 import type { RequestHead } from "./request-head.ts";
-import type { HeldBytes, Sender } from "./sender.ts";
+import type { Sender } from "./sender.ts";
 import type { OpenStream, StreamHost } from "./server-stream.ts";
 import { StreamIndex } from "./stream-index.ts";
 import { UnaryStream } from "./unary-stream.ts";
@@ -85,7 +86,7 @@ export class StreamTable implements StreamHost {
       this.#streams.size + this.#workingOn >= limits.maxConcurrentStreams ||
       (head.largeBytes > 0 && this.#held.total + head.largeBytes > limits.heldBytesMax) ||
       sender.queuedBytes > limits.connectionQueueBytesMax ||
-      (this.#held.total > limits.heldBytesMax && sender.queuedBytes > limits.streamQueueBytesHigh)
+      (sender.queuedBytes > limits.streamQueueBytesHigh && this.#held.total > limits.heldBytesMax)
     );
   }
 
@@ -101,7 +102,7 @@ export class StreamTable implements StreamHost {
         ? new UnaryStream(this, id, head, counters, deadlineMs, window, method.handler)
         : new MessageStream(this, id, head, counters, deadlineMs, window);
     this.#streams.add(stream);
-    this.#held.total += head.largeBytes;
+    this.#held.add(head.largeBytes);
     this.#context.streamOpened();
     stream.clientDone = endStream;
     if (timeoutMs === 0) {
@@ -117,7 +118,7 @@ export class StreamTable implements StreamHost {
   openHttp(id: number, endStream: boolean, head: RequestHead, handler: HttpHandler): void {
     const stream = new HttpStream(this, id, head, this.#initialSendWindow, this.#context.socket);
     this.#streams.add(stream);
-    this.#held.total += head.largeBytes;
+    this.#held.add(head.largeBytes);
     this.#context.streamOpened();
     stream.clientDone = endStream;
     if (endStream) stream.receive(NO_BYTES, 0, 0);
@@ -155,14 +156,14 @@ export class StreamTable implements StreamHost {
     if (!this.#streams.delete(stream)) return;
     stream.hasLeft = true;
     if (stream.isWorking) this.#workingOn++;
-    else this.#held.total -= stream.headBytes;
+    else this.#held.add(-stream.headBytes);
     if (stream.wheelSlot >= 0) this.#context.wheel.remove(stream);
     this.#context.streamClosed(this.#streams.size);
   }
 
   workEnded(stream: OpenStream): void {
     this.#workingOn--;
-    this.#held.total -= stream.headBytes;
+    this.#held.add(-stream.headBytes);
   }
 
   /** The client changed the initial window of its streams; false if one overflows. */
@@ -185,17 +186,19 @@ export class StreamTable implements StreamHost {
   }
 
   makingGrew(bytes: number): boolean {
-    this.#held.total += bytes;
+    this.#held.add(bytes);
     return this.#held.total <= this.limits.heldBytesMax;
   }
 
   assemblyGrew(bytes: number): boolean {
-    const { assemblyBytesMax, heldBytesMax } = this.limits;
-    const isTooMuch =
-      this.#assemblyBytes + bytes > assemblyBytesMax || this.#held.total + bytes > heldBytesMax;
+    const { assemblyBytesMax, heldBytesMax, maxReceiveBytes } = this.limits;
+    const own = this.#assemblyBytes + bytes;
+    // Responses that others do not read must not stop a connection that sends one request at a time.
+    const reserve = own <= maxReceiveBytes ? heldBytesMax * REQUEST_RESERVE_SHARE : 0;
+    const isTooMuch = own > assemblyBytesMax || this.#held.total + bytes > heldBytesMax + reserve;
     if (bytes > 0 && isTooMuch) return false;
     this.#assemblyBytes += bytes;
-    this.#held.total += bytes;
+    this.#held.add(bytes);
     return true;
   }
 }

@@ -2,7 +2,7 @@
 
 import { freeBytes, newBytes } from "../../base/free-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import type { AnswerListener, LocalCalls } from "../h2/index.ts";
+import { type AnswerListener, heldTooMuch, type LocalCalls } from "../h2/index.ts";
 import type { HttpResponse } from "../net/index.ts";
 import { JSON_TYPE, respondFailure, respondJson } from "./answers.ts";
 import { JsonWriter } from "./json-writer.ts";
@@ -48,7 +48,7 @@ export class UnaryExchange implements AnswerListener {
     const bytes = pages.reduce((sum, { length }) => sum + length, 0);
     if (!this.#calls.makingGrew(bytes)) {
       this.#calls.makingGrew(-bytes);
-      const text = "etcdx: responses to slow clients use too much memory: try again later";
+      const text = heldTooMuch(this.#calls.limits);
       return respondFailure(response, GrpcCode.resourceExhausted, text);
     }
     response.setHeader("Content-Type", JSON_TYPE);

@@ -56,8 +56,11 @@ const CALLER = "replica/loop.ts";
 /**
  * Applying and answering many requests together blocks the loop for about this number times 20 µs.
  * With more in progress clients have to wait: the other members expect a heartbeat every 100 ms.
+ * Transactions and large requests count as several, see `costOf`.
  */
 const REQUESTS_BUSY = 2000;
+/** Bytes that cost about as much as one small request. */
+const BYTES_PER_REQUEST = 2048;
 
 export interface LoopDependencies {
   readonly replica: Replica<WaitingProposal, ReadWaiter>;
@@ -138,6 +141,7 @@ export class ReplicaLoop implements ReplicaHandle {
   #leader = NONE;
   #lateHeartbeats = 0;
   #pendingReads = 0;
+  #pendingCost = 0;
 
   constructor(dependencies: LoopDependencies, options: LoopOptions) {
     this.#replica = dependencies.replica;
@@ -239,8 +243,8 @@ export class ReplicaLoop implements ReplicaHandle {
    * that time is unknown, and further requests should rather fail in time.
    */
   get isBusy(): boolean {
-    const { pendingProposals, status } = this.#replica;
-    return pendingProposals + this.#pendingReads >= REQUESTS_BUSY && status.leader !== NONE;
+    const cost = this.#pendingCost + this.#pendingReads;
+    return cost >= REQUESTS_BUSY && this.#replica.status.leader !== NONE;
   }
 
   newId(): bigint {
@@ -293,8 +297,9 @@ export class ReplicaLoop implements ReplicaHandle {
     if (this.#stopped) return waiter.unserved("stopped");
     if (data.length > this.#options.requestBytesMax) return waiter.unserved("tooLarge");
     const outcome = this.#replica.propose(proposal);
-    if (outcome !== "accepted") waiter.unserved(outcome);
-    else this.wake();
+    if (outcome !== "accepted") return waiter.unserved(outcome);
+    this.#pendingCost += costOf(proposal);
+    this.wake();
   }
 
   read(waiter: ReadWaiter): void {
@@ -457,6 +462,7 @@ export class ReplicaLoop implements ReplicaHandle {
         this.turns.answersMs = this.#clock.monotonicMs();
         for (const { proposal, outcome } of effect.answers) {
           const { request, proposedMs } = proposal;
+          this.#pendingCost -= costOf(proposal);
           const tookMs = this.turns.answersMs - proposedMs;
           this.#proposed(request.kind, outcome.kind !== "unserved", tookMs);
           if (outcome.kind === "unserved") proposal.waiter.unserved(this.#cause(outcome.reason));
@@ -488,4 +494,11 @@ export class ReplicaLoop implements ReplicaHandle {
         unreachable(effect);
     }
   }
+}
+
+/** The work for a proposal, in small requests. */
+function costOf({ request, data }: WaitingProposal): number {
+  const operations =
+    request.kind === "txn" ? Math.max(request.txn.success.length, request.txn.failure.length) : 1;
+  return Math.max(operations, 1) + Math.floor(data.length / BYTES_PER_REQUEST);
 }

@@ -21,10 +21,21 @@ function world() {
   return { slices, turns, done, job };
 }
 
-test("short work is done at once, however much of it there is", () => {
+test("a client with one job waits for one job of each other client, not for all", () => {
+  const { slices, turns, done, job } = world();
+  while (slices.run(job("a", 3), "greedy"));
+  expect(slices.run(job("b", 3), "small")).toBe(true);
+  done.length = 0;
+  for (let turn = 0; turn < 3; turn++) turns.shift()?.();
+  expect(done.filter((name) => name === "b")).toHaveLength(3);
+});
+
+test("short work is done at once, for 10 ms of a turn", () => {
   const { slices, turns, done, job } = world();
   for (let at = 0; at < 500; at++) expect(slices.run(job("a", 1))).toBe(true);
-  expect([done.length, turns.length]).toEqual([500, 0]);
+  expect(done.length).toBe(40);
+  while (turns.length > 0) turns.shift()?.();
+  expect(done.length).toBe(500);
 });
 
 test("long work goes on in later turns, a little each", () => {
@@ -68,7 +79,7 @@ test("much long work waits, and is all done", () => {
     most = Math.max(most, done.length - before);
   }
   expect(done.length).toBe(10_000);
-  expect(most).toBeLessThanOrEqual(4 + 4 + 3);
+  expect(most).toBeLessThanOrEqual(4 + 40);
 });
 
 test("no more than a thousand are under way; the others wait to begin", () => {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../base/contracts/clock.ts";
-import { Fifo } from "../../base/fifo.ts";
+import { FairQueue } from "../../base/fair-queue.ts";
 
 /**
  * Maximum time for all long work in one turn of the event loop, in milliseconds. A write needs two or
@@ -10,28 +10,36 @@ import { Fifo } from "../../base/fifo.ts";
 const TURN_MS = 1;
 /** Number of long jobs that may start in one turn; further ones wait. */
 const BEGINNINGS_MAX = 4;
-/** Number of long jobs in progress; no more start meanwhile. */
+/** Time for the first slices of jobs in one turn, in milliseconds; further jobs wait. */
+const BEGINNINGS_MS = 10;
+/** Number of long jobs in progress; no more start meanwhile, except a client's first. */
 const UNDER_WAY_MAX = 1000;
-/** Number of jobs that wait to start; further ones are refused. */
+/** Number of jobs that wait to start; further ones are refused, except a client's first. */
 export const WAITING_MAX = 10_000;
 
 /** One job: does a little and returns whether it is done. A slice takes 1 ms at most. */
 export type Step = () => boolean;
 
+interface Job {
+  readonly step: Step;
+  readonly client: string;
+}
+
 /**
- * Runs long jobs in slices between the turns, round robin, so that neither the loop nor shorter
- * jobs wait for the longest one. Jobs of a single slice always run at once: answers that leave
- * together cost half as much as those that leave in several turns. Only a few longer jobs start per
- * turn.
+ * Runs long jobs in slices between the turns, so that neither the loop nor shorter jobs wait for the
+ * longest one. Clients take turns, and so do the jobs of each client. Jobs of a single slice run at
+ * once while the turn has time: answers that leave together cost half as much as those that leave in
+ * several turns. Only a few longer jobs start per turn.
  */
 export class Slices {
   readonly #clock: Clock;
   readonly #later: (turn: () => void) => void;
-  readonly #underWay: Step[] = [];
-  readonly #waiting = new Fifo<Step>();
+  readonly #underWay = new FairQueue<Job>();
+  readonly #waiting = new FairQueue<Job>();
   #scheduled = false;
   /** The number of longer jobs started in this turn. */
   #begun = 0;
+  #beginningsMs = 0;
 
   constructor(clock: Clock, later: (turn: () => void) => void) {
     this.#clock = clock;
@@ -39,31 +47,43 @@ export class Slices {
   }
 
   /**
-   * Runs the first slice at once, or in a later turn if enough long jobs have started in this one.
-   * False if too many jobs wait already.
+   * Runs the first slice at once, or in a later turn if enough jobs have started in this one. False
+   * if too many jobs wait already. `client` is the connection that the job is for.
    */
-  run(step: Step): boolean {
-    if (this.#mayBegin && this.#waiting.length === 0) {
-      this.#begin(step);
+  run(step: Step, client = ""): boolean {
+    const job = { step, client };
+    const hasRoom = this.#underWay.length < UNDER_WAY_MAX;
+    if (hasRoom && this.#hasTime && this.#waiting.length === 0) {
+      this.#begin(job);
       return true;
     }
-    if (this.#waiting.length >= WAITING_MAX) return false;
-    this.#waiting.push(step);
+    const waiting = this.#waiting.lengthOf(client);
+    if (waiting + this.#underWay.lengthOf(client) === 0 && !hasRoom)
+      this.#underWay.push(client, job);
+    else if (waiting > 0 && this.#waiting.length >= WAITING_MAX) return false;
+    else this.#waiting.push(client, job);
+    this.#schedule();
     return true;
   }
 
-  get #mayBegin(): boolean {
-    return this.#begun < BEGINNINGS_MAX && this.#underWay.length < UNDER_WAY_MAX;
+  get #hasTime(): boolean {
+    return this.#begun < BEGINNINGS_MAX && this.#beginningsMs < BEGINNINGS_MS;
   }
 
   /** Runs one slice of each job, or several if there is only one job. */
-  #begin(step: Step): void {
-    const untilMs = this.#clock.monotonicMs() + (this.#underWay.length === 0 ? TURN_MS : 0);
+  #begin(job: Job): void {
+    const beganMs = this.#clock.monotonicMs();
+    const untilMs = beganMs + (this.#underWay.length === 0 ? TURN_MS : 0);
+    let isDone: boolean;
+    let nowMs: number;
     do {
-      if (step()) return;
-    } while (this.#clock.monotonicMs() < untilMs);
+      isDone = job.step();
+      nowMs = this.#clock.monotonicMs();
+    } while (!isDone && nowMs < untilMs);
+    this.#beginningsMs += nowMs - beganMs;
+    if (isDone) return;
     this.#begun++;
-    this.#underWay.push(step);
+    this.#underWay.push(job.client, job);
     this.#schedule();
   }
 
@@ -76,21 +96,22 @@ export class Slices {
   readonly #turn = (): void => {
     this.#scheduled = false;
     this.#begun = 0;
+    this.#beginningsMs = 0;
     const untilMs = this.#clock.monotonicMs() + TURN_MS;
     do {
-      const step = this.#underWay.shift();
-      if (step === undefined) break;
-      if (!step()) this.#underWay.push(step);
+      const job = this.#underWay.shift();
+      if (job === undefined) break;
+      if (!job.step()) this.#underWay.push(job.client, job);
     } while (this.#clock.monotonicMs() < untilMs);
     this.#beginWaiting();
-    if (this.#underWay.length > 0) this.#schedule();
+    if (this.#underWay.length + this.#waiting.length > 0) this.#schedule();
   };
 
   #beginWaiting(): void {
-    while (this.#mayBegin) {
-      const step = this.#waiting.shift();
-      if (step === undefined) return;
-      this.#begin(step);
+    while (this.#hasTime && this.#underWay.length < UNDER_WAY_MAX) {
+      const job = this.#waiting.shift();
+      if (job === undefined) return;
+      this.#begin(job);
     }
   }
 }

@@ -19,20 +19,31 @@ import { writeInnerHeader } from "./response-header.ts";
 
 /** Pairs encoded in one step. */
 const PAIRS_PER_STEP = 1000;
+const LARGE_BYTES = 64 * 1024;
 const FIRST_PAGE_BYTES = 1024;
 const RANGE_PAIRS_FIELD = 2;
 const DELETED_PAIRS_FIELD = 3;
 
 /** The client must not conclude that nothing was written. */
-const APPLIED = "the request was applied, but its response is lost";
+export const APPLIED = "the request was applied, but its response is lost";
 
 export function failApplied(call: UnaryCall, cause: string): void {
   call.fail(GrpcCode.resourceExhausted, `etcdx: ${APPLIED}: ${cause}`);
 }
 
-/** Whether the response to a write is too large to be encoded in one step. */
+/** A call, and what its client is told if the response does not fit in memory. */
+interface Receiver {
+  readonly call: UnaryCall;
+  readonly consequence: string | undefined;
+}
+
+export function heldBytesIn(result: OperationResult): number {
+  return heldBytesUpTo(result, Number.POSITIVE_INFINITY);
+}
+
+/** Whether a response has to be counted against the memory limit. */
 export function isLargeResult(result: OperationResult): boolean {
-  return heldBytesUpTo(result, PAGE_BYTES) > PAGE_BYTES;
+  return heldBytesUpTo(result, LARGE_BYTES) > LARGE_BYTES;
 }
 
 function heldBytesUpTo(result: OperationResult, bytesMax: number): number {
@@ -50,14 +61,15 @@ function heldBytesUpTo(result: OperationResult, bytesMax: number): number {
   return bytes;
 }
 
-/** Encodes and sends the response to a write in steps; returns its size, or 0 if it was not sent. */
+/** Encodes and sends a response in steps; returns its size, or 0 if it was not sent. */
 export function* respondInSteps(
-  call: UnaryCall,
+  receiver: Receiver,
   result: OperationResult,
   header: Uint8Array,
 ): Steps<number> {
-  const isHeld = call.making(heldBytesUpTo(result, Number.POSITIVE_INFINITY), APPLIED);
-  const body = isHeld ? yield* bodyOf(call, result) : [];
+  const { call, consequence } = receiver;
+  const isHeld = call.making(heldBytesIn(result), consequence);
+  const body = isHeld ? yield* bodyOf(receiver, result) : [];
   if (call.ended) {
     call.release();
     return 0;
@@ -69,7 +81,8 @@ export function* respondInSteps(
 }
 
 /** The fields after the header; incomplete if the call has ended. */
-function* bodyOf(call: UnaryCall, result: OperationResult): Steps<readonly Uint8Array[]> {
+function* bodyOf(receiver: Receiver, result: OperationResult): Steps<readonly Uint8Array[]> {
+  const { call, consequence } = receiver;
   const pages = new AnswerPages(
     () => new WireWriter(FIRST_PAGE_BYTES),
     () => {},
@@ -81,7 +94,7 @@ function* bodyOf(call: UnaryCall, result: OperationResult): Steps<readonly Uint8
       for (const response of result.responses) {
         const header = new WireWriter();
         writeInnerHeader(header, response.revision);
-        const body = yield* bodyOf(call, response);
+        const body = yield* bodyOf(receiver, response);
         pieces.push(...framedResponse(response.kind, [header.view(), ...body]));
         if (call.ended) break;
         yield;
@@ -89,26 +102,26 @@ function* bodyOf(call: UnaryCall, result: OperationResult): Steps<readonly Uint8
       return pieces;
     }
     case "range":
-      yield* writeAll(call, pages, result.kvs, (kv) =>
+      yield* writeAll(receiver, pages, result.kvs, (kv) =>
         writeKv(pages.writer, RANGE_PAIRS_FIELD, kv, result.projection),
       );
       writeRangeEnd(pages.writer, result);
       break;
     case "deleteRange":
       writeResultBody(pages.writer, { ...result, previous: [] });
-      yield* writeAll(call, pages, result.previous, (kv) =>
+      yield* writeAll(receiver, pages, result.previous, (kv) =>
         writeKv(pages.writer, DELETED_PAIRS_FIELD, kv, "full"),
       );
       break;
     case "put":
       writeResultBody(pages.writer, result);
   }
-  call.making(pages.writer.length, APPLIED);
+  call.making(pages.writer.length, consequence);
   return pages.parts;
 }
 
 function* writeAll(
-  call: UnaryCall,
+  { call, consequence }: Receiver,
   pages: AnswerPages,
   kvs: readonly KvView[],
   write: (kv: KvView) => void,
@@ -117,7 +130,7 @@ function* writeAll(
   for (const kv of kvs) {
     write(kv);
     if (++pairs % PAIRS_PER_STEP !== 0 && pages.writer.length < PAGE_BYTES) continue;
-    if (!call.making(pages.turn(), APPLIED)) return;
+    if (!call.making(pages.turn(), consequence)) return;
     yield;
   }
 }

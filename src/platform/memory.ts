@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync } from "node:fs";
+import { totalmem } from "node:os";
+
+/** The limit of the process's cgroup, or the machine's memory if that is less. */
+export function systemMemoryBytes(): number {
+  const constrained = process.constrainedMemory();
+  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+}
+
+/**
+ * The process's memory that the kernel cannot reclaim, without the mapped store. Undefined where the
+ * system does not report it.
+ */
+export function anonymousBytes(): number | undefined {
+  try {
+    const [, kilobytes] =
+      /RssAnon:\s+(\d+)/.exec(readFileSync("/proc/self/status", "latin1")) ?? [];
+    return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { availableParallelism } from "node:os";
+import { BUFFER_BYTES_MAX } from "../../core/backend/index.ts";
+import { CATCHUP_BYTES_MAX, DEFAULT_LOG_MEMORY, type LogMemory } from "../../core/replica/index.ts";
+import { systemMemoryBytes } from "../../platform/memory.ts";
+import { clientThreadCount } from "../clients/index.ts";
+import type { ServerConfig } from "../config/index.ts";
+
+const MIB = 1024 * 1024;
+/** Below this limit, a member may be killed under ordinary load. */
+const MEMORY_BYTES_MIN = 256 * MIB;
+/** Node, the code, and the threads for WAL and store. */
+const BASE_BYTES = 96 * MIB;
+/** One client thread under load. */
+const THREAD_BYTES = 24 * MIB;
+/** Memory above the minimum for each client thread that is not asked for explicitly. */
+const BYTES_PER_DEFAULT_THREAD = 128 * MIB;
+const USABLE_BYTES_MIN = 64 * MIB;
+const HELD_BYTES_MAX = 4096 * MIB;
+
+/** How a member divides its memory limit; ADR 30 explains the shares. */
+export interface MemoryBudget {
+  readonly limitBytes: number;
+  /** The least limit for this number of threads. */
+  readonly minimumBytes: number;
+  readonly clientThreads: number;
+  /** Responses and incomplete requests of all clients, in all threads. */
+  readonly heldBytesMax: number;
+  /** The response to one write, which is held twice while it is encoded. */
+  readonly writeResponseBytesMax: number;
+  /** The changes of one request, which stay in memory until it is applied completely. */
+  readonly entryBytesMax: number;
+  readonly writeBufferBytesMax: number;
+  /** Applied entries that are kept for followers that lag. */
+  readonly catchupBytes: number;
+  readonly log: LogMemory;
+}
+
+export function memoryBudget(
+  config: Pick<ServerConfig, "memoryLimitBytes" | "clientThreads" | "maxRequestBytes">,
+  systemBytes: number = systemMemoryBytes(),
+  processors: number = availableParallelism(),
+): MemoryBudget {
+  const limitBytes = Math.min(config.memoryLimitBytes || systemBytes, systemBytes);
+  const fitting = Math.max(
+    Math.floor((limitBytes - MEMORY_BYTES_MIN) / BYTES_PER_DEFAULT_THREAD),
+    0,
+  );
+  const wanted = clientThreadCount(config.clientThreads, processors);
+  const clientThreads = config.clientThreads < 0 ? Math.min(wanted, fitting) : wanted;
+  const usable = Math.max(limitBytes - BASE_BYTES - clientThreads * THREAD_BYTES, USABLE_BYTES_MIN);
+  // The largest request that the configuration allows must fit everywhere.
+  const share = (divisor: number, bytesMax: number): number =>
+    Math.max(Math.min(Math.floor(usable / divisor), bytesMax), 2 * config.maxRequestBytes);
+  const heldBytesMax = share(2, HELD_BYTES_MAX);
+  return {
+    limitBytes,
+    minimumBytes: MEMORY_BYTES_MIN + clientThreads * THREAD_BYTES,
+    clientThreads,
+    heldBytesMax,
+    writeResponseBytesMax: Math.floor(heldBytesMax / 2),
+    entryBytesMax: usable,
+    writeBufferBytesMax: share(8, BUFFER_BYTES_MAX),
+    catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),
+    log: {
+      proposalBytesMax: share(8, DEFAULT_LOG_MEMORY.proposalBytesMax),
+      logBytesMax: share(8, DEFAULT_LOG_MEMORY.logBytesMax),
+      heldLogBytesMax: share(4, DEFAULT_LOG_MEMORY.heldLogBytesMax),
+    },
+  };
+}
