@@ -159,22 +159,28 @@ export class Applier {
     const context = new ApplyContext(this.#keysPerStep, responseBytesMax);
     const begun = this.#execute(request, nowMs, origin, context);
     counters.entryRanges += counters.ranges - before;
-    if ("kind" in begun) return this.#checked(begun, context, responseBytesMax);
+    if ("kind" in begun) return this.#checked(begun, context);
+    const result = this.#step(begun, context);
+    if (result !== undefined) return result;
     const progress: InProgress = {
       kind: "inProgress",
-      step: () => {
-        const ranges = counters.ranges;
-        const next = begun.next();
-        counters.entryRanges += counters.ranges - ranges;
-        return next.done === true ? this.#checked(next.value, context, responseBytesMax) : progress;
-      },
+      step: () => this.#step(begun, context) ?? progress,
       discard: () => void begun.return({ kind: "done" }),
     };
-    return progress.step();
+    return progress;
   }
 
-  #checked(result: ApplyResult, context: ApplyContext, bytesMax: number): ApplyResult {
+  #step(steps: Steps<ApplyResult>, context: ApplyContext): ApplyResult | undefined {
+    const { counters } = this.#store;
+    const before = counters.ranges;
+    const next = steps.next();
+    counters.entryRanges += counters.ranges - before;
+    return next.done === true ? this.#checked(next.value, context) : undefined;
+  }
+
+  #checked(result: ApplyResult, context: ApplyContext): ApplyResult {
     if (!context.isResponseTooLarge) return result;
+    const bytesMax = context.responseBytesMax;
     return { kind: "responseTooLarge", storeRevision: this.#store.currentRevision, bytesMax };
   }
 

@@ -16,19 +16,19 @@ export function heldBytesOf({ start, end }: KvView): number {
  */
 export class ApplyContext {
   readonly keysPerStep: number;
+  readonly responseBytesMax: number;
   #bytesLeft: number;
-  readonly #hasClient: boolean;
 
   /** @param responseBytesMax memory for the pairs in the response; 0 if no client waits for it */
   constructor(keysPerStep: number, responseBytesMax: number) {
     this.keysPerStep = keysPerStep;
     this.#bytesLeft = responseBytesMax;
-    this.#hasClient = responseBytesMax > 0;
+    this.responseBytesMax = responseBytesMax;
   }
 
   /** Whether pairs are still read for the response. */
   get wantsPairs(): boolean {
-    return this.#hasClient && this.#bytesLeft >= 0;
+    return this.responseBytesMax > 0 && this.#bytesLeft >= 0;
   }
 
   get isResponseTooLarge(): boolean {
