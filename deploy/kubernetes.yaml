@@ -43,7 +43,7 @@ metadata:
 spec:
   serviceName: etcd
   replicas: 3
-  # The first member is ready only when there is a second one.
+  # The first start needs all three members, and a later one a quorum.
   podManagementPolicy: Parallel
   selector:
     matchLabels: { app: etcd }
@@ -92,14 +92,15 @@ spec:
             - --initial-cluster-token=$(POD_NAMESPACE)-etcd
             # A pod whose volume is new, as with local disks after a change of the node, joins again.
             - --rejoin
-            # On the pod's own volume: --backup-command can carry each file elsewhere.
+            # Lost with the pod's volume: upload each backup with --backup-command.
             - --backup-dir=/var/lib/etcd/backups
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
+          # A member that waits for its peers is alive; /readyz says what it waits for.
           startupProbe:
-            httpGet: { path: /readyz, port: metrics }
+            httpGet: { path: /livez, port: metrics }
             periodSeconds: 5
             failureThreshold: 60
           readinessProbe:
@@ -119,4 +120,6 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
+          # Needs twice the database, 1 GB for the WAL, and one more database per backup. Backups are
+          # deleted early to fit: this holds all 48 up to 180 MB, and two at the default quota of 2 GiB.
           requests: { storage: 10Gi }

@@ -4,6 +4,15 @@
 // server uses them to found members, the offline program to restore them.
 
 export { backupName, backupsAmong, backupTime } from "./backup-files.ts";
+export {
+  listBackups,
+  readRecord,
+  recordPath,
+  recordsDirectory,
+  snapshotRevision,
+  storedHash,
+  writeRecord,
+} from "./backup-records.ts";
 export { type DataPaths, dataPaths } from "./data-paths.ts";
 export {
   decodeMetadata,

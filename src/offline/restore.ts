@@ -39,6 +39,10 @@ export interface RestoreRequest {
   readonly advertisePeerUrls: string;
   readonly skipsHashCheck: boolean;
   readonly bumpRevision: number;
+  /** Whether the revisions before a bump stay readable; etcd marks them as compacted. */
+  readonly keepsHistory?: boolean;
+  /** If set, it and the restored state determine the cluster ID; otherwise the ID is etcd's. */
+  readonly salt?: string | undefined;
   /** A stopped member, to be restored with its whole log; `snapshot` is then its directory. */
   readonly member?: DataPaths;
   /**
@@ -148,7 +152,8 @@ export async function restoreSnapshot(
     const order = { kind: "restore", spelling, ...source, paths, format } as const;
     const cluster = { members, name, token, skipsHashCheck, bumpRevision };
     const isHashedBeside = format === "etcdx" && !skipsHashCheck;
-    const whole = { ...order, ...cluster };
+    const history = { keepsHistory: request.keepsHistory ?? false, salt: request.salt };
+    const whole = { ...order, ...cluster, ...history };
     if (isHashedBeside) await buildHashed(disk, build, whole, hooks);
     else await build(whole, hooks);
     place(target, log);

@@ -46,6 +46,11 @@ function adviceForRunning(member: MemberState, state: ClusterState): Advice | un
     const text = "Its quota is nearly used up. The largest folders:";
     return { text, command: "etcdx ctl du /" };
   }
+  if (member.measured?.metrics.isBackupFailing) {
+    const text =
+      "It fails to save or upload backups; its server log has the cause. On its machine:";
+    return { text, command: "etcdx util snapshot list BACKUP_DIR" };
+  }
   const aheadMs = clockAheadMs(member, state.members);
   if (Math.abs(aheadMs) >= CLOCKS_APART_MS) {
     const side = aheadMs > 0 ? "ahead of" : "behind";

@@ -14,6 +14,8 @@ export interface Metrics {
   readonly disk: Space | undefined;
   /** When the last backup was begun that the member knows of; undefined for none. */
   readonly lastBackupMs: number | undefined;
+  /** Whether the member fails to save or upload backups. */
+  readonly isBackupFailing?: boolean;
   /** Whether the member is one of etcdx. */
   readonly isEtcdx: boolean;
   /** How far the member's clock is ahead of ours; undefined if its answer took too long to tell. */
@@ -45,6 +47,7 @@ export function parseMetrics(text: string): Metrics {
     reads: value("etcd_mvcc_range_total"),
     disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
     lastBackupMs: (value("etcdx_last_backup_seconds") ?? 0) * 1000 || undefined,
+    isBackupFailing: value("etcdx_backup_failing") === 1,
     isEtcdx: /^etcdx_/m.test(text),
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),

@@ -34,6 +34,11 @@ export function verdictOf(state: ClusterState): Verdict {
   if (isWhole && state.alarms.length > 0) {
     return { word: "DEGRADED", text: `${count}, alarm ${state.alarms.join(" and ")}` };
   }
+  const failing = members.filter(({ measured }) => measured?.metrics.isBackupFailing);
+  if (isWhole && failing.length > 0) {
+    const names = failing.map(({ name }) => name).join(", ");
+    return { word: "DEGRADED", text: `${count}, backups fail on ${names}` };
+  }
   const fresh = members.filter(({ presence }) => presence === "new");
   const [first] = fresh;
   const missing = fresh.length === 1 ? `${first?.name} has` : `${fresh.length} members have`;

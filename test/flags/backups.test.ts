@@ -56,7 +56,8 @@ test.runIf(orLeftOut(etcdx !== undefined && etcd !== undefined, "no genuine etcd
     });
     try {
       await cluster.lead(1);
-      const count = (at: number): number => readdirSync(places[at] ?? "").length;
+      const count = (at: number): number =>
+        readdirSync(places[at] ?? "").filter((name) => name.endsWith(".db")).length;
       const before = count(1);
       await vi.waitFor(() => expect(count(2)).toBeGreaterThan(2), PATIENCE);
       expect(count(1) - before).toBeLessThanOrEqual(1);

@@ -2,7 +2,7 @@
 
 import { Server } from "node:http";
 import { afterEach, expect, test, vi } from "vitest";
-import { ClusterService } from "../../src/api/gen/etcdserverpb.ts";
+import { ClusterService, KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import { loadServerConfig } from "../../src/server/config/index.ts";
 import { Ports } from "../../src/server/embed/ports.ts";
@@ -66,7 +66,18 @@ test("--add-as-learner: a new voter that never starts costs no majority", async 
     ["--add-as-learner=false", false],
   ] as const) {
     const member = await startMember(flag);
-    expect(await addVoter(member, 1)).toMatchObject({ member: { isLearner } });
+    expect(await addVoter(member, 1)).toMatchObject({ member: { isLearner: false } });
+    const put = member.client.unary(
+      KVService.put,
+      { key: Buffer.from("a") },
+      { deadlineMs: isLearner ? 30_000 : 300 },
+    );
+    expect(
+      await put.then(
+        () => true,
+        () => false,
+      ),
+    ).toBe(isLearner);
   }
 });
 

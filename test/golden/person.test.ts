@@ -176,7 +176,9 @@ test("a restore tells what there is now, and how it starts", async () => {
   const terminal = new PersonsTerminal();
   const program = ownProgram(utilProgram, "etcdx util");
   expect(await runProgram(program, words, { environment: {}, terminal })).toBe(0);
-  expect(terminal.stdout).toBe(
+  const [source, ...result] = terminal.stdout.split("\n");
+  expect(source).toMatch(/^Snapshot .*snapshot\.db, modified \S+Z \(.+\), revision 35$/);
+  expect(result.join("\n")).toBe(
     `Restored revision 1000000035 to ${dataDir}\n` +
       `Start it with: etcdx server --name default --data-dir ${dataDir}\n`,
   );

@@ -62,7 +62,7 @@ test.runIf(isHere).each([
     return (await call).member;
   };
   const wrong = await add();
-  expect(wrong?.isLearner).toBe(goesOn);
+  expect(wrong?.isLearner).toBe(false);
   expect(await writes(cluster)).toBe(goesOn);
   const remove = cluster.ask(0, (client) =>
     client.unary(ClusterService.memberRemove, { ID: wrong?.ID ?? 0n }, { deadlineMs: 2000 }),

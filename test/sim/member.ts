@@ -136,13 +136,13 @@ export class Member implements SimMember {
     this.fanout = new WatchFanout(this.hub, (run) => timers.soon(run));
     this.#leaseWork = new LeaseWork(machine, this.loop, timers);
     this.#futureVoters = new FutureVoters({
-      members: () => this.membership.members(),
+      // Simulated members do not publish themselves.
+      members: () => this.membership.members().map((each) => ({ ...each, clientUrls: ["sim"] })),
       view: (id) => ({
         isReached: world.machineOf(id)?.member !== undefined,
         log: this.loop.followedLog(id),
       }),
       promote: (id) => this.#decide({ kind: "promote", id }),
-      remove: (id) => this.#decide({ kind: "remove", id }),
       clock,
       timers,
       logger: silentLogger,

@@ -40,6 +40,7 @@ export const importRules: readonly ImportRule[] = [
   rule("core/wal", "core/raft", "api", "base"),
   rule("core/snap", "core/raft", "api", "base"),
   ...engines.map((folder) => rule(folder, "core/backend", "api", "base")),
+  rule("core/recovery", "core/membership", "base"),
   rule("core/apply", ...engines, "core/backend", "api", "base"),
   // It only passes the backend on to `core/apply`.
   rule("core/replica", "core/raft", "core/apply", "core/backend", "api", "base"),
@@ -117,7 +118,7 @@ export const importRules: readonly ImportRule[] = [
     "platform",
     "base",
   ),
-  rule("server/backups", "server/config", "member", "base"),
+  rule("server/backups", "server/config", "member", "core/recovery", "base"),
   rule("server/jobs", "server/replica", "server/config", "core", "api", "base"),
   rule("server/gateway", "server/grpc", "server/net", "server/observe", "api", "platform", "base"),
   rule(
@@ -264,7 +265,7 @@ export interface BanRule {
 }
 
 export const banRules: readonly BanRule[] = [
-  ...[...engines, "core/raft", "core/apply", "core/replica"].map((folder) => ({
+  ...[...engines, "core/raft", "core/apply", "core/replica", "core/recovery"].map((folder) => ({
     folder,
     names: engineBans,
     foreignImports: true,

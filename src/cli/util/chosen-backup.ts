@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { newestBackup } from "../../offline/newest-backup.ts";
+import { newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { badArguments } from "../exit-code.ts";
 import type { FlagValues } from "../flag.ts";

@@ -17,6 +17,7 @@ import { help } from "./help.ts";
 import { migrate } from "./migrate.ts";
 import { recoverCluster } from "./recover.ts";
 import { snapshot } from "./snapshot/index.ts";
+import { list } from "./snapshot/list.ts";
 import { restore } from "./snapshot/restore.ts";
 import { status } from "./snapshot/status.ts";
 import { version } from "./version.ts";
@@ -46,6 +47,7 @@ const commands: readonly Command[] = [
   exportDirectory,
   recoverCluster,
   snapshot,
+  list,
   restore,
   status,
   db,

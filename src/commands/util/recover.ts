@@ -7,8 +7,8 @@ import { counted } from "../../cli/counted.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flag.ts";
 import { offlineNow } from "../../cli/util/database.ts";
-import { isListening } from "../../cli/util/listening.ts";
 import { longWork } from "../../cli/util/long-work.ts";
+import { probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
@@ -59,7 +59,7 @@ async function run(call: Call): Promise<number> {
   const all = await readRemains(call);
   terminal.out(remainsText(all));
   const best = offlineNow(() => mostKnowing(all));
-  if (!values.bool("force")) await refuseMajority(votersOf(best));
+  if (!values.bool("force")) await refuseMajority(votersOf(best), best.identity?.cluster);
   const old = oldMember(best, values.text("name"));
   const request = requestFor(call, old);
   let revision = 0;
@@ -95,17 +95,25 @@ async function readRemains(call: Call): Promise<readonly Remains[]> {
 }
 
 /** A cluster with a majority goes on, and a second one with the same keys would be a fork. */
-async function refuseMajority(voters: readonly Member[]): Promise<void> {
+async function refuseMajority(
+  voters: readonly Member[],
+  clusterId: bigint | undefined,
+): Promise<void> {
   const answers = await Promise.all(
-    voters.map(({ peerUrls }) => isListening(peerUrls, ANSWER_MS_MAX)),
+    voters.map(({ peerUrls }) => probePeer(peerUrls, clusterId, ANSWER_MS_MAX)),
   );
-  const living = voters.filter((_, at) => answers[at]);
+  const living = voters.filter((_, at) => answers[at] !== "absent");
   if (living.length === 0 || living.length < majorityOf(voters.length)) return;
   const names = living.map((member) => `${memberName(member)} at ${member.peerUrls.join()}`);
+  const isCertain =
+    answers.filter((each) => each === "running").length >= majorityOf(voters.length);
+  const advice = isCertain
+    ? "replace the lost members with `etcdx ctl member replace`"
+    : "some of these only accept connections, and may be frozen or waiting: stop them";
   throw new CommandFailure(
     ExitCode.error,
-    `a majority still answers: ${names.sort().join(", ")}; replace the lost members with \`etcdx ctl ` +
-      "member replace` or, if these do not belong to the old cluster any more, use --force",
+    `a majority still answers: ${names.sort().join(", ")}; ${advice} or, if these do not belong to the ` +
+      "old cluster any more, use --force",
   );
 }
 

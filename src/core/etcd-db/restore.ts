@@ -27,8 +27,10 @@ export interface RestoreOptions {
   /** The last entry of the new log, and its term. */
   readonly consistentIndex: number;
   readonly term: number;
-  /** Raises the revision by this much and marks everything before as compacted; 0 for no change. */
+  /** Raises the revision by this much; 0 for no change. */
   readonly bumpRevision: number;
+  /** Keeps the revisions before a bump readable, instead of marking them as compacted. */
+  readonly keepsHistory?: boolean;
 }
 
 export type RestoreOutcome =
@@ -69,7 +71,10 @@ export function restoreDatabase(
 /** A restore's edits of the buckets, for a store that is filled from the snapshot's rows. */
 export function restoreEdits(
   reader: BoltReader,
-  options: Pick<RestoreOptions, "members" | "consistentIndex" | "term" | "bumpRevision">,
+  options: Pick<
+    RestoreOptions,
+    "members" | "consistentIndex" | "term" | "bumpRevision" | "keepsHistory"
+  >,
 ): Map<string, BucketEdit> {
   const members = options.members.map(({ id, json }) => ({
     key: encoder.encode(id.toString(16)),
@@ -90,7 +95,8 @@ export function restoreEdits(
     const bumped = revisionKey(latest + options.bumpRevision, 0);
     // A row without a pair, only for its revision.
     edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
-    meta.push({ key: META_KEYS.scheduledCompactRevision, value: bumped });
+    if (!options.keepsHistory)
+      meta.push({ key: META_KEYS.scheduledCompactRevision, value: bumped });
   }
   return edits;
 }

@@ -2,7 +2,7 @@
 
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { type FutureVoterView, futureVoterId, futureVoterStep, isFutureVoter } from "./index.ts";
+import { type FutureVoterView, futureVoterId, isDueForPromotion, isFutureVoter } from "./index.ts";
 
 const sha1 = (bytes: Uint8Array): Uint8Array => createHash("sha1").update(bytes).digest();
 const SECOND = 1_800_000_000;
@@ -24,21 +24,16 @@ test("the same URLs get another ID a second later, and others in the same second
   expect(new Set(ids).size).toBe(3);
 });
 
-const HOUR_MS = 3_600_000;
-const here = { isReached: true, log: undefined, knownMs: 0 };
-const away = { ...here, isReached: false };
-const empty = { match: 0, last: 100 };
+const here = { isReached: true, log: undefined };
+const follows = { match: 100, last: 100 };
 
-test.each<[string, string, FutureVoterView, string | undefined]>([
-  ["is new", "", { ...away, log: empty }, undefined],
-  ["never started", "", { ...away, log: empty, knownMs: HOUR_MS }, "remove"],
-  ["has ended", "n", { ...away, log: { match: 100, last: 100 }, knownMs: HOUR_MS }, undefined],
-  ["has no name yet", "", { ...here, log: { match: 100, last: 100 }, knownMs: HOUR_MS }, "promote"],
-  ["lags", "n", { ...here, log: { match: 89, last: 100 } }, undefined],
-  ["lags on a long log", "n", { ...here, log: { match: 95_000, last: 100_000 } }, undefined],
-  ["has caught up", "n", { ...here, log: { match: 99_500, last: 100_000 } }, "promote"],
-  ["follows another member", "n", here, "promote"],
-  ["waits under another leader", "", { ...away, knownMs: HOUR_MS }, undefined],
-])("a future voter that %s", (_, name, view, step) => {
-  expect(futureVoterStep({ name }, view)).toBe(step);
+test.each<[string, string[], FutureVoterView, boolean]>([
+  ["is down", ["u"], { isReached: false, log: follows }, false],
+  ["has not published itself", [], { ...here, log: follows }, false],
+  ["lags", ["u"], { ...here, log: { match: 89, last: 100 } }, false],
+  ["lags on a long log", ["u"], { ...here, log: { match: 95_000, last: 100_000 } }, false],
+  ["has caught up", ["u"], { ...here, log: { match: 99_500, last: 100_000 } }, true],
+  ["follows another member", ["u"], here, true],
+])("a future voter that %s", (_, clientUrls, view, isDue) => {
+  expect(isDueForPromotion({ clientUrls }, view)).toBe(isDue);
 });

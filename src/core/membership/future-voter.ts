@@ -6,7 +6,7 @@
 // in their logs, their stores and the states that they send.
 
 import { initialMemberId, type Sha1 } from "./ids.ts";
-import type { Member } from "./member.ts";
+import { isStarted, type Member } from "./member.ts";
 
 /** The first 24 bits of such an ID. The time of joining follows, in seconds, and 16 bits of a hash. */
 const MARK = 0xacceden;
@@ -15,8 +15,6 @@ const SECONDS = 2 ** 24;
 const READY_SHARE = 0.9;
 /** How many entries it may lack then, if nobody decides for it. */
 const LAG_MAX = 1000;
-/** A member that nobody has started for this long is removed. */
-const ABANDONED_MS = 3_600_000;
 
 /** The ID of a voter that is added to a cluster. */
 export function futureVoterId(
@@ -31,6 +29,11 @@ export function futureVoterId(
 /** Whether a learner gets its vote by itself. */
 export function isFutureVoter({ id, isLearner }: Pick<Member, "id" | "isLearner">): boolean {
   return isLearner && id >> 40n === MARK;
+}
+
+/** Whether clients see a learner. A future voter was added as a voter, and is shown as one. */
+export function appearsAsLearner(member: Pick<Member, "id" | "isLearner">): boolean {
+  return member.isLearner && !isFutureVoter(member);
 }
 
 /** How long ago a member joined as a future voter; undefined if it did not. */
@@ -57,20 +60,17 @@ export interface FutureVoterView {
   readonly isReached: boolean;
   /** Known to the leader alone. */
   readonly log: FollowedLog | undefined;
-  /** For how long this member has known it. */
-  readonly knownMs: number;
 }
 
-/** What a future voter needs now, if anything. */
-export function futureVoterStep(
-  { name }: Pick<Member, "name">,
-  { isReached, log, knownMs }: FutureVoterView,
-): "promote" | "remove" | undefined {
-  if (!isReached) {
-    const isAbandoned = name === "" && log !== undefined && knownMs >= ABANDONED_MS;
-    return isAbandoned ? "remove" : undefined;
-  }
+/**
+ * Whether a future voter is due for promotion. It must have published itself first: an ID that has not
+ * is known never to have voted, so a member without its WAL may take it.
+ */
+export function isDueForPromotion(
+  member: Pick<Member, "clientUrls">,
+  { isReached, log }: FutureVoterView,
+): boolean {
+  if (!isReached || !isStarted(member)) return false;
   // Whoever does not lead can only ask the leader.
-  const isClose = log === undefined || (isReady(log) && log.last - log.match <= LAG_MAX);
-  return isClose ? "promote" : undefined;
+  return log === undefined || (isReady(log) && log.last - log.match <= LAG_MAX);
 }

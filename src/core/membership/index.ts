@@ -36,12 +36,14 @@ export {
   type VersionDecision,
 } from "./cluster-version.ts";
 export {
+  appearsAsLearner,
   type FollowedLog,
   type FutureVoterView,
   futureVoterId,
-  futureVoterStep,
+  isDueForPromotion,
   isFutureVoter,
   isReady,
+  secondsSinceJoining,
 } from "./future-voter.ts";
 export { addedMemberId, clusterIdOf, initialMemberId, type Sha1 } from "./ids.ts";
 export {
@@ -49,6 +51,6 @@ export {
   decodeMember,
   encodeMember,
   formatId,
+  isStarted,
   type Member,
 } from "./member.ts";
-export { type ClusterView, isStarted, type RejoinStep, rejoinStep } from "./rejoin.ts";

@@ -11,6 +11,11 @@ export interface Member {
   readonly clientUrls: readonly string[];
 }
 
+/** Whether the member has published its client URLs, which is the first thing that it does. */
+export function isStarted({ clientUrls }: Pick<Member, "clientUrls">): boolean {
+  return clientUrls.length > 0;
+}
+
 /** IDs are stored in hex without leading zeros. */
 export function formatId(id: bigint): string {
   return id.toString(16);

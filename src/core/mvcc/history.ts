@@ -16,6 +16,21 @@ export interface HistorySlice {
 
 const MOD_REVISION_BYTES = 16;
 
+/**
+ * If a restore skipped this revision, the revision that it bumped the store to. That one has an empty
+ * row, which is no event.
+ */
+export function bumpAfter(backend: Backend, revision: number): number | undefined {
+  let bumped: number | undefined;
+  const from = encodeRevision(revision, 0, false);
+  backend.scan("key", from, undefined, (keys, keyStart, _keyEnd, values, start, rowEnd) => {
+    const main = mainOf(keys, keyStart);
+    if (main > revision && etcdValueEnd(values, start, rowEnd) === start) bumped = main;
+    return false;
+  });
+  return bumped;
+}
+
 /** Reads rows of `key` as events; see `MvccStore.eventsFrom`. */
 export function readHistory(
   backend: Backend,
@@ -39,6 +54,7 @@ export function readHistory(
     }
     lastMain = main;
     const end = etcdValueEnd(values, start, rowEnd);
+    if (end === start) return true;
     const sub = subOf(keys, keyStart);
     const event = isTombstone(keyStart, keyEnd)
       ? tombstone(arena, values, start, end, main, sub)

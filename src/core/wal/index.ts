@@ -49,6 +49,7 @@ export {
   lastValidSnapshot,
   listRecords,
   readLog,
+  readMetadata,
   validSnapshotEntries,
   type WalRecord,
 } from "./reader.ts";

@@ -109,6 +109,26 @@ function readAll(
   }
 }
 
+/** The metadata at the start of the first segment; undefined if that cannot be read. */
+export function readMetadata(disk: Disk, directory: string): Uint8Array | undefined {
+  const [first] = listSegments(disk, directory);
+  if (first === undefined) return undefined;
+  const file = disk.open(`${directory}/${first.name}`, "read");
+  try {
+    const decoder = new SegmentDecoder(file, { crc: 0, isLast: true });
+    for (let record = decoder.next(); record !== undefined; record = decoder.next()) {
+      const { type, bytes, start, end } = record;
+      if (type === RecordType.metadata) return Uint8Array.from(bytes.subarray(start, end));
+    }
+    return undefined;
+  } catch (error) {
+    if (error instanceof WalError) return undefined;
+    throw error;
+  } finally {
+    file.close();
+  }
+}
+
 /** Every record of every segment, in order: for tools. Stops with a `WalError` at damage. */
 export function listRecords(disk: Disk, directory: string): WalRecord[] {
   const records: WalRecord[] = [];

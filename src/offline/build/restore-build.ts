@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
+import { sha1 } from "../../base/sha1.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   EtcdDbError,
@@ -15,6 +16,7 @@ import {
 } from "../../core/etcd-db/index.ts";
 import { encodeMember, type Member } from "../../core/membership/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
+import { restoredClusterId } from "../../core/recovery/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { importRows } from "../../interchange/index.ts";
@@ -24,6 +26,8 @@ import {
   type Founding,
   foundCluster,
   type InitialMember,
+  snapshotRevision,
+  storedHash,
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -62,6 +66,9 @@ export interface RestoreOrder {
   /** Always set for the format "etcdx", where the hash is checked in parallel. */
   readonly skipsHashCheck: boolean;
   readonly bumpRevision: number;
+  readonly keepsHistory?: boolean;
+  /** If set, it and the restored state determine the cluster ID; otherwise the ID is etcd's. */
+  readonly salt?: string | undefined;
 }
 
 /** A step of a restore, for the user. */
@@ -86,7 +93,7 @@ export async function buildRestored(
   { progress, note }: RestoreReport,
 ): Promise<void> {
   const { paths, members, name, token } = order;
-  const founding = foundCluster(members, name, token);
+  let founding = foundCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
   const store = await storeOf(disk, order);
@@ -101,6 +108,7 @@ export async function buildRestored(
     const options = restoreOptions(order, founding);
     const build = order.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
+    founding = withClusterId(founding, file, order);
     tell(file, order, founding, note);
   } finally {
     file.close();
@@ -108,6 +116,20 @@ export async function buildRestored(
   }
   await writeLog(disk, order, founding);
   for (const directory of [paths.snap, paths.member]) disk.syncDirectory(directory);
+}
+
+/** Members that were restored from different states get different IDs, and reject each other. */
+function withClusterId(founding: Founding, file: ByteSource, order: RestoreOrder): Founding {
+  const { salt, bumpRevision, keepsHistory } = order;
+  const state = (): string =>
+    [salt, storedHash(file), snapshotRevision(file), bumpRevision, keepsHistory].join(" ");
+  const { identity } = founding;
+  const clusterId = restoredClusterId(
+    identity.clusterId,
+    salt === undefined ? undefined : state(),
+    sha1,
+  );
+  return { ...founding, identity: { ...identity, clusterId } };
 }
 
 /** The file of the store to restore; undefined for a database. */
@@ -142,13 +164,14 @@ function passesOf({ format, bumpRevision }: RestoreOrder): number {
 }
 
 function restoreOptions(order: RestoreOrder, founding: Founding): RestoreOptions {
-  const { skipsHashCheck, bumpRevision } = order;
+  const { skipsHashCheck, bumpRevision, keepsHistory = false } = order;
   const members = founding.members.map((member) => ({
     id: member.id,
     json: encodeMember(member),
   }));
   const consistentIndex = founding.entries.length;
-  return { createSha256, skipsHashCheck, members, consistentIndex, term: TERM, bumpRevision };
+  const bump = { bumpRevision, keepsHistory };
+  return { createSha256, skipsHashCheck, members, consistentIndex, term: TERM, ...bump };
 }
 
 async function buildGoDatabase(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { randomUUID } from "node:crypto";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { formatId, type Member } from "../../core/membership/index.ts";
 import type { BuildHooks } from "../build/build-beside.ts";
@@ -82,7 +83,9 @@ export async function recover(
       .join(),
     token: `recovered-${formatId(identity?.cluster ?? 0n)}-${index}`,
     advertisePeerUrls: peerUrls,
-    ...{ skipsHashCheck: true, bumpRevision: REVISIONS_AHEAD },
+    ...{ skipsHashCheck: true, bumpRevision: REVISIONS_AHEAD, keepsHistory: true },
+    // Two recoveries of one directory become different histories.
+    salt: randomUUID(),
   };
   checkTargets(disk, restore);
   await restoreSnapshot(disk, restore, await restoredMembers(restore), hooks);

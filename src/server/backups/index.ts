@@ -1,9 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Regular backups. Each member with `--backup-dir` looks whether one is due, and asks the others when
- * they made theirs. Of those that answer, one makes it: a follower, if there is one. It writes a
- * snapshot as `snapshot save` does, reads it back, removes the oldest, and hands the file to the
- * operator's command.
+ * Scheduled backups. Each member with `--backup-dir` asks the others for their last backup, and saves
+ * one when it is due and this member is first in the order. `BackupDirectory` writes, verifies and
+ * deletes the files; `Uploads` runs `--backup-command` for each.
+ *
+ * Invariants: ADR 28. Not here: the order and the retention rules (`core/recovery`), the names and
+ * records of the files (`member`).
  */
+export { BackupDirectory } from "./backup-directory.ts";
+export { BackupStatus } from "./backup-status.ts";
 export { Backups } from "./backups.ts";
-export { LastBackup } from "./last-backup.ts";
+export { Uploads } from "./uploads.ts";

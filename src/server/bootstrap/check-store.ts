@@ -18,8 +18,8 @@ import { DataDirError, type DataPaths, storeError } from "./data-dir.ts";
 /** A store with pages that LMDB cannot have written. */
 export class DamagedStoreError extends DataDirError {}
 
-/** A store's position in the log, and its storage version. */
-export type StoredState = Pick<Backend, "get" | "boundary">;
+/** A store's position in the log, its storage version and its members. */
+export type StoredState = Pick<Backend, "get" | "forEach" | "boundary">;
 
 /**
  * Refuses a damaged store with a `DamagedStoreError`. Returns undefined for a missing or empty one,
@@ -45,7 +45,7 @@ export function checkStore(disk: Disk, paths: DataPaths): StoredState | undefine
 /** A copy of these rows, since the file is closed afterwards. */
 function stateIn(store: LmdbFile): StoredState {
   const rows = openMemoryBackend();
-  for (const table of ["meta", "cluster"] as const) {
+  for (const table of ["meta", "cluster", "members"] as const) {
     store.each(table, (key, value) => {
       rows.put(table, key, value);
       return undefined;

@@ -2,7 +2,7 @@
 /**
  * Opening a data directory: from whatever lies there to a store and a log that fit together.
  *
- * `openMember` founds a cluster, joins one, continues a log, or joins again without its old data. Before that, `installReceivedStore`
+ * `openMember` founds a cluster, joins one, continues a log, or rejoins under a new ID. Before that, `installReceivedStore`
  * finishes the change to a state that a leader has sent, and `takeOverGoDirectory` turns etcd's
  * files into ours.
  *
@@ -16,10 +16,12 @@
  */
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
-export { mark } from "./marks.ts";
+export { localData } from "./local-data.ts";
+export { mark, unmark } from "./marks.ts";
 export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
 export { type Beginning, type OpenedMember, openMember, openReceivedStore } from "./open-member.ts";
+export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
-export type { Rejoining, Standing } from "./rejoin.ts";
+export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { replayEntries } from "./replay-entries.ts";
 export { takeOverGoDirectory } from "./takeover/index.ts";

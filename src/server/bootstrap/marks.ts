@@ -5,9 +5,9 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
+import type { LocalData } from "../../core/recovery/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
-
-const FILE_MODE = 0o600;
 
 /**
  * - `lost-entries`: it has lost entries that it had acknowledged. The cluster would accept it again
@@ -28,31 +28,34 @@ export function isMarked(disk: Disk, paths: DataPaths, name: Mark): boolean {
 /** Durable when this returns. */
 export function mark(disk: Disk, paths: DataPaths, name: Mark, reason: string): void {
   if (isMarked(disk, paths, name)) return;
-  const path = pathOf(paths, name);
-  const unfinished = `${path}.tmp`;
-  const file = disk.open(unfinished, "create", FILE_MODE);
-  try {
-    file.write(new TextEncoder().encode(`${reason}\n`), 0);
-    file.datasyncNow();
-  } finally {
-    file.close();
-  }
-  disk.rename(unfinished, path);
-  disk.syncDirectory(paths.member);
+  writeSmallFile(disk, pathOf(paths, name), `${reason}\n`);
 }
 
-export function refuseMarked(disk: Disk, paths: DataPaths): void {
-  for (const name of marks) {
-    const path = pathOf(paths, name);
-    const size = disk.stat(path)?.size;
-    if (size === undefined) continue;
-    const file = disk.open(path, "read");
-    try {
-      throw new DataDirError(new TextDecoder().decode(file.read(0, size)).trim());
-    } finally {
-      file.close();
-    }
+function textOf(disk: Disk, paths: DataPaths, name: Mark): string | undefined {
+  const path = pathOf(paths, name);
+  return disk.stat(path) && readSmallFile(disk, path).trim();
+}
+
+export function refuseMarked(disk: Disk, paths: DataPaths, names: readonly Mark[] = marks): void {
+  for (const name of names) {
+    const text = textOf(disk, paths, name);
+    if (text !== undefined) throw new DataDirError(text);
   }
+}
+
+export function markRejoining(disk: Disk, paths: DataPaths, clusterId: bigint): void {
+  if (rejoinMarker(disk, paths)?.clusterId === clusterId) return;
+  const text =
+    `this member was about to rejoin cluster ${clusterId.toString(16)} under a new ID: start it with ` +
+    `--rejoin, or empty ${paths.member} and add the member`;
+  writeSmallFile(disk, pathOf(paths, "rejoining"), `${text}\n`);
+}
+
+export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] {
+  const text = textOf(disk, paths, "rejoining");
+  if (text === undefined) return undefined;
+  const id = /^this member was about to rejoin cluster ([0-9a-f]+) /.exec(text)?.[1];
+  return { clusterId: id === undefined ? undefined : BigInt(`0x${id}`) };
 }
 
 /** Durable when this returns. */

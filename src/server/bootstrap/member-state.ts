@@ -71,6 +71,8 @@ export interface FoundingOptions extends StateOptions {
   readonly members: readonly InitialMember[];
   readonly name: string;
   readonly token: string;
+  /** Replaces the ID that follows from the members and the token. */
+  readonly clusterId?: bigint;
 }
 
 /** The identity of a member that joins a running cluster, and the members it knows there. */
@@ -86,11 +88,9 @@ export function foundMember(
   backend: Backend,
   options: FoundingOptions,
 ): MemberState {
-  const { identity, hardState, entries } = foundCluster(
-    options.members,
-    options.name,
-    options.token,
-  );
+  const { members, name, token, clusterId } = options;
+  const { hardState, entries, identity: derived } = foundCluster(members, name, token);
+  const identity = { ...derived, clusterId: clusterId ?? derived.clusterId };
   if (backend.boundary.consistentIndex > 0) throw withoutLog(paths);
   const wal = createLog(disk, paths, identity, { ...options.wal, first: { hardState, entries } });
   const storage = new MemoryStorage();

@@ -17,9 +17,9 @@ import type { Entry } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { encodeMetadata, foundCluster } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
-import { mark } from "./marks.ts";
+import { mark, markRejoining, rejoinMarker, unmark } from "./marks.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
-import type { Rejoining, Standing } from "./rejoin.ts";
+import type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 
 const TIMEOUT_MS = 300_000;
 const PAGE_BYTES = 4096;
@@ -202,19 +202,22 @@ test("a member that has lost entries starts again only without its cluster", asy
 
 const NEW_ID = 7n;
 
-/** A cluster that has a member removed, and is cut off before that one is added again. */
+/** A cluster that removes the old ID, and is cut off before it adds the new one. */
 class Others implements Rejoining {
-  place: Standing = "started";
+  readonly backupDir = undefined;
+  place: "started" | "removed" = "started";
 
-  async standing(): Promise<Standing> {
-    return this.place;
-  }
-
-  async join(): ReturnType<Rejoining["join"]> {
+  async plan(disk: LocalDisk): Promise<StartPlan> {
+    const { state, identity } = disk.inspect();
+    if (state === "intact" && identity?.memberId === NEW_ID) return { kind: "resume" };
+    disk.prepareChange(1n);
     const before = this.place;
-    this.place = before === "started" ? "unknown" : "added";
+    this.place = "removed";
     if (before === "started") throw new Error("cut off");
-    return { identity: { memberId: NEW_ID, clusterId: 1n }, members: [] };
+    return {
+      kind: "join",
+      joining: { identity: { memberId: NEW_ID, clusterId: 1n }, members: [] },
+    };
   }
 }
 
@@ -227,9 +230,10 @@ class LostWorld extends World {
 }
 
 test.each([
-  ["all of its data", () => {}],
+  ["all of its data", false, () => {}],
   [
     "some entries",
+    true,
     (world: World) => {
       world.writeLog();
       mark(world.disk, world.paths, "lost-entries", "the data is too old");
@@ -237,7 +241,7 @@ test.each([
   ],
 ])(
   "a member that has lost %s joins again, and that can be cut short at any moment",
-  async (_, lose) => {
+  async (_, hasOldData, lose) => {
     const folder = tempDir();
     const steps = await crashEverywhere(
       {
@@ -254,7 +258,10 @@ test.each([
         check: once(async (world) => {
           if (world.others.place === "started") await world.rejoin(world.others).catch(() => {});
           expect(await world.rejoin(world.others)).toBe(NEW_ID);
-          // From then on it is like any other member.
+          const previous = dataPaths(join(world.paths.member, "previous"), undefined);
+          expect(Wal.exists(world.disk, previous.wal)).toBe(hasOldData);
+          // A member removes its marker when it serves. From then on it is like any other.
+          unmark(world.disk, world.paths, "rejoining");
           expect(await world.start()).toEqual([0, "", true]);
         }),
       },
@@ -265,16 +272,31 @@ test.each([
   TIMEOUT_MS,
 );
 
-test("a member with its data, or without a place in the cluster, does not join again", async () => {
+const resuming: Rejoining = { backupDir: undefined, plan: async () => ({ kind: "resume" }) };
+
+test("a member resumes despite its rejoin marker, but not with lost entries", async () => {
   const world = new World(join(tempDir(), "w"));
-  const others = new Others();
-  const founder = await world.rejoin({
-    ...others,
-    standing: async () => "unknown",
-    join: others.join,
-  });
-  expect(await world.rejoin(others)).toBe(founder);
+  const id = await world.rejoin(resuming);
+  markRejoining(world.disk, world.paths, 0xc1n);
+  expect(await world.rejoin(resuming)).toBe(id);
+  await expect(world.start()).rejects.toThrow("about to rejoin cluster c1");
   mark(world.disk, world.paths, "lost-entries", "the data is too old");
-  others.place = "unknown";
-  await expect(world.rejoin(others)).rejects.toThrow("the data is too old");
+  await expect(world.rejoin(resuming)).rejects.toThrow("the data is too old");
+});
+
+test("the marker of an earlier release has no cluster ID", async () => {
+  const { disk, paths } = new World(join(tempDir(), "w"));
+  prepareDataDir(disk, paths, silentLogger);
+  mark(disk, paths, "rejoining", "this member was about to join its cluster again as a new one");
+  expect(rejoinMarker(disk, paths)).toEqual({ clusterId: undefined });
+  markRejoining(disk, paths, 0xc1n);
+  expect(rejoinMarker(disk, paths)).toEqual({ clusterId: 0xc1n });
+});
+
+test("other files in the WAL directory stop a rejoin before it changes the cluster", async () => {
+  const world = new LostWorld(join(tempDir(), "w"));
+  const foreign = join(world.paths.wal, "photos");
+  world.disk.makeDirectory(foreign);
+  await expect(world.rejoin(world.others)).rejects.toThrow("not part of a WAL (photos)");
+  expect([world.others.place, world.disk.stat(foreign)?.isDirectory]).toEqual(["started", true]);
 });

@@ -33,8 +33,9 @@ import {
   type StateOptions,
   stateOf,
 } from "./member-state.ts";
+import { removeOrigin } from "./origin-file.ts";
 import { placeReceivedStore } from "./received-store.ts";
-import { mustRejoin, type Rejoining, takeNewPlace } from "./rejoin.ts";
+import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
 
 const CALLER = "bootstrap/open-member.ts";
 /** The name under which a damaged store is kept after it was rebuilt from the log. */
@@ -69,17 +70,30 @@ export async function openMember(
   options: OpenMemberOptions,
 ): Promise<OpenedMember> {
   const { rejoining, isForcedAlone = false } = options;
-  if (!isForcedAlone) {
-    if (rejoining !== undefined && (await mustRejoin(disk, paths, rejoining))) {
-      const joining = await takeNewPlace(disk, paths, rejoining);
-      const beginning: Beginning = { kind: "join", joining: async () => joining };
-      const opened = await begin(disk, paths, { ...options, beginning });
-      unmark(disk, paths, "rejoining");
-      return opened;
-    }
-    refuseMarked(disk, paths);
-  }
+  if (!isForcedAlone && rejoining !== undefined) {
+    const plan = await rejoining.plan(localDisk(disk, paths, rejoining.backupDir));
+    if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
+    // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
+    refuseMarked(disk, paths, ["lost-entries"]);
+  } else if (!isForcedAlone) refuseMarked(disk, paths);
   return Wal.exists(disk, paths.wal) ? reopen(disk, paths, options) : begin(disk, paths, options);
+}
+
+async function beginPlanned(
+  disk: Disk,
+  paths: DataPaths,
+  options: OpenMemberOptions,
+  plan: Exclude<StartPlan, { kind: "resume" }>,
+): Promise<OpenedMember> {
+  if (plan.kind === "bootstrap") {
+    const beginning: Beginning = { kind: "found", founding: async () => plan.founding };
+    return begin(disk, paths, { ...options, beginning });
+  }
+  moveDataAside(disk, paths, options.logger);
+  const beginning: Beginning = { kind: "join", joining: async () => plan.joining };
+  const opened = await begin(disk, paths, { ...options, beginning });
+  unmark(disk, paths, "rejoining");
+  return opened;
 }
 
 async function begin(
@@ -91,6 +105,7 @@ async function begin(
   const applied = checkStore(disk, paths)?.boundary.consistentIndex ?? 0;
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
+  removeOrigin(disk, paths);
   const opened = await withStore(disk, paths, logger, first);
   const { memberId, clusterId } = opened.state.identity;
   const ids = { "local-member-id": memberId.toString(16), "cluster-id": clusterId.toString(16) };
@@ -181,7 +196,8 @@ function namingRescue<T>(paths: DataPaths, consistentIndex: number, action: () =
 async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise<OpenedLog> {
   const { beginning, logger } = options;
   const isBegun = log.start.index > 0 || log.entries.length > 0 || !isEmptyHardState(log.hardState);
-  if (isBegun || beginning.kind === "join") return log;
+  // With --rejoin the initial entries are written together with the log, or come from the leader.
+  if (isBegun || beginning.kind === "join" || options.rejoining !== undefined) return log;
   const { members, name, token } = await beginning.founding();
   const { identity, hardState, entries } = foundCluster(members, name, token);
   if (Buffer.compare(encodeMetadata(identity), log.metadata) !== 0) {

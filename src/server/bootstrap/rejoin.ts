@@ -1,58 +1,89 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A member that has lost its data, or a part of it, becomes a new one. It is marked before it gives up
-// its place in the cluster, so that the next start goes on where this one was cut short.
+// The changes on disk when a member rejoins under a new ID. Each can be repeated after a crash.
 
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { makeDurableDirectory } from "../../base/durable-directory.ts";
+import type { LocalData } from "../../core/recovery/index.ts";
 import { Wal } from "../../core/wal/index.ts";
-import type { DataPaths } from "./data-dir.ts";
-import { isMarked, mark, unmark } from "./marks.ts";
-import type { Joining } from "./member-state.ts";
+import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
+import { localData } from "./local-data.ts";
+import { markRejoining, unmark } from "./marks.ts";
+import type { FoundingOptions, Joining } from "./member-state.ts";
+
+const CALLER = "bootstrap/rejoin.ts";
+const DIRECTORY_MODE = 0o700;
+/** Segments, the next segment in preparation, and the copy that a repair leaves. */
+const WAL_FILE = /^([0-9a-f]{16}-[0-9a-f]{16}\.wal(\.broken)?|\d\.tmp)$/;
+
+/** The member's disk, for whoever negotiates its start with the peers. */
+export interface LocalDisk {
+  inspect(): LocalData;
+  /** Must precede every membership change. Throws if the member could not start afterwards. */
+  prepareChange(clusterId: bigint): void;
+}
+
+export type StartPlan =
+  | { readonly kind: "resume" }
+  | { readonly kind: "bootstrap"; readonly founding: FoundingOptions }
+  | { readonly kind: "join"; readonly joining: Joining };
+
+/** Decides with the peers how a member with `--rejoin` starts; waits for as long as that takes. */
+export interface Rejoining {
+  readonly backupDir: string | undefined;
+  plan(disk: LocalDisk): Promise<StartPlan>;
+}
+
+export function localDisk(disk: Disk, paths: DataPaths, backupDir?: string): LocalDisk {
+  return {
+    inspect: () => localData(disk, paths, backupDir),
+    prepareChange: (clusterId) => {
+      checkWalDirectory(disk, paths);
+      markRejoining(disk, paths, clusterId);
+    },
+  };
+}
+
+function checkWalDirectory(disk: Disk, { wal }: DataPaths): void {
+  const hasLog = Wal.exists(disk, wal);
+  const foreign = disk.list(wal).filter((name) => !hasLog || !WAL_FILE.test(name));
+  if (foreign.length === 0) return;
+  throw new DataDirError(
+    `cannot rejoin: ${wal} contains files that are not part of a WAL ` +
+      `(${foreign.slice(0, 3).join(", ")}); move them away, or set --wal-dir to a new directory`,
+  );
+}
 
 /**
- * How the others know the member at this one's addresses: `added` has never started, `started` has
- * taken part. It is `unknown` also while they found the cluster, or do not answer.
+ * Moves the store and the WAL to `member/previous`, which is a data directory itself, in place of the
+ * generation before. A WAL outside the member directory may be on another volume, and is renamed there.
  */
-export type Standing = "unknown" | "added" | "started";
-
-/** What a member without its data asks of the others. */
-export interface Rejoining {
-  standing(): Promise<Standing>;
-  /** Gives up the place that it had, and gets a new one. */
-  join(): Promise<Joining>;
-}
-
-/** Whether this member has to take a new place, since its data does not fit the one that it has. */
-export async function mustRejoin(
-  disk: Disk,
-  paths: DataPaths,
-  rejoining: Rejoining,
-): Promise<boolean> {
-  if (isMarked(disk, paths, "rejoining")) return true;
-  const hasLog = Wal.exists(disk, paths.wal);
-  if (hasLog && !isMarked(disk, paths, "lost-entries")) return false;
-  const standing = await rejoining.standing();
-  return standing === "started" || (standing === "added" && !hasLog);
-}
-
-/** Takes a new place, then deletes what belongs to the old one: the cluster goes on without it. */
-export async function takeNewPlace(
-  disk: Disk,
-  paths: DataPaths,
-  rejoining: Rejoining,
-): Promise<Joining> {
-  const text =
-    "this member was about to join its cluster again as a new one: start it with --rejoin, or empty " +
-    `${paths.member} and add the member`;
-  mark(disk, paths, "rejoining", text);
-  const joining = await rejoining.join();
-  // A start that is to go on here looks for states to install, and for the log that they belong to.
-  for (const directory of [paths.snap, paths.wal]) {
-    const names = disk.list(directory);
-    for (const name of names) disk.removeTree(join(directory, name));
-    if (names.length > 0) disk.syncDirectory(directory);
+export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): void {
+  const previous = join(paths.member, "previous");
+  const staging = dataPaths(`${previous}.tmp`, undefined);
+  const move = (from: string, to: string): void => {
+    disk.removeTree(to);
+    disk.syncDirectory(from);
+    disk.rename(from, to);
+    for (const path of [to, from]) disk.syncDirectory(dirname(path));
+  };
+  if (Wal.exists(disk, paths.wal)) {
+    makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
+    // The WAL goes first: without it, no start can use the old ID again.
+    move(paths.wal, dirname(paths.wal) === paths.member ? staging.wal : `${paths.wal}.previous`);
   }
   unmark(disk, paths, "lost-entries");
-  return joining;
+  const isHalfMoved = disk.stat(staging.member) !== undefined && !disk.stat(staging.snap);
+  // The empty store of an interrupted start must not replace the previous generation.
+  if (isHalfMoved || localData(disk, paths, undefined).state !== "empty") {
+    makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
+    move(paths.snap, staging.snap);
+    makeDurableDirectory(disk, paths.snap, DIRECTORY_MODE);
+  }
+  if (disk.stat(staging.data) === undefined) return;
+  move(staging.data, previous);
+  const text = "moved the old data aside; it can be deleted once this member is healthy";
+  logger.log("warn", CALLER, text, { path: previous });
 }

@@ -5,6 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { MemberUrl, TlsConfig } from "../config/index.ts";
 import { ConnectionGate } from "./connection-gate.ts";
 import type { ConnectionLimit } from "./connection-limit.ts";
+import { startingProbes } from "./early-response.ts";
 import { PortGroup } from "./port-group.ts";
 
 /** Where clients reach a member. */
@@ -54,6 +55,11 @@ export class ClientPorts {
   /** When the certificates end that the ports show, in Unix milliseconds. */
   get certificateEnds(): readonly (readonly [string, number])[] {
     return this.#groups[0]?.certificateEnds ?? [];
+  }
+
+  /** Until `serve`, `/readyz` fails with this reason and `/livez` succeeds. */
+  reportWaiting(reason: string): void {
+    for (const gate of this.#gates) gate.respondEarly(startingProbes(reason));
   }
 
   serve(by: Acceptor): void {

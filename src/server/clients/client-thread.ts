@@ -77,6 +77,8 @@ function take(message: ToThread): void {
       return passed?.takePages(message.call, message.pages);
     case "http":
       return endpoints.answered(message.answer);
+    case "waiting":
+      return ports.reportWaiting(message.reason);
     case "limitStreams":
       return front?.grpc.limitStreams(message.streamsMax);
     case "alive":

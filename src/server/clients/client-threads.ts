@@ -95,6 +95,10 @@ export class ClientThreads {
     this.#alive.unref();
   }
 
+  reportWaiting(reason: string): void {
+    this.#tell({ kind: "waiting", reason });
+  }
+
   limitStreams(streamsMax: number): void {
     this.#tell({ kind: "limitStreams", streamsMax });
   }

@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import type { ConnectionLimit } from "./connection-limit.ts";
+import { type EarlyResponder, respondEarly } from "./early-response.ts";
 
 /** Connections that may wait for the member to be ready; a further one is closed. */
 const WAITING_SOCKETS_MAX = 1024;
@@ -16,7 +17,9 @@ const WAITING_MS_MAX = 120_000;
  * while it starts, and hands them on when it is open.
  */
 export class ConnectionGate {
-  #waiting = new Set<Socket>();
+  /** Each with the function that stops looking at its first bytes, once that has begun. */
+  #waiting = new Map<Socket, (() => void) | undefined>();
+  #responder: EarlyResponder | undefined;
   #accept: ((socket: Socket) => void) | undefined;
   readonly #limit: ConnectionLimit | undefined;
   #open = 0;
@@ -41,7 +44,7 @@ export class ConnectionGate {
       socket.destroy();
       return;
     }
-    this.#waiting.add(socket);
+    this.#waiting.set(socket, undefined);
     const timer = setTimeout(() => {
       if (this.#waiting.has(socket)) socket.destroy();
     }, WAITING_MS_MAX);
@@ -52,6 +55,19 @@ export class ConnectionGate {
     });
     // Without a listener a broken connection would end the process.
     socket.on("error", () => socket.destroy());
+    if (this.#responder !== undefined) this.#inspect(socket);
+  }
+
+  /** Until the gate opens, responds to the requests that `responder` knows. */
+  respondEarly(responder: EarlyResponder): void {
+    this.#responder = responder;
+    for (const [socket, stop] of this.#waiting) if (stop === undefined) this.#inspect(socket);
+  }
+
+  #inspect(socket: Socket): void {
+    const responder: EarlyResponder = (target) => this.#responder?.(target);
+    const stop = respondEarly(socket, responder, () => this.#waiting.delete(socket));
+    this.#waiting.set(socket, stop);
   }
 
   #count(socket: Socket, limit: ConnectionLimit): boolean {
@@ -73,8 +89,13 @@ export class ConnectionGate {
   open(accept: (socket: Socket) => void): void {
     this.#accept = accept;
     const waiting = this.#waiting;
-    this.#waiting = new Set();
-    for (const socket of waiting) pass(socket, accept);
+    this.#waiting = new Map();
+    for (const [socket, stop] of waiting) {
+      stop?.();
+      // Its end was read along with the first bytes, and the new owner would wait for it.
+      if (socket.readableEnded) socket.destroy();
+      else pass(socket, accept);
+    }
   }
 }
 

@@ -30,6 +30,7 @@ export type ToThread =
     }
   | { readonly kind: "pages"; readonly call: number; readonly pages: readonly Uint8Array[] }
   | { readonly kind: "http"; readonly answer: HttpAnswer }
+  | { readonly kind: "waiting"; readonly reason: string }
   | { readonly kind: "limitStreams"; readonly streamsMax: number }
   /** Sent while the member's thread works: it is silent if none comes. */
   | { readonly kind: "alive" }

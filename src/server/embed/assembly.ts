@@ -56,7 +56,10 @@ export function assemble(
     certificateEnds,
   });
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
-  metrics.collect("etcdx_last_backup_seconds", () => base.lastBackup.known / 1000);
+  const { backupStatus } = base;
+  metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
+  metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
+  metrics.collect("etcdx_backup_failures_total", () => backupStatus.failures);
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
   const loopDelay = new EventLoopDelay(clock);

@@ -2,7 +2,7 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Backend } from "../../core/backend/index.ts";
-import { LastBackup } from "../backups/index.ts";
+import { BackupStatus } from "../backups/index.ts";
 import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
@@ -59,7 +59,7 @@ export interface MemberBase extends Opened {
   readonly load: SharedLoad;
   readonly hashes: HashJobs;
   readonly renewals: LeaseRenewals;
-  readonly lastBackup: LastBackup;
+  readonly backupStatus: BackupStatus;
   readonly exportStore: ReturnType<typeof storeExporter>;
   readonly requestTimes: RequestTimes;
   readonly maintenanceTimes: MaintenanceTimes;
@@ -116,7 +116,7 @@ export function buildBase(opened: Opened): MemberBase {
     load: SharedLoad.create(memory.heldBytesMax),
     hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
-    lastBackup: new LastBackup(),
+    backupStatus: new BackupStatus(),
     exportStore: timedExports(metrics, clock, storeExporter(paths, member)),
     requestTimes: requests,
     maintenanceTimes: times,

@@ -248,7 +248,13 @@ function unaryMethods(
     logger,
     times: base.maintenanceTimes,
     hashes: base.hashes,
-    transferLeader: (target) => replica.transferLeader(target, config.requestTimeoutMs),
+    transferLeader: async (target) => {
+      // A new voter is promoted as soon as it has caught up.
+      const votes = (): boolean => !membership.isLearner(target);
+      const { requestTimeoutMs } = config;
+      if (!votes() && !(await replica.until(votes, requestTimeoutMs))) return false;
+      return replica.transferLeader(target, requestTimeoutMs);
+    },
   });
   const members = () => membership.members();
   const cluster = new ClusterService({ replica, members, changes, logger });

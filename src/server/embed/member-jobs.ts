@@ -5,11 +5,7 @@ import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Cancel } from "../../base/contracts/timers.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
-import { createSha256 } from "../../platform/sha256.ts";
-import { runInShell } from "../../platform/shell.ts";
-import { Backups } from "../backups/index.ts";
 import { mark } from "../bootstrap/index.ts";
-import type { BackupConfig } from "../config/index.ts";
 import {
   AutoCompaction,
   ClusterVersionMonitor,
@@ -24,9 +20,10 @@ import {
   SpaceWatch,
   StorageVersionMonitor,
 } from "../jobs/index.ts";
-import { fetchLastBackup, fetchVersions } from "../peers/index.ts";
+import { fetchVersions } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
+import { buildBackups } from "./backups.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
@@ -107,7 +104,6 @@ function futureVotersOf({ member, peers, state, clock, timers, logger }: Assembl
       log: member.loop.followedLog(id),
     }),
     promote: (id) => changes.promoteCaughtUp(id),
-    remove: (id) => changes.remove(id),
     clock,
     timers,
     logger,
@@ -178,46 +174,27 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
     cleanup.add(() => space.stop());
   }
   if (config.backups !== undefined) {
-    const backups = backupsOf(assembly, config.backups);
+    const backups = buildBackups(assembly, config.backups);
     cleanup.add(() => backups.stop());
+    backups.start();
   }
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
 }
 
-function backupsOf(assembly: Assembly, config: BackupConfig): Backups {
-  const { client, state, peers, member, disk, clock, timers, logger } = assembly;
-  const { memberId } = state.identity;
-  const others = async () => {
-    const answers = state.membership.members().map(async ({ id }) => {
-      const urls = id === memberId ? [] : peers.links.transport.urlsOf(id);
-      return { id, lastMs: await fetchLastBackup(client, urls) };
-    });
-    const all = await Promise.all(answers);
-    return all.flatMap(({ id, lastMs }) => (lastMs === undefined ? [] : [{ id, lastMs }]));
-  };
-  return new Backups({
-    config,
-    last: assembly.lastBackup,
-    memberId,
-    leader: () => member.loop.status().leader,
-    others,
-    open: () => assembly.exportStore("database"),
-    digest: createSha256,
-    carry: (command, path) => runInShell(command, { BACKUP: path }),
-    disk,
-    clock,
-    timers,
-    logger,
-  });
-}
-
-function spaceWatch({ engines, member, paths, timers, logger }: Assembly): SpaceWatch {
+function spaceWatch({ engines, member, state, paths, timers, logger }: Assembly): SpaceWatch {
+  // A member that was removed, or has another ID now, cannot disarm its alarm any more.
+  const ownOrOrphaned = (): bigint[] =>
+    member.noSpace.raisedBy.filter(
+      (id) => id === state.identity.memberId || (id !== 0n && !state.membership.member(id)),
+    );
   return new SpaceWatch({
     quota: () => engines.quota.space,
     disk: () => diskSpace(paths.member),
-    hasAlarm: () => member.noSpace.isActive,
-    disarm: () => member.noSpace.disarm(),
+    hasAlarm: () => ownOrOrphaned().length > 0,
+    disarm: () => {
+      for (const id of ownOrOrphaned()) member.noSpace.disarm(id);
+    },
     largestFolders: () => largestFolders(engines.store, timers),
     timers,
     logger,

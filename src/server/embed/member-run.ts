@@ -9,10 +9,12 @@ import {
   type DataPaths,
   dataPaths,
   installReceivedStore,
+  localData,
   type OpenedMember,
   openMember,
   prepareDataDir,
   takeOverGoDirectory,
+  unmark,
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
@@ -56,6 +58,7 @@ export class MemberRun {
   readonly #ports: Ports;
   readonly #traces: TraceSources | undefined;
   readonly #end = Promise.withResolvers<RunEnd>();
+  readonly #rejoining: PeerRejoining | undefined;
   #assembly: Assembly | undefined;
   #stopCompaction: (() => void) | undefined;
   #isLeaving = false;
@@ -66,6 +69,9 @@ export class MemberRun {
     this.#logger = this.#traces?.events.listenTo(logger) ?? logger;
     this.#platform = platform;
     this.#ports = ports;
+    const waiting = (reason: string): void => ports.reportWaiting(reason);
+    const parts = { ...platform, client: ports.client, config, logger: this.#logger, waiting };
+    this.#rejoining = config.rejoin ? new PeerRejoining(parts) : undefined;
   }
 
   /** Resolves when the run has ended by itself. */
@@ -115,6 +121,7 @@ export class MemberRun {
     const ended = await Promise.race([joined, this.#end.promise]);
     if (ended?.kind === "failed") throw ended.error;
     if (ended !== undefined) return;
+    unmark(this.#platform.disk, paths, "rejoining");
     startJobs(assembly, this.#cleanup);
     this.#stopCompaction = startCompaction(assembly);
     this.#cleanup.add(() => this.#stopCompaction?.());
@@ -175,6 +182,11 @@ export class MemberRun {
     if (lock.warning !== undefined) {
       logger.log("warn", CALLER, "data directory is not locked", { warning: lock.warning });
     }
+    const state = this.#rejoining?.state;
+    if (state !== undefined) {
+      this.#ports.peers.respondEarly((target) => state.respond(target));
+      this.#ports.reportWaiting("opening the data directory and contacting the peers");
+    }
     installReceivedStore(disk, paths, logger);
     await takeOverGoDirectory(disk, paths, {
       clock,
@@ -185,7 +197,7 @@ export class MemberRun {
     const opened = await openMember(disk, paths, {
       beginning: beginningOf(this.#ports.client, this.#config, logger),
       isForcedAlone: this.#config.forceNewCluster,
-      rejoining: this.#config.rejoin ? this.#rejoining() : undefined,
+      rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,
       wal,
@@ -195,12 +207,6 @@ export class MemberRun {
     return opened;
   }
 
-  #rejoining(): PeerRejoining {
-    const { clock, timers } = this.#platform;
-    const client = this.#ports.client;
-    return new PeerRejoining({ client, config: this.#config, clock, timers, logger: this.#logger });
-  }
-
   /**
    * Ends the run after a while: the others may have to learn of the removal from this member, and
    * the client that requested it still gets an answer.
@@ -208,8 +214,21 @@ export class MemberRun {
   #leave(): void {
     if (this.#isLeaving) return;
     this.#isLeaving = true;
-    const end = (): void => this.#end.resolve({ kind: "removed" });
+    const end = (): void => {
+      this.#endAfterRemoval().then(this.#end.resolve, (error: Error) => this.#fail(error));
+    };
     this.#cleanup.add(this.#platform.timers.after(LEAVE_MS, end));
+  }
+
+  /** A member that was replaced rather than removed fails, so that its supervisor restarts it. */
+  async #endAfterRemoval(): Promise<RunEnd> {
+    const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
+    const local = this.#rejoining && localData(this.#platform.disk, paths, undefined);
+    if (local === undefined) return { kind: "removed" };
+    if (local.marker !== undefined || (await this.#rejoining?.isReplaced(local))) {
+      throw new Error("the ID in this data directory was replaced; restart the member to rejoin");
+    }
+    return { kind: "removed" };
   }
 
   /** Closes all connections at once: nothing may be acknowledged that is not on the disk. */

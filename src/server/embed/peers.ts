@@ -13,6 +13,7 @@ import {
 } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import { promotions } from "./metrics/rare-metrics.ts";
+import { memberOrigin } from "./origin.ts";
 
 /** Everything between this member and the others. */
 export interface Peers {
@@ -26,10 +27,11 @@ export interface Peers {
 
 export function buildPeers(base: MemberBase, health: HealthSource, access: Access): Peers {
   const { config, client, state, member, clock, timers, logger, metrics, renewals, hashes } = base;
-  const { lastBackup } = base;
+  const { backupStatus } = base;
   const { loop } = member;
   const { membership, known } = state;
-  const own = { ...state.identity, peerUrls: config.advertisePeerUrls.map(({ text }) => text) };
+  const peerUrls = config.advertisePeerUrls.map(({ text }) => text);
+  const own = { ...state.identity, peerUrls, origin: memberOrigin(base) };
   const observer = peerMetrics(metrics, own.memberId, clock);
   const { removed } = base;
   const links = new PeerLinks({
@@ -79,7 +81,10 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     hashes,
     changes,
     access,
-    lastBackupMs: () => (lastBackup.isKept ? lastBackup.own : undefined),
+    lastBackup: () =>
+      backupStatus.isEnabled
+        ? { lastMs: backupStatus.ownMs, isFailing: backupStatus.isFailing }
+        : undefined,
     clock,
     logger,
   });
@@ -99,6 +104,7 @@ function memberChanges(
     members: () => state.membership.members(),
     isStrict: config.strictReconfigCheck,
     addsAsLearner: config.addsAsLearner,
+    learnersMax: config.maxLearners,
     checksLearnersAsVoters: config.isCalledEtcd,
     clock,
     logger,

@@ -132,6 +132,12 @@ export class Ports {
     return threads === undefined ? ends : ends.set("client", threads);
   }
 
+  /** Reports on `/readyz` why clients are not served yet. */
+  reportWaiting(reason: string): void {
+    this.#clients.reportWaiting(reason);
+    this.#threads?.reportWaiting(reason);
+  }
+
   serveClients(served: ClientServer): void {
     this.#clients.serve(served);
     this.#threads?.serve(served);

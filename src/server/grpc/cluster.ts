@@ -17,7 +17,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
-import type { Member } from "../../core/membership/index.ts";
+import { appearsAsLearner, type Member } from "../../core/membership/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { ReplicaHandle } from "../replica/index.ts";
 import { tokenOf } from "./access.ts";
@@ -124,6 +124,6 @@ function apiMember(member: Member): Init<ApiMember> {
     name: member.name,
     peerURLs: [...member.peerUrls],
     clientURLs: [...member.clientUrls],
-    isLearner: member.isLearner,
+    isLearner: appearsAsLearner(member),
   };
 }

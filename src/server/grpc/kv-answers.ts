@@ -40,6 +40,7 @@ import { LongRange } from "./long-range.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
 import { HeaderWriter } from "./response-header.ts";
 import { refuse } from "./service.ts";
+import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
 import type { ReadType, SlowRequests } from "./slow-requests.ts";
 import type { RequestTimes } from "./time-spent.ts";
 
@@ -103,7 +104,8 @@ export class KvAnswers {
 
   /** Reads the state and answers: one key at once, a range in as many turns as needed. */
   range(call: UnaryCall, request: RangeRequest, times: RequestTimes, requestBytes: number): void {
-    const refusal = this.#access.range(call, request);
+    const refusal =
+      this.#access.range(call, request) ?? skippedInRange(this.#replica.store, request);
     if (refusal !== undefined) return refuse(call, refusal);
     if (request.rangeEnd.length > 0) {
       const lists = isWholeRange(request) ? this.#lists : undefined;
@@ -189,7 +191,7 @@ export class KvAnswers {
 
   /** Runs a read-only transaction on the state and answers. */
   readTxn(call: UnaryCall, request: TxnRequest, times: RequestTimes, requestBytes: number): void {
-    const refusal = this.#access.txn(call, request);
+    const refusal = this.#access.txn(call, request) ?? skippedInTxn(this.#replica.store, request);
     if (refusal !== undefined) return refuse(call, refusal);
     if (readsManyKeys(request)) {
       return this.#manyReads(call, request, times, requestBytes);

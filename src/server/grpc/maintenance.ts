@@ -21,7 +21,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { AlarmSet } from "../../core/alarm/index.ts";
-import type { ClusterMembership } from "../../core/membership/index.ts";
+import { appearsAsLearner, type ClusterMembership } from "../../core/membership/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { ReplicaHandle } from "../replica/index.ts";
 import type { Access } from "./access.ts";
@@ -97,7 +97,10 @@ export class MaintenanceService {
         ...alarms.list().map(describeAlarm),
       ],
       dbSizeInUse: storage.sizeInUseBytes(),
-      isLearner: membership.isLearner(replica.memberId),
+      isLearner: appearsAsLearner({
+        id: replica.memberId,
+        isLearner: membership.isLearner(replica.memberId),
+      }),
       storageVersion: storage.storageVersion(),
       dbSizeQuota: storage.quotaBytes,
       downgradeInfo: membership.downgrade,
@@ -143,7 +146,8 @@ export class MaintenanceService {
     const { targetID } = MoveLeaderRequest.decode(message);
     const { replica, membership } = this.#options;
     if (!replica.status().isLeader) return refuse(call, rpcErrors.notLeader);
-    if (membership.member(targetID)?.isLearner !== false) {
+    const target = membership.member(targetID);
+    if (target === undefined || appearsAsLearner(target)) {
       return refuse(call, rpcErrors.badLeaderTransferee);
     }
     if (targetID === replica.memberId) {

@@ -37,12 +37,15 @@ function changesOf(others: readonly State[], addsAsLearner = false, isEtcd = fal
       propose: ({ request }, { applied }) => {
         const change = request.kind === "memberChange" ? request.change : undefined;
         if (change?.kind === "add") members.push({ ...change.member, clientUrls: [] });
+        const at = members.findIndex(({ id }) => change?.kind === "promote" && id === change.id);
+        if (at >= 0) members[at] = { ...(members[at] as Member), isLearner: false };
         applied({ kind: "members", members });
       },
     },
     members: () => members,
     isStrict: true,
     addsAsLearner,
+    learnersMax: 1,
     checksLearnersAsVoters: isEtcd,
     isAuthEnabled: () => false,
     readsLinearizably: async () => false,
@@ -93,6 +96,24 @@ test("new voters join as learners, one after the other, also while a member is g
   const members = outcome.kind === "members" ? outcome.members : [];
   expect(members.find(({ id }) => id === outcome.id)).toMatchObject({ isLearner: true, name: "" });
   expect(await changes.add(["http://127.0.0.1:10"], false)).toMatchObject({ error: unhealthy });
+});
+
+test.each([
+  ["a voter after a learner", [true, false], [true, false]],
+  ["a voter after a voter", [false, false], [true, false]],
+  ["a learner after a voter", [false, true], [false, true]],
+])("--max-learners does not prevent adding %s", async (_, asLearner, stored) => {
+  const changes = changesOf(["healthy", "healthy"], true);
+  await changes.add(["http://127.0.0.1:9"], asLearner[0] === true);
+  const outcome = await changes.add(["http://127.0.0.1:10"], asLearner[1] === true);
+  const members = outcome.kind === "members" ? outcome.members : [];
+  expect(members.slice(3).map(({ isLearner }) => isLearner)).toEqual(stored);
+});
+
+test("a single member does not take a second new voter before the first has started", async () => {
+  const changes = changesOf([], true);
+  await changes.add(["http://127.0.0.1:9"], false);
+  expect(await changes.add(["http://127.0.0.1:10"], false)).toMatchObject({ error: tooFew });
 });
 
 test.each<[readonly State[], boolean]>([

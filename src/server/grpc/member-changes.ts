@@ -8,6 +8,7 @@ import { sha1 } from "../../base/sha1.ts";
 import { parseMemberUrls } from "../../cluster-urls/index.ts";
 import {
   addedMemberId,
+  appearsAsLearner,
   changedId,
   type FollowedLog,
   futureVoterId,
@@ -50,6 +51,7 @@ export interface MemberChangesDependencies {
   readonly isStrict: boolean;
   /** Whether a new voter joins as a learner, and gets its vote when it has caught up. */
   readonly addsAsLearner: boolean;
+  readonly learnersMax: number;
   /** Whether adding a learner needs as many healthy voters as adding a voter, as in etcd. */
   readonly checksLearnersAsVoters: boolean;
   readonly clock: Clock;
@@ -83,16 +85,25 @@ export class MemberChanges {
   ): Promise<MembersOutcome & { readonly id?: bigint }> {
     const urls = parseMemberUrls(peerURLs);
     if (!urls.ok || urls.urls.length === 0) return refused(rpcErrors.memberBadURLs);
-    const isFuture = !isLearner && this.#dependencies.addsAsLearner;
+    const { addsAsLearner, learnersMax, members } = this.#dependencies;
+    const learners = members().filter((member) => member.isLearner);
+    const isFull = learners.length >= learnersMax;
+    // All members apply --max-learners to future voters too, but callers must not notice that.
+    const isFuture = !isLearner && addsAsLearner && !isFull;
+    const displaced = isLearner && isFull ? learners.find(isFutureVoter) : undefined;
     const joinsAsLearner = isLearner || isFuture;
-    const error =
-      isFuture && this.#isSomeoneJoining ? rpcErrors.unhealthy : this.#checkAdding(joinsAsLearner);
+    const error = this.#checkAdding(joinsAsLearner && displaced === undefined);
     const peerUrls = urls.urls.map(({ text }) => text);
     const nowSeconds = Math.floor(this.#dependencies.clock.unixMs() / 1000);
     const id = (isFuture ? futureVoterId : addedMemberId)(peerUrls, nowSeconds, sha1);
     if (error !== undefined) return this.#reject("add", id, error);
     const member = { id, peerUrls, name: "", clientUrls: [], isLearner: joinsAsLearner };
-    return { ...(await this.#propose({ kind: "add", member })), id };
+    if (displaced !== undefined) await this.#propose({ kind: "promote", id: displaced.id });
+    const outcome = await this.#propose({ kind: "add", member });
+    // A concurrent request has taken the last place for a learner.
+    const isLate = outcome.kind === "refused" && outcome.error === rpcErrors.tooManyLearners;
+    const isFullNow = members().filter((each) => each.isLearner).length >= learnersMax;
+    return isFuture && isLate && isFullNow ? this.add(peerURLs, false) : { ...outcome, id };
   }
 
   async remove(id: bigint): Promise<MembersOutcome> {
@@ -229,14 +240,16 @@ export class MemberChanges {
     );
   }
 
-  /** New voters join one after the other; the others get the error on which programs try again. */
-  get #isSomeoneJoining(): boolean {
-    return this.#dependencies.members().some(isFutureVoter);
+  #checkAdding(isLearner: boolean): RpcError | undefined {
+    const error = this.#checkAddingTo(this.#voters(), isLearner);
+    if (error !== undefined || isLearner) return error;
+    // The quorum must hold both before and after the future voters are promoted.
+    const all = this.#dependencies.members().filter((member) => !appearsAsLearner(member));
+    return this.#checkAddingTo(all, false);
   }
 
-  #checkAdding(isLearner: boolean): RpcError | undefined {
+  #checkAddingTo(voters: readonly Member[], isLearner: boolean): RpcError | undefined {
     const { isStrict, checksLearnersAsVoters } = this.#dependencies;
-    const voters = this.#voters();
     // A cluster of one may grow: the second member cannot have started before it is added.
     if (!isStrict || (voters.length === 1 && startedOf(voters) === 1)) return undefined;
     const quorumAfter = majorityOf(voters.length + 1);

@@ -114,6 +114,7 @@ class RangeStream implements SingleRequest {
     if (!this.#mayRead(request)) return;
     const { store } = this.#options.replica;
     const { key, rangeEnd, revision, keysOnly } = request;
+    if (store.bumpAfter(revision) !== undefined) return this.#fail(rpcErrors.compacted);
     const reader = store.reader(key, rangeEnd, { revision, keysOnly, holds: false });
     if (reader === "compacted") return this.#fail(rpcErrors.compacted);
     if (reader === "future") return this.#fail(rpcErrors.futureRev);

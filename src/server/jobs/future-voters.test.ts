@@ -9,7 +9,7 @@ const HOUR_MS = 3_600_000;
 const LAGS = { match: 0, last: 100 };
 const FOLLOWS = { match: 100, last: 100 };
 const id = 0xaccede0000000001n;
-const learner = { id, peerUrls: [], clientUrls: [], name: "", isLearner: true };
+const learner = { id, peerUrls: [], clientUrls: ["u"], name: "n", isLearner: true };
 
 /** A member beside a future voter and a learner; the test triggers its checks. */
 class Bench {
@@ -23,7 +23,6 @@ class Bench {
     members: () => this.members,
     view: () => ({ isReached: this.isReached, log: this.log }),
     promote: (changed) => this.#change("promote", changed),
-    remove: (changed) => this.#change("remove", changed),
     clock: { monotonicMs: () => this.nowMs, unixMs: () => this.nowMs },
     timers: { after: () => () => {}, every: () => () => {}, soon: () => () => {} },
     logger: silentLogger,
@@ -65,14 +64,10 @@ test("a member that does not lead asks the leader, which may not promote by itse
   expect(await bench.checkAt(3000)).toBe(1);
 });
 
-test("an address where nobody starts goes after an hour, counted anew for the next one", async () => {
+test("a new voter that starts a day late is promoted", async () => {
   const bench = new Bench();
   await bench.checkAt(0);
-  expect(await bench.checkAt(HOUR_MS - 1)).toBe(0);
-  await bench.checkAt(HOUR_MS);
-  expect(bench.changes).toEqual(["remove accede0000000001"]);
-  bench.members = [];
-  await bench.checkAt(HOUR_MS);
-  bench.members = [learner];
-  expect(await bench.checkAt(HOUR_MS + 1)).toBe(1);
+  expect(await bench.checkAt(24 * HOUR_MS)).toBe(0);
+  Object.assign(bench, { isReached: true, log: FOLLOWS });
+  expect(await bench.checkAt(25 * HOUR_MS)).toBe(1);
 });

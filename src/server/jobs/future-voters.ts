@@ -7,7 +7,7 @@ import { errorText } from "../../base/error-text.ts";
 import {
   type FutureVoterView,
   formatId,
-  futureVoterStep,
+  isDueForPromotion,
   isFutureVoter,
   type Member,
 } from "../../core/membership/index.ts";
@@ -24,18 +24,16 @@ interface Outcome {
 
 export interface FutureVotersOptions {
   readonly members: () => readonly Member[];
-  readonly view: (id: bigint) => Omit<FutureVoterView, "knownMs">;
+  readonly view: (id: bigint) => FutureVoterView;
   readonly promote: (id: bigint) => Promise<Outcome>;
-  readonly remove: (id: bigint) => Promise<Outcome>;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
 
 /**
- * Gives new voters their vote when they have caught up, and removes those that nobody starts. The
- * leader does so. The others try later, since the leader may be an etcd, which does not do it by
- * itself.
+ * Promotes new voters when they have caught up. The leader does so. The others try now and then, since
+ * the leader may be an etcd, which does not.
  */
 export class FutureVoters {
   readonly #options: FutureVotersOptions;
@@ -72,24 +70,18 @@ export class FutureVoters {
   }
 
   async #follow(member: Member, nowMs: number): Promise<void> {
-    const { view, promote, remove, logger } = this.#options;
+    const { view, promote, logger } = this.#options;
     const { id, peerUrls } = member;
     const sinceMs = this.#knownSinceMs.get(id) ?? nowMs;
     this.#knownSinceMs.set(id, sinceMs);
-    const seen = { ...view(id), knownMs: nowMs - sinceMs };
-    const step = futureVoterStep(member, seen);
-    const isEarly = seen.log === undefined && seen.knownMs < PAUSE_MS;
-    if (step === undefined || isEarly || nowMs < this.#pausedUntilMs) return;
-    const outcome = await (step === "promote" ? promote(id) : remove(id));
-    if (outcome.kind === "refused") {
+    const seen = view(id);
+    const isEarly = seen.log === undefined && nowMs - sinceMs < PAUSE_MS;
+    if (!isDueForPromotion(member, seen) || isEarly || nowMs < this.#pausedUntilMs) return;
+    if ((await promote(id)).kind === "refused") {
       this.#pausedUntilMs = nowMs + PAUSE_MS;
       return;
     }
     const fields = { "member-id": formatId(id), "peer-urls": peerUrls };
-    const [level, text] =
-      step === "promote"
-        ? (["info", "a new member has caught up and votes"] as const)
-        : (["warn", "removed a new member that nobody has started; add it again"] as const);
-    logger.log(level, CALLER, text, fields);
+    logger.log("info", CALLER, "a new member has caught up and votes", fields);
   }
 }

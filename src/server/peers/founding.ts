@@ -74,7 +74,7 @@ async function withSrvMembers(config: ServerConfig, logger: Logger): Promise<Ser
 }
 
 /** The configuration with the members that discovery has found, if it is used. */
-async function discovered(config: ServerConfig, logger: Logger): Promise<ServerConfig> {
+export async function discovered(config: ServerConfig, logger: Logger): Promise<ServerConfig> {
   const { discovery, name, advertisePeerUrls } = config;
   if (discovery === undefined || discovery.kind === "dns") return withSrvMembers(config, logger);
   const peerUrls = advertisePeerUrls.map(({ text }) => text);
@@ -111,15 +111,15 @@ export async function foundingMembers(
   return members;
 }
 
-/** The other members that the configuration names, or discovery by DNS. */
-export async function namedOthers(config: ServerConfig, logger: Logger): Promise<InitialMember[]> {
-  const { name, initialCluster } = await withSrvMembers(config, logger);
+/** The members that the configuration names, or discovery by DNS. */
+export async function namedMembers(config: ServerConfig, logger: Logger): Promise<InitialMember[]> {
+  const { initialCluster } = await withSrvMembers(config, logger);
   const parsed = parseInitialCluster(initialCluster);
   if (!parsed.ok) throw new FoundingError(parsed.error);
-  return othersIn(parsed.members, name);
+  return othersIn(parsed.members, undefined);
 }
 
-function othersIn(cluster: InitialCluster, own: string): InitialMember[] {
+function othersIn(cluster: InitialCluster, own: string | undefined): InitialMember[] {
   return [...cluster]
     .filter(([name]) => name !== own)
     .map(([name, urls]) => ({ name, peerUrls: urls.map(({ text }) => text) }));

@@ -2,11 +2,13 @@
 
 import type { IncomingHttpHeaders } from "node:http";
 import { ETCD_VERSION, MIN_CLUSTER_VERSION } from "../../api/versions.ts";
+import { isSameOrigin } from "../../core/recovery/index.ts";
 
 export const CLUSTER_ID_HEADER = "X-Etcd-Cluster-ID";
 export const VERSION_HEADER = "X-Server-Version";
 const MIN_VERSION_HEADER = "X-Min-Cluster-Version";
 const FROM_HEADER = "X-Server-From";
+const ORIGIN_HEADER = "X-Etcdx-Origin";
 const TO_HEADER = "X-Raft-To";
 const PEER_URLS_HEADER = "X-PeerURLs";
 /** The version of a sender without a version header: the last release without it. */
@@ -18,6 +20,8 @@ export interface PeerIdentity {
   readonly clusterId: bigint;
   /** Its peer URLs. */
   readonly peerUrls: readonly string[];
+  /** The state that its cluster was bootstrapped or restored with, if it knows that. */
+  readonly origin?: string | undefined;
 }
 
 /** A refused request, with etcd's status and text. */
@@ -46,6 +50,7 @@ export function requestHeaders(own: PeerIdentity, to?: bigint): Record<string, s
     [PEER_URLS_HEADER]: own.peerUrls.join(","),
   };
   if (to !== undefined) headers[TO_HEADER] = hexId(to);
+  if (own.origin !== undefined) headers[ORIGIN_HEADER] = own.origin;
   return headers;
 }
 
@@ -85,7 +90,10 @@ export function refusalOf(
     version >= (minorOf(MIN_CLUSTER_VERSION) ?? 0) &&
     minimum <= (minorOf(ETCD_VERSION) ?? 0);
   if (!isCompatible) return { status: 412, text: "incompatible version" };
-  return clusterRefusal(headers, own);
+  const refusal = clusterRefusal(headers, own);
+  if (refusal !== undefined || isSameOrigin(headerText(headers, ORIGIN_HEADER), own.origin))
+    return refusal;
+  return { status: 412, text: "the members were not restored from the same snapshot" };
 }
 
 export function clusterRefusal(

@@ -21,16 +21,22 @@ export function probingRoute(unixMs: () => number): Http1Endpoint {
   };
 }
 
-/** When a member that makes backups has begun its last good one, in Unix milliseconds. */
+/** The time of a member's last backup, followed by ` failing` while its backups fail. */
 export const BACKUP_PATH = "/members/last-backup";
 
-/** `undefined` where there are no backups: whoever asks does not count this member then. */
-export function backupRoute(lastMs: () => number | undefined): Http1Endpoint {
+export interface LastBackup {
+  /** When it was begun, in Unix milliseconds; 0 for none. */
+  readonly lastMs: number;
+  readonly isFailing: boolean;
+}
+
+/** Earlier releases cannot parse a failing member's response, and so take over from it. */
+export function backupRoute(lastBackup: () => LastBackup | undefined): Http1Endpoint {
   return (request, response) => {
     if (!allowOnly("GET", request, response)) return;
-    const last = lastMs();
+    const last = lastBackup();
     if (last === undefined) respond(response, 404, "text/plain", "no backups here");
-    else respond(response, 200, "text/plain", String(last));
+    else respond(response, 200, "text/plain", `${last.lastMs}${last.isFailing ? " failing" : ""}`);
   };
 }
 

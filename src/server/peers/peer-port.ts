@@ -23,6 +23,7 @@ import {
   backupRoute,
   DOWNGRADE_PATH,
   downgradeRoute,
+  type LastBackup,
   membersRoute,
   probingRoute,
 } from "./member-routes.ts";
@@ -46,8 +47,8 @@ export interface PeerPortOptions {
   readonly hashes: HashJobs;
   readonly changes: MemberChanges;
   readonly access: Access;
-  /** When this member began its last backup; undefined if it makes none. */
-  readonly lastBackupMs: () => number | undefined;
+  /** Undefined if this member makes no backups. */
+  readonly lastBackup: () => LastBackup | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -78,7 +79,7 @@ export class PeerPort {
       ["/members", membersRoute(own, () => membership.members())],
       ["/members/hashkv", hashRoute(own, loop, options.hashes)],
       [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
-      [BACKUP_PATH, backupRoute(options.lastBackupMs)],
+      [BACKUP_PATH, backupRoute(options.lastBackup)],
       [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),

@@ -1,57 +1,81 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { SeededRandom } from "../../../test/harness/seeded-random.ts";
 import { SimClock } from "../../../test/harness/sim-clock.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
+import type { LocalData } from "../../core/recovery/index.ts";
+import type { StartPlan } from "../bootstrap/index.ts";
 import { loadServerConfig } from "../config/index.ts";
 import { PeerClient } from "./index.ts";
 import { PeerRejoining } from "./rejoining.ts";
+import { STARTUP_HEADER, StartupState } from "./startup-state.ts";
 import { besideMember } from "./testing/beside-member.ts";
 
 const PEER = "http://127.0.0.1:7001";
 
-/** This member, beside one at the URL; whatever it waits for takes no time. */
-function rejoining(url: string, own = PEER): PeerRejoining {
+const EMPTY: LocalData = {
+  ...{ state: "empty", identity: undefined, storedMemberIds: [] },
+  ...{ marker: undefined, hasBackups: false },
+};
+
+/** The first step of a member next to a peer at the URL: its plan, or why it waits. */
+async function firstStep(url: string, own = PEER, local = EMPTY): Promise<StartPlan | string> {
   const list = `--initial-cluster=m1=${own},m2=${url}`;
   const flags = ["--name=m1", `--initial-advertise-peer-urls=${own}`, list];
   const loaded = loadServerConfig(flags, {}, () => "");
   if (loaded.kind !== "run") throw new Error(`refused: ${loaded.stderr}`);
-  const clock = new SimClock();
-  const after = (ms: number, run: () => void) => {
-    clock.advance(ms * 100);
-    setImmediate(run);
+  const paused = Promise.withResolvers<string>();
+  let reason = "";
+  const after = () => {
+    paused.resolve(reason);
     return () => {};
   };
-  const timers = { after, every: () => () => {}, soon: () => () => {} };
-  const client = new PeerClient();
-  return new PeerRejoining({ client, config: loaded.config, clock, timers, logger: silentLogger });
+  const rejoining = new PeerRejoining({
+    ...{ client: new PeerClient(), config: loaded.config, clock: new SimClock() },
+    ...{ timers: { after, every: after, soon: after }, random: new SeededRandom(1) },
+    logger: silentLogger,
+    waiting: (text) => {
+      reason = text;
+    },
+  });
+  const plan = rejoining.plan({ inspect: () => local, prepareChange: () => {} });
+  return Promise.race([plan, paused.promise]);
 }
 
 /** A voter that has started; `<port>` is that of the one who lists it. */
 const voter = (id: number, url = "http://127.0.0.1:<port>"): string =>
   `{"id":${id},"peerURLs":["${url}"],"name":"m${id}","clientURLs":["http://a:1"]}`;
 
-test.each([
-  ["unknown", "[]"],
-  ["unknown", `[{"id":2,"peerURLs":["${PEER}"],"name":"m1"}]`],
-  ["added", `[{"id":2,"peerURLs":["${PEER}"]}]`],
-  ["started", `[${voter(1, PEER)}]`],
-])("this member is %s where the others list %s", async (standing, list) => {
-  await besideMember({ "/members": list }, async (url) => {
-    expect(await rejoining(url).standing()).toBe(standing);
-  });
-});
-
-test("a member keeps its place where the others have no majority without it", async () => {
-  await besideMember({ "/members": `[${voter(1, PEER)},${voter(2)}]` }, async (url) => {
-    const text = "cannot join again: 1 of 2 voters answer, and 2 are needed without this one";
-    await expect(rejoining(url).join()).rejects.toThrow(text);
-  });
-});
-
-test("a member gives up where nobody answers", async () => {
+test("an empty member waits for a peer that does not respond", async () => {
   await besideMember({}, async (url) => {
-    await expect(rejoining(url).join()).rejects.toThrow("no other member answers");
+    expect(await firstStep(url)).toContain("no response from m2");
+  });
+});
+
+test("a member keeps its ID where the others have no quorum without it", async () => {
+  await besideMember({ "/members": `[${voter(1, PEER)},${voter(2)}]` }, async (url) => {
+    expect(await firstStep(url)).toContain("1 of the 1 other voters respond, and 2 are needed");
+  });
+});
+
+test("a member takes the ID that was added for it", async () => {
+  const version = '{"etcdserver":"3.7.0","etcdcluster":"3.7.0"}';
+  const list = `[{"id":7,"peerURLs":["${PEER}"]},${voter(2)}]`;
+  await besideMember({ "/members": list, "/version": version }, async (url) => {
+    const joining = { identity: { memberId: 7n, clusterId: 0xc1n } };
+    expect(await firstStep(url)).toMatchObject({ kind: "join", joining });
+  });
+});
+
+test("a member with its data resumes unless a peer confirms the removal of its ID", async () => {
+  const local: LocalData = {
+    ...EMPTY,
+    state: "intact",
+    identity: { clusterId: 0xc1n, memberId: 9n },
+  };
+  await besideMember({ "/members": `[${voter(1, PEER)},${voter(2)}]` }, async (url) => {
+    expect(await firstStep(url, PEER, local)).toEqual({ kind: "resume" });
   });
 });
 
@@ -59,7 +83,24 @@ test("a member that runs is not replaced by another one with its flags", async (
   await besideMember({ "/members": "[]" }, async (own) => {
     const list = `[${voter(1, own)},${voter(2)},${voter(3)}]`;
     await besideMember({ "/members": list }, async (url) => {
-      await expect(rejoining(url, own).join()).rejects.toThrow(`a member runs at ${own} already`);
+      expect(await firstStep(url, own)).toContain(`a member already runs at ${own}`);
     });
   });
+});
+
+test("a request of the coordinator announces the cluster ID to a peer with the same flags", () => {
+  const members = ["a", "b"].map((name) => ({ name, peerUrls: [`http://${name}:1`] }));
+  const started = (name: string, token: string, id: bigint): StartupState => {
+    const state = new StartupState();
+    state.expect(members, name, token, id);
+    state.isEmpty = true;
+    return state;
+  };
+  const [a, b, stranger] = [started("a", "t", 1n), started("b", "t", 2n), started("b", "u", 3n)];
+  const sees = (peer: StartupState): boolean =>
+    a.receive(peer.respond(`/members${a.query}`)?.headers[STARTUP_HEADER] ?? "");
+  expect([sees(b), b.initial?.announcedId]).toEqual([true, 1n]);
+  expect([sees(stranger), stranger.initial?.announcedId]).toEqual([false, undefined]);
+  b.isEmpty = false;
+  expect(sees(b)).toBe(false);
 });

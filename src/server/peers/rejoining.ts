@@ -2,16 +2,12 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import type { Random } from "../../base/contracts/random.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
+import { errorText } from "../../base/error-text.ts";
+import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
-import {
-  futureVoterId,
-  isStarted,
-  type Member,
-  type MemberChange,
-  type RejoinStep,
-  rejoinStep,
-} from "../../core/membership/index.ts";
+import { futureVoterId, type MemberChange } from "../../core/membership/index.ts";
 import {
   createMessage,
   EntryType,
@@ -20,173 +16,234 @@ import {
   encodeMessage,
   MessageType,
 } from "../../core/raft/index.ts";
+import {
+  isReplaced,
+  type LocalData,
+  type PeerReport,
+  type StartupStep,
+  startupStep,
+} from "../../core/recovery/index.ts";
 import { confChangeOf } from "../../core/replica/index.ts";
-import type { Joining, Rejoining, Standing } from "../bootstrap/index.ts";
+import type { FoundingOptions, LocalDisk, Rejoining, StartPlan } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { FoundingError, joinProblem, loggedLookup, memberAt, namedOthers } from "./founding.ts";
-import { postHeaders } from "./headers.ts";
+import {
+  checkedInitialCluster,
+  discovered,
+  joinProblem,
+  loggedLookup,
+  memberAt,
+  namedMembers,
+} from "./founding.ts";
+import { hexId, postHeaders } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
-import { fetchCluster, type RemoteCluster } from "./remote-cluster.ts";
+import { surveyPeers } from "./peer-survey.ts";
+import { fetchCluster } from "./remote-cluster.ts";
+import { StartupState } from "./startup-state.ts";
 
 const CALLER = "peers/rejoining.ts";
-const ANSWER_MS = 1000;
+/** The time limit for a response doubles while the member waits, for slow networks and DNS. */
+const TIMEOUT_MS_MIN = 1000;
+const TIMEOUT_MS_MAX = 8000;
 const PAUSE_MS = 250;
-/** Time for the others to answer and to agree; then the start fails, and may be repeated. */
-const PATIENCE_MS = 60_000;
+/** An unchanged reason for waiting is logged again after this time. */
+const REPEAT_LOG_MS = 60_000;
 
 export interface RejoiningDependencies {
   readonly client: PeerClient;
   readonly config: ServerConfig;
   readonly clock: Clock;
   readonly timers: Timers;
+  readonly random: Random;
   readonly logger: Logger;
+  /** Called with what the member is waiting for, whenever that changes. */
+  readonly waiting: (reason: string) => void;
 }
 
-/** The cluster as one of its members has it, and the others that have the same of this member. */
-interface Seen extends RemoteCluster {
-  readonly own: Member | undefined;
-  readonly agreeing: readonly Member[];
+interface Prepared {
+  readonly config: ServerConfig;
+  readonly founding?: FoundingOptions;
+  /** Why this member cannot bootstrap. */
+  readonly problem?: unknown;
 }
+
+type Change = Extract<StartupStep, { kind: "remove" | "add" }>;
 
 /**
- * A member that has lost its data talks to its cluster before it starts. It makes its two changes of
- * the members as any follower hands proposals to its leader: members of etcd and of every release
- * take them, and the certificate for peers is enough.
+ * Carries out `startupStep` until the member can start. It proposes membership changes as a follower
+ * forwards proposals, which etcd and every release accept with a peer certificate alone.
  */
 export class PeerRejoining implements Rejoining {
+  readonly state = new StartupState();
   readonly #dependencies: RejoiningDependencies;
+  #timeoutMs = TIMEOUT_MS_MIN;
+  #logged = { text: "", atMs: 0 };
 
   constructor(dependencies: RejoiningDependencies) {
     this.#dependencies = dependencies;
   }
 
-  async standing(): Promise<Standing> {
-    const seen = await this.#look();
-    if (seen?.own === undefined) return "unknown";
-    if (isStarted(seen.own)) return "started";
-    return seen.own.name === "" ? "added" : "unknown";
+  get backupDir(): string | undefined {
+    return this.#dependencies.config.backups?.directory;
   }
 
-  async join(): Promise<Joining> {
-    const { clock, timers, logger } = this.#dependencies;
-    const deadlineMs = clock.monotonicMs() + PATIENCE_MS;
-    let told = "";
-    for (;;) {
-      const seen = await this.#look();
-      const step = await this.#stepFor(seen);
-      if (seen !== undefined && step.kind === "start") {
-        const { clusterId, members } = seen;
-        return { identity: { memberId: step.id, clusterId }, members };
+  async plan(disk: LocalDisk): Promise<StartPlan> {
+    const { clock, timers } = this.#dependencies;
+    const first = disk.inspect();
+    const isNew = first.state === "empty" && first.marker === undefined;
+    const mayBootstrap = isNew && this.#dependencies.config.initialClusterState !== "existing";
+    const { config, founding, problem } = await this.#prepare(mayBootstrap);
+    for (let local = first; ; local = disk.inspect()) {
+      this.state.isEmpty = local.state === "empty" && !local.marker && !local.hasBackups;
+      const peers = await this.#survey(config, local);
+      const isAlone = peers.every(({ kind }) => kind !== "member");
+      if (problem !== undefined && isAlone) throw problem;
+      const unixSeconds = Math.floor(clock.unixMs() / 1000);
+      const view = { local, peers, learnersMax: config.maxLearners, unixSeconds };
+      const step = await this.#checked(startupStep({ ...view, initial: this.state.initial }));
+      if (step.kind === "wait") {
+        this.#timeoutMs = Math.min(2 * this.#timeoutMs, TIMEOUT_MS_MAX);
+        this.#report(step.reason, isNew && isAlone);
+      } else {
+        this.state.isEmpty = false;
+        if ("voters" in step) disk.prepareChange(step.clusterId);
+        if (step.kind === "remove" || step.kind === "add") await this.#propose(step);
+        else {
+          this.#dependencies.waiting(quorumReason(local, peers));
+          return planOf(step, founding);
+        }
       }
-      const text = step.kind === "wait" ? step.reason : step.kind;
-      if (clock.monotonicMs() >= deadlineMs) {
-        throw new FoundingError(`this member has lost its data, and cannot join again: ${text}`);
-      }
-      if (text !== told) {
-        logger.log("warn", CALLER, "this member has lost its data, and joins again", {
-          step: text,
-        });
-      }
-      told = text;
-      const change = this.#changeFor(step);
-      if (seen !== undefined && change !== undefined) await this.#propose(change, seen);
       await pause(timers, PAUSE_MS);
     }
   }
 
-  async #stepFor(seen: Seen | undefined): Promise<RejoinStep> {
-    const { config, clock } = this.#dependencies;
-    if (seen === undefined) {
-      const reason = "no other member answers: start them, or name them in --initial-cluster";
-      return { kind: "wait", reason };
-    }
-    const { members, own, agreeing } = seen;
-    const step = rejoinStep({
-      members,
-      own,
-      answering: agreeing.length,
-      learnersMax: config.maxLearners,
-      unixSeconds: Math.floor(clock.unixMs() / 1000),
-    });
-    const reason = await this.#objection(step, agreeing);
-    return reason === undefined ? step : { kind: "wait", reason };
+  /** After this member's removal: whether it was replaced, so that a restart would rejoin. */
+  async isReplaced(local: LocalData): Promise<boolean> {
+    return isReplaced({ local, peers: await this.#survey(this.#dependencies.config, local) });
   }
 
-  /** Why the old member must not go, or this release must not take a place. */
-  async #objection({ kind }: RejoinStep, others: readonly Member[]): Promise<string | undefined> {
-    if (kind === "wait" || kind === "add") return undefined;
-    // This member's own port does not answer before its start.
-    if (kind === "leave" && (await this.#ask(this.#peerUrls)) !== undefined) {
-      return `a member runs at ${this.#peerUrls} already: give this one a name and URLs of its own`;
+  /** Runs discovery once. Flags that cannot create a cluster may still be enough to rejoin one. */
+  async #prepare(mayBootstrap: boolean): Promise<Prepared> {
+    const { config: given, logger, random } = this.#dependencies;
+    if (!mayBootstrap) return { config: given };
+    try {
+      const config = { ...(await discovered(given, logger)), discovery: undefined };
+      await checkedInitialCluster(config, loggedLookup(logger));
+      const { name, initialClusterToken: token } = config;
+      const members = await namedMembers(config, logger);
+      const half = (): bigint => BigInt(random.intBelow(2 ** 32));
+      this.state.expect(members, name, token, (half() << 32n) | half() | 1n);
+      return { config, founding: { members, name, token } };
+    } catch (problem) {
+      return { config: given, problem };
     }
-    return joinProblem(this.#dependencies.client, others);
   }
 
-  #ask(urls: readonly string[]): Promise<RemoteCluster | undefined> {
+  async #survey(config: ServerConfig, local: LocalData): Promise<PeerReport[]> {
     const { client, logger } = this.#dependencies;
-    return fetchCluster(client, urls, ANSWER_MS, (address, error) =>
-      logger.log("debug", CALLER, "failed to get cluster response", { address, error }),
+    const named = await namedMembers(config, logger).catch((error: unknown) => {
+      // A member with its data needs neither DNS nor valid bootstrap flags.
+      if (local.state !== "intact") throw error;
+      logger.log("warn", CALLER, "failed to find the other members", { error: errorText(error) });
+      return [];
+    });
+    const addressOf = loggedLookup(logger);
+    const others = named.filter(({ name }) => name !== config.name);
+    return surveyPeers(
+      others.map(({ name, peerUrls }) => ({ name, urls: peerUrls })),
+      {
+        ...{ client, local, timeoutMs: this.#timeoutMs, query: this.state.query },
+        isEmptyPeer: (state) => this.state.receive(state),
+        ownIn: (members) => memberAt(config.advertisePeerUrls, members, addressOf),
+      },
     );
   }
 
-  /** Asks one member for the others, then all voters whether they agree about this one. */
-  async #look(): Promise<Seen | undefined> {
-    const { config, logger } = this.#dependencies;
-    const others = await namedOthers(config, logger);
-    const first = await this.#ask(others.flatMap(({ peerUrls }) => peerUrls));
-    if (first === undefined) return undefined;
-    const addressOf = loggedLookup(logger);
-    const find = ({ members }: RemoteCluster): Promise<Member | undefined> =>
-      memberAt(config.advertisePeerUrls, members, addressOf);
-    const own = await find(first);
-    const voters = first.members.filter(({ id, isLearner }) => !isLearner && id !== own?.id);
-    const agrees = async ({ peerUrls }: Member): Promise<boolean> => {
-      const answer = await this.#ask(peerUrls);
-      if (answer?.clusterId !== first.clusterId) return false;
-      const found = await find(answer);
-      return found?.id === own?.id;
-    };
-    const agreed = await Promise.all(voters.map(agrees));
-    return { ...first, own, agreeing: voters.filter((_, at) => agreed[at]) };
+  /** Turns a step into waiting if the old member still runs, or this release cannot join. */
+  async #checked(step: StartupStep): Promise<StartupStep> {
+    if (step.kind !== "remove" && step.kind !== "join") return step;
+    const { client } = this.#dependencies;
+    const urls = this.#peerUrls;
+    // This process responds with 503 until it runs.
+    const isTaken =
+      step.kind === "remove" &&
+      (await fetchCluster(client, urls, this.#timeoutMs, () => {})) !== undefined;
+    const reason = isTaken
+      ? `a member already runs at ${urls}: give this one a name and URLs of its own`
+      : await joinProblem(client, step.voters);
+    return reason === undefined ? step : { kind: "wait", reason };
   }
 
-  /** Whoever takes the proposal hands it to the leader. A change made twice is refused by all. */
-  async #propose(change: MemberChange, { clusterId, agreeing }: Seen): Promise<void> {
+  #report(text: string, mayBeFirstStart: boolean): void {
+    const { clock, logger, waiting } = this.#dependencies;
+    const atMs = clock.monotonicMs();
+    if (text === this.#logged.text && atMs - this.#logged.atMs < REPEAT_LOG_MS) return;
+    this.#logged = { text, atMs };
+    waiting(text);
+    const message = mayBeFirstStart
+      ? "waiting to bootstrap or rejoin a cluster"
+      : "this member has lost its data, and joins again";
+    logger.log("warn", CALLER, message, { step: text });
+  }
+
+  /** Any voter forwards the proposal to the leader. All members reject a change that is made twice. */
+  async #propose(step: Change): Promise<void> {
     const { client, clock } = this.#dependencies;
-    // The sender must be nobody who was removed.
-    const from = this.#newId();
-    const headers = postHeaders({ memberId: from, clusterId, peerUrls: [] });
+    const peerUrls = this.#peerUrls;
+    // Also the sender, which must not be a removed ID.
+    const id = futureVoterId(peerUrls, Math.floor(clock.unixMs() / 1000), sha1);
+    const member = { id, peerUrls, name: "", clientUrls: [] };
+    const change: MemberChange =
+      step.kind === "remove"
+        ? { kind: "remove", id: step.id }
+        : { kind: "add", member: { ...member, isLearner: step.isLearner } };
+    const text =
+      step.kind === "remove" ? `removing the old ID ${hexId(step.id)}` : "adding a new ID";
+    this.#report(text, false);
+    const headers = postHeaders({ memberId: id, clusterId: step.clusterId, peerUrls: [] });
     const confChange = confChangeOf(BigInt(Math.floor(clock.unixMs())), change);
     const data = encoded(encodeConfChange, confChange).slice();
     const entries = [{ type: EntryType.confChange, term: 0, index: 0, data }];
-    for (const { id: to, peerUrls } of agreeing) {
-      const message = createMessage({ type: MessageType.MsgProp, to, from, entries });
+    // A voter that has lost the leader accepts the message and drops it, so the first one varies.
+    const first = this.#dependencies.random.intBelow(step.voters.length);
+    for (const voter of [...step.voters.slice(first), ...step.voters.slice(0, first)]) {
+      const message = createMessage({ type: MessageType.MsgProp, to: voter.id, from: id, entries });
       const body = encoded(encodeMessage, message).slice();
-      for (const url of peerUrls) {
+      for (const url of voter.peerUrls) {
         const request = { url, path: "/raft", method: "POST", headers, body } as const;
-        const answer = client.ask({ ...request, timeoutMs: ANSWER_MS });
-        const isTaken = await answer.then(
-          ({ status }) => status === 204,
-          () => false,
-        );
-        if (isTaken) return;
+        const response = await client
+          .ask({ ...request, timeoutMs: this.#timeoutMs })
+          .catch(() => {});
+        if (response?.status === 204) return;
       }
     }
-  }
-
-  #changeFor(step: RejoinStep): MemberChange | undefined {
-    if (step.kind === "leave") return { kind: "remove", id: step.id };
-    if (step.kind !== "add") return undefined;
-    const empty = { name: "", clientUrls: [], isLearner: true };
-    return { kind: "add", member: { id: this.#newId(), peerUrls: this.#peerUrls, ...empty } };
-  }
-
-  #newId(): bigint {
-    const seconds = Math.floor(this.#dependencies.clock.unixMs() / 1000);
-    return futureVoterId(this.#peerUrls, seconds, sha1);
   }
 
   get #peerUrls(): string[] {
     return this.#dependencies.config.advertisePeerUrls.map(({ text }) => text);
   }
+}
+
+function planOf(
+  step: Extract<StartupStep, { kind: "resume" | "bootstrap" | "join" }>,
+  founding: FoundingOptions | undefined,
+): StartPlan {
+  if (step.kind === "resume") return step;
+  const { clusterId } = step;
+  if (step.kind === "join") {
+    const identity = { memberId: step.id, clusterId };
+    return { kind: "join", joining: { identity, members: step.members } };
+  }
+  invariant(founding !== undefined, "only a member with an initial cluster bootstraps");
+  return { kind: "bootstrap", founding: { ...founding, clusterId } };
+}
+
+/** What a member waits for once it runs. */
+function quorumReason({ identity }: LocalData, peers: readonly PeerReport[]): string {
+  const reason = "waiting for a quorum of members, and to catch up with the leader";
+  const foreign = peers.filter(
+    (peer) => peer.kind === "member" && peer.clusterId !== (identity ?? peer).clusterId,
+  );
+  if (foreign.length === 0) return reason;
+  const names = foreign.map(({ name, urls }) => name ?? urls.join()).join(", ");
+  return `${reason}; at startup, another cluster ran at ${names}`;
 }

@@ -7,7 +7,7 @@ import { decodeMember, type Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import { remoteRejection } from "../tls/index.ts";
 import { CLUSTER_ID_HEADER, hexId, parseHexId } from "./headers.ts";
-import { BACKUP_PATH, DOWNGRADE_PATH } from "./member-routes.ts";
+import { BACKUP_PATH, DOWNGRADE_PATH, type LastBackup } from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
 
 /** A cluster as described by one of its members. */
@@ -117,13 +117,16 @@ export function fetchVersions(
   });
 }
 
-/** When the member began its last backup; undefined if it makes none. */
+/** Undefined if the member makes no backups. */
 export function fetchLastBackup(
   client: PeerClient,
   urls: readonly string[],
-): Promise<number | undefined> {
+): Promise<LastBackup | undefined> {
   const question = { path: BACKUP_PATH, timeoutMs: SHORT_TIMEOUT_MS };
-  return ask(client, urls, question, (body) => (/^\d+$/.test(body) ? Number(body) : undefined));
+  return ask(client, urls, question, (body) => {
+    const [, ms, failing] = /^(\d+)( failing)?$/.exec(body) ?? [];
+    return ms === undefined ? undefined : { lastMs: Number(ms), isFailing: failing !== undefined };
+  });
 }
 
 /** Whether the cluster is being downgraded; undefined if the member does not know. */

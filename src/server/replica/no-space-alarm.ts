@@ -30,10 +30,16 @@ export class NoSpaceAlarm {
     return alarms.has(replica.memberId, AlarmType.NOSPACE);
   }
 
-  /** Takes it back. Whoever wants that looks again later: a proposal may fail. */
-  disarm(): void {
+  /** The members whose NOSPACE alarm is active. */
+  get raisedBy(): bigint[] {
+    const all = this.#dependencies.alarms.list();
+    return all.filter(({ alarm }) => alarm === AlarmType.NOSPACE).map(({ memberID }) => memberID);
+  }
+
+  /** Disarms a member's alarm. The caller checks again later: a proposal may fail. */
+  disarm(memberId: bigint): void {
     const { replica } = this.#dependencies;
-    const proposal = replica.prepare("alarm", this.#request(AlarmAction.DEACTIVATE));
+    const proposal = replica.prepare("alarm", this.#request(AlarmAction.DEACTIVATE, memberId));
     replica.propose(proposal, { applied: () => {}, unserved: () => {} });
   }
 
@@ -60,14 +66,13 @@ export class NoSpaceAlarm {
       },
     );
     const settle = (): void => this.#settle();
-    replica.propose(replica.prepare("alarm", this.#request(AlarmAction.ACTIVATE)), {
+    replica.propose(replica.prepare("alarm", this.#request(AlarmAction.ACTIVATE, memberId)), {
       applied: settle,
       unserved: settle,
     });
   }
 
-  #request(action: AlarmAction): Uint8Array {
-    const memberID = this.#dependencies.replica.memberId;
+  #request(action: AlarmAction, memberID: bigint): Uint8Array {
     return AlarmRequest.encode({ action, memberID, alarm: AlarmType.NOSPACE });
   }
 

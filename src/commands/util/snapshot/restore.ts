@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
@@ -8,10 +9,12 @@ import { boolFlag, textFlag, uintFlag } from "../../../cli/flag.ts";
 import { backupTimeFlag } from "../../../cli/key-flags.ts";
 import { isPersonHelped } from "../../../cli/person.ts";
 import type { Terminal } from "../../../cli/terminal.ts";
+import { sourceText } from "../../../cli/util/backup-text.ts";
 import { chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
+import { describeBackup, highestRevisionNextTo } from "../../../offline/backups.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   checkTargets,
@@ -69,8 +72,8 @@ of a snapshot, with --skip-hash-check.`,
     from: textFlag("directory of regular backups: restore the newest instead of a named file"),
     at: backupTimeFlag,
     "bump-revision": uintFlag(
-      "go on this far behind the backup's revision, so that clients of the old cluster start their " +
-        "watches again; 0 to go on right behind it",
+      "increase the revision by this amount, so that clients that saw later revisions get a " +
+        "compaction error; 0 disables",
       BigInt(REVISIONS_AHEAD),
     ),
   },
@@ -102,12 +105,14 @@ async function run(call: Call): Promise<number> {
   offlineNow(() => checkTargets(disk, request));
   const isHelped = isPersonHelped(call.program, terminal);
   const fields = describeRestore(request, values);
+  if (call.program.isExact !== true)
+    printSource(disk, request, (text) => (isHelped ? terminal.out(text) : terminal.error(text)));
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
   const note = (about: RestoreNote): void => {
     if (about.kind === "reached") revision = about.revision;
     // The other steps are the same each time.
-    if (!isHelped || about.kind === "rescued") logNote(terminal, about);
+    if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
   };
   await longWork(call, { isOfEtcd: true, note }, (outside) =>
     restoreSnapshot(disk, request, members, outside),
@@ -115,6 +120,28 @@ async function run(call: Call): Promise<number> {
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
   else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
   return ExitCode.success;
+}
+
+/** Names the snapshot, and warns where the bump cannot protect clients. */
+function printSource(disk: NodeDisk, request: RestoreRequest, print: (text: string) => void): void {
+  const { snapshot, bumpRevision, keepsHistory, format } = request;
+  if (!existsSync(snapshot)) return;
+  const backup = describeBackup(disk, snapshot);
+  print(`${sourceText(backup)}\n`);
+  if (bumpRevision === 0 || backup.revision === undefined) return;
+  const highest = highestRevisionNextTo(disk, snapshot);
+  if (highest >= backup.revision + bumpRevision) {
+    const needed = Math.ceil((highest - backup.revision) / REVISIONS_AHEAD + 1) * REVISIONS_AHEAD;
+    print(
+      `Warning: a backup in that directory has revision ${highest}, so clients may have seen the ` +
+        `revisions that follow; restore every member with --bump-revision ${needed} instead\n`,
+    );
+  }
+  if (keepsHistory && format === "go") {
+    print(
+      "Warning: Go etcd reports the skipped revisions as compacted only with --mark-compacted\n",
+    );
+  }
 }
 
 /** What there is now, and how it is started. */
@@ -131,7 +158,7 @@ function resultOf(
   return `Restored revision ${revision} to ${dataDir}\n${start}\n`;
 }
 
-function logNote(terminal: Terminal, note: RestoreNote): void {
+function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest): void {
   switch (note.kind) {
     case "rescued":
       return logRescued(terminal, "util/snapshot-restore.ts", note.index);
@@ -148,6 +175,7 @@ function logNote(terminal: Terminal, note: RestoreNote): void {
         ["bump-amount", by],
         ["new-latest-revision", from + by],
       ]);
+      if (request.keepsHistory) return;
       const fields = [["revision", from + by]] as const;
       return logToConsole(terminal, `${CALLER}:414`, "marking revision compacted", fields);
     }
@@ -182,7 +210,7 @@ function restoreRequest({ values, positional, program }: Call): RestoreRequest {
     token: values.text("initial-cluster-token"),
     advertisePeerUrls: values.text("initial-advertise-peer-urls"),
     skipsHashCheck: values.bool("skip-hash-check"),
-    bumpRevision: bumpedBy(values, program.isExact === true),
+    ...revisionOptions(values, program.isExact === true),
   };
 }
 
@@ -194,8 +222,22 @@ function directoryFormat(values: FlagValues, isEtcdutl: boolean): "etcdx" | "go"
   throw badArguments(text);
 }
 
+/** With etcdutl's name, or with flags that ask for its result, the IDs are those of etcdutl too. */
+function revisionOptions(
+  values: FlagValues,
+  isEtcdutl: boolean,
+): Pick<RestoreRequest, "bumpRevision" | "keepsHistory" | "salt"> {
+  const bumpRevision = bumpedBy(values, isEtcdutl);
+  const keepsHistory = !values.bool("mark-compacted");
+  const isAsEtcdutl = bumpRevision === 0 || (!keepsHistory && values.changed("bump-revision"));
+  const hasOwnId = !isEtcdutl && (!isAsEtcdutl || values.ownText("from") !== "");
+  return { bumpRevision, keepsHistory, salt: hasOwnId ? "restored" : undefined };
+}
+
 /** The revision bump. etcdutl requires both flags together. */
 function bumpedBy(values: FlagValues, isEtcdutl: boolean): number {
+  const isUnmarked = values.changed("mark-compacted") && !values.bool("mark-compacted");
+  if (isUnmarked && !values.changed("bump-revision")) return 0;
   const bump = values.bigint("bump-revision");
   const isMarked = values.bool("mark-compacted");
   const isExpected = isEtcdutl || values.changed("mark-compacted");

@@ -11,6 +11,8 @@ export interface HistorySource {
   readonly currentRevision: number;
   /** The last compacted-to revision, or a value below 1 when nothing was ever compacted. */
   readonly compactRevision: number;
+  /** If a restore skipped this revision, the next one that exists. */
+  bumpAfter?(revision: number): number | undefined;
   /**
    * Events of the revisions from `fromRevision` (not below `compactRevision`) to `toRevision`,
    * both included. The slice ends at the first revision boundary at or behind `eventsMax` events

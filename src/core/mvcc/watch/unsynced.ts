@@ -104,7 +104,6 @@ export class CatchUp {
   /** Handles watchers that no slice can serve: changes their state or cancels them. */
   #admit(watcher: Watcher, revision: number): boolean {
     const { stream } = watcher;
-    const { compactRevision } = this.#history;
     if (!stream.ready) {
       this.#states.toVictim(watcher);
       return false;
@@ -113,6 +112,10 @@ export class CatchUp {
       this.#states.toSynced(watcher);
       return false;
     }
+    // Only a start at a skipped revision shows that the client has seen another history.
+    const isAtStart = watcher.nextRevision === watcher.options.startRevision;
+    const bumped = isAtStart ? this.#history.bumpAfter?.(watcher.nextRevision) : undefined;
+    const compactRevision = Math.max(this.#history.compactRevision, bumped ?? -1);
     if (watcher.nextRevision >= compactRevision) return true;
     this.#states.close(watcher);
     stream.forget(watcher);

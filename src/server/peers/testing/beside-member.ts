@@ -11,7 +11,7 @@ export async function besideMember(
 ): Promise<void> {
   const server = createServer(({ url = "" }, response) => {
     const { port } = server.address() as AddressInfo;
-    const text = answers[url]?.replaceAll("<port>", String(port));
+    const text = answers[url.replace(/\?.*/, "")]?.replaceAll("<port>", String(port));
     response.setHeader("X-Etcd-Cluster-ID", "c1");
     setTimeout(() => response.writeHead(text === undefined ? 404 : 200).end(text), delayMs);
   });

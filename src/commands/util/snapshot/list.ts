@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type Call, command } from "../../../cli/command.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
+import { formatSize } from "../../../cli/print/columns.ts";
+import { drawTable } from "../../../cli/print/table.ts";
+import { ageText, utcText } from "../../../cli/util/backup-text.ts";
+import { offlineNow } from "../../../cli/util/database.ts";
+import { reportFormat } from "../../../cli/util/report.ts";
+import { type BackupInfo, backupsIn } from "../../../offline/backups.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+
+const TITLES = ["file", "saved", "age", "cluster ID", "revision", "size", "sha256", "state"];
+const HASH_DIGITS = 12;
+
+export const list = command({
+  words: ["snapshot", "list"],
+  isOwn: true,
+  summary: "Lists the backups in a directory with their cluster ID, revision and hash",
+  description: `Lists the backups that --backup-dir saved in a directory, the newest first.
+
+The state is ok, upload pending, superseded (an earlier history with the same cluster ID), no record
+(saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.`,
+  examples: ["snapshot list /backups -w table"],
+  synopsis: "list <directory>",
+  args: {
+    directory: { name: "directory", required: true, description: "a member's --backup-dir" },
+  },
+  run,
+});
+
+async function run(call: Call): Promise<number> {
+  const { positional, terminal } = call;
+  const [directory] = positional;
+  if (directory === undefined || positional.length > 1) {
+    throw badArguments("snapshot list requires exactly one argument");
+  }
+  const format = reportFormat(call);
+  const backups = offlineNow(() => backupsIn(new NodeDisk(), directory));
+  const [rows, objects] = [backups.map(cellsOf), backups.map(objectOf)];
+  if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
+  else if (format === "table") terminal.out(drawTable({ titles: TITLES, rows }));
+  else if (format === "json") terminal.out(`${JSON.stringify(objects)}\n`);
+  else if (format === "yaml") {
+    const { yamlText } = await import("../../../cli/print/yaml-text.ts");
+    terminal.out(yamlText(objects));
+  } else throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
+  return ExitCode.success;
+}
+
+function stateOf({ revision, record }: BackupInfo): string {
+  if (revision === undefined) return "unreadable";
+  if (record === undefined) return "no record";
+  if (record.isSuperseded) return "superseded";
+  return record.isUploadPending ? "upload pending" : "ok";
+}
+
+function cellsOf(backup: BackupInfo): string[] {
+  const { path, unixMs = 0, record, revision, bytes, sha256 } = backup;
+  const cluster = record?.clusterId.toString(16) ?? "-";
+  const hash = sha256.slice(0, HASH_DIGITS) || "-";
+  const when = [utcText(unixMs), ageText(unixMs)];
+  return [
+    path,
+    ...when,
+    cluster,
+    String(revision ?? "-"),
+    formatSize(bytes),
+    hash,
+    stateOf(backup),
+  ];
+}
+
+function objectOf(backup: BackupInfo) {
+  const { path, unixMs = 0, record, revision = null, bytes, sha256 } = backup;
+  const clusterId = record?.clusterId.toString(16) ?? null;
+  return {
+    path,
+    saved: utcText(unixMs),
+    clusterId,
+    revision,
+    bytes,
+    sha256,
+    state: stateOf(backup),
+  };
+}

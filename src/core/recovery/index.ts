@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, which
+ * restored members belong together, who saves a backup, and which backups are deleted.
+ *
+ * Invariants: ADR 27 and ADR 28. `test/recovery` explores these functions exhaustively.
+ *
+ * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
+ * files (`server/bootstrap/rejoin`, `server/backups`), promotion (`core/membership/future-voter`).
+ */
+export {
+  type BackupFile,
+  type BackupMember,
+  type BackupRecord,
+  backupDelayMs,
+  backupsToEvict,
+  expiredBackups,
+  latestBackupMs,
+  ownBackups,
+  type RecordedBackup,
+  reserveBytes,
+  supersededBackups,
+} from "./backups.ts";
+export { isSameOrigin, restoredClusterId } from "./restore.ts";
+export { isReplaced, startupStep } from "./startup.ts";
+export type {
+  InitialCluster,
+  LocalData,
+  MemberReport,
+  PeerReport,
+  StartupStep,
+  StartupView,
+} from "./startup-view.ts";

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a member knows when it starts with `--rejoin`, and what it can do next.
+
+import type { Member } from "../membership/index.ts";
+
+/** The contents of the member's own directories. */
+export interface LocalData {
+  /** `incomplete`: the WAL or the store is missing, or the WAL has lost acknowledged entries. */
+  readonly state: "empty" | "incomplete" | "intact";
+  /** From the WAL, or recorded next to the store. */
+  readonly identity: { readonly clusterId: bigint; readonly memberId: bigint } | undefined;
+  /** The members in the store, which identify its cluster when `identity` is unknown. */
+  readonly storedMemberIds: readonly bigint[];
+  /** Present once this member has begun to replace itself. Earlier releases recorded no cluster ID. */
+  readonly marker: { readonly clusterId: bigint | undefined } | undefined;
+  readonly hasBackups: boolean;
+}
+
+interface Peer {
+  readonly urls: readonly string[];
+  /** The name in `--initial-cluster`; undefined for a voter that only the cluster lists. */
+  readonly name: string | undefined;
+}
+
+/** The response of a running member. */
+export interface MemberReport extends Peer {
+  readonly kind: "member";
+  readonly clusterId: bigint;
+  readonly members: readonly Member[];
+  /** The member that it lists at the peer URLs of the one that asks. */
+  readonly own: Member | undefined;
+  /** Whether it has no keys, and knows of no member that has started. */
+  readonly isUnused: boolean;
+  /** Whether it rejects the ID in the asking member's WAL as removed. */
+  readonly isOwnIdRemoved: boolean;
+}
+
+export type PeerReport =
+  | MemberReport
+  /** `empty` is ready to bootstrap the same cluster. `starting` is not, or has data. */
+  | (Peer & { readonly kind: "silent" | "empty" | "starting" });
+
+/** The cluster that the flags describe. */
+export interface InitialCluster {
+  readonly ownId: bigint;
+  readonly memberIds: readonly bigint[];
+  /** Whether this member chooses the cluster ID. Exactly one member does. */
+  readonly isCoordinator: boolean;
+  /** The cluster ID that the coordinator announced, while empty, since this process started. */
+  readonly announcedId: bigint | undefined;
+}
+
+export interface StartupView {
+  readonly local: LocalData;
+  /** Undefined with `--initial-cluster-state existing`. */
+  readonly initial: InitialCluster | undefined;
+  readonly peers: readonly PeerReport[];
+  readonly learnersMax: number;
+  readonly unixSeconds: number;
+}
+
+export type StartupStep =
+  /** Open the local data, which fails with the cause if it is unusable. */
+  | { readonly kind: "resume" }
+  | { readonly kind: "bootstrap"; readonly clusterId: bigint }
+  /** Write the marker, then propose the change to `voters`. */
+  | (Change & { readonly kind: "remove"; readonly id: bigint })
+  | (Change & { readonly kind: "add"; readonly isLearner: boolean })
+  /** Move the old data aside, and start with an empty WAL. */
+  | (Change & { readonly kind: "join"; readonly id: bigint; readonly members: readonly Member[] })
+  | { readonly kind: "wait"; readonly reason: string };
+
+interface Change {
+  readonly clusterId: bigint;
+  /** The other voters that respond and agree about this member. */
+  readonly voters: readonly Member[];
+}

@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { bootstrapStep } from "./bootstrap.ts";
+import { rejoinStep } from "./rejoin.ts";
+import type { StartupStep, StartupView } from "./startup-view.ts";
+
+/** The next step of a member that starts with `--rejoin`. */
+export function startupStep(view: StartupView): StartupStep {
+  const { local, initial, peers } = view;
+  if (local.state === "intact" && !isReplaced(view)) return { kind: "resume" };
+  if (local.state === "incomplete" && peers.length === 0) return { kind: "resume" };
+  const mayBootstrap = local.state === "empty" && local.marker === undefined;
+  const step = mayBootstrap && initial !== undefined ? bootstrapStep(view, initial) : undefined;
+  return step ?? rejoinStep(view);
+}
+
+/**
+ * Whether the ID in the WAL was removed in favour of another. A different ID in a member list is no
+ * proof, since that peer may lag; a removal is final.
+ */
+export function isReplaced({ local, peers }: Pick<StartupView, "local" | "peers">): boolean {
+  return peers.some(
+    (peer) =>
+      peer.kind === "member" &&
+      peer.clusterId === local.identity?.clusterId &&
+      peer.isOwnIdRemoved &&
+      (peer.own !== undefined || local.marker !== undefined),
+  );
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The record of `NAME` in a backup directory is the JSON file `.records/NAME.json`.
+
+import { join } from "node:path";
+import type { Disk } from "../base/contracts/disk.ts";
+import { makeDurableDirectory } from "../base/durable-directory.ts";
+import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
+import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
+import { readRevisions, readTrailer } from "../core/etcd-db/index.ts";
+import type { BackupFile, BackupRecord } from "../core/recovery/index.ts";
+import { backupsAmong, backupTime } from "./backup-files.ts";
+
+const FORMAT = 1;
+const DIRECTORY_MODE = 0o700;
+
+export function recordsDirectory(directory: string): string {
+  return join(directory, ".records");
+}
+
+export function recordPath(directory: string, name: string): string {
+  return join(recordsDirectory(directory), `${name}.json`);
+}
+
+/** The backups in a directory, the newest by name first. */
+export function listBackups(disk: Disk, directory: string): BackupFile[] {
+  return backupsAmong(disk.list(directory)).map((name) => ({
+    name,
+    unixMs: backupTime(name) ?? 0,
+    record: readRecord(disk, directory, name),
+  }));
+}
+
+/** Undefined unless there is a valid record, and the file is the one that it describes. */
+export function readRecord(disk: Disk, directory: string, name: string): BackupRecord | undefined {
+  try {
+    const record = decodeRecord(readSmallFile(disk, recordPath(directory, name)));
+    const file = disk.open(join(directory, name), "read");
+    try {
+      const isSame = file.size() === record?.bytes && storedHash(file) === record.sha256;
+      return isSame ? record : undefined;
+    } finally {
+      file.close();
+    }
+  } catch {
+    // Without a record a file is never deleted, which is the safe side.
+    return undefined;
+  }
+}
+
+/** `writer` keeps the temporary files of members apart in a shared directory. */
+export function writeRecord(
+  disk: Disk,
+  directory: string,
+  name: string,
+  record: BackupRecord,
+  writer: bigint,
+): void {
+  const ids = { clusterId: record.clusterId.toString(16), memberId: record.memberId.toString(16) };
+  const text = `${JSON.stringify({ format: FORMAT, ...record, ...ids })}\n`;
+  makeDurableDirectory(disk, recordsDirectory(directory), DIRECTORY_MODE);
+  writeSmallFile(disk, recordPath(directory, name), text, `.${writer.toString(16)}.tmp`);
+}
+
+function decodeRecord(text: string): BackupRecord | undefined {
+  const row = JSON.parse(text);
+  if (row.format !== FORMAT || !Number.isSafeInteger(row.revision)) return undefined;
+  return {
+    clusterId: BigInt(`0x${row.clusterId}`),
+    memberId: BigInt(`0x${row.memberId}`),
+    revision: row.revision,
+    bytes: Number(row.bytes),
+    sha256: String(row.sha256),
+    isUploadPending: row.isUploadPending === true,
+    isSuperseded: row.isSuperseded === true,
+  };
+}
+
+/** The SHA-256 at the end of a snapshot in hex, unverified; empty if it has none. */
+export function storedHash(file: ByteSource): string {
+  const trailer = readTrailer(file);
+  return trailer.kind === "present" ? Buffer.from(trailer.expected).toString("hex") : "";
+}
+
+/** Reads only a few pages. Throws if the file is no database. */
+export function snapshotRevision(file: ByteSource): number {
+  return readRevisions(new BoltReader(file)).current;
+}

@@ -1,0 +1,99 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { basename, dirname, join, resolve } from "node:path";
+import type { Disk } from "../base/contracts/disk.ts";
+import type { BackupRecord } from "../core/recovery/index.ts";
+import {
+  backupsAmong,
+  backupTime,
+  readRecord,
+  snapshotRevision,
+  storedHash,
+} from "../member/index.ts";
+import { OfflineError } from "./errors.ts";
+
+/** What a snapshot file, its name and its record say about it. Nothing is verified. */
+export interface BackupInfo {
+  readonly path: string;
+  /** From the name; undefined for other snapshots. */
+  readonly unixMs: number | undefined;
+  /** Undefined if the file is not a readable database. */
+  readonly revision: number | undefined;
+  readonly bytes: number;
+  readonly sha256: string;
+  readonly record: BackupRecord | undefined;
+}
+
+export function describeBackup(disk: Disk, path: string): BackupInfo {
+  const name = basename(path);
+  const known = {
+    path,
+    unixMs: backupTime(name),
+    record: readRecord(disk, dirname(resolve(path)), name),
+  };
+  try {
+    const file = disk.open(resolve(path), "read");
+    try {
+      return {
+        ...known,
+        bytes: file.size(),
+        sha256: storedHash(file),
+        revision: snapshotRevision(file),
+      };
+    } finally {
+      file.close();
+    }
+  } catch {
+    // One bad file must not hide the others; restoring it names the cause.
+    return {
+      ...known,
+      bytes: disk.stat(resolve(path))?.size ?? 0,
+      sha256: "",
+      revision: undefined,
+    };
+  }
+}
+
+/** The scheduled backups in a directory, the newest first. */
+export function backupsIn(disk: Disk, directory: string): BackupInfo[] {
+  if (disk.stat(resolve(directory))?.isDirectory !== true) {
+    throw new OfflineError(`${directory} has no backups: it is not a directory`);
+  }
+  const names = backupsAmong(disk.list(resolve(directory)));
+  return names.map((name) => describeBackup(disk, join(directory, name)));
+}
+
+/**
+ * The newest scheduled backup that was begun by this time. Without a time, it must also have the
+ * highest revision: otherwise it is probably that of a cluster which lost its data.
+ */
+export function newestBackup(disk: Disk, directory: string, untilMs: number): string {
+  const all = backupsIn(disk, directory);
+  const chosen = all.find(({ unixMs = 0 }) => unixMs <= untilMs);
+  if (chosen === undefined) {
+    const oldest = all.at(-1)?.path;
+    const what =
+      oldest === undefined ? "no backups" : `no backup so old; the first is ${basename(oldest)}`;
+    throw new OfflineError(`${directory} has ${what}`);
+  }
+  const { revision = Number.POSITIVE_INFINITY } = chosen;
+  const further = all.find((other) => (other.revision ?? 0) > revision);
+  if (further === undefined || Number.isFinite(untilMs)) return chosen.path;
+  throw new OfflineError(
+    `the newest backup, ${chosen.path}, has revision ${revision}, but ${further.path} has revision ` +
+      `${further.revision}: name the file to restore, or set --at; see etcdx util snapshot list ${directory}`,
+  );
+}
+
+/** The highest revision of the scheduled backups next to a snapshot; 0 if there are none. */
+export function highestRevisionNextTo(disk: Disk, path: string): number {
+  try {
+    return backupsIn(disk, dirname(path)).reduce(
+      (most, { revision = 0 }) => Math.max(most, revision),
+      0,
+    );
+  } catch {
+    // A file may be readable in a directory that is not.
+    return 0;
+  }
+}

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Clock } from "../../base/contracts/clock.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { errorText } from "../../base/error-text.ts";
+import type { BackupDirectory } from "./backup-directory.ts";
+import type { BackupStatus } from "./backup-status.ts";
+
+const CALLER = "backups/uploads.ts";
+/** The pause after a failure doubles within these limits. */
+const RETRY_MS_MIN = 1000;
+const RETRY_MS_MAX = 5 * 60_000;
+/** A command that runs for longer than the interval, and than this, is reported as failing. */
+const SLOW_MS_MIN = 10_000;
+
+export interface UploadsOptions {
+  readonly directory: BackupDirectory;
+  readonly status: BackupStatus;
+  readonly intervalMs: number;
+  /** Whether this member uploads what that one has saved: its own, and those of former members. */
+  readonly isResponsibleFor: (memberId: bigint) => boolean;
+  /** Runs `--backup-command` for a file; rejects if it fails. */
+  readonly run: (path: string, signal: AbortSignal) => Promise<void>;
+  readonly clock: Clock;
+  readonly logger: Logger;
+}
+
+/** Runs the backup command for each backup until it succeeds: one at a time, the newest first. */
+export class Uploads {
+  readonly #options: UploadsOptions;
+  readonly #abort = new AbortController();
+  #running: Promise<void> | undefined;
+  #startedMs = 0;
+  #pauseMs = 0;
+  #retryAtMs = 0;
+
+  constructor(options: UploadsOptions) {
+    this.#options = options;
+  }
+
+  /** Starts pending uploads, unless one is running or has just failed. Never rejects. */
+  check(): Promise<void> {
+    const { clock, status, intervalMs } = this.#options;
+    const nowMs = clock.monotonicMs();
+    if (this.#running !== undefined) {
+      if (nowMs - this.#startedMs > Math.max(intervalMs, SLOW_MS_MIN))
+        status.isUploadFailing = true;
+      return this.#running;
+    }
+    if (nowMs < this.#retryAtMs || this.#abort.signal.aborted) return Promise.resolve();
+    this.#running = this.#uploadAll()
+      .catch((error: unknown) => this.#failed(error))
+      .finally(() => {
+        this.#running = undefined;
+      });
+    return this.#running;
+  }
+
+  /** Kills a running command. Its upload stays pending for the next start. */
+  async stop(): Promise<void> {
+    this.#abort.abort();
+    await this.#running;
+  }
+
+  async #uploadAll(): Promise<void> {
+    const { directory, status, isResponsibleFor, run, clock, logger } = this.#options;
+    const { signal } = this.#abort;
+    while (!signal.aborted) {
+      const backup = directory
+        .own()
+        .findLast(({ record }) => record.isUploadPending && isResponsibleFor(record.memberId));
+      if (backup === undefined) break;
+      const path = directory.pathOf(backup.name);
+      this.#startedMs = clock.monotonicMs();
+      await run(path, signal);
+      directory.update(backup, { isUploadPending: false });
+      this.#pauseMs = 0;
+      status.isUploadFailing = false;
+      logger.log("info", CALLER, "backup command succeeded", { path });
+    }
+    status.isUploadFailing = false;
+  }
+
+  #failed(error: unknown): void {
+    if (this.#abort.signal.aborted) return;
+    const { status, clock, logger } = this.#options;
+    status.failures++;
+    status.isUploadFailing = true;
+    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RETRY_MS_MIN), RETRY_MS_MAX);
+    this.#retryAtMs = clock.monotonicMs() + this.#pauseMs;
+    logger.log("error", CALLER, "backup command failed; will retry", { error: errorText(error) });
+  }
+}

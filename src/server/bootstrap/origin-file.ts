@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `member/origin` is one line: the cluster ID, the member ID, and the origin or `-`. It also names the
+// cluster of a store whose WAL is gone.
+
+import { join } from "node:path";
+import type { Disk } from "../../base/contracts/disk.ts";
+import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
+import type { Identity } from "../../member/index.ts";
+import type { DataPaths } from "./data-dir.ts";
+
+const LINE = /^([0-9a-f]+) ([0-9a-f]+) (?:([0-9a-f.]+)|-)\n$/;
+
+export interface RecordedOrigin {
+  readonly identity: Identity;
+  readonly origin: string | undefined;
+}
+
+export function readOrigin(disk: Disk, paths: DataPaths): RecordedOrigin | undefined {
+  const path = join(paths.member, "origin");
+  const parts = disk.stat(path) && LINE.exec(readSmallFile(disk, path));
+  if (!parts) return undefined;
+  const [, cluster, member, origin] = parts;
+  return {
+    identity: { clusterId: BigInt(`0x${cluster}`), memberId: BigInt(`0x${member}`) },
+    origin,
+  };
+}
+
+export function writeOrigin(
+  disk: Disk,
+  paths: DataPaths,
+  { identity, origin = "-" }: RecordedOrigin,
+): void {
+  const line = `${identity.clusterId.toString(16)} ${identity.memberId.toString(16)} ${origin}\n`;
+  writeSmallFile(disk, join(paths.member, "origin"), line);
+}
+
+/** Before a new WAL is created: the file describes the old one. */
+export function removeOrigin(disk: Disk, paths: DataPaths): void {
+  const path = join(paths.member, "origin");
+  if (disk.stat(path) === undefined) return;
+  disk.removeFile(path);
+  disk.syncDirectory(paths.member);
+}
