@@ -2,10 +2,11 @@
 
 import { execFile, spawn } from "node:child_process";
 import { once } from "node:events";
-import { renameSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
+import { majorityOf } from "../../src/base/majority.ts";
 import type { Members } from "./members.ts";
 import type { FaultKind, PlannedFault } from "./plan.ts";
 import type { Storm } from "./storm.ts";
@@ -23,6 +24,12 @@ const LARGE_VALUE = Buffer.alloc(256 * 1024, "large");
 const LARGE_KEYS = 16;
 const LARGE_PUT_MS_MAX = 1_000;
 const STORM_START_MS = 1_000;
+/** About how long a start with a rejoin takes. */
+const REJOIN_MS = 3_000;
+/** Enough for an election and some writes. */
+const LAG_MS = 3_000;
+/** Enough for members to start and elect a leader, if they wrongly could. */
+const HEAD_START_MS = 6_000;
 
 /** A fault at its time: whom it meets, how long and how strong, from 0 to 1. */
 interface Strike {
@@ -68,7 +75,11 @@ const inflicted: Readonly<Record<FaultKind, (strike: Strike) => Promise<unknown>
   "new certificates": ({ members }) => members.renewCertificates(),
   "storm of clients": blowStorm,
   "old disk": returnWithOldDisk,
-  "lost disk": returnWithNewDisk,
+  "lost disk": (strike) => loseDisks(strike, 1),
+  "overlapping disk losses": (strike) => loseDisks(strike, strike.members.hosts.length),
+  "power failure": (strike) => failPower(strike, undefined),
+  "power failure with a lost disk": (strike) =>
+    failPower(strike, strike.members.whoMayLoseDisk(strike.at[0] ?? 0)[0]),
 };
 
 async function fillDisk({ members, at, forMs }: Strike): Promise<void> {
@@ -124,17 +135,56 @@ async function returnWithOldDisk({ members, at, forMs }: Strike): Promise<void> 
   await cluster.run(one);
 }
 
-/** A member whose disk was replaced joins again by itself; false if none may do so yet. */
-async function returnWithNewDisk({ members, at, forMs }: Strike): Promise<boolean> {
-  const one = members.whoMayLoseDisk(at[0] ?? 0);
-  if (one === undefined) return false;
+/**
+ * Members lose their disks and rejoin by themselves. With several, as many as a quorum can spare are
+ * lost at once, and lost again during their rejoin; the next follow as soon as those vote.
+ */
+async function loseDisks({ members, at, forMs, strength }: Strike, count: number): Promise<void> {
   const { cluster, hosts } = members;
+  const waiting = members.whoMayLoseDisk(at[0] ?? 0).slice(0, count);
+  const spare = hosts.length - majorityOf(hosts.length);
+  while (waiting.length > 0) {
+    await each(waiting.splice(0, spare), async (one) => {
+      await cluster.kill(one);
+      members.loseDisk(one);
+      await delay(forMs / count);
+      if (count > 1) await interruptRejoin(members, one, strength);
+      await cluster.run(one);
+    });
+  }
+}
+
+/** Kills a member at some point of its rejoin. If it has a new ID by then, it loses that disk too. */
+async function interruptRejoin(members: Members, one: number, strength: number): Promise<void> {
+  const { cluster } = members;
+  await cluster.begin(one);
+  await delay(REJOIN_MS * strength);
   await cluster.kill(one);
-  await members.inSync(hosts.flatMap((_, other) => (other === one ? [] : [other])));
-  rmSync(cluster.member(one).dataDir, { recursive: true });
-  await delay(forMs);
-  await cluster.run(one);
-  return true;
+  // Between its removal and its addition only its marker shows that no operator removed it.
+  if (existsSync(join(cluster.member(one).dataDir, "member", "wal"))) members.loseDisk(one);
+}
+
+/**
+ * All machines lose power, and what they had not synced. If a disk is lost too, another member has missed
+ * the last writes, and those two start first: together they must not form a quorum.
+ */
+async function failPower({ members, forMs }: Strike, lost: number | undefined): Promise<void> {
+  const { cluster, hosts } = members;
+  const all = hosts.map((_, at) => (at + (lost ?? 0)) % hosts.length);
+  const first = lost === undefined ? [] : all.slice(0, majorityOf(hosts.length));
+  if (lost !== undefined) {
+    await each(first.slice(1), (one) => cluster.kill(one));
+    await delay(LAG_MS);
+  }
+  await each(all, (one) => cluster.kill(one));
+  await each(all, async (one) => hosts[one]?.disk?.cutPower());
+  if (lost !== undefined) members.loseDisk(lost);
+  await each(all, async (one) => {
+    if (!first.includes(one))
+      await delay(lost === undefined ? forMs * (one / hosts.length) : HEAD_START_MS + forMs);
+    else if (one !== lost) await delay(HEAD_START_MS / 2);
+    await cluster.run(one);
+  });
 }
 
 /** Makes the fault happen, and ends when it is over; false if it could not happen now. */

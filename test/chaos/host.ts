@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFile } from "node:child_process";
-import { mkdirSync, writeFileSync } from "node:fs";
+import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
@@ -22,6 +22,7 @@ export class Host {
   /** Faults that this machine does not allow, with the reasons. */
   readonly impossible = new Map<FaultKind, string>();
   readonly #clockFile: string;
+  #aheadMs = 0;
 
   private constructor(directory: string, name: string) {
     this.directory = join(directory, name);
@@ -42,9 +43,18 @@ export class Host {
         for (const kind of needed) host.impossible.set(kind, String(error));
       }
     };
-    await prepare(["disk stands still", "slow disk", "full disk"], async () => {
-      host.disk = await SmallDisk.mount(host.directory);
-    });
+    await prepare(
+      [
+        "disk stands still",
+        "slow disk",
+        "full disk",
+        "power failure",
+        "power failure with a lost disk",
+      ],
+      async () => {
+        host.disk = await SmallDisk.mount(host.directory);
+      },
+    );
     await prepare(["little memory"], () => {
       host.memory = new MemoryLimit(`etcdx-chaos-${process.pid}-${name}`);
     });
@@ -61,7 +71,19 @@ export class Host {
 
   /** Sets the wall clock of the member's program off by so much. */
   setClock(offsetMs: number): void {
-    writeFileSync(this.#clockFile, `${offsetMs}`);
+    writeFileSync(this.#clockFile, `${this.#aheadMs + offsetMs}`);
+  }
+
+  /** Moves that clock forward for good. */
+  advanceClock(byMs: number): void {
+    this.#aheadMs += byMs;
+    this.setClock(0);
+  }
+
+  /** Deletes the data directory and the backups. */
+  loseDisk(): void {
+    for (const name of ["data", "backups"])
+      rmSync(join(this.directory, name), { recursive: true, force: true });
   }
 
   /** Copies the data to a place that stays when the disk is gone. */

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--only "a fault"]
+// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--only "a fault"]
 
 import { parseArgs } from "node:util";
 import { etcdxCommand, genuineCommand } from "../harness/server-command.ts";
@@ -12,6 +12,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     members: { type: "string", default: "3" },
     mixed: { type: "boolean", default: false },
+    shipped: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [...faultKinds] },
   },
 });
@@ -39,6 +40,7 @@ try {
     minutes: Number(minutes),
     commands,
     kinds,
+    isShipped: values.shipped,
     signal: interrupt.signal,
     say: (line) => {
       story.push(line);

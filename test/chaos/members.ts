@@ -10,6 +10,7 @@ import { type ClusterMember, TestCluster } from "../harness/cluster.ts";
 import type { ServerCommand } from "../harness/server-command.ts";
 import type { Host } from "./host.ts";
 import { GUEST } from "./rights.ts";
+import { shippedFlags } from "./shipped-flags.ts";
 import { Violation } from "./violation.ts";
 
 const PASSWORD = "chaos";
@@ -51,7 +52,6 @@ export class Members {
   /** A client of each member, as root. */
   readonly #roots: readonly Etcd[];
   #compacted = 0;
-  readonly #mayRejoinMs: number[] = [];
 
   private constructor(
     cluster: TestCluster,
@@ -72,6 +72,7 @@ export class Members {
     directory: string,
     hosts: readonly Host[],
     commands: readonly ServerCommand[],
+    isShipped: boolean,
   ): Promise<Members> {
     const authorities: [TestAuthority, TestAuthority] = [
       await TestAuthority.create("first", directory),
@@ -88,7 +89,11 @@ export class Members {
         args: FLAGS,
         argsOf: (at) => [
           `--log-outputs=stderr,${join(directory, `n${at + 1}.log`)}`,
-          ...(isOurs(commands[at]) ? ["--rejoin"] : []),
+          ...(isOurs(commands[at])
+            ? isShipped
+              ? shippedFlags(hosts[at]?.directory ?? "")
+              : ["--rejoin"]
+            : []),
         ],
         prepare: async (members) => {
           for (const [at, member] of members.entries()) {
@@ -155,15 +160,16 @@ export class Members {
     throw new Violation(`no ${what} within ${RECOVERY_MS_MAX} ms: ${cause}`, { cause });
   }
 
-  /** This member or the next of ours that has not lost its disk lately; undefined if there is none. */
-  whoMayLoseDisk(first: number): number | undefined {
-    const nowMs = performance.now();
+  /** Those of ours, beginning with this one; only they can rejoin. */
+  whoMayLoseDisk(first: number): number[] {
     const all = this.hosts.map((_, at) => (first + at) % this.hosts.length);
-    const found = all.find(
-      (at) => isOurs(this.cluster.member(at).command) && nowMs >= (this.#mayRejoinMs[at] ?? 0),
-    );
-    if (found !== undefined) this.#mayRejoinMs[found] = nowMs + REJOIN_PAUSE_MS;
-    return found;
+    return all.filter((at) => isOurs(this.cluster.member(at).command));
+  }
+
+  /** For a stopped member. Its clock skips the time for which it would wait after an earlier rejoin. */
+  loseDisk(at: number): void {
+    this.hosts[at]?.loseDisk();
+    this.hosts[at]?.advanceClock(REJOIN_PAUSE_MS);
   }
 
   /** The position of the leader, in the opinion of whoever knows the newest one. */

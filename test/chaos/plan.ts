@@ -6,8 +6,8 @@ import { SeededRandom } from "../harness/seeded-random.ts";
 type Reach = "all" | "one" | "cluster";
 
 /**
- * Whatever the members can survive may meet all of them. One disk at most is lost or goes back to an
- * older state, while all others are up to date: with more, no quorum protocol keeps its promises.
+ * Whatever the members can survive may meet all of them. Only a minority of disks is lost at a time, and
+ * one goes back to an older state only while all others are up to date: no quorum protocol survives more.
  */
 const reaches = {
   "stopped process": "all",
@@ -21,13 +21,22 @@ const reaches = {
   "storm of clients": "cluster",
   "old disk": "one",
   "lost disk": "one",
+  "overlapping disk losses": "one",
+  "power failure": "cluster",
+  "power failure with a lost disk": "one",
 } as const satisfies Readonly<Record<string, Reach>>;
 
 export type FaultKind = keyof typeof reaches;
 export const faultKinds = Object.keys(reaches) as FaultKind[];
 
 /** Nothing else may happen meanwhile. */
-const ALONE: ReadonlySet<FaultKind> = new Set(["old disk", "lost disk"]);
+const ALONE: ReadonlySet<FaultKind> = new Set([
+  "old disk",
+  "lost disk",
+  "overlapping disk losses",
+  "power failure",
+  "power failure with a lost disk",
+]);
 
 export interface PlannedFault {
   readonly kind: FaultKind;

@@ -27,6 +27,8 @@ export interface ChaosOptions {
   /** One for each member. */
   readonly commands: readonly ServerCommand[];
   readonly kinds: readonly FaultKind[];
+  /** Runs our members with the settings of `deploy/etcdx.yml`, and with client threads. */
+  readonly isShipped?: boolean;
   /** Ends the run early. */
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
@@ -49,7 +51,12 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
     const impossible = new Map(hosts.flatMap((host) => [...host.impossible]));
     for (const [kind, reason] of impossible) options.say(`left out: ${kind}: ${reason}`);
     const kinds = options.kinds.filter((kind) => !impossible.has(kind));
-    const members = await Members.start(directory, hosts, options.commands);
+    const members = await Members.start(
+      directory,
+      hosts,
+      options.commands,
+      options.isShipped === true,
+    );
     try {
       return await new Run(members, { ...options, kinds }).run();
     } catch (error) {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFile } from "node:child_process";
-import { existsSync, mkdirSync, rmSync, truncateSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { statfs } from "node:fs/promises";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -10,6 +10,8 @@ import { promisify } from "node:util";
 const run = promisify(execFile);
 const BYTES = 1024 ** 3;
 const WORK_MS = 5;
+/** The journal is committed by syncs alone, not by a timer while the image is being copied. */
+const MOUNT_OPTIONS = "loop,commit=3600";
 
 /**
  * A file system in a file, for one member: it can stand still and fill like any disk, whatever program
@@ -33,7 +35,7 @@ export class SmallDisk {
     try {
       // Without a reserve for root, full means full.
       await run("mkfs.ext4", ["-q", "-m", "0", disk.#image]);
-      await run("mount", ["-o", "loop", disk.#image, path]);
+      await run("mount", ["-o", MOUNT_OPTIONS, disk.#image, path]);
     } catch (error) {
       rmSync(disk.#image);
       throw error;
@@ -55,6 +57,18 @@ export class SmallDisk {
     for (const endMs = performance.now() + forMs; performance.now() < endMs; await delay(WORK_MS)) {
       await this.standStill(stallMs);
     }
+  }
+
+  /**
+   * Discards what was not synced: that is only in the page cache, so a copy of the image lacks it. No
+   * process may be using the file system.
+   */
+  async cutPower(): Promise<void> {
+    const copy = `${this.#image}.synced`;
+    await run("cp", ["--sparse=always", this.#image, copy]);
+    await run("umount", [this.path]);
+    renameSync(copy, this.#image);
+    await run("mount", ["-o", MOUNT_OPTIONS, this.#image, this.path]);
   }
 
   get #ballast(): string {
