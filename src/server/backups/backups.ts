@@ -52,7 +52,9 @@ export class Backups {
   }
 
   start(): void {
-    const check = (): void => void this.check();
+    const check = (): void => {
+      this.check().catch((error: unknown) => this.#failed(error));
+    };
     this.#cancel = this.#options.timers.every(this.#checkMs, check);
     check();
   }
@@ -71,7 +73,8 @@ export class Backups {
       .finally(() => {
         this.#running = undefined;
         // A command that hangs must not hold up the next backup.
-        if (this.#hasReadDirectory) void this.#options.uploads?.check();
+        if (!this.#hasReadDirectory) return;
+        this.#options.uploads?.check().catch((error: unknown) => this.#failed(error));
       });
     return this.#running;
   }
