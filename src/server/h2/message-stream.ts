@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { lend, reclaim } from "../../base/borrowed-bytes.ts";
+import { reclaim } from "../../base/borrowed-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import type { CancelReason, StreamCall, StreamHandler, StreamListener } from "./call.ts";
@@ -114,10 +114,9 @@ export class MessageStream extends ServerStream implements StreamCall {
   override message(flag: number, message: Buffer): boolean {
     const plain = this.plain(flag, message);
     if (plain !== undefined) {
-      const lent = lend(plain);
-      this.hears(lent);
-      this.#listener?.onMessage(lent);
-      reclaim(lent);
+      this.hears(plain);
+      this.#listener?.onMessage(plain);
+      reclaim(plain);
     }
     return this.#isReading;
   }
