@@ -126,3 +126,11 @@ test("tells what this machine would refuse", async () => {
   ]);
   expect(readdirSync(dataDir)).toEqual(["proxy"]);
 });
+
+test("a file takes our durations as the flags do, and names the section of a TLS key", async () => {
+  const path = join(tempDir(), "etcd.yml");
+  writeFileSync(path, "backup-interval: 30m\ncert-file: a.pem\n");
+  const answer = await ask(["--config-file", path]);
+  expect(answer.rows.get("backup-interval")).toBe(`${path} 30m0s`);
+  expect(answer.warnings.join()).toContain("(did you mean client-transport-security.cert-file?)");
+});

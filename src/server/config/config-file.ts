@@ -100,7 +100,7 @@ export function openConfigFile(path: string, readFile: ReadFile): ConfigFile {
 
 /**
  * Reads etcd's configuration file, YAML or JSON: keys match whatever their case, unknown ones are
- * passed over, durations are whole nanoseconds, the last of several equal keys wins.
+ * passed over, durations of etcd's options are whole nanoseconds, the last of several equal keys wins.
  */
 function readConfigFile(text: string | Uint8Array): ConfigFile {
   const reading = new Reading();
@@ -221,6 +221,10 @@ function setValue(row: FlagRow, path: string, value: Json, values: Map<string, F
   if (goType === "bool") {
     if (typeof value !== "boolean") throw fail(describe(value), "bool");
     values.set(row.name, { kind: "bool", bool: value });
+  } else if (row.type === "duration" && row.isOwn === true && typeof value === "string") {
+    const parsed = parseFlagValue(row, value);
+    if (!parsed.ok) throw new YamlRefusal(`${path}: ${parsed.error}; write a duration such as 30m`);
+    values.set(row.name, parsed.value);
   } else if (goType !== undefined) {
     values.set(row.name, readNumber(row, value, goType, fail));
   } else {

@@ -39,6 +39,7 @@ export function hintFor(refusal: string): string | undefined {
 
 /** An unknown key of the configuration file, with the one that was probably meant. */
 export function keyWithHint(key: string): string {
-  const nearest = nearestWord(key, keys);
+  // A flag such as --cert-file has its key in a section.
+  const nearest = flagTable.find(({ name }) => name === key)?.yaml ?? nearestWord(key, keys);
   return nearest === undefined ? key : `${key} (did you mean ${nearest}?)`;
 }
