@@ -4,6 +4,7 @@
 
 import { spawnSync } from "node:child_process";
 import { once } from "node:events";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
@@ -12,7 +13,9 @@ import { tempDir } from "../harness/temp-dir.ts";
 
 function dev(...words: string[]) {
   const program = join(import.meta.dirname, "../../bin/etcdx");
-  const run = spawnSync(process.execPath, [program, "dev", ...words], { encoding: "utf8" });
+  // A member that saw this variable would refuse to start, since it has the flag too.
+  const env = { ...process.env, ETCD_NAME: "real" };
+  const run = spawnSync(process.execPath, [program, "dev", ...words], { encoding: "utf8", env });
   return [run.status, run.stdout, run.stderr] as const;
 }
 
@@ -33,4 +36,12 @@ test("it refuses what it does not understand", () => {
   expect(dev("--port=x")).toEqual([1, "", "Error: --port=x: name a number from 1 to 9998\n"]);
   expect(dev("a", "b")).toEqual([1, "", "Error: name one folder at most\n"]);
   expect(dev("--prot=1")[2]).toContain("--prot");
+});
+
+test.each(["ca.pem", "env", "n2.log"])("it leaves a file %s of another origin alone", (name) => {
+  const folder = tempDir();
+  writeFileSync(join(folder, name), "mine");
+  expect(dev(folder)[2]).toContain(`${name} was not created by etcdx dev`);
+  expect(readdirSync(folder)).toEqual([name]);
+  expect(readFileSync(join(folder, name), "utf8")).toBe("mine");
 });

@@ -2,12 +2,15 @@
 
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
-import { readFileSync } from "node:fs";
+import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 
 /** How far apart the ports of the members are: 2379 becomes 12379, 22379 and 32379. */
 const PORTS_APART = 10_000;
 const MEMBERS = [1, 2, 3];
+/** Variables that are meant for a real member of this machine. */
+const FOREIGN = /^(?:ETCD_|NOTIFY_SOCKET$)/;
+const ERROR_CHARACTERS_MAX = 2000;
 
 /** A member in a process of its own, with a certificate of its own. */
 export class DevMember {
@@ -15,15 +18,19 @@ export class DevMember {
   readonly url: string;
   /** Made by the member when it starts. */
   readonly certFile: string;
+  /** Its data directory and its log. */
+  readonly paths: readonly string[];
   readonly #flags: readonly string[];
   readonly #logFile: string;
   #process: ChildProcess | undefined;
+  #errorOutput = "";
 
   private constructor(at: number, folder: string, port: number) {
     this.name = `n${at}`;
     this.url = clientUrl(at, port);
     this.certFile = join(folder, this.name, "fixtures/client/cert.pem");
     this.#logFile = join(folder, `${this.name}.log`);
+    this.paths = [join(folder, this.name), this.#logFile];
     this.#flags = [
       `--name=${this.name}`,
       `--data-dir=${join(folder, this.name)}`,
@@ -50,9 +57,16 @@ export class DevMember {
   start(): void {
     const [, program = ""] = process.argv;
     const words = [program, "server", ...this.#flags];
-    const child = spawn(process.execPath, words, { stdio: "ignore" });
+    const env = Object.fromEntries(
+      Object.entries(process.env).filter(([name]) => !FOREIGN.test(name)),
+    );
+    const child = spawn(process.execPath, words, { env, stdio: ["ignore", "ignore", "pipe"] });
     this.#process = child;
-    child.once("exit", () => {
+    this.#errorOutput = "";
+    child.stderr.setEncoding("utf8").on("data", (text: string) => {
+      this.#errorOutput = (this.#errorOutput + text).slice(-ERROR_CHARACTERS_MAX);
+    });
+    child.once("close", () => {
       if (this.#process === child) this.#process = undefined;
     });
   }
@@ -66,14 +80,15 @@ export class DevMember {
     const child = this.#process;
     if (child === undefined) return;
     child.kill("SIGTERM");
-    await once(child, "exit");
+    await once(child, "close");
   }
 
-  /** Why the member has ended, in the last words of its log. */
+  /** Why the member has exited, from the last line of its log. */
   lastWords(): string {
+    if (!existsSync(this.#logFile)) return `${this.name} does not run: ${this.#errorOutput.trim()}`;
     const lines = readFileSync(this.#logFile, "utf8").trimEnd().split("\n");
-    const { msg, error } = JSON.parse(lines.at(-1) ?? "{}");
-    return `${this.name} does not run: ${error ?? msg} (${this.#logFile})`;
+    const { msg, error } = JSON.parse(lines.at(-1) || "{}");
+    return `${this.name} does not run: ${error ?? msg ?? this.#errorOutput.trim()} (${this.#logFile})`;
   }
 }
 

@@ -1,29 +1,32 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { errorText } from "../../base/error-text.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import { catchStopSignals } from "../../cli/stop-signals.ts";
 import { processTerminal } from "../../cli/terminal.ts";
 import { Client } from "../../client/index.ts";
+import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
 
-const HELP = `Starts a cluster of three members on this machine, for a try
+const HELP = `Starts a local three-member cluster for development
 
 Usage:
   etcdx dev [FOLDER] [--port=2379]
 
-On a terminal, top opens on it, and its key x ends a member or starts it again. Otherwise prints
-the addresses, and runs until a signal.
+On a terminal, opens top on the cluster; press x to kill or restart the selected member. Otherwise
+prints the endpoints and runs until it receives a signal.
 
-Everything lies in FOLDER: data, logs, certificates, and the file env, which tells other programs
-where the cluster is:  . FOLDER/env  Without a folder it is a temporary one, which goes at the end.
+FOLDER holds the data, logs and certificates, and the file env, which points other programs to the
+cluster:  . FOLDER/env  Without FOLDER, a temporary directory is used and removed on exit. Files of
+another origin are never overwritten, and ETCD_* environment variables are ignored.
 
-With --port=2379 clients use the ports 12379, 22379 and 32379, and the members the ones above.
+With --port=2379, the client ports are 12379, 22379 and 32379; each peer port is one higher.
 `;
 const PORT_MAX = 9998;
 const READY_MS_MAX = 60_000;
@@ -72,9 +75,9 @@ async function inTemporaryFolder(work: (path: string) => Promise<void>): Promise
 
 async function runCluster(folder: string, port: number): Promise<void> {
   const terminal = processTerminal();
-  const stop = catchStopSignals();
-  mkdirSync(folder, { recursive: true });
   const members = DevMember.all(folder, port);
+  claimFolder(folder, members);
+  const stop = catchStopSignals();
   try {
     if (terminal.errorColumns() !== undefined) terminal.error(`Starting in ${folder}\n`);
     for (const member of members) member.start();
@@ -84,11 +87,7 @@ async function runCluster(folder: string, port: number): Promise<void> {
       terminal.out(`${member.name}  ${member.url}\n`);
     }
     const endpoints = members.map(({ url }) => url);
-    const caFile = join(folder, "ca.pem");
-    writeFileSync(caFile, authorities);
-    const variables = `ETCDCTL_ENDPOINTS=${endpoints.join()} ETCDCTL_CACERT='${caFile}'`;
-    writeFileSync(join(folder, "env"), `export ${variables}\n`);
-    const note = `for other programs:  . ${join(folder, "env")}`;
+    const note = `for other programs:  . ${shellWord(writeClientFiles(folder, endpoints, authorities))}`;
     terminal.out(`${note}\n`);
     if (!terminal.outIsTerminal() || !terminal.inIsTerminal()) return await stop.received;
     const { runTop } = await import("../../top/run.ts");

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { execFileSync } from "node:child_process";
+import { expect, test } from "vitest";
+import { shellWord } from "./shell-word.ts";
+
+test.each(["a", "x;y $z", "it's", "a\x1b[7m1'\\", "line\nbreak é"])(
+  "a shell reads %j back",
+  (text) => {
+    const word = shellWord(text);
+    expect(word).not.toMatch(/\p{C}/u);
+    expect(execFileSync("bash", ["-c", `printf %s ${word}`], { encoding: "utf8" })).toBe(text);
+  },
+);

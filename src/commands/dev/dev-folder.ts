@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `etcdx dev` writes only files that it has created itself.
+
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { shellWord } from "../../base/shell-word.ts";
+import type { DevMember } from "./dev-member.ts";
+
+/** Says that the members' directories and logs are ours, before there is a file `env`. */
+const MARKER = ".etcdx-dev";
+const OWN_ENV =
+  /^export ETCDCTL_ENDPOINTS=(?:https:\/\/127\.0\.0\.1:\d+,?){3} ETCDCTL_CACERT=.*\n$/;
+
+/** @throws {Error} if the folder has a file of another origin under one of our names */
+export function claimFolder(folder: string, members: readonly DevMember[]): void {
+  const read = (path: string): string => (existsSync(path) ? readFileSync(path, "utf8") : "");
+  const [env, caFile, marker] = [join(folder, "env"), join(folder, "ca.pem"), join(folder, MARKER)];
+  const hasOwnEnv = OWN_ENV.test(read(env));
+  const hasOwnCa = read(caFile) === members.map(({ certFile }) => read(certFile)).join("");
+  const foreign = [
+    ...(hasOwnEnv ? [] : [env]),
+    ...(hasOwnCa ? [] : [caFile]),
+    ...(hasOwnEnv || existsSync(marker) ? [] : members.flatMap(({ paths }) => paths)),
+  ].find((path) => existsSync(path));
+  if (foreign !== undefined) {
+    throw new Error(`${foreign} was not created by etcdx dev; move it, or name another directory`);
+  }
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(marker, "");
+}
+
+/** Writes what other programs need to reach the cluster; returns the file for a shell to read. */
+export function writeClientFiles(
+  folder: string,
+  endpoints: readonly string[],
+  authorities: Uint8Array,
+): string {
+  const [env, caFile] = [join(folder, "env"), join(folder, "ca.pem")];
+  writeFileSync(caFile, authorities);
+  const variables = `ETCDCTL_ENDPOINTS=${endpoints.join()} ETCDCTL_CACERT=${shellWord(caFile)}`;
+  writeFileSync(env, `export ${variables}\n`);
+  return env;
+}
