@@ -182,7 +182,15 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   cleanup.add(() => corruption.stop());
 }
 
-function spaceWatch({ engines, member, state, paths, timers, logger }: Assembly): SpaceWatch {
+function spaceWatch({
+  backend,
+  engines,
+  member,
+  state,
+  paths,
+  timers,
+  logger,
+}: Assembly): SpaceWatch {
   // A member that was removed, or has another ID now, cannot disarm its alarm any more.
   const ownOrOrphaned = (): bigint[] =>
     member.noSpace.raisedBy.filter(
@@ -195,7 +203,7 @@ function spaceWatch({ engines, member, state, paths, timers, logger }: Assembly)
     disarm: () => {
       for (const id of ownOrOrphaned()) member.noSpace.disarm(id);
     },
-    largestFolders: () => largestFolders(engines.store, timers),
+    largestFolders: () => largestFolders(backend, engines.store, timers),
     timers,
     logger,
   });

@@ -1,35 +1,100 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { binaryString } from "../../base/binary-string.ts";
+import { copyBytes } from "../../base/bytes.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
-import { FOLDER_LEVELS, FolderSizes, type Size } from "../../base/folder-sizes.ts";
+import { FOLDER_LEVELS, folderCut } from "../../base/folder-sizes.ts";
 import { shown } from "../../base/shown-text.ts";
-import type { MvccStore } from "../../core/mvcc/index.ts";
+import { type Backend, etcdValueEnd } from "../../core/backend/index.ts";
+import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
 
 const FOLDERS = 3;
+/** Folders that are counted at a time; beyond it, the smaller half is forgotten. */
+const COUNTED_MAX = 4096;
 /** A piece takes less than a millisecond, and most of the time is left to others. */
 const PIECE = { rows: 500, pairs: 500, bytes: 256 * 1024 };
 const PAUSE_MS = 3;
 const ALL = Uint8Array.of(0);
 
-/** The folders whose keys and current values take most, each with its size. */
+/** What fills a store, in bytes of keys and values. */
+export interface StoreUsage {
+  /** The largest folders, each with its size and the part of it that is history. */
+  readonly folders: readonly string[];
+  /** The share that a compaction would free, from 0 to 1. */
+  readonly historyShare: number;
+}
+
+/** Counts every stored revision, not only the current values: history often fills the quota. */
 export async function largestFolders(
+  backend: Pick<Backend, "scan">,
   store: Pick<MvccStore, "reader">,
   timers: Pick<Timers, "after">,
-): Promise<readonly string[]> {
+): Promise<StoreUsage> {
+  const { largest, totalBytes } = await storedBytes(backend, timers);
+  const current = new Map(largest.map(([name]) => [name, 0]));
+  let currentBytes = 0;
   const reader = store.reader(ALL, ALL, { revision: 0, keysOnly: false, holds: false });
-  if (typeof reader === "string") return [];
-  let largest: Size[] = [];
-  const sizes = new FolderSizes(new Uint8Array(0), FOLDER_LEVELS, (size) => {
-    if (size.name.length === 0) return;
-    largest = [...largest, size].sort((a, b) => b.bytes - a.bytes).slice(0, FOLDERS);
-  });
-  while (!reader.done) {
+  while (typeof reader !== "string" && !reader.done) {
     const pairs = reader.read(PIECE);
-    // A compaction has removed what was left to read: what has been read says enough.
-    if (pairs === "compacted") break;
-    for (const pair of pairs) sizes.take(pair.key, pair.valueBytes);
+    // A compaction has removed the history, and what was left to read.
+    if (pairs === "compacted")
+      return { folders: largest.map(([name, bytes]) => describe(name, bytes, 0)), historyShare: 0 };
+    for (const { key, valueBytes } of pairs) {
+      currentBytes += key.length + valueBytes;
+      for (const name of foldersOf(key)) {
+        const before = current.get(name);
+        if (before !== undefined) current.set(name, before + key.length + valueBytes);
+      }
+    }
     await pause(timers, PAUSE_MS);
   }
-  sizes.finish();
-  return largest.map(({ name, bytes }) => `${shown(name)} ${Math.ceil(bytes / 1e6)} MB`);
+  return {
+    folders: largest.map(([name, bytes]) =>
+      describe(name, bytes, bytes - (current.get(name) ?? 0)),
+    ),
+    historyShare: Math.max(1 - currentBytes / Math.max(totalBytes, 1), 0),
+  };
+}
+
+async function storedBytes(backend: Pick<Backend, "scan">, timers: Pick<Timers, "after">) {
+  let sizes = new Map<string, number>();
+  const ranked = (count: number) => [...sizes].sort(([, a], [, b]) => b - a).slice(0, count);
+  let totalBytes = 0;
+  for (let next: Uint8Array | undefined = new Uint8Array(0); next !== undefined; ) {
+    const from: Uint8Array = next;
+    const bytesMax = totalBytes + PIECE.bytes;
+    let rows = 0;
+    next = undefined;
+    backend.scan("key", from, undefined, (keys, keyStart, keyEnd, values, start, end) => {
+      if (rows++ >= PIECE.rows || totalBytes >= bytesMax) {
+        next = copyBytes(keys.subarray(keyStart, keyEnd));
+        return false;
+      }
+      const { key, valueBytes } = new KvView(values, start, etcdValueEnd(values, start, end));
+      const bytes = key.length + valueBytes;
+      totalBytes += bytes;
+      for (const name of foldersOf(key)) sizes.set(name, (sizes.get(name) ?? 0) + bytes);
+      return true;
+    });
+    if (sizes.size > COUNTED_MAX) sizes = new Map(ranked(COUNTED_MAX / 2));
+    await pause(timers, PAUSE_MS);
+  }
+  return { largest: ranked(FOLDERS), totalBytes };
+}
+
+/** A key that is in no folder stands for itself. */
+function foldersOf(key: Uint8Array): string[] {
+  const names: string[] = [];
+  let cut = folderCut(key, 0);
+  for (; cut !== undefined && names.length < FOLDER_LEVELS; cut = folderCut(key, cut)) {
+    names.push(binaryString(key.subarray(0, cut)));
+  }
+  return names.length === 0 ? [binaryString(key)] : names;
+}
+
+function describe(name: string, bytes: number, historyBytes: number): string {
+  const megabytes = (count: number): number => Math.round(count / 1e5) / 10;
+  const history =
+    megabytes(historyBytes) > 0 ? `, ${megabytes(historyBytes)} MB of it history` : "";
+  return `${shown(Buffer.from(name, "latin1"))} ${megabytes(bytes)} MB${history}`;
 }

@@ -16,7 +16,7 @@ function watched() {
     disk: () => ({ usedBytes: world.disk, limitBytes: 100 }),
     hasAlarm: () => world.hasAlarm,
     disarm: () => world.disarmed++,
-    largestFolders: async () => ["/a/ 5 MB"],
+    largestFolders: async () => ({ folders: ["/a/ 5 MB"], historyShare: 0 }),
     timers: systemTimers,
     logger: {
       enabled: () => true,
@@ -56,20 +56,23 @@ test("the alarm goes when a tenth of the quota is free", async () => {
   expect(world.disarmed).toBe(1);
 });
 
-test("the folders that hold most are named with their sizes", async () => {
-  const store = new MvccStore(openMemoryBackend(new MemoryDisk()));
-  const txn = store.write();
+test("the largest folders are named with their sizes, history included", async () => {
+  const backend = openMemoryBackend(new MemoryDisk());
+  const store = new MvccStore(backend);
   const put = (key: string, bytes: number): void => {
+    const txn = store.write();
     txn.put(Buffer.from(key), new Uint8Array(bytes), 0n);
+    txn.end();
   };
   for (let at = 0; at < 30; at++) put(`/registry/pods/n/${at}`, 100_000);
   for (let at = 0; at < 10; at++) put(`/registry/events/${at}`, 100_000);
-  put("/small/a", 1);
-  put("plain", 1);
-  txn.end();
-  expect(await largestFolders(store, systemTimers)).toEqual([
-    "/registry/ 5 MB",
-    "/registry/pods/ 4 MB",
-    "/registry/events/ 2 MB",
+  for (let at = 0; at < 61; at++) put("/busy/a", 100_000);
+  for (let at = 0; at < 5000; at++) put(`/small${at}/a`, 1);
+  const { folders, historyShare } = await largestFolders(backend, store, systemTimers);
+  expect(folders).toEqual([
+    "/busy/ 6.1 MB, 6 MB of it history",
+    "/registry/ 4 MB",
+    "/registry/pods/ 3 MB",
   ]);
+  expect(historyShare).toBeCloseTo(0.59);
 });

@@ -4,6 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { type Space, SpaceWarnings, shareOf } from "../../base/space.ts";
+import type { StoreUsage } from "./largest-folders.ts";
 
 const CALLER = "jobs/space-watch.ts";
 const INTERVAL_MS = 2000;
@@ -16,8 +17,7 @@ export interface SpaceWatchOptions {
   readonly disk: () => Space;
   readonly hasAlarm: () => boolean;
   readonly disarm: () => void;
-  /** The folders of keys that hold most, as text. */
-  readonly largestFolders: () => Promise<readonly string[]>;
+  readonly largestFolders: () => Promise<StoreUsage>;
   readonly timers: Timers;
   readonly logger: Logger;
 }
@@ -52,7 +52,15 @@ export class SpaceWatch {
     if (ofDisk !== undefined) logger.log("warn", CALLER, "the disk is almost full", ofDisk);
     const ofQuota = store && this.#due("quota", store);
     if (ofQuota === undefined) return;
-    const fields = { ...ofQuota, "largest-folders": await largestFolders() };
+    const { folders, historyShare } = await largestFolders();
+    const fields = {
+      ...ofQuota,
+      "largest-folders": folders,
+      history: `${Math.floor(historyShare * 100)} %`,
+      ...(historyShare >= 0.5 && {
+        "next-step": "history is the cause: compaction alone frees it",
+      }),
+    };
     const text = "the database has almost reached its quota: compact it, delete keys, or raise it";
     logger.log("warn", CALLER, text, fields);
   }
