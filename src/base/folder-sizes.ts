@@ -47,14 +47,19 @@ export class FolderSizes {
   }
 
   take(key: Uint8Array, valueBytes: number): void {
+    this.enter(key);
+    this.#last.keys++;
+    this.#last.bytes += key.length + valueBytes;
+  }
+
+  /** Makes the folders around a name appear, even without keys. In the same order as `take`. */
+  enter(key: Uint8Array): void {
     while (this.#open.length > 1 && !isIn(key, this.#last.name)) this.#close();
     while (this.#open.length <= this.#levelsMax) {
       const cut = folderCut(key, this.#last.name.length);
       if (cut === undefined) break;
       this.#open.push({ name: copyBytes(key.subarray(0, cut)), keys: 0, bytes: 0 });
     }
-    this.#last.keys++;
-    this.#last.bytes += key.length + valueBytes;
   }
 
   finish(): void {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type Flags, int64Flag, textFlag } from "./flag.ts";
+import { boolFlag, type Flags, int64Flag, textFlag } from "./flag.ts";
 
 export const snapshotFlag = textFlag("read from this snapshot file instead of a cluster");
 export const backupTimeFlag = textFlag(
@@ -14,4 +14,10 @@ export const decodeFlag = textFlag("decode values; k8s shows Kubernetes objects"
 export const keyFlags: Flags = {
   rev: int64Flag("read at this revision, 0 for the latest"),
   snapshot: snapshotFlag,
+};
+
+/** The flags of every command that writes earlier values back. */
+export const restoreFlags: Flags = {
+  "dry-run": boolFlag("show what would change, without writing"),
+  "drop-expired-leases": boolFlag("restore keys whose lease has expired, as permanent keys"),
 };

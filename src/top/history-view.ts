@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../api/gen/etcdserverpb.ts";
+import type { KeyValue } from "../api/gen/mvccpb.ts";
 import { equalBytes } from "../base/bytes.ts";
 import { localTime } from "../base/local-time.ts";
 import { failureText } from "../cli/failure-text.ts";
@@ -118,7 +119,8 @@ export class HistoryView {
 
   changeHints(): readonly Hint[] {
     const chosen = this.#chosen;
-    return chosen === undefined || this.#newestOf(chosen) === chosen ? [] : [["r", "bring back"]];
+    const isCurrent = chosen?.bytes !== undefined && this.#newestOf(chosen) === chosen;
+    return chosen === undefined || isCurrent ? [] : [["r", "bring back"]];
   }
 
   #newestOf({ key }: Version): Version | undefined {
@@ -130,19 +132,26 @@ export class HistoryView {
     const chosen = this.#chosen;
     const latest = chosen && this.#newestOf(chosen);
     if (chosen === undefined || latest === undefined) return undefined;
-    const { key, revision } = chosen;
+    // If the key is still deleted, the row of the deletion stands for the value that it removed.
+    const isUndelete = chosen === latest && chosen.bytes === undefined;
+    const { key } = chosen;
+    const revision = isUndelete ? chosen.revision - 1 : chosen.revision;
     const name = shown(key);
     const question =
-      chosen.bytes === undefined
+      chosen.bytes === undefined && !isUndelete
         ? `Delete ${name}?`
         : `Give ${name} its value of revision ${revision} back?`;
     const run = async (): Promise<string> => {
       const now = latest.bytes === undefined ? undefined : { modRevision: latest.revision };
-      const value = await this.#valueAt(key, revision);
-      const isDone = await bringBack(this.#access, key, now, value, callOptions());
+      const earlier = await this.#versionAt(key, revision);
+      const outcome = await bringBack(this.#access, key, now, earlier, callOptions());
       await this.read();
       this.#cursor.at = 0;
-      return isDone ? `${name} is as of revision ${revision}` : `${name} was changed meanwhile`;
+      return {
+        done: `${name} is as of revision ${revision}`,
+        changed: `${name} was changed meanwhile`,
+        leaseExpired: `not changed: the lease of ${name} has expired (see etcdx ctl undo --help)`,
+      }[outcome];
     };
     return { question, run };
   }
@@ -208,8 +217,8 @@ export class HistoryView {
     try {
       const { key, revision } = of;
       const isFirst = revision <= this.#oldest;
-      const before = isFirst ? undefined : await this.#valueAt(key, revision - 1);
-      values = { of, before, after: await this.#valueAt(key, revision) };
+      const before = isFirst ? undefined : (await this.#versionAt(key, revision - 1))?.value;
+      values = { of, before, after: (await this.#versionAt(key, revision))?.value };
     } catch (error) {
       values = { of, before: undefined, after: undefined, problem: failureText(error) };
     }
@@ -218,11 +227,11 @@ export class HistoryView {
     this.#access.changed();
   }
 
-  async #valueAt(key: Uint8Array, revision: number): Promise<Uint8Array | undefined> {
+  async #versionAt(key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
     // What was the latest version at the compaction is still there, under its revision.
     const request = { key, revision: Math.max(revision, this.#oldest) };
     const options = { ...callOptions(), repeatable: true };
-    return (await this.#access.call(KVService.range, request, options)).kvs[0]?.value;
+    return (await this.#access.call(KVService.range, request, options)).kvs[0];
   }
 }
 

@@ -67,11 +67,21 @@ test("a folder shows its latest changes, also where the history was compacted", 
   expect(text).toContain("revisions before 3 were compacted");
   expect(await play("j", "+ debug")).toContain("- info");
   await play("k", "- 1");
-  expect(await play("", "app/")).not.toContain("bring back");
+  await play("r", "Give app/old its value of revision 5 back?");
+  await play("n", "app/");
   await put("app/old", "3");
   await play("\x1b", "> app/");
   await play("h", "+ 3");
   await play("jr", "Delete app/old?");
   await play("y", "app/old is as of revision 6");
   expect(await get("app/old")).toBeUndefined();
+});
+
+test("a search selects a key that is newer than the list", async () => {
+  const { play, put } = await start();
+  await put("alpha", "1");
+  await play("2", "> alpha");
+  await put("omega", "2");
+  await play("/omega\r", "> omega");
+  await play("d", "Delete omega?");
 });

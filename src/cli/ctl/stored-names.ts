@@ -2,6 +2,7 @@
 
 import { AuthService, ClusterService, KVService } from "../../api/gen/etcdserverpb.ts";
 import { type ByteText, decodeBytes } from "../../base/byte-text.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import type { Call } from "../command.ts";
@@ -83,18 +84,33 @@ async function keyNames(
   options: CallOptions,
 ): Promise<ByteText[]> {
   const folder = Buffer.from(typed.slice(0, typed.lastIndexOf("/") + 1)).length;
-  const names: ByteText[] = [];
+  const names: Uint8Array[] = [];
   const range = { ...prefixRange(typed), limit: PAGE_KEYS, keysOnly: true, serializable: true };
-  for (let isMore = true; isMore && names.length < NAMES_MAX; ) {
+  let isMore = true;
+  while (isMore && names.length < NAMES_MAX) {
     const { kvs, more } = await client.call(KVService.range, range, options);
     for (const { key } of kvs) {
       if (Buffer.compare(key, range.key) < 0) continue;
       const cut = folderCut(key, folder);
       const name = key.subarray(0, cut);
-      names.push(decodeBytes(name));
+      names.push(name);
       range.key = cut === undefined ? behind(key) : prefixEnd(name);
     }
     isMore = more;
   }
-  return names;
+  // A shell inserts what all offered names begin with. Of the names that were left out, one that
+  // differs as early as possible keeps it from inserting too much.
+  const [first = EMPTY_BYTES, last = EMPTY_BYTES] = [names[0], names.at(-1)];
+  for (
+    let at = Buffer.byteLength(typed);
+    isMore && at < first.length && first[at] === last[at];
+    at++
+  ) {
+    const request = { ...range, key: prefixEnd(first.subarray(0, at + 1)), limit: 1 };
+    const [other] = (await client.call(KVService.range, request, options)).kvs;
+    if (other === undefined) continue;
+    names.push(other.key.subarray(0, folderCut(other.key, folder)));
+    break;
+  }
+  return names.map(decodeBytes);
 }

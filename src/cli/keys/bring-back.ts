@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, Compare_CompareTarget as Target } from "../../api/gen/etcdserverpb.ts";
+import {
+  KVService,
+  LeaseService,
+  Compare_CompareTarget as Target,
+} from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
-import type { CallOptions, Client } from "../../client/index.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../exit-code.ts";
 import { oldestRevision } from "./past.ts";
 import { keyVersions } from "./versions.ts";
@@ -32,19 +37,43 @@ async function deletedAt(client: Client, key: Uint8Array, options: CallOptions):
   throw new CommandFailure(ExitCode.error, text);
 }
 
-/** Gives a key an earlier value, or deletes it, unless somebody changes it meanwhile. */
+/** Whether a key cannot be attached to this lease any more; false for no lease. */
+export async function hasExpired(
+  caller: Caller,
+  ID: bigint,
+  options: CallOptions,
+): Promise<boolean> {
+  if (ID === 0n) return false;
+  const repeatable = { ...options, repeatable: true };
+  return (await caller.call(LeaseService.leaseTimeToLive, { ID }, repeatable)).TTL < 0;
+}
+
+export function isLeaseNotFound(error: unknown): boolean {
+  return error instanceof RpcError && error.details === rpcErrors.leaseNotFound.message;
+}
+
+/**
+ * Gives a key an earlier value together with the lease that it had then, or deletes it. Writes
+ * nothing if the key is no longer as `now` says, or if that lease has expired.
+ */
 export async function bringBack(
   caller: Caller,
   key: Uint8Array,
   now: Pick<KeyValue, "modRevision"> | undefined,
-  value: Uint8Array | undefined,
+  earlier: Pick<KeyValue, "value" | "lease"> | undefined,
   options: CallOptions,
-): Promise<boolean> {
+): Promise<"done" | "changed" | "leaseExpired"> {
   const compare = [{ key, target: Target.MOD, modRevision: now?.modRevision ?? 0 }];
-  // Its present lease stays: an earlier one may have ended.
-  const put = {
-    requestPut: { key, value: value ?? new Uint8Array(), ignoreLease: now !== undefined },
-  };
-  const success = [value === undefined ? { requestDeleteRange: { key } } : put];
-  return (await caller.call(KVService.txn, { compare, success }, options)).succeeded;
+  const success = [
+    earlier === undefined
+      ? { requestDeleteRange: { key } }
+      : { requestPut: { key, value: earlier.value, lease: earlier.lease } },
+  ];
+  try {
+    const { succeeded } = await caller.call(KVService.txn, { compare, success }, options);
+    return succeeded ? "done" : "changed";
+  } catch (error) {
+    if (isLeaseNotFound(error)) return "leaseExpired";
+    throw error;
+  }
 }

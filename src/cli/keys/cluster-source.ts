@@ -7,11 +7,12 @@ import { type Client, type ClientOptions, RpcError, rangePieces } from "../../cl
 import { CommandFailure, ExitCode } from "../exit-code.ts";
 import { behind, type KeyRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
-import { oldestRevision } from "./past.ts";
+import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
 
 /** Larger answers are requested again in smaller parts, unless the user has set a limit. */
 const ANSWER_BYTES_MAX = 64 << 20;
 const SMALLER = 8;
+const DELETE = 1;
 
 // Members before 3.7 cannot stream ranges. For every page they count the rest of the range, so
 // pages are as large as possible.
@@ -76,6 +77,22 @@ class ClusterSource implements KeySource {
         if (error.details === rpcErrors.compacted.message) throw await this.#compacted(error);
         if (error.code === GrpcCode.unimplemented && read === this.#streamed) read = this.#paged;
         else if (error.code !== GrpcCode.unavailable || !isMoving) throw error;
+      }
+    }
+  }
+
+  async *superseded(range: KeyRange) {
+    const { client, patienceMs } = this.#reading;
+    const options = () => ({ deadlineMs: Date.now() + patienceMs });
+    const startRevision = (await oldestRevision(client, range.key, options())) + 1;
+    const watched = watchPast(client, { ...range, startRevision, prevKv: true }, options());
+    for await (const { events, compactRevision } of watched) {
+      if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
+      for (const { type, kv, prevKv } of events) {
+        if (kv === undefined || kv.modRevision > this.revision) return;
+        const { key } = kv;
+        if (prevKv !== undefined) yield { key, bytes: key.length + prevKv.value.length };
+        if (type === DELETE) yield { key, bytes: key.length };
       }
     }
   }

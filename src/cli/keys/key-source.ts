@@ -11,6 +11,8 @@ export interface KeySource {
    * `namesOnly`, only keys.
    */
   pieces(range: KeyRange, namesOnly?: boolean): AsyncIterable<readonly KeyValue[]>;
+  /** The earlier versions and the deletions in a range that a compaction would remove. */
+  superseded(range: KeyRange): AsyncIterable<{ readonly key: Uint8Array; readonly bytes: number }>;
 }
 
 /** The same, one pair at a time. */

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WatchCreateRequest, WatchResponse } from "../../api/gen/etcdserverpb.ts";
+import {
+  KVService,
+  type WatchCreateRequest,
+  type WatchResponse,
+} from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import {
@@ -19,13 +23,24 @@ const PROGRESS_MS = 50;
 /**
  * The answers of a watch that starts in the past, up to the current revision. If the history is
  * compacted, it ends earlier with an answer that has the compact revision.
- * @throws {RpcError} if nothing arrives until the deadline
+ * @throws {RpcError} if nothing arrives until the deadline, which each response extends
  */
 export async function* watchPast(
   client: Client,
   createRequest: Init<WatchCreateRequest>,
   { deadlineMs = Number.POSITIVE_INFINITY, ...options }: CallOptions,
 ): AsyncGenerator<WatchResponse> {
+  const patienceMs = deadlineMs - Date.now();
+  if ((createRequest.startRevision ?? 0) > 1) {
+    // A watch that starts in the future gets no response to a progress request.
+    const request = { key: createRequest.key ?? "" };
+    const reading = { ...options, ...(Number.isFinite(deadlineMs) && { deadlineMs }) };
+    const { header } = await client.call(KVService.range, request, {
+      ...reading,
+      repeatable: true,
+    });
+    if ((header?.revision ?? 0) < (createRequest.startRevision ?? 0)) return;
+  }
   const stop = new AbortController();
   const session = new WatchSession(client, { ...options, signal: stop.signal });
   let isLate = false;
@@ -38,7 +53,9 @@ export async function* watchPast(
     for await (const answer of await session.watch(createRequest)) {
       const isPresent = answer.events.length === 0 && answer.compactRevision === 0;
       if (isPresent) return;
+      deadlineMs = Number.POSITIVE_INFINITY;
       yield answer;
+      deadlineMs = Date.now() + patienceMs;
     }
     if (isLate) throw new RpcError(GrpcCode.deadlineExceeded, "context deadline exceeded");
   } catch (error) {
@@ -65,4 +82,9 @@ export async function oldestRevision(
     break;
   }
   return 1;
+}
+
+export function compactedMeanwhile(revision: number): CommandFailure {
+  const text = `the history was compacted to revision ${revision} while it was being read; try again`;
+  return new CommandFailure(ExitCode.error, text);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { compareBytes } from "../../base/bytes.ts";
 import { type SnapshotKeys, withSnapshotKeys } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { behind, type KeyRange } from "../key-range.ts";
@@ -35,6 +36,15 @@ class SnapshotSource implements KeySource {
 
   get revision(): number {
     return this.#keys.revision;
+  }
+
+  async *superseded({ key: from, rangeEnd }: KeyRange) {
+    const end = endOf(from, rangeEnd);
+    for (const { key, value } of this.#keys.superseded()) {
+      const isInRange =
+        compareBytes(key, from) >= 0 && (end === undefined || compareBytes(key, end) < 0);
+      if (isInRange) yield { key, bytes: key.length + value.length };
+    }
   }
 
   async *pieces(

@@ -12,6 +12,8 @@ import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { errorText } from "../../base/error-text.ts";
 
 const NEWLINE = 0x0a;
+const RETURN = 0x0d;
+const BYTE_ORDER_MARK = Uint8Array.of(0xef, 0xbb, 0xbf);
 
 /** The key to edit, and how the new value is written. */
 export interface Editing {
@@ -36,7 +38,7 @@ export async function editValue({ key, before, environment, write }: Editing): P
   let isKept = false;
   try {
     await runEditor(environment, file);
-    const value = withoutAddedNewline(readFileSync(file), old);
+    const value = withoutAdditions(readFileSync(file), old);
     if (equalBytes(value, old)) return false;
     isKept = true;
     if (!(await write(writing(key, value, before)))) {
@@ -63,10 +65,13 @@ function writing(
   return { compare: [unchanged], success: [{ requestPut: put }] };
 }
 
-/** Editors add a newline at the end of a file; if there was none before, it is removed. */
-function withoutAddedNewline(value: Uint8Array, old: Uint8Array): Uint8Array {
-  const isAdded = value.at(-1) === NEWLINE && old.at(-1) !== NEWLINE;
-  return isAdded ? value.subarray(0, -1) : value;
+/** Removes the byte order mark and the final line break, LF or CRLF, that an editor has added. */
+function withoutAdditions(saved: Buffer, old: Uint8Array): Uint8Array {
+  const hasMark = (bytes: Uint8Array): boolean => equalBytes(bytes.subarray(0, 3), BYTE_ORDER_MARK);
+  const value = hasMark(saved) && !hasMark(old) ? saved.subarray(3) : saved;
+  if (value.at(-1) !== NEWLINE || old.at(-1) === NEWLINE) return value;
+  const isOwnReturn = old.at(-1) === RETURN && value.at(-3) !== RETURN;
+  return value.subarray(0, value.at(-2) === RETURN && !isOwnReturn ? -2 : -1);
 }
 
 /** @throws {Error} if there is no editor, or if it fails */

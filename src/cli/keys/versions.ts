@@ -3,8 +3,7 @@
 import { KVService, type WatchCreateRequest } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { watchPast } from "./past.ts";
+import { compactedMeanwhile, watchPast } from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
 
 /** A version of a key. */
@@ -45,12 +44,7 @@ export async function* changesAfter(
 ): AsyncGenerator<KeyVersion> {
   const createRequest = { ...range, startRevision: revision + 1 };
   for await (const { events, compactRevision } of watchPast(client, createRequest, options)) {
-    if (compactRevision !== 0) {
-      const text =
-        `the history was compacted to revision ${compactRevision} while it was being read; try ` +
-        "again";
-      throw new CommandFailure(ExitCode.error, text);
-    }
+    if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
     const timesMs = await times.of(events.map(({ kv }) => kv?.modRevision ?? 0));
     for (const [at, { type, kv }] of events.entries()) {
       if (kv === undefined) continue;

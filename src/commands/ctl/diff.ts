@@ -19,6 +19,9 @@ import { type SpelledValue, valueSpelling } from "../../cli/keys/value-spelling.
 import { isPersonLooking } from "../../cli/person.ts";
 import { pointInTime } from "../../cli/point-in-time.ts";
 
+/** The earliest time that an error suggests is rounded up to a second. */
+const ROUNDING_MS = 1000;
+
 export const diff = command({
   words: ["diff"],
   group: CtlGroup.keyValue,
@@ -112,6 +115,11 @@ async function startingPoint(
   }
   if (since !== "") {
     const sinceMs = pointInTime("since", since);
+    if (sinceMs > Date.now() + ROUNDING_MS) {
+      throw badArguments(
+        `--since ${since} is in the future; times without Z or an offset are local`,
+      );
+    }
     const find = (times: RevisionTimes): Promise<number> => times.revisionAt(sinceMs);
     const known = await withClient(options, () => RevisionTimes.with(options, find));
     return { revision: known, snapshot };

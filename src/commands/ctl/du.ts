@@ -1,11 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { binaryString } from "../../base/binary-string.ts";
+import { compareBytes } from "../../base/bytes.ts";
 import { FolderSizes, type Size } from "../../base/folder-sizes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { counted } from "../../cli/counted.ts";
-import { int64Flag } from "../../cli/flag.ts";
+import { boolFlag, int64Flag } from "../../cli/flag.ts";
 import { keyFlags } from "../../cli/key-flags.ts";
+import { historySizes } from "../../cli/keys/history-sizes.ts";
 import { readPrefix } from "../../cli/keys/listing.ts";
 import { formatSize } from "../../cli/print/columns.ts";
 
@@ -16,8 +19,10 @@ export const du = command({
   summary: "Shows the number and size of keys by folder",
   description:
     "Shows the number and size of keys by folder.\n\n" +
-    "Sizes are those of keys and values, without the overhead of the database. Reads all values.",
-  examples: ["du /registry/", "du --depth 2 --snapshot backup.db"],
+    "Sizes are those of keys and values, without the overhead of the database. Reads all values.\n" +
+    "With history, sizes include the earlier versions that a compaction would free, and a further\n" +
+    "column shows that part.",
+  examples: ["du /registry/", "du / --history | sort -n", "du --depth 2 --snapshot backup.db"],
   synopsis: "du [options] [prefix]",
   args: {
     prefix: { name: "prefix", description: "prefix of the keys; all keys by default" },
@@ -25,6 +30,7 @@ export const du = command({
   flags: {
     ...keyFlags,
     depth: int64Flag("levels of folders to show", 1n),
+    history: boolFlag("count history too; the default for text on a terminal"),
   },
   run,
 });
@@ -33,21 +39,45 @@ export const du = command({
 function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const isForPeople = terminal.outIsTerminal();
+  const depth = values.counter("depth");
   return readPrefix(call, async ({ source, records, prefix, range }) => {
-    const tell = ({ name, keys, bytes }: Size): void =>
+    // Scripts keep the columns that they know.
+    const hasHistory = values.changed("history")
+      ? values.bool("history")
+      : isForPeople && records.isText;
+    const history = hasHistory ? await historySizes(source, range, prefix, depth) : undefined;
+    const tell = ({ name, keys, bytes }: Size): void => {
+      const old = history && (history.get(binaryString(name)) ?? 0);
+      const total = bytes + (old ?? 0);
+      const columns = isForPeople
+        ? `${formatSize(total).padStart(7)} ${counted(keys, "key").padStart(14)}  ` +
+          (old === undefined ? "" : `${formatSize(old).padStart(7)} history  `)
+        : `${total}\t${keys}\t${old === undefined ? "" : `${old}\t`}`;
       records.write(
-        () => ({ folder: name, keys, bytes }),
-        () => [
-          isForPeople
-            ? `${formatSize(bytes).padStart(7)} ${counted(keys, "key").padStart(14)}  `
-            : `${bytes}\t${keys}\t`,
-          name.length === 0 ? "." : name,
-          "\n",
-        ],
+        () => ({ folder: name, keys, bytes: total, history_bytes: old }),
+        () => [columns, name.length === 0 ? "." : name, "\n"],
       );
-    const sizes = new FolderSizes(prefix, values.counter("depth"), tell);
-    for await (const kvs of source.pieces(range))
-      for (const { key, value } of kvs) sizes.take(key, value.length);
+    };
+    const sizes = new FolderSizes(prefix, depth, tell);
+    // A folder whose keys were all deleted has nothing but history. The next one is the last.
+    const unseen = [...(history?.keys() ?? [])]
+      .sort()
+      .reverse()
+      .map((name) => Buffer.from(name, "latin1"));
+    const enterUpTo = (key?: Uint8Array): void => {
+      for (let next = unseen.at(-1); next !== undefined; next = unseen.at(-1)) {
+        if (key !== undefined && compareBytes(next, key) > 0) return;
+        sizes.enter(next);
+        unseen.pop();
+      }
+    };
+    for await (const kvs of source.pieces(range)) {
+      for (const { key, value } of kvs) {
+        enterUpTo(key);
+        sizes.take(key, value.length);
+      }
+    }
+    enterUpTo();
     sizes.finish();
   });
 }

@@ -4,6 +4,7 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { decodeBytes, encodeText } from "../../base/byte-text.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { errorText } from "../../base/error-text.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import { isReadable } from "../../base/shown-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
@@ -52,8 +53,9 @@ async function run(call: Call): Promise<number> {
   });
   const old = before?.value ?? EMPTY_BYTES;
   if (!isReadable(decodeBytes(old))) {
-    const way = `\`get ${word} --print-value-only > FILE\`, then \`put ${word} < FILE\``;
-    const text = `the value is not text; use ${way}`;
+    const text =
+      `the value is not text; run \`dump ${shellWord(word)} > FILE\`, change the key's line in ` +
+      "FILE, and run `load FILE`, which keeps its lease";
     throw new CommandFailure(ExitCode.badFeature, text);
   }
   const write: Editing["write"] = (request) =>

@@ -1,49 +1,94 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
 import { int64Flag } from "../../cli/flag.ts";
-import { bringBack, lastVersionBefore } from "../../cli/keys/bring-back.ts";
+import { restoreFlags } from "../../cli/key-flags.ts";
+import { bringBack, hasExpired, lastVersionBefore } from "../../cli/keys/bring-back.ts";
+import { Records } from "../../cli/keys/records.ts";
+import { leaseHex } from "../../cli/print/lease-hex.ts";
 
 export const undo = command({
   words: ["undo"],
   group: CtlGroup.keyValue,
   isOwn: true,
-  summary: "Takes back the last change of a key",
+  summary: "Reverts the last change of a key",
   description:
-    "Takes back the last change of a key: it gets the value that it had before, also after it was\n" +
-    "deleted, or goes if it was new. That is a change like any other, so a second undo takes it back.\n" +
-    "Compaction removes old values; `history` shows those that are left.",
-  examples: ["undo /app/config", "undo /app/config --rev 4711"],
+    "Reverts the last change of a key: restores its previous value and lease, also after a deletion,\n" +
+    "or deletes the key if the change created it. The revert is an ordinary write, so a second undo\n" +
+    "reverts it. Compaction removes old values; `history` shows those that remain.",
+  examples: ["undo /app/config", "undo /app/config --rev 4711 --dry-run"],
   synopsis: "undo [options] <key>",
   args: { key: { name: "key", required: true, description: "key" } },
-  flags: { rev: int64Flag("the revision whose value comes back, instead of the one before") },
+  flags: {
+    rev: int64Flag("restore the value of this revision instead of the previous one"),
+    ...restoreFlags,
+  },
   run,
 });
 
 async function run(call: Call): Promise<number> {
-  const { positional, values, terminal } = call;
+  const { positional, values } = call;
   const [word] = positional;
   if (word === undefined || positional.length > 1) {
-    const text = "undo command needs one key as its argument";
-    throw badArguments(text);
+    throw badArguments("undo command needs one key as its argument");
   }
+  const revision = values.counter("rev");
+  if (revision < 0)
+    throw badArguments(`--rev ${revision} is negative; \`history\` lists revisions`);
   const key = encodeText(word);
+  const isDryRun = values.bool("dry-run");
   const session = await openSession(call);
+  const records = await Records.open(call, session.format);
   const options = { deadlineMs: commandDeadline(values) };
-  await withClient(session.options, async (client) => {
+  const restored = await withClient(session.options, async (client) => {
     const { kvs } = await client.call(KVService.range, { key }, { ...options, repeatable: true });
-    const before = await lastVersionBefore(client, kvs[0], key, values.counter("rev"), options);
-    if (!(await bringBack(client, key, kvs[0], before?.value, options))) {
-      throw new CommandFailure(ExitCode.error, "not changed: another client changed the key");
+    let before = await lastVersionBefore(client, kvs[0], key, revision, options);
+    if (before === undefined && revision !== 0) {
+      throw notChanged(
+        `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
+          "`del` deletes it",
+      );
     }
-    const what =
-      before === undefined ? "deleted: it was new" : `as of revision ${before.modRevision}`;
-    terminal.out(`${what}\n`);
+    if (before !== undefined && (await hasExpired(client, before.lease, options))) {
+      if (!values.bool("drop-expired-leases")) throw leaseExpired(before);
+      before = { ...before, lease: 0n };
+    }
+    const outcome = isDryRun ? "done" : await bringBack(client, key, kvs[0], before, options);
+    if (outcome === "done") return before;
+    throw before !== undefined && outcome === "leaseExpired"
+      ? leaseExpired(before)
+      : notChanged("another client changed the key");
   });
+  records.write(
+    () => ({
+      key,
+      deleted: restored === undefined,
+      revision: restored?.modRevision,
+      lease: restored?.lease ? leaseHex(restored.lease) : undefined,
+      dry_run: isDryRun,
+    }),
+    () => [
+      restored === undefined ? "deleted: it was new" : `as of revision ${restored.modRevision}`,
+      isDryRun ? " (dry run)\n" : "\n",
+    ],
+  );
+  records.flush();
   return ExitCode.success;
+}
+
+function notChanged(reason: string): CommandFailure {
+  return new CommandFailure(ExitCode.error, `not changed: ${reason}`);
+}
+
+function leaseExpired({ lease }: KeyValue): CommandFailure {
+  return notChanged(
+    `the key had lease ${leaseHex(lease)}, which has expired; --drop-expired-leases restores it ` +
+      "as a permanent key, which would block a lock or an election",
+  );
 }

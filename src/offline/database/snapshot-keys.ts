@@ -111,6 +111,18 @@ export class SnapshotKeys {
     });
   }
 
+  /** The rows up to the revision that are not a key's current one; each is valid until the next. */
+  *superseded(): Generator<KeyValue> {
+    const rows = this.#rows;
+    // `#collect` has met the current rows in the same order.
+    let current = 0;
+    for (let found = rows.last(); found; found = rows.previous()) {
+      if (rows.main > this.revision) continue;
+      if (rows.main === this.#mains[current] && rows.sub === this.#subs[current]) current++;
+      else yield KeyValue.decode(rows.bytes.subarray(rows.valueStart, rows.end));
+    }
+  }
+
   #pair(index: number): KeyValue {
     const rows = this.#rows;
     const [main = 0, sub = 0] = [this.#mains[index], this.#subs[index]];
