@@ -39,6 +39,8 @@ export class ClusterState {
   /** Why nothing is known of the members; empty once something is. */
   problem = "";
   revision = 0;
+  /** The names of the members whose data differs from that of the others. */
+  diverged: readonly string[] = [];
 
   constructor(nowMs: number) {
     this.events = new EventLog(nowMs);
@@ -126,6 +128,14 @@ export class ClusterState {
     if (member === undefined) return;
     member.measuredBefore = member.measured;
     member.measured = { metrics, atMs: nowMs };
+  }
+
+  compared(diverged: readonly string[], nowMs: number): void {
+    if (diverged.length > 0 && diverged.join() !== this.diverged.join()) {
+      const text = `data has diverged on ${diverged.join(", ")}: run etcdx ctl endpoint hashkv --cluster`;
+      this.events.add(nowMs, text, "bad");
+    }
+    this.diverged = diverged;
   }
 
   /** Ends a round of requests: updates reachability, the leader and the alarms. */

@@ -45,6 +45,7 @@ export async function readNames(
 export class KeyFolder {
   readonly range: KeyRange;
   readonly prefixLength: number;
+  readonly from: Uint8Array | undefined;
   /** What of it the user may read. */
   ranges: readonly KeyRange[];
   readonly rows: KeyRow[] = [];
@@ -57,12 +58,14 @@ export class KeyFolder {
   #wanted = 0;
   #target: Uint8Array | undefined;
 
-  constructor(access: Access, range: KeyRange, prefixLength: number) {
+  /** @param from where the rows begin, in a folder with more than `ROWS_MAX` of them */
+  constructor(access: Access, range: KeyRange, prefixLength: number, from?: Uint8Array) {
+    this.from = from;
     this.#access = access;
     this.range = range;
     this.prefixLength = prefixLength;
     this.ranges = [range];
-    this.#at = range.key;
+    this.#at = from ?? range.key;
   }
 
   /** Reads this many rows or, with a target, enough rows to include that key. */

@@ -14,8 +14,6 @@ import { bytesText, countText, fitLeft, fitRight, shown } from "./text.ts";
 const MARK_WIDTH = 3;
 const SIZE_WIDTH = 9;
 const FACTS_WIDTH = 24;
-/** Only the first folders are counted to sort them. */
-const COUNTED_MAX = 1000;
 
 const ORDERS = ["by name", "most keys first", "last changed first", "largest first"] as const;
 type Order = (typeof ORDERS)[number];
@@ -37,6 +35,9 @@ export class KeyList {
   #held: Uint8Array | undefined;
   /** Whether the cursor follows new rows at the end. */
   #isGoingDown = false;
+  /** The match of a search until its row was read. Meanwhile no other row counts as chosen. */
+  #sought: Uint8Array | undefined;
+  #isSoughtGone = false;
   #height = 1;
 
   constructor(access: Access, range: KeyRange, prefixLength: number) {
@@ -57,8 +58,12 @@ export class KeyList {
 
   /** Reads all rows again. */
   refresh(): void {
+    this.#open(this.folder.from);
+  }
+
+  #open(from: Uint8Array | undefined): void {
     const { range, prefixLength } = this.folder;
-    this.folder = new KeyFolder(this.#access, range, prefixLength);
+    this.folder = new KeyFolder(this.#access, range, prefixLength, from);
     this.#counts = new FolderCounts(this.#access);
   }
 
@@ -69,7 +74,7 @@ export class KeyList {
   }
 
   get chosen(): KeyRow | undefined {
-    return this.#rows[this.#cursor.at];
+    return this.#sought === undefined ? this.#rows[this.#cursor.at] : undefined;
   }
 
   get #isAsStored(): boolean {
@@ -95,6 +100,13 @@ export class KeyList {
     if (held === undefined) return;
     const at = this.#rows.findIndex(({ key }) => equalBytes(key, held));
     if (at !== -1) this.#cursor.at = at;
+    if (this.#sought !== undefined) {
+      const isBeyond = at === -1 && rows.length >= ROWS_MAX && folder.from === undefined;
+      if (isBeyond) return this.#open(held);
+      this.#isSoughtGone = at === -1;
+      if (this.#isSoughtGone) return;
+      this.#sought = undefined;
+    }
     this.#held = this.chosen?.key ?? held;
   }
 
@@ -135,13 +147,20 @@ export class KeyList {
 
   /** Keeps the cursor on the row that the user has chosen. */
   #hold(): void {
+    this.#sought = undefined;
     this.#held = this.#cursor.at === 0 ? undefined : this.chosen?.key;
   }
 
   /** Moves the cursor to a key as soon as it was read. */
   goTo(key: Uint8Array): void {
     this.#held = key;
+    this.#sought = key;
+    this.#isSoughtGone = false;
     this.#source = undefined;
+    // The key may be newer than the rows.
+    const isRead = this.folder.rows.some((one) => equalBytes(one.key, key));
+    if (!isRead && this.folder.reaches(key)) this.#open(undefined);
+    this.#arrange();
   }
 
   /** Stops a long way of the cursor, and reading sizes; false if there is neither. */
@@ -150,12 +169,14 @@ export class KeyList {
     const isMoving = this.#isGoingDown || isGoing;
     this.#isGoingDown = false;
     if (isGoing) this.#held = undefined;
+    this.#sought = undefined;
     this.folder.stop();
     return this.#sizes.stop() || isMoving;
   }
 
   /** Reads no sizes while the list is out of sight. */
   pause(): void {
+    this.#counts.want([]);
     this.#sizes.pause();
   }
 
@@ -182,7 +203,7 @@ export class KeyList {
     this.#goDown();
     const inSight = this.#cursor.inSight(this.#rows, this.#height);
     const counted = this.#order === "most keys first" ? this.folder.rows : inSight;
-    this.#counts.want(counted.filter(({ facts }) => facts === undefined).slice(0, COUNTED_MAX));
+    this.#counts.want(counted.filter(({ facts }) => facts === undefined));
     return [
       this.#title(columns, note),
       row(`   ${this.#columns("NAME", "SIZE", factsOf("VERSION", "REVISION"), columns)}`, {
@@ -195,19 +216,22 @@ export class KeyList {
   #title(width: number, note: string): Row {
     const { rows, isWhole, isReading, problem, prefixLength, range } = this.folder;
     const path = prefixLength === 0 ? "all keys" : shown(range.key);
-    const more = isWhole ? "" : rows.length >= ROWS_MAX ? "+, use / to find others" : "+";
+    const isCut = rows.length >= ROWS_MAX || this.folder.from !== undefined;
+    const more = isCut ? "+, use / to find others" : isWhole ? "" : "+";
     const count = this.#rows.length;
-    const order = this.#order === "by name" ? "" : `, ${this.#order}`;
+    const order = this.#order === "by name" ? "" : `, ${this.#order}${isCut ? " of these" : ""}`;
     const place = `${count === 0 ? 0 : countText(this.#cursor.at + 1)} of ${countText(count)}${more}${order}`;
     const failure = problem === "" ? "" : `${problem} (r: retry)`;
-    const state = failure || note || `${place}${isReading ? ", loading" : this.#progress}`;
+    const gone = this.#sought !== undefined && this.#isSoughtGone ? "the match was deleted" : "";
+    const state = failure || note || gone || `${place}${isReading ? ", loading" : this.#progress}`;
     const left = fitLeft(` ${path}`, Math.max(width - state.length - 2, 10));
     return [{ text: `${left} `, bold: true }, { text: state }];
   }
 
-  /** How far the sizes were read, if that decides the order. */
+  /** How far the counts or sizes were read, if that decides the order. */
   get #progress(): string {
     const { isReading, isStopped, problem, readBytes } = this.#sizes;
+    if (this.#order === "most keys first" && this.#counts.isReading) return ", counting";
     if (this.#order !== "largest first") return "";
     if (problem !== "") return `, ${problem} (r: retry)`;
     if (isReading) return `, ${bytesText(readBytes)} read, Esc stops`;

@@ -91,7 +91,7 @@ export class KeysScreen implements Screen {
 
   #back(list: KeyList): void {
     if (this.#value !== undefined) this.#value = undefined;
-    else if (!list.stop() && this.#lists.length > 1) this.#lists.pop();
+    else if (!list.stop() && this.#lists.length > 1) this.#lists.pop()?.pause();
   }
 
   #enter(list: KeyList): void {

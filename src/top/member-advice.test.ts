@@ -30,7 +30,7 @@ test("a member that is down is started or replaced, whatever its name is", () =>
 });
 
 test.each([
-  ["errors", { errors: [alarm(1, "NOSPACE")] }, "out of room"],
+  ["errors", { errors: [alarm(1, "NOSPACE")] }, "quota is used up"],
   ["errors", { errors: [alarm(1, "CORRUPT")] }, "hashkv"],
   ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "nearly used up"],
   ["index", { raftAppliedIndex: 12_990_000 }, "It is 10,000 entries behind"],

@@ -34,12 +34,12 @@ export function adviceFor(member: MemberState, state: ClusterState): Advice | un
 
 function adviceForRunning(member: MemberState, state: ClusterState): Advice | undefined {
   const alarms = state.alarmsOf(member.id);
-  if (alarms.includes("CORRUPT")) {
+  if (alarms.includes("CORRUPT") || state.diverged.includes(member.name)) {
     const text = "Its data may differ from the others' (? tells more). To find out:";
     return { text, command: "etcdx ctl endpoint hashkv --cluster" };
   }
   if (alarms.includes("NOSPACE")) {
-    const text = "It is out of room: delete keys that you do not need, then drop the history:";
+    const text = "Its quota is used up. Compact the history, and delete keys if necessary:";
     return { text, command: "etcdx ctl compaction --physical" };
   }
   if (countedBytes(member) >= QUOTA_SHORT * (quotaOf(member) ?? Number.POSITIVE_INFINITY)) {

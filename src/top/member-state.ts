@@ -77,10 +77,13 @@ export function quotaOf({ status, measured }: MemberState): number | undefined {
   return status?.dbSizeQuota || measured?.metrics.quotaBytes || undefined;
 }
 
-/** What a member holds against its quota: etcdx what is in use, Go etcd the whole file. */
+/**
+ * What a member holds against its quota: etcdx what is in use, Go etcd the whole file. Until its
+ * metrics say which it is, the smaller one.
+ */
 export function countedBytes({ status, measured }: MemberState): number {
-  const isEtcdx = measured?.metrics.isEtcdx === true;
-  return (isEtcdx ? status?.dbSizeInUse : status?.dbSize) ?? 0;
+  const isGoEtcd = measured?.metrics.isEtcdx === false;
+  return (isGoEtcd ? status?.dbSize : status?.dbSizeInUse) ?? 0;
 }
 
 const ALARM = /^memberID:(\d+)\s+alarm:(\w+)/;

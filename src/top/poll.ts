@@ -7,6 +7,7 @@ import { failureAdvice, failureText } from "../cli/failure-text.ts";
 import { Client, type ClientOptions, parseEndpoint, RpcError } from "../client/index.ts";
 import type { Access, MemberAccess } from "./access.ts";
 import type { ClusterState } from "./cluster-state.ts";
+import { divergedMembers } from "./divergence.ts";
 import { MetricsReader } from "./metrics-reader.ts";
 
 /** Time limit for a member's status, and the same for a member that did not answer before. */
@@ -18,6 +19,7 @@ const DIAGNOSIS_MS = 500;
 /** A deadline that is missed by more than this was missed by this process. */
 const STOPPED_MS = 500;
 const METRICS_EVERY_MS = 5000;
+const COMPARE_EVERY_MS = 600_000;
 // Rates need two readings: the second comes soon, so that the charts start at once.
 const FIRST_METRICS_MS = 900;
 
@@ -44,6 +46,7 @@ export class Poll {
   /** By `host:port`. */
   readonly #addresses = new Map<string, Address>();
   readonly #metrics: MetricsReader;
+  #compared = { names: "", atMs: 0, isRunning: false };
   #readings = 0;
   #readAtMs = Number.NEGATIVE_INFINITY;
 
@@ -93,7 +96,8 @@ export class Poll {
     const asked = this.#askAll();
     await (isPatient ? asked : Promise.race([asked, pause(ROUND_MS)]));
     const measured = this.#measure();
-    if (isPatient) await measured;
+    const compared = this.#compare();
+    if (isPatient) await Promise.all([measured, compared]);
     this.#state.settle(Date.now());
   }
 
@@ -182,6 +186,18 @@ export class Poll {
     for (const { id } of expected) {
       if (this.#reaching(id) === undefined) this.#state.failed(id, problem, Date.now());
     }
+  }
+
+  /** Compares the members' data when that is due, and whenever another member responds. */
+  async #compare(): Promise<void> {
+    const members = this.members();
+    const names = members.map(({ name }) => name).join();
+    const nowMs = performance.now();
+    const { names: before, atMs, isRunning } = this.#compared;
+    if (isRunning || (names === before && nowMs - atMs < COMPARE_EVERY_MS)) return;
+    this.#compared = { names, atMs: nowMs, isRunning: true };
+    this.#state.compared(await divergedMembers(members), Date.now());
+    this.#compared.isRunning = false;
   }
 
   /** Reads the members' metrics if they are due. */

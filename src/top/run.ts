@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { X509Certificate } from "node:crypto";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import type { Power } from "./changes.ts";
 import { memberRows } from "./cluster-screen.ts";
@@ -43,12 +44,11 @@ export async function runTop({
   const poll = new Poll(state, { dialer: grpcTransport(), ...client });
   try {
     if (!isInteractive) return await tellOnce(state, poll, out);
-    const { login } = client;
     const access = {
       call: poll.call,
       members: () => poll.members(),
       connect: poll.connect,
-      username: login !== undefined && "username" in login ? login.username : undefined,
+      username: userOf(client),
     };
     const screens = (changed: () => void): Screen[] => furtherScreens({ ...access, changed });
     const top = new Top({
@@ -76,4 +76,11 @@ async function tellOnce(
   const rows = [titleRow(state, "", COLUMNS), ...table];
   out(rows.map((spans) => `${plain(spans).trimEnd()}\n`).join(""));
   return verdictOf(state).word === "WELL" ? 0 : 1;
+}
+
+/** As the server decides: a login counts first, then the certificate's common name. */
+function userOf({ login, tls }: ClientOptions): string | undefined {
+  if (login !== undefined) return "username" in login ? login.username : undefined;
+  if (tls?.certificate === undefined) return undefined;
+  return [new X509Certificate(tls.certificate).toLegacyObject().subject?.CN].flat().at(-1);
 }

@@ -30,6 +30,9 @@ export function verdictOf(state: ClusterState): Verdict {
       : `${present.length - remote} of ${members.length} ${answer(members.length)} here, ${remote} elsewhere`;
   if (spare < 0) return { word: "NO QUORUM", text: `${count}, ${quorum} are needed` };
   if (state.leader === undefined) return { word: "DEGRADED", text: `${count}, but none leads` };
+  if (state.diverged.length > 0) {
+    return { word: "DEGRADED", text: `data has diverged on ${state.diverged.join(", ")}` };
+  }
   const isWhole = present.length === members.length;
   if (isWhole && state.alarms.length > 0) {
     return { word: "DEGRADED", text: `${count}, alarm ${state.alarms.join(" and ")}` };

@@ -7,6 +7,8 @@ import type { KeyValue } from "../../src/api/gen/mvccpb.ts";
 import type { Size } from "../../src/top/row.ts";
 import { furtherScreens } from "../../src/top/screens.ts";
 import { Top } from "../../src/top/top.ts";
+import { orLeftOut } from "../harness/left-out.ts";
+import { isThorough } from "../harness/thorough.ts";
 import { FakeCluster, keyValue } from "./fake-cluster.ts";
 import { wellCluster } from "./sample-cluster.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
@@ -228,3 +230,23 @@ test("a user who may not read all keys begins at the permitted ones, and has the
   ]);
   expect(text).toMatch(/ > config\/ +21 B +2 keys *\n {3}greeting +13 B *\n\n/);
 });
+
+test("the folder with most keys comes first, however many folders there are", async () => {
+  const names = Array.from({ length: 1100 }, (_, at) => `t${at}/k`).concat("zz/1", "zz/2");
+  const screen = show(new FakeCluster(names.map((name) => keyValue(name, "", 2))));
+  await screen.play("2", "t0/");
+  expect(await screen.play("s", "> zz/")).toContain("of 1,101, most keys first");
+});
+
+test.runIf(orLeftOut(isThorough, "a folder of 200,000 keys takes seconds"))(
+  "a search reaches past the rows that a folder keeps",
+  async () => {
+    const name = (at: number): string => `k${String(at).padStart(6, "0")}`;
+    const screen = show(
+      new FakeCluster(Array.from({ length: 200_100 }, (_, at) => keyValue(name(at), "", 2))),
+    );
+    await screen.play("2", "> k000000");
+    await screen.play("/k200090\r", "> k200090");
+    await screen.play("s", "most keys first of these");
+  },
+);
