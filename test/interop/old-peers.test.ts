@@ -14,7 +14,7 @@ import {
 } from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 
-const etcdx = etcdxCommand() as ServerCommand;
+const etcdx = etcdxCommand();
 const old = distributionCommand() as ServerCommand;
 
 async function oldCluster(): Promise<TestCluster> {
@@ -49,6 +49,11 @@ describe.runIf(orLeftOut(old !== undefined, "etcd 3.4 is not installed"))("with 
     await Promise.all([replace(cluster, 0), replace(cluster, 1)]);
     await Promise.all([cluster.run(0), cluster.run(1)]);
     await cluster.run(2);
+    const status = await fetch(`http://${cluster.endpoints[0]}/v3/auth/status`, {
+      method: "POST",
+      body: "{}",
+    });
+    expect(await status.text()).toContain("etcdserver: not capable");
     await cluster.sameHash();
     await replace(cluster, 2);
     await cluster.run(2);

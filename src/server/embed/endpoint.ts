@@ -8,6 +8,7 @@ import {
   WatchService as WatchDescriptors,
 } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
+import { mayHave34Members } from "../../core/membership/index.ts";
 import { WatchHub } from "../../core/mvcc/watch/index.ts";
 import { Front } from "../clients/index.ts";
 import {
@@ -198,6 +199,7 @@ function buildMethods(
     called: clientRequests(metrics),
     hasLeader: () => loop.status().leader !== 0n,
     isLearner: () => state.membership.isLearner(loop.memberId),
+    mayHave34Members: () => mayHave34Members(state.membership),
     logger,
   });
   const methods = gate.guarded(

@@ -70,6 +70,7 @@ class Bench {
       called: () => {},
       access: accessOf(this.auth, log),
       hasLeader: () => this.hasLeader,
+      mayHave34Members: () => false,
       isLearner: () => this.isLearner,
       logger: { enabled: () => true, log: (...line) => this.told.push(line[3]) },
     });

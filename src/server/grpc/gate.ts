@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, MaintenanceService, RangeRequest } from "../../api/gen/etcdserverpb.ts";
+import {
+  AuthService,
+  KVService,
+  MaintenanceService,
+  RangeRequest,
+} from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type {
@@ -22,10 +27,22 @@ const CALLER = "grpc/gate.ts";
 /** Calls that wait until their token can be checked; further ones fail. */
 export const UNJUDGED_MAX = 1000;
 
+/** Methods that propose an entry which etcd 3.4 panics on, or applies with an empty password. */
+const NEEDS_3_5: ReadonlySet<string> = new Set(
+  [
+    AuthService.authStatus,
+    AuthService.userAdd,
+    AuthService.userChangePassword,
+    MaintenanceService.downgrade,
+  ].map(({ path }) => path),
+);
+
 export interface GateDependencies {
   readonly access: Access;
   readonly hasLeader: () => boolean;
   readonly isLearner: () => boolean;
+  /** Whether a member may still run etcd 3.4. */
+  readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
   readonly called: (type: "unary" | "stream", version: string | undefined) => void;
   readonly logger: Logger;
@@ -128,6 +145,8 @@ export class Gate {
     servesLearner: () => boolean,
   ): RpcError | undefined {
     if (this.#dependencies.isLearner() && !servesLearner()) return rpcErrors.notSupportedForLearner;
+    if (NEEDS_3_5.has(call.path) && this.#dependencies.mayHave34Members())
+      return rpcErrors.notCapable;
     const version = call.metadata.get("client-api-version");
     if (version !== undefined && !isUtf8(version)) return rpcErrors.invalidClientAPIVersion;
     this.#dependencies.called(type, version);

@@ -5,7 +5,7 @@ import dns from "node:dns/promises";
 import { syncBuiltinESMExports } from "node:module";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { GrpcClient } from "../../../../test/harness/grpc-client.ts";
-import { anyServer, type ServerCommand } from "../../../../test/harness/server-command.ts";
+import { etcdxCommand } from "../../../../test/harness/server-command.ts";
 import { ServerProcess } from "../../../../test/harness/server-process.ts";
 import { KVService } from "../../../api/gen/etcdserverpb.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
@@ -92,7 +92,7 @@ test("hosts with only an IPv6 address are found too", async () => {
 });
 
 test("members meet in a running cluster, and one too many is turned away", async () => {
-  const server = await ServerProcess.start(anyServer() as ServerCommand);
+  const server = await ServerProcess.start(etcdxCommand());
   const client = new GrpcClient(server.endpoint);
   const put = (value: string): Promise<unknown> => {
     const key = Buffer.from("/_etcd/registry/tok/_config/size");
