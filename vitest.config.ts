@@ -1,16 +1,32 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
 import { LeftOutReporter } from "./test/harness/left-out-reporter.ts";
-import { SecondTryReporter } from "./test/harness/second-try-reporter.ts";
 import { isThorough } from "./test/harness/thorough.ts";
 
-/** Who names files knows what else there is. */
-const isWhole = process.env["npm_lifecycle_event"] === "test";
-const always =
-  isThorough || !isWhole
+/** Tests next to their source that start servers or other processes. */
+const WITH_PROCESSES = [
+  "src/cli/{completion-scripts,key-pair}.test.ts",
+  "src/core/backend/{crash,defragment,lmdb-opening}.test.ts",
+  "src/platform/{file,foreign}-lock.test.ts",
+  "src/server/bootstrap/discovery/discovery.test.ts",
+  "src/server/config/load-refusals.test.ts",
+  "src/server/embed/reconfigure.test.ts",
+  "src/server/grpc/lists-beside.test.ts",
+];
+const FRESH_BUILD = "test/harness/fresh-build.ts";
+
+const testsIn = (folders: string): string => `test/${folders}/**/*.test.ts`;
+const project = (name: string, test: object) => ({
+  extends: true as const,
+  test: { name, ...test },
+});
+
+/** A run of single files needs no reminder of the others. */
+const notInNpmTest =
+  isThorough || process.env["npm_lifecycle_event"] !== "test"
     ? []
     : [
-        "all of test/interop: a step of CI, THOROUGH=1 vitest run test/interop",
+        "the projects interop and stress: npm run test:interop, npm run test:stress",
         "a part of the cases wherever there are very many: THOROUGH=1 takes all",
       ];
 
@@ -24,16 +40,38 @@ export default defineConfig({
     ],
   },
   test: {
-    globalSetup: "test/harness/build-threads.ts",
-    include: ["src/**/*.test.ts", "test/**/*.test.ts"],
-    // They need genuine programs, and minutes: CI runs them as a step of their own.
-    exclude: isThorough ? [] : ["test/interop/**"],
+    // In order of cost.
+    projects: [
+      project("lint", { include: [testsIn("tidy")] }),
+      project("unit", {
+        include: ["src/**/*.test.ts", testsIn("harness")],
+        exclude: WITH_PROCESSES,
+      }),
+      project("sim", { include: [testsIn("{sim,replica,datadriven,recovery}")] }),
+      project("integration", {
+        include: [
+          testsIn(
+            "!(tidy|harness|sim|replica|datadriven|recovery|interop|chaos|ledger|soak|flood|fuzz|robustness|failpoints)",
+          ),
+          ...WITH_PROCESSES,
+        ],
+        globalSetup: [FRESH_BUILD],
+      }),
+      project("stress", {
+        include: [testsIn("{chaos,ledger,soak,flood,fuzz,robustness,failpoints}")],
+        globalSetup: [FRESH_BUILD],
+      }),
+      project("interop", {
+        include: [testsIn("interop")],
+        globalSetup: [FRESH_BUILD, "test/interop/require-programs.ts"],
+        env: { THOROUGH: "1" },
+      }),
+    ],
+    globalSetup: ["test/harness/build-threads.ts"],
+    setupFiles: ["test/harness/alternate-threads.ts"],
     // What hangs fails; what is slow on a busy machine does not.
     testTimeout: 120_000,
     hookTimeout: 120_000,
-    // Thousands of tests start real servers, also of others, on whatever machine CI has. What passes only
-    // at the second try is listed with its error.
-    retry: process.env["CI"] === undefined ? 0 : 1,
     pool: "forks",
     maxWorkers: 2,
     // A process per worker and not per file: 250 starts, and as many readings of the same modules, are
@@ -41,6 +79,11 @@ export default defineConfig({
     isolate: false,
     // These lines come at the end, all together.
     onConsoleLog: (text) => !text.startsWith("left out: "),
-    reporters: ["default", new LeftOutReporter(always), new SecondTryReporter()],
+    reporters: ["default", new LeftOutReporter(notInNpmTest)],
+    coverage: {
+      include: ["src/**/*.ts"],
+      exclude: ["src/api/gen", "**/testing"],
+      reporter: ["text-summary", "html", "lcov"],
+    },
   },
 });

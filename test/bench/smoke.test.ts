@@ -12,17 +12,15 @@ import { pages } from "../../bench/scenarios/pages.ts";
 import { runScenario } from "../../bench/scenarios/run.ts";
 import { watchFan } from "../../bench/scenarios/watch.ts";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { sampleOf } from "../harness/thorough.ts";
 
-const subject = anyServer();
+const subject = etcdxCommand();
 const generators = sampleOf([nodeGenerator, ...(hasH2load() ? [h2loadGenerator] : [])], 2);
 if (!hasH2load()) console.log("bench smoke: h2load is missing, its rows are left out");
-if (subject === undefined) console.log("bench smoke: no server here, left out");
 
 test.runIf(subject !== undefined).each(generators)("$name measures a row", async (generator) => {
-  if (subject === undefined) return;
   const plan: Plan = { generator, seconds: 0.02, keyCount: 20, random: () => 0.5 };
   // CI runs every row and every scenario once.
   for (const row of selectRows("range/1x1,txn/100x10")) {
@@ -41,7 +39,6 @@ test.runIf(subject !== undefined).each(generators)("$name measures a row", async
 });
 
 test.runIf(subject !== undefined).each(generators)("$name notices refusals", async (generator) => {
-  if (subject === undefined) return;
   const server = await ServerProcess.start(subject);
   try {
     // Without a key: the server answers every request with an error and HTTP status 200.
@@ -62,7 +59,6 @@ test.runIf(subject !== undefined).each(generators)("$name notices refusals", asy
 test.runIf(subject !== undefined).each([watchFan, pages])(
   "the scenario $name measures something",
   async (scenario) => {
-    if (subject === undefined) return;
     const counts = { keys: 200, watchers: 20, leases: 20, leaseTtl: 2, seconds: 0.02 };
     const size = { ...counts, parentDir: tmpdir() };
     const lines = await runScenario(scenario, [subject], size, 1);

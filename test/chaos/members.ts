@@ -8,9 +8,9 @@ import { Etcd, type EtcdOptions, KVService, MaintenanceService } from "../../src
 import { RenewableFiles, TestAuthority } from "../harness/certificates.ts";
 import { type ClusterMember, TestCluster } from "../harness/cluster.ts";
 import type { ServerCommand } from "../harness/server-command.ts";
+import { shippedFlags } from "../harness/shipped-flags.ts";
 import type { Host } from "./host.ts";
 import { GUEST } from "./rights.ts";
-import { shippedFlags } from "./shipped-flags.ts";
 import { Violation } from "./violation.ts";
 
 const PASSWORD = "chaos";

@@ -3,14 +3,14 @@
 import { expect, test } from "vitest";
 import { TestCluster } from "../harness/cluster.ts";
 import { GrpcClient } from "../harness/grpc-client.ts";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
+import { asShipped, etcdxCommand } from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { put } from "./members.ts";
 
 const PUTS = 200;
 
 test("writes leave no lines in the members' logs", async () => {
-  const ours = etcdxCommand() as ServerCommand;
+  const ours = asShipped(etcdxCommand());
   const args = ["--log-level=info"];
   const cluster = await TestCluster.start([ours, ours, ours], tempDir(), { args });
   const client = new GrpcClient(cluster.endpoints[0] ?? "");

@@ -5,7 +5,7 @@ import { connect } from "node:http2";
 import { text } from "node:stream/consumers";
 import { expect, test } from "vitest";
 import { freePort } from "../harness/free-port.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 
 /** Sends one request over HTTP/2; returns its status and body. */
@@ -24,8 +24,7 @@ async function ask(url: string, path: string): Promise<readonly [unknown, string
 }
 
 test("over TLS health and metrics are there for HTTP/2, without it only gRPC is", async () => {
-  const command = anyServer();
-  if (command === undefined) throw new Error("no server in this checkout");
+  const command = etcdxCommand();
   const [secure, metrics] = [await freePort(), await freePort()];
   const ports = { client: await freePort(), peer: await freePort() };
   const plain = `http://127.0.0.1:${ports.client}`;

@@ -10,7 +10,7 @@ import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { WebSocket } from "ws";
 import { type CertificateFiles, TestAuthority } from "../harness/certificates.ts";
 import { freePort } from "../harness/free-port.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 
@@ -18,8 +18,7 @@ const [a, b, v] = ["a", "b", "v"].map((each) => Buffer.from(each).toString("base
 let server: ServerProcess;
 
 async function start(...args: string[]): Promise<ServerProcess> {
-  const command = anyServer();
-  if (command === undefined) throw new Error("no server in this checkout");
+  const command = etcdxCommand();
   return ServerProcess.start(command, { args });
 }
 
@@ -118,8 +117,7 @@ test("whoever calls is its own token or certificate, and nothing else", async ()
     "--trusted-ca-file",
     authority.caFile,
   ];
-  const command = anyServer();
-  if (command === undefined) throw new Error("no server in this checkout");
+  const command = etcdxCommand();
   const secured = await ServerProcess.start(command, {
     ports,
     args: ["--bcrypt-cost=4", "--client-cert-auth", ...tls, "--listen-client-urls", urls],

@@ -13,7 +13,7 @@ import {
 import type { Init } from "../../src/api/message-codec.ts";
 import { TestCluster } from "../harness/cluster.ts";
 import { GrpcClient } from "../harness/grpc-client.ts";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { faultyServer } from "./members.ts";
 
@@ -55,7 +55,7 @@ async function received(at: string): Promise<number> {
 test("a member that receives the leader's state goes on serving", {
   timeout: 120_000,
 }, async () => {
-  const ours = etcdxCommand() as ServerCommand;
+  const ours = etcdxCommand();
   const members = await TestCluster.start([ours, ours, ours], tempDir(), {
     args: SHORT_LOG,
     isGated: true,
@@ -105,7 +105,7 @@ test("a member that receives the leader's state goes on serving", {
 });
 
 test("a member without room for the leader's state says so in its own log", async () => {
-  const ours = etcdxCommand() as ServerCommand;
+  const ours = etcdxCommand();
   cluster = await TestCluster.start([ours], tempDir(), { args: SHORT_LOG });
   await cluster.ask(0, async (leader) => {
     for (let at = 0; at < PUTS; at++) {

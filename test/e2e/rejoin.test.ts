@@ -8,11 +8,11 @@ import { AuthService, ClusterService } from "../../src/api/gen/etcdserverpb.ts";
 import { TestAuthority } from "../harness/certificates.ts";
 import { TestCluster } from "../harness/cluster.ts";
 import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { isThorough } from "../harness/thorough.ts";
 
-const etcdx = etcdxCommand() as ServerCommand;
+const etcdx = etcdxCommand();
 const ROOT = { name: "root", password: "p" };
 
 // The pods of the manifests do so without TLS and users.

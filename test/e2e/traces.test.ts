@@ -3,7 +3,7 @@
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { GrpcClient } from "../harness/grpc-client.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { TraceCollector } from "../harness/trace-collector.ts";
 
@@ -13,8 +13,7 @@ let server: ServerProcess;
 let client: GrpcClient;
 
 beforeAll(async () => {
-  const command = anyServer();
-  if (command === undefined) throw new Error("no server in this checkout");
+  const command = etcdxCommand();
   collector = await TraceCollector.start();
   const tracing = ["--enable-distributed-tracing", "--distributed-tracing-address"];
   server = await ServerProcess.start(command, {
@@ -58,8 +57,7 @@ test("a call is traced when its client wants it, and all spans are sent before t
 });
 
 test("a collector that is away costs the traces, and is told once", async () => {
-  const command = anyServer();
-  if (command === undefined) return;
+  const command = etcdxCommand();
   collector.close();
   const alone = await ServerProcess.start(command, {
     args: [

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 
 test("SIGUSR1 and SIGUSR2 neither open a debugger nor stop the member", async () => {
-  const server = await ServerProcess.start(etcdxCommand() as ServerCommand);
+  const server = await ServerProcess.start(etcdxCommand());
   onTestFinished(() => server.dispose());
   process.kill(server.pid, "SIGUSR1");
   process.kill(server.pid, "SIGUSR2");

@@ -13,6 +13,8 @@ let folder = "";
  * modules at every start, half a second of work, and tests start hundreds.
  */
 export async function setup(): Promise<void> {
+  // Each project of a run inherits this setup.
+  if (process.env["TEST_THREADS"] !== undefined) return;
   // Below node_modules, so that a thread finds its packages.
   const cache = join(root, "node_modules/.cache");
   mkdirSync(cache, { recursive: true });
@@ -36,5 +38,5 @@ export async function setup(): Promise<void> {
 }
 
 export function teardown(): void {
-  rmSync(folder, { recursive: true, force: true });
+  if (folder !== "") rmSync(folder, { recursive: true, force: true });
 }

@@ -35,11 +35,13 @@ export class LeftOutReporter implements Reporter {
     if (testNamePattern !== undefined) return;
     const lines = modules.flatMap((module) => {
       const count = [...module.children.allTests("skipped")].length;
-      if (count === 0) return [];
+      if (count === 0 && !this.#reasons.has(module.id)) return [];
       const reasons = [...(this.#reasons.get(module.id) ?? ["no reason given"])].join("; ");
-      return [`${count} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
+      return [`${count || "some"} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
     });
     const all = [...lines.sort(), ...this.#always];
+    // CI has every program, so a skipped test is a gap there.
+    if (lines.length > 0 && process.env["FORBID_SKIPS"] === "1") process.exitCode = 1;
     if (all.length > 0)
       console.log(`\nTests left out:\n${all.map((line) => `  ${line}\n`).join("")}`);
   }

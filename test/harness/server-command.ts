@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { accessSync, constants, existsSync } from "node:fs";
+import { accessSync, constants } from "node:fs";
 import { delimiter, join } from "node:path";
+import { requireFreshBuild } from "./fresh-build.ts";
 
 /** The command that starts a server under test, without flags. */
 export interface ServerCommand {
   readonly name: string;
   readonly words: readonly string[];
+  readonly isShipped?: boolean;
 }
 
 const root = join(import.meta.dirname, "../..");
@@ -25,12 +27,15 @@ function findInPath(program: string): string | undefined {
   return folders.map((folder) => join(folder, program)).find(isExecutable);
 }
 
-/** Our own server from this checkout, or undefined if there is none. */
-export function etcdxCommand(): ServerCommand | undefined {
-  const program = join(root, "bin/etcdx");
-  if (!existsSync(program) || !existsSync(join(root, "src/server/embed/index.ts")))
-    return undefined;
-  return { name: "etcdx", words: [process.execPath, program, "server"] };
+/** Our own server, built from the current sources of this checkout. */
+export function etcdxCommand(): ServerCommand {
+  requireFreshBuild();
+  return { name: "etcdx", words: [process.execPath, join(root, "bin/etcdx"), "server"] };
+}
+
+/** Our own server with the settings that we ship, see `shippedFlags`; others stay as they are. */
+export function asShipped(command: ServerCommand): ServerCommand {
+  return { ...command, isShipped: command.name === "etcdx" };
 }
 
 /** Our own server under etcd's name, which makes it exactly that program; others stay as they are. */
@@ -69,9 +74,4 @@ export function resolveServer(text: string): ServerCommand | undefined {
   if (text === "distribution") return distributionCommand();
   const words = text.split(" ").filter((word) => word !== "");
   return { name: words[0] ?? text, words };
-}
-
-/** Our server, or else any etcd, for tests of the harness itself. */
-export function anyServer(): ServerCommand | undefined {
-  return etcdxCommand() ?? genuineCommand() ?? distributionCommand();
 }

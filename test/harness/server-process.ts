@@ -10,6 +10,7 @@ import { freePort } from "./free-port.ts";
 import { GrpcClient } from "./grpc-client.ts";
 import { listensOn } from "./port-owner.ts";
 import type { ServerCommand } from "./server-command.ts";
+import { shippedFlags } from "./shipped-flags.ts";
 
 const startAttemptsMax = 3;
 const readyWaitMs = 60_000;
@@ -62,7 +63,8 @@ export class ServerProcess {
     this.dataDir = dir.path;
     this.#ownsDataDir = dir.isOwn;
     const [program = "", ...words] = command.words;
-    const flags = [...words, ...listenFlags(dir.path, ports), ...args];
+    const ours = configurationFlags(command, dir.path, [...words, ...args]);
+    const flags = [...words, ...listenFlags(dir.path, ports), ...ours, ...args];
     this.#child = spawn(program, flags, { stdio: ["ignore", "pipe", "pipe"] });
     const keep = (text: string): void => {
       this.#log = (this.#log + text).slice(-logCharactersMax);
@@ -229,4 +231,13 @@ function listenFlags(dataDir: string, ports: Ports): string[] {
     "--logger=zap",
     "--log-level=warn",
   ];
+}
+
+/** The configuration under test, where the test has not chosen one; see `alternate-threads.ts`. */
+function configurationFlags(command: ServerCommand, dataDir: string, given: readonly string[]) {
+  if (command.isShipped === true) return shippedFlags(dataDir);
+  const threads = process.env["TEST_CLIENT_THREADS"];
+  const isChosen = given.some((word) => /client.threads/i.test(word));
+  const isFree = command.name === "etcdx" && threads !== undefined && !isChosen;
+  return isFree ? [`--client-threads=${threads}`] : [];
 }

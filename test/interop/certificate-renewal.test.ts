@@ -52,7 +52,7 @@ test("members change their certificate authority without a restart", async () =>
   const files = new RenewableFiles(directory);
   files.trust(old);
   files.show(await old.issue("member"));
-  const ours = etcdxCommand() as ServerCommand;
+  const ours = etcdxCommand();
   const commands = new Array<ServerCommand>(MEMBERS).fill(ours);
   const cluster = await TestCluster.start(commands, directory, { security: files });
   const members = cluster.processes;

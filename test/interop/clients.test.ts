@@ -13,7 +13,7 @@ import { TestAuthority } from "../harness/certificates.ts";
 import { freePort } from "../harness/free-port.ts";
 import { GrpcClient } from "../harness/grpc-client.ts";
 import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 
@@ -75,7 +75,7 @@ for (const { name, words, isHere, missing } of clients) {
       const member = await authority.issue("member");
       const ports = { client: await freePort(), peer: await freePort() };
       const address = `127.0.0.1:${ports.client}`;
-      const server = await ServerProcess.start(etcdxCommand() as ServerCommand, {
+      const server = await ServerProcess.start(etcdxCommand(), {
         ports,
         args: [
           `--listen-client-urls=http://${address},https://${address}`,

@@ -11,8 +11,7 @@ const programs = foreignEtcdctls();
 const programsDue = 2;
 if (programs.length < programsDue) {
   const found = programs.map((program) => program.name).join(", ") || "none";
-  if (process.env["INTEROP_REQUIRED"] === "1") throw new Error(`etcdctl: only found ${found}`);
-  console.log(`etcdctl: only found ${found}, the others are left out`);
+  throw new Error(`etcdctl: only found ${found}`);
 }
 
 const ok = (stdout: string): Partial<Outcome> => ({ status: 0, stdout });

@@ -96,9 +96,11 @@ test.runIf(isHere).for([
     const asked = ["snapshot", "status", join(back, "member/snap/db"), "-w=json"];
     const told: unknown = JSON.parse(runEtcdutl(etcdutl, asked).stdout);
     expect(told).toMatchObject({ version: `${version}.0` });
-    // The older program itself, if it has been built.
-    const older = olderCommands().find(({ name }) => name === `etcd ${version}`);
-    const given = await ServerProcess.start(older ?? genuine, { dataDir: back, ports });
+    const program = [...olderCommands(), genuine].find(({ name }) =>
+      name.startsWith(`etcd ${version}`),
+    );
+    if (program === undefined) throw new Error(`etcd ${version} is not built`);
+    const given = await ServerProcess.start(program, { dataDir: back, ports });
     const state = await stateOf(given, revision);
     expect(state.visible).toEqual(seen);
     if (writes) expect(withoutKeys(state)).toEqual(withoutKeys(unchanged));

@@ -14,7 +14,7 @@ import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/ser
 import { tempDir } from "../harness/temp-dir.ts";
 
 const programs = {
-  etcdx: etcdxCommand() as ServerCommand,
+  etcdx: etcdxCommand(),
   etcd: genuineCommand() as ServerCommand,
 };
 type Program = keyof typeof programs;

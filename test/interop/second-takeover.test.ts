@@ -15,7 +15,7 @@ import { type Ports, ServerProcess } from "../harness/server-process.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 
-const etcdx = etcdxCommand() as ServerCommand;
+const etcdx = etcdxCommand();
 const etcd = genuineCommand() as ServerCommand;
 const SNAPSHOTS = ["--snapshot-count=5"];
 const many = (prefix: string) => Array.from({ length: 12 }, (_, at) => `${prefix}${at + 10}`);

@@ -6,7 +6,12 @@
 import { expect, test } from "vitest";
 import { TestCluster } from "../harness/cluster.ts";
 import { ClusterLoad } from "../harness/cluster-load.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
+import {
+  asShipped,
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../harness/server-command.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { giveBack, problemsOf, replaceInPlace, writeSome } from "./member-swap.ts";
 
@@ -28,7 +33,7 @@ test.runIf(isHere)(
     const load = new ClusterLoad(cluster.endpoints, LANES);
     for (const at of [0, 1, 2]) {
       await writeSome(cluster, load, PUTS_BETWEEN);
-      await replaceInPlace(cluster, at, etcdx as ServerCommand);
+      await replaceInPlace(cluster, at, at === 1 ? etcdx : asShipped(etcdx));
     }
     await writeSome(cluster, load, PUTS_BETWEEN);
     for (const at of [0, 1, 2]) {

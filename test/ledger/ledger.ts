@@ -5,7 +5,7 @@
 
 import { GrpcClient } from "../harness/grpc-client.ts";
 import { SeededRandom } from "../harness/seeded-random.ts";
-import type { ServerCommand } from "../harness/server-command.ts";
+import { asShipped, type ServerCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import type { RevisionView, StoreView } from "./changes.ts";
 import { checkHistory } from "./history.ts";
@@ -107,7 +107,10 @@ class Ledger {
     const written = await this.#writeAndKill(round);
     this.#attempts.push(...written);
     const { dataDir, ports } = this.#first;
-    this.#server = await ServerProcess.start(this.#options.command, { dataDir, ports });
+    // The next round: every other one has the configuration that we ship.
+    const { command } = this.#options;
+    const next = round % 2 === 1 ? asShipped(command) : command;
+    this.#server = await ServerProcess.start(next, { dataDir, ports });
     this.#connect();
     const store = await this.#read(round === this.#options.rounds);
     for (const watcher of this.#watchers) await watcher.caughtUp(store.currentRevision);

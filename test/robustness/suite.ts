@@ -8,10 +8,12 @@ import {
   mkdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { shippedFlags } from "../harness/shipped-flags.ts";
 import { SuiteLog } from "./suite-log.ts";
 
 const MODULE = "go.etcd.io/etcd/tests/v3@v3.7.4";
@@ -34,6 +36,7 @@ const READ_ERRORS = `
 const root = join(import.meta.dirname, "../..");
 const folder = join(import.meta.dirname, "build");
 const source = join(folder, "tests");
+const programs = join(folder, "bin");
 
 function go(cwd: string, ...words: readonly string[]): string {
   const env = { ...process.env, GOTOOLCHAIN: "local", GOFLAGS: "-mod=mod" };
@@ -57,6 +60,11 @@ function edit(name: string, found: RegExp | string, replacement: string): void {
 export function buildSuite(): void {
   execFileSync(process.execPath, ["scripts/build.ts", "--failpoints"], { cwd: root });
   rmSync(folder, { recursive: true, force: true });
+  mkdirSync(programs, { recursive: true });
+  symlinkSync(join(import.meta.dirname, "etcd"), join(programs, "etcd"));
+  for (const name of ["etcdctl", "etcdutl"]) {
+    symlinkSync(join(root, "test/failpoints/build/bin", name), join(programs, name));
+  }
   const absent = join(folder, "cache");
   mkdirSync(absent, { recursive: true });
   const { Dir: published } = JSON.parse(go(root, "mod", "download", "-json", MODULE));
@@ -84,7 +92,7 @@ export async function runSuite(pattern: string, begins: (name: string) => void):
   mkdirSync(temporary, { recursive: true });
   const program = join(folder, "suite.test");
   const servers = [
-    `--bin-dir=${join(root, "test/failpoints/build/bin")}`,
+    `--bin-dir=${programs}`,
     `--bin-last-release=${join(import.meta.dirname, "etcd-3.6")}`,
   ];
   const words = ["-test.v", "-test.timeout=2h", `-test.run=${pattern}`, ...servers];
@@ -95,6 +103,7 @@ export async function runSuite(pattern: string, begins: (name: string) => void):
       // The members' own log.
       EXPECT_DEBUG: "1",
       TMPDIR: temporary,
+      SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
       RESULTS_DIR: join(folder, "results"),
     },
     stdio: ["ignore", "pipe", "inherit"],

@@ -4,12 +4,11 @@ import { expect, onTestFinished, test } from "vitest";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
 import { runCtl, runOwn } from "../golden/run-ctl.ts";
 import { freePort } from "../harness/free-port.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 
 test("without a terminal the state is told once, and the exit code says whether it is well", async () => {
-  const command = anyServer();
-  if (command === undefined) throw new Error("there is no server: run npm run build");
+  const command = etcdxCommand();
   const server = await ServerProcess.start(command);
   onTestFinished(() => server.dispose());
   const outcome = await runCtl(["top", `--endpoints=127.0.0.1:${server.ports.client}`]);

@@ -7,13 +7,12 @@ import { ClusterState } from "../../src/top/cluster-state.ts";
 import { Poll } from "../../src/top/poll.ts";
 import { furtherScreens } from "../../src/top/screens.ts";
 import { Top } from "../../src/top/top.ts";
-import { anyServer } from "../harness/server-command.ts";
+import { etcdxCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { TerminalScreen } from "./terminal-screen.ts";
 
 test("a watch shows each change, and makes the cluster write nothing", async () => {
-  const command = anyServer();
-  if (command === undefined) throw new Error("there is no server: run npm run build");
+  const command = etcdxCommand();
   const server = await ServerProcess.start(command);
   onTestFinished(() => server.dispose());
   const options = { endpoints: [`127.0.0.1:${server.ports.client}`] };

@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync } from "node:fs";
+import { spawnSync } from "node:child_process";
 import { join, relative } from "node:path";
 import { describe, expect, it } from "vitest";
 import { findScripts, runFile } from "../../conformance/raft/run-folders.ts";
+import { orLeftOut } from "../../harness/left-out.ts";
 
 const ROOT = join(import.meta.dirname, "../../..");
 const OWN = import.meta.dirname;
-/** The scenarios of the reference library, which are not part of this repository, if available. */
-const REFERENCE = join(ROOT, "../shared/conformance/raft");
+/** The Raft module that `test/interop/go` pins, with its scenarios; empty until Go has downloaded it. */
+const REFERENCE = (
+  spawnSync("go", ["list", "-m", "-f", "{{.Dir}}", "go.etcd.io/raft/v3"], {
+    cwd: join(ROOT, "test/interop/go"),
+    env: { ...process.env, GOPROXY: "off" },
+    encoding: "utf8",
+  }).stdout ?? ""
+).trim();
 
 function runAll(folder: string): void {
   const scripts = findScripts(folder);
@@ -28,10 +35,8 @@ describe("the engine follows its scripted scenarios", () => {
   runAll(OWN);
 });
 
-if (existsSync(REFERENCE)) {
-  describe("the engine follows the scripted scenarios of the reference library", () => {
+describe("the engine follows the scripted scenarios of the reference library", () => {
+  if (orLeftOut(REFERENCE !== "", "etcd's Raft scenarios need npm run interop:build"))
     runAll(REFERENCE);
-  });
-} else {
-  console.log(`left out: the reference library's raft scenarios (no ${REFERENCE})`);
-}
+  else it.skipIf(REFERENCE === "")("follows all of them", () => expect.unreachable());
+});

@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Runs before each test file. Client threads are the default from four CPUs on, so the servers of every
+// other file get them, whatever the machine. SWAP_THREADS=1 gives each file the other configuration.
+
+import { basename } from "node:path";
+import { crc32 } from "node:zlib";
+import { expect } from "vitest";
+
+const half = crc32(basename(expect.getState().testPath ?? "")) % 2;
+const swap = process.env["SWAP_THREADS"] === "1" ? 1 : 0;
+process.env["TEST_CLIENT_THREADS"] = half === swap ? "0" : "2";

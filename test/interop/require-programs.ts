@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { distributionCommand, genuineCommand, olderCommands } from "../harness/server-command.ts";
+
+/** For Vitest's `globalSetup`: these tests prove nothing without the programs that they compare with. */
+export function setup(): void {
+  if (genuineCommand() === undefined || olderCommands().length < 2) {
+    throw new Error("etcd 3.5, 3.6 or 3.7 is missing: run npm run interop:build -- --older");
+  }
+  if (distributionCommand() === undefined) {
+    throw new Error("etcd 3.4 is missing: install Debian 12's etcd-server and etcd-client");
+  }
+}
