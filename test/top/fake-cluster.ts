@@ -176,8 +176,14 @@ function streamingClient(
   const serverStream = (): never => {
     throw new RpcError(GrpcCode.unimplemented, "unknown method RangeStream");
   };
-  const connection = { duplexStream: () => stream, serverStream };
+  const connection = { serverStream };
   // The screens use only these parts.
-  const client = { call, connected: async () => connection, close: () => undefined };
+  const client = {
+    call,
+    connected: async () => connection,
+    resumableStream: async () => stream,
+    mayReopen: () => false,
+    close: () => undefined,
+  };
   return client as unknown as Client;
 }
