@@ -23,13 +23,15 @@ const same = (message: Buffer): Buffer => message;
 /** One call on a grpc-js channel. */
 export class GrpcCall implements LinkCall {
   readonly #sink: ResponseSink;
+  readonly #hasInterceptors: boolean;
   #cancel: (() => void) | undefined;
   #readable: Grpc.ClientReadableStream<Buffer> | undefined;
   #writable: Grpc.ClientDuplexStream<Buffer, Buffer> | undefined;
   #bufferedBytes = 0;
   #isOver = false;
 
-  constructor(sink: ResponseSink) {
+  constructor(sink: ResponseSink, hasInterceptors: boolean) {
+    this.#hasInterceptors = hasInterceptors;
     this.#sink = sink;
   }
 
@@ -76,8 +78,15 @@ export class GrpcCall implements LinkCall {
       if (error === null && response !== undefined) this.#receive(response);
       this.#finish(error ?? undefined);
     };
-    const call = client.makeUnaryRequest(path, same, same, message, metadata, {}, respond);
-    this.#cancel = () => call.cancel();
+    // grpc-js captures a stack for each call, which is a tenth of its CPU time, and is not used here.
+    const { stackTraceLimit } = Error;
+    if (!this.#hasInterceptors) Reflect.set(Error, "stackTraceLimit", 0);
+    try {
+      const call = client.makeUnaryRequest(path, same, same, message, metadata, {}, respond);
+      this.#cancel = () => call.cancel();
+    } finally {
+      Reflect.set(Error, "stackTraceLimit", stackTraceLimit);
+    }
   }
 
   /** Directly on the channel, below interceptors and instrumentation. */

@@ -46,6 +46,7 @@ class GrpcLink implements Link {
   readonly #grpc: typeof Grpc;
   readonly #route: Route;
   readonly #events: LinkEvents;
+  readonly #hasInterceptors: boolean;
   readonly #closing = new AbortController();
   /** TCP sockets, one for each address that grpc-js has tried. */
   readonly #dialled = new Set<Socket>();
@@ -65,6 +66,7 @@ class GrpcLink implements Link {
     this.#grpc = grpc;
     this.#route = route;
     this.#events = events;
+    this.#hasInterceptors = (options.interceptors?.length ?? 0) > 0;
     try {
       this.#connect(options, settings);
     } catch (error) {
@@ -96,7 +98,7 @@ class GrpcLink implements Link {
   }
 
   start(request: CallRequest, sink: ResponseSink): LinkCall {
-    const call = new GrpcCall(sink);
+    const call = new GrpcCall(sink, this.#hasInterceptors);
     if (this.#state === "ready" && this.#client) call.start(this.#grpc, this.#client, request);
     else call.end("unsent");
     return call;
