@@ -4,6 +4,7 @@ import { createHash } from "node:crypto";
 import { once } from "node:events";
 import { buffer } from "node:stream/consumers";
 import { setTimeout as pause } from "node:timers/promises";
+import { Etcd3 } from "etcd3";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { acquireLock, releaseLock } from "../../src/cli/recipes/lock.ts";
 import {
@@ -266,6 +267,18 @@ describe.each(transports)("on $transport", ({ transport }) => {
       await expect(lost).rejects.toThrow(LostError);
       await using lock = await etcd.lock("job");
       expect(lock.signal.aborted).toBe(false);
+    });
+
+    test("a candidate waits for a leader of `etcd3` under that library's prefix", async () => {
+      const other = new Etcd3({ hosts: [...server.clientUrls] });
+      const campaign = other.election("boss").campaign("old");
+      await campaign.wait();
+      const election = etcd.election("election/boss");
+      await expect(election.campaign("new", { timeoutMs: 0 })).rejects.toThrow(TimeoutError);
+      expect((await election.leader())?.text).toBe("old");
+      await campaign.resign();
+      await election.campaign("new", () => {});
+      other.close();
     });
 
     test("of several candidates one leads, and all know which", async () => {

@@ -4,7 +4,7 @@
 // run by an ordinary user on every supported Node. Only a CI step runs this: it needs the registry,
 // and packing rebuilds `dist`.
 
-import { execFile, execFileSync } from "node:child_process";
+import { execFile, execFileSync, spawnSync } from "node:child_process";
 import { once } from "node:events";
 import {
   chmodSync,
@@ -32,7 +32,7 @@ import { ServerProcess } from "../harness/server-process.ts";
 import { ServiceProcess } from "../harness/service-process.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { isThorough } from "../harness/thorough.ts";
-import { pageProgram } from "./node-page.ts";
+import { blocks, pageProgram } from "./node-page.ts";
 
 const root = join(import.meta.dirname, "../..");
 const NOBODY = 65_534;
@@ -65,6 +65,39 @@ client.close();
 await etcd.stop();
 console.log(new TextDecoder().decode(kvs[0]?.value));
 `;
+
+/** Installed on demand: together they are several hundred packages. */
+const TOOLS = ["jest@30.5.2", "publint@0.3.25", "@arethetypeswrong/cli@0.18.5"];
+
+const jestBody = `
+test("a server, and a client with bytes, a watch and a lock", async () => {
+  const server = await startEtcd();
+  const etcd = new Etcd(server, { timeoutMs: 30000 });
+  const watch = etcd.watch(Buffer.from("k"));
+  await watch.started;
+  await etcd.lock("job", () => etcd.put("k", new TextEncoder().encode("v")));
+  await etcd.put("copy", (await etcd.get("k")).bytes);
+  expect((await etcd.get("copy")).text).toBe("v");
+  for await (const { key } of watch) if (key === "k") break;
+  etcd.close();
+  await server.stop();
+}, 60000);
+
+test("a cluster", async () => {
+  const cluster = await startCluster(3);
+  const etcd = new Etcd(cluster, { transport: "builtin", timeoutMs: 30000 });
+  expect(await etcd.put("k", "v")).toBe(2);
+  etcd.close();
+  await cluster.stop();
+}, 60000);
+`;
+const jestFiles = {
+  "package.json": "{}",
+  "default.test.js": `const { Etcd } = require("etcdx/client");
+    const { startCluster, startEtcd } = require("etcdx/embed");${jestBody}`,
+  "modules.test.mjs": `import { Etcd } from "etcdx/client";
+    import { startCluster, startEtcd } from "etcdx/embed";${jestBody}`,
+};
 
 let folder = "";
 
@@ -112,6 +145,20 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       runNpm(["pack", "--pack-destination", folder]);
       writeFileSync(join(folder, "package.json"), '{ "private": true, "type": "module" }');
       runNpm(["install", "--prefer-offline", join(folder, `etcdx-${ETCDX_VERSION}.tgz`)], folder);
+      mkdirSync(join(folder, "tools"));
+      runNpm(["install", "--prefer-offline", "--prefix", join(folder, "tools"), ...TOOLS], folder);
+      mkdirSync(join(folder, "jest"));
+      for (const [name, text] of Object.entries(jestFiles)) {
+        writeFileSync(join(folder, "jest", name), text);
+      }
+      writeFileSync(
+        join(folder, "readme.mjs"),
+        `${blocks("README.md", "js")}console.log(name.text);`,
+      );
+      writeFileSync(
+        join(folder, "required.cts"),
+        'import { Etcd } from "etcdx";\nnew Etcd().close();',
+      );
       for (const name of ["main.mjs", "main.ts"]) writeFileSync(join(folder, name), program);
       writeFileSync(join(folder, "page.ts"), pageProgram("localhost:2379", "ts").text);
       chmodSync(folder, 0o555);
@@ -155,6 +202,8 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
         restored,
       );
       expect(run("main.mjs", restored)).toBe("greeting\n");
+      expect(run("readme.mjs")).toBe("shop\n");
+      expect(run("-p", 'typeof require("etcdx").Etcd')).toBe("function\n");
     });
 
     test.each(versions)("does on Node %s what the manual shows", async (version) => {
@@ -171,10 +220,43 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
       await server.stop();
     });
 
+    const tool = (name: string): string => join(folder, "tools/node_modules/.bin", name);
+
+    test.each([
+      ["22", "default.test.js", []],
+      ["26", "default.test.js", []],
+      ["26", "modules.test.mjs", ["--experimental-vm-modules"]],
+    ])("runs in Jest on Node %s: %s", (version, file, flags) => {
+      const words = [...flags, tool("jest"), `--cacheDirectory=${tempDir()}`, file];
+      const run = spawnSync(nodeOf(version), words, {
+        cwd: join(folder, "jest"),
+        timeout: 100_000,
+      });
+      expect(String(run.stderr)).toMatch(/Tests: +2 passed, 2 total/);
+      expect(String(run.stderr)).not.toMatch(/did not exit|built-in transport/);
+      expect(run.status).toBe(0);
+    });
+
+    test.each([
+      ["publint", "--strict"],
+      ["attw", "--no-color"],
+    ])("passes %s", (name, flag) => {
+      const words = [tool(name), join(folder, `etcdx-${ETCDX_VERSION}.tgz`), flag];
+      const { status, stdout, stderr } = spawnSync(process.execPath, words, { cwd: folder });
+      expect(status, `${stdout}${stderr}`).toBe(0);
+    });
+
+    test.each(["client", "embed"])("says on Node 20 that etcdx/%s needs a newer one", (name) => {
+      for (const load of ["import", "require"]) {
+        const run = spawnSync(nodeOf("20"), ["-e", `${load}("etcdx/${name}")`], { cwd: folder });
+        expect(String(run.stderr)).toContain("etcdx needs Node 22 or newer, and this is Node 20.");
+      }
+    });
+
     test("has declarations that a strict compiler takes", () => {
       const words = ["--noEmit", "--strict", "--target", "es2024", "--module", "nodenext"];
       words.push("--types", "node", "--typeRoots", join(root, "node_modules/@types"));
-      words.push("main.ts", "page.ts");
+      words.push("main.ts", "page.ts", "required.cts");
       execFileSync(join(root, "node_modules/.bin/tsc"), words, { cwd: folder, stdio: "pipe" });
     });
   },

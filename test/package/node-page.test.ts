@@ -45,7 +45,7 @@ test.runIf(orLeftOut(genuine !== undefined, "genuine etcd is not built"))(
   TIMEOUT_MS,
 );
 
-test("the five lines in README run as they are", async () => {
+test("the README's example runs as it is", async () => {
   const text = `${blocks("README.md", "js")}console.log(name?.text);`;
   expect(await run(text)).toEqual({ stdout: "shop\n", stderr: "" });
 });
