@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /**
- * Builds `dist/` from the sources, and `oclif.manifest.json` from the commands.
+ * Builds `dist/` from the sources, and generates `oclif.manifest.json` and the command and API
+ * references.
  *
  * `main.cjs` contains the dispatcher and the client program in one CommonJS file: one file to read,
  * one entry in the compile cache, no module graph to resolve. Modules in it that a command does not
@@ -11,7 +12,7 @@
  *
  * With `--failpoints` it builds programs for tests, which can be stopped and slowed down at the places
  * in `src/base/failpoint-names.ts`, into a folder of their own. With `--check` it builds nothing, and only
- * reports whether the manifest is up to date.
+ * reports whether the generated files are up to date.
  */
 import {
   copyFileSync,
@@ -24,11 +25,9 @@ import {
 } from "node:fs";
 import { basename, join } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
-import { createManifest } from "../src/cli/manifest.ts";
-import { ownProgram } from "../src/cli/own-program.ts";
-import { ctlProgram } from "../src/commands/ctl/index.ts";
-import { utilProgram } from "../src/commands/util/index.ts";
+import { apiReference } from "./api-reference.ts";
 import { buildLibrary, grpcLoader, VERSION_CHECK } from "./build-library.ts";
+import { commandFiles } from "./command-reference.ts";
 import { threads } from "./threads.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -36,13 +35,8 @@ const hasFailpoints = process.argv.includes("--failpoints");
 /** Where `bin` and `dist` stand side by side. */
 const output = hasFailpoints ? join(root, "test/failpoints/build") : root;
 const dist = join(output, "dist");
-const manifestPath = join(root, "oclif.manifest.json");
 /** The code that reads this file expects it in its own folder. */
 const KUBERNETES_FIELDS = "fields.json.br";
-const topics = {
-  ctl: ownProgram(ctlProgram, "etcdx ctl"),
-  util: ownProgram(utilProgram, "etcdx util"),
-};
 
 const shared = {
   absWorkingDir: root,
@@ -66,6 +60,13 @@ const shared = {
   metafile: true,
 } satisfies BuildOptions;
 
+const commonJs = {
+  format: "cjs",
+  outExtension: { ".js": ".cjs" },
+  define: { ...shared.define, "import.meta.url": "$url" },
+  banner: { js: 'const $url=require("node:url").pathToFileURL(__filename).href;' },
+} satisfies BuildOptions;
+
 // Bundled CommonJS code needs these variables.
 const esmBanner = `import { createRequire as $createRequire } from "node:module";
 import { dirname as $dirname } from "node:path";
@@ -82,6 +83,8 @@ function elsewhere(filter: RegExp, path: string): Plugin {
     setup: (hooks) => hooks.onResolve({ filter }, () => ({ path, external: true })),
   };
 }
+
+const oclif = elsewhere(/\/oclif\.ts$/, "./oclif.cjs");
 
 /** What is published has an empty module there, of which nothing is left. */
 const failpoints: Plugin = {
@@ -138,17 +141,14 @@ const lazyCommands: Plugin = {
 async function buildMain(): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
+    ...commonJs,
     entryPoints: { main: "src/main.ts" },
-    format: "cjs",
-    outExtension: { ".js": ".cjs" },
-    define: { ...shared.define, "import.meta.url": "$url" },
-    banner: { js: 'const $url=require("node:url").pathToFileURL(__filename).href;' },
     plugins: [
       failpoints,
       grpcLoader,
       elsewhere(/^\.\/commands\/server\/run\.ts$/, "./server.js"),
       elsewhere(/^\.\/commands\/server\/programs\.ts$/, "./server-programs.js"),
-      elsewhere(/^@oclif\/core$/, "./oclif.cjs"),
+      oclif,
       // Ink uses top-level await, which CommonJS does not support.
       elsewhere(/\/top\/run\.ts$/, "./top.js"),
       // Only few commands need these, but every start would have to load them.
@@ -165,9 +165,8 @@ async function buildMain(): Promise<Metafile> {
 async function buildOclif(): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
-    entryPoints: { oclif: "@oclif/core" },
-    format: "cjs",
-    outExtension: { ".js": ".cjs" },
+    ...commonJs,
+    entryPoints: { oclif: "src/cli/oclif.ts" },
   });
   return metafile;
 }
@@ -202,7 +201,13 @@ async function buildModules(): Promise<Metafile> {
     splitting: true,
     chunkNames: "chunk-[hash]",
     banner: { js: esmBanner },
-    plugins: [failpoints, grpcLoader, elsewhere(/^\.\/main\.ts$/, "./main.cjs"), requiredHttp],
+    plugins: [
+      failpoints,
+      grpcLoader,
+      oclif,
+      elsewhere(/^\.\/main\.ts$/, "./main.cjs"),
+      requiredHttp,
+    ],
   });
   return metafile;
 }
@@ -230,17 +235,24 @@ function licenceFile(folder: string, name: string): string {
   throw new Error(`${folder} is bundled and has no licence file: put its text into ${own}`);
 }
 
-function manifestText(): string {
+/** Generated files that are checked in, and that differ from what the sources give. */
+function outdatedFiles(): (readonly [path: string, text: string])[] {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  return `${JSON.stringify(createManifest(topics, String(version)), undefined, 2)}\n`;
+  const files = { ...commandFiles(String(version)), "docs/node-api.md": apiReference(root) };
+  return Object.entries(files).filter(
+    ([path, text]) =>
+      !existsSync(join(root, path)) || readFileSync(join(root, path), "utf8") !== text,
+  );
 }
 
 if (process.argv.includes("--check")) {
-  if (readFileSync(manifestPath, "utf8") !== manifestText()) {
-    console.error("oclif.manifest.json is out of date: run node scripts/build.ts");
+  for (const [path] of outdatedFiles()) {
+    console.error(`${path} is out of date: run npm run build`);
     process.exitCode = 1;
   }
 } else {
+  if (!hasFailpoints)
+    for (const [path, text] of outdatedFiles()) writeFileSync(join(root, path), text);
   rmSync(dist, { recursive: true, force: true });
   const metafiles = await Promise.all([
     buildMain(),
@@ -253,8 +265,5 @@ if (process.argv.includes("--check")) {
   writeFileSync(embed, `${VERSION_CHECK}\n${readFileSync(embed, "utf8")}`);
   copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
-  else {
-    writeFileSync(join(dist, "bundled-licences.txt"), licences(metafiles));
-    writeFileSync(manifestPath, manifestText());
-  }
+  else writeFileSync(join(dist, "bundled-licences.txt"), licences(metafiles));
 }

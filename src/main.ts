@@ -52,19 +52,27 @@ async function runTopic(words: readonly string[]): Promise<number> {
     case "__completeNoDesc":
       return completeWords(topic, rest);
     case "help":
-      return rest.length === 0 ? runOwn(["--help"]) : runTopic([...rest, "--help"]);
+      return rest.length === 0 ? showHelp() : runTopic([...rest, "--help"]);
     case undefined:
     case "-h":
-      return runOwn(["--help"]);
+    case "--help":
+      return showHelp();
     case "version":
+    case "--version":
       return runOwn(["--version"]);
     default:
-      // Such as `ctl:get`, which is oclif's spelling.
-      return /^--help$|^--version$|:/.test(topic) ? runOwn(words) : unknownTopic(topic);
+      if (!topic.includes(":")) return unknownTopic(topic);
+      // oclif's spelling, such as `ctl:get`.
+      return rest.includes("--help") ? runTopic([...topic.split(":"), ...rest]) : runOwn(words);
   }
 }
 
-/** Help and version of `etcdx` itself. */
+async function showHelp(): Promise<number> {
+  const { oclifHelp } = await import("./cli/oclif.ts");
+  processTerminal().out(await oclifHelp([]));
+  return 0;
+}
+
 async function runOwn(words: readonly string[]): Promise<number> {
   const { runOclif } = await import("./cli/oclif.ts");
   return runOclif(words);

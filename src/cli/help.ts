@@ -14,11 +14,30 @@ import { defaultNote, type Flags, valueWord } from "./flag.ts";
 // Names shorter than this are padded to it, as cobra does.
 const NAME_COLUMN_MIN = 11;
 
-/** The help of a command, or of the program: its description, then its usage. */
+/** Whether the program runs as a topic of `etcdx`, whose help oclif renders. */
+export function hasOclifHelp({ name }: Program): boolean {
+  return name.startsWith("etcdx ");
+}
+
+/**
+ * The help of a command, or of the program.
+ * @param etcdText renders it under etcd's names
+ */
+export async function helpOf(
+  program: Program,
+  command: Command | undefined,
+  etcdText = helpText,
+): Promise<string> {
+  if (!hasOclifHelp(program)) return etcdText(program, command);
+  const { oclifHelp } = await import("./oclif.ts");
+  return oclifHelp(commandPath(program, command).split(" ").slice(1));
+}
+
+/** Help in the format of etcd's programs: the description, then the usage. */
 export function helpText(program: Program, command: Command | undefined): string {
   const description = describe(program, command);
   const footer = hidesGlobalFlags(program)
-    ? `Run "${program.name} options" for ${program.isExact === true ? "the" : "all"} global flags.\n`
+    ? `Run "${program.name} options" for the global flags.\n`
     : "";
   return `${description.trimEnd()}\n\n${usageText(program, command)}${footer}`;
 }
@@ -38,15 +57,10 @@ function filled(text: string, { name }: Program): string {
 /** Usage lines, sub-commands and flags. */
 export function usageText(program: Program, command: Command | undefined): string {
   const below = subcommands(program, command?.words ?? []);
-  const synopsis =
-    below.length > 0 ? commandPath(program, command) : fullSynopsis(program, command);
-  const suffix = below.length > 0 ? " [command]" : command?.isBare === true ? "" : " [flags]";
-  const sections = [`Usage:\n  ${synopsis}${suffix}\n`];
-  const examples = examplesOf(program, command, below);
+  const sections = [`Usage:\n  ${usageLine(program, command)}\n`];
+  const examples = exampleLines(program, command);
   if (examples.length > 0) {
-    const start = `  ${nameBefore(program, command)}`;
-    const lines = examples.map((example) => `${start} ${filled(example, program)}\n`);
-    sections.push(`Examples:\n${lines.join("")}`);
+    sections.push(`Examples:\n${examples.map((line) => `  ${line}\n`).join("")}`);
   }
   if (command === undefined) sections.push(...groupSections(program, below));
   else if (below.length > 0) sections.push(`Available Commands:\n${commandLines(below)}`);
@@ -59,6 +73,19 @@ export function usageText(program: Program, command: Command | undefined): strin
     sections.push(`Run "${path} [command] --help" to learn more about a command.\n`);
   }
   return sections.join("\n");
+}
+
+export function usageLine(program: Program, command: Command | undefined): string {
+  if (subcommands(program, command?.words ?? []).length > 0) {
+    return `${commandPath(program, command)} [command]`;
+  }
+  return `${fullSynopsis(program, command)}${command?.isBare === true ? "" : " [flags]"}`;
+}
+
+/** Complete command lines. */
+export function exampleLines(program: Program, command: Command | undefined): string[] {
+  const examples = examplesOf(program, command, subcommands(program, command?.words ?? []));
+  return examples.map((example) => `${nameBefore(program, command)} ${filled(example, program)}`);
 }
 
 /** A command's examples, or the first one of each of its sub-commands. */

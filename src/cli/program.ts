@@ -6,7 +6,7 @@ import type { Command, Program } from "./command.ts";
 import { allFlags, closeNames, findCommand, firstWord, suggestions } from "./command-tree.ts";
 import { CommandFailure, ExitCode } from "./exit-code.ts";
 import { parseFlags } from "./flag-parser.ts";
-import { helpText, usageText } from "./help.ts";
+import { helpOf, usageText } from "./help.ts";
 import { isPersonHelped } from "./person.ts";
 import type { Terminal } from "./terminal.ts";
 import { UsageFailure } from "./usage-failure.ts";
@@ -41,7 +41,7 @@ export async function runProgram(
   if (!parsed.ok) return misused(program, command, parsed.error, surroundings);
   const { values, positional, countAtDash } = parsed.words;
   if (values.bool("help") || command?.run === undefined) {
-    terminal.out(helpText(program, command));
+    terminal.out(await helpOf(program, command));
     return ExitCode.success;
   }
   const { run } = command;
@@ -81,12 +81,12 @@ function errorWord(program: Program, { environment, terminal }: Surroundings): s
   return isPersonHelped(program, terminal) ? inColour("red", "Error:", environment) : "Error:";
 }
 
-function misused(
+async function misused(
   program: Program,
   command: Command | undefined,
   text: string,
   surroundings: Surroundings,
-): number {
+): Promise<number> {
   const { terminal } = surroundings;
   const error = `${errorWord(program, surroundings)} ${text}\n`;
   if (isPersonHelped(program, terminal)) {
@@ -95,7 +95,7 @@ function misused(
     return ExitCode.error;
   }
   const again = program.repeatsErrors === true ? error : "";
-  terminal.error(`${error}${usageText(program, command)}\n${again}`);
+  terminal.error(`${error}${await helpOf(program, command, usageText)}\n${again}`);
   return ExitCode.error;
 }
 

@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import type { Program } from "../cli/command.ts";
 import { allFlags, findCommand, subcommands } from "../cli/command-tree.ts";
 import { parseFlags } from "../cli/flag-parser.ts";
-import { helpText } from "../cli/help.ts";
+import { exampleLines, helpText } from "../cli/help.ts";
 import { exactly, ownProgram } from "../cli/own-program.ts";
 import { ctlProgram } from "./ctl/index.ts";
 import { gateway } from "./server/gateway.ts";
@@ -22,7 +22,7 @@ test.each(programs)("each help of %s has an example that runs this command", (na
   const own = ownProgram(program, name);
   for (const command of own.commands) {
     const path = command.words.join(" ");
-    expect(helpText(own, command), path).toContain("\nExamples:\n  etcdx ");
+    expect(exampleLines(own, command)[0], path).toMatch(/^etcdx /);
     if (subcommands(own, command.words).length > 0) continue;
     for (const example of command.examples ?? []) {
       // Without what the shell reads itself.

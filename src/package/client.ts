@@ -78,11 +78,16 @@ export type { Change, Watch } from "./client/watches.ts";
 
 const CONNECT_TIMEOUT_MS = 10_000;
 
-/** The low-level client, for any method of etcd's gRPC API. Default endpoint: localhost:2379. */
+/**
+ * The low-level client: `call(method, request, options)` calls any unary method of etcd's gRPC API,
+ * and `connected()` gives a connection for streams. Default endpoint: `localhost:2379`.
+ */
 export class Client extends ClusterClient {
-  constructor({ transport, grpc, ...options }: Partial<ClientOptions> & TransportOptions = {}) {
+  /** Connects with the first call. */
+  constructor(options: Partial<ClientOptions> & TransportOptions = {}) {
+    const { transport, grpc, ...others } = options;
     const defaults = { endpoints: ["localhost:2379"], connectTimeoutMs: CONNECT_TIMEOUT_MS };
-    const all = { ...defaults, ...options };
+    const all = { ...defaults, ...others };
     super({ ...transportOptions({ transport, grpc }, all), ...all });
   }
 
@@ -91,12 +96,13 @@ export class Client extends ClusterClient {
     return this.connected(options);
   }
 
+  /** Calls `close`. */
   [Symbol.dispose](): void {
     this.close();
   }
 }
 
-/** All errors of calls are `RpcError`s already; for programs that convert them. */
+/** Returns its argument: errors of `Client` are `RpcError`s already. Kept for compatibility. */
 export function toRpcError(error: unknown): unknown {
   return error;
 }

@@ -16,6 +16,7 @@ import { createServer } from "node:net";
 import { delimiter, join } from "node:path";
 import * as grpc from "@grpc/grpc-js";
 import { describe, expect, test } from "vitest";
+import { commandFiles } from "../../scripts/command-reference.ts";
 import {
   ClusterService,
   KVService,
@@ -23,10 +24,8 @@ import {
   MaintenanceService,
 } from "../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../src/api/rpc-errors.ts";
-import { createManifest } from "../../src/cli/manifest.ts";
-import { exactly, ownProgram } from "../../src/cli/own-program.ts";
+import { exactly } from "../../src/cli/own-program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
-import { utilProgram } from "../../src/commands/util/index.ts";
 import { orLeftOut } from "../harness/left-out.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { FakeServer } from "./fake-server.ts";
@@ -78,6 +77,24 @@ describe("the name decides which program runs", () => {
     }
     const help = await run(join(bin, "etcdx"), "help", "ctl", "get");
     expect(help).toEqual(await run(join(bin, "etcdx"), "ctl", "get", "--help"));
+  });
+
+  test.each([
+    ["ctl", "KEY-VALUE COMMANDS\n  ctl compaction "],
+    ["ctl get", "--limit=<int>"],
+    ["ctl:get", "$ etcdx ctl get"],
+    ["ctl member", "\n  ctl member add "],
+    ["ctl options", "--dial-timeout=<duration>"],
+    ["util snapshot restore", "--data-dir=<string>"],
+    ["server", "--rejoin"],
+    ["server grpc-proxy start", "--listen-addr=<string>"],
+    ["dev", "--port=<int>"],
+    ["top", "$ etcdx top"],
+  ])("oclif renders the help of etcdx %s", async (line, part) => {
+    const { code, stdout, stderr } = await run(join(bin, "etcdx"), ...line.split(" "), "--help");
+    expect({ code, stderr }).toEqual({ code: 0, stderr: "" });
+    expect(stdout).toMatch(/^.+\n\nUSAGE\n {2}\$ etcdx /);
+    expect(stdout).toContain(part);
   });
 
   test.each([
@@ -164,22 +181,11 @@ test("the shell makes way for the program: what ends one ends the other", async 
   server.close();
 });
 
-test("the manifest describes the commands that there are", () => {
+test("the manifest and the command reference describe the commands that there are", () => {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  const manifest = JSON.parse(readFileSync(join(root, "oclif.manifest.json"), "utf8"));
-  expect(manifest).toEqual(
-    JSON.parse(
-      JSON.stringify(
-        createManifest(
-          {
-            ctl: ownProgram(ctlProgram, "etcdx ctl"),
-            util: ownProgram(utilProgram, "etcdx util"),
-          },
-          version,
-        ),
-      ),
-    ),
-  );
+  for (const [path, text] of Object.entries(commandFiles(version))) {
+    expect(readFileSync(join(root, path), "utf8"), path).toBe(text);
+  }
 });
 
 const noHostPort = 'URL address does not have the form "host:port": http://h';

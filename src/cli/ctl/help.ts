@@ -3,15 +3,16 @@
 import type { Call } from "../command.ts";
 import { findCommand } from "../command-tree.ts";
 import { ExitCode } from "../exit-code.ts";
-import { helpText, usageText } from "../help.ts";
+import { helpOf, usageText } from "../help.ts";
 
 export async function help({ positional, program, terminal }: Call): Promise<number> {
   const { command, rest } = findCommand(program, positional);
   if (command === undefined && rest.length > 0) {
     const words = positional.map((word) => `\`${word}\``).join(" ");
-    terminal.error(`Unknown help topic [${words}]\n${usageText(program, undefined)}\n`);
+    const usage = await helpOf(program, undefined, usageText);
+    terminal.error(`Unknown help topic [${words}]\n${usage}\n`);
     return ExitCode.success;
   }
-  terminal.out(helpText(program, command));
+  terminal.out(await helpOf(program, command));
   return ExitCode.success;
 }

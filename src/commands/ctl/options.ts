@@ -3,7 +3,7 @@
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { ExitCode } from "../../cli/exit-code.ts";
-import { flagLines } from "../../cli/help.ts";
+import { flagLines, hasOclifHelp, helpOf } from "../../cli/help.ts";
 
 export const options = command({
   words: ["options"],
@@ -16,7 +16,9 @@ export const options = command({
 
 async function run({ terminal, program }: Call): Promise<number> {
   terminal.out(
-    `The following flags can be passed to any command:\n\n${flagLines(program.globalFlags)}`,
+    hasOclifHelp(program)
+      ? await helpOf(program, options)
+      : `The following flags can be passed to any command:\n\n${flagLines(program.globalFlags)}`,
   );
   return ExitCode.success;
 }

@@ -14,20 +14,6 @@ import { Client } from "../../client/index.ts";
 import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
 
-const HELP = `Starts a local three-member cluster for development
-
-Usage:
-  etcdx dev [FOLDER] [--port=2379]
-
-On a terminal, opens top on the cluster; press x to kill or restart the selected member. Otherwise
-prints the endpoints and runs until it receives a signal.
-
-FOLDER holds the data, logs and certificates, and the file env, which points other programs to the
-cluster:  . FOLDER/env  Without FOLDER, a temporary directory is used and removed on exit. Files of
-another origin are never overwritten, and ETCD_* environment variables are ignored.
-
-With --port=2379, the client ports are 12379, 22379 and 32379; each peer port is one higher.
-`;
 const PORT_MAX = 9998;
 const READY_MS_MAX = 60_000;
 const LOOK_PAUSE_MS = 50;
@@ -37,7 +23,7 @@ export async function runDev(words: readonly string[]): Promise<number> {
   const terminal = processTerminal();
   try {
     const { help, port, folder } = parse(words);
-    if (help) terminal.out(HELP);
+    if (help) terminal.out(await (await import("../../cli/oclif.ts")).oclifHelp(["dev"]));
     else if (folder === undefined) await inTemporaryFolder((path) => runCluster(path, port));
     else await runCluster(resolve(folder), port);
     return 0;

@@ -22,6 +22,7 @@ import {
   type Environment,
   ExitCode,
   isConfigQuestion,
+  isHelpRequest,
   type LoadedExit,
   type LoadedRun,
   loadServerConfig,
@@ -116,6 +117,11 @@ export async function runServer(
   io: ServerIo,
   dependencies: Partial<RunServerDependencies> = {},
 ): Promise<number> {
+  if (io.programName !== "etcd" && isHelpRequest(argv)) {
+    const { oclifHelp } = await import("../../cli/oclif.ts");
+    io.stdout.write(await oclifHelp(["server"]));
+    return ExitCode.ok;
+  }
   const isForPerson = io.programName !== "etcd" && io.stderr.isTTY === true;
   const around = { programName: io.programName, detectHost: detectDefaultHost, isForPerson };
   const report = (): ConfigReport => checkConfig(argv, io.environment, readFileSync, around);

@@ -24,6 +24,7 @@ export class CompactedError extends EtcdError {
   /** The oldest revision that can still be watched; 0 if the server did not report it. */
   readonly oldest: number;
 
+  /** @internal */
   constructor(message: string, oldest = 0, options?: ErrorOptions) {
     super(message, options);
     this.oldest = oldest;

@@ -80,7 +80,7 @@ const aPem = rule(
 );
 const TLS = { authorities: aPem, certificate: aPem, key: aPem };
 
-/** A client of an etcd cluster. */
+/** A client of an etcd cluster. It has all methods of `Keys`. */
 export class Etcd extends Keys implements AsyncDisposable {
   /** The low-level client, for any gRPC method: `etcd.client.call(KVService.range, { … })`. */
   readonly client: Client;
@@ -118,6 +118,7 @@ export class Etcd extends Keys implements AsyncDisposable {
     this.client.close();
   }
 
+  /** Calls `close`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
   }

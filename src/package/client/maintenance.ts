@@ -12,22 +12,33 @@ import { explained } from "./errors.ts";
 
 /** A member of the cluster. */
 export interface MemberEntry {
+  /** The member ID. */
   readonly id: bigint;
+  /** Empty until the member has started. */
   readonly name: string;
+  /** The advertised client URLs. */
   readonly clientUrls: readonly string[];
+  /** The advertised peer URLs. */
   readonly peerUrls: readonly string[];
   /** Whether it is a non-voting member. */
   readonly isLearner: boolean;
 }
 
-/** The status of one member. Sizes are those of its database, in bytes. */
+/** The status of one member. */
 export interface MemberStatus {
+  /** The endpoint that was asked. */
   readonly endpoint: string;
+  /** The member ID. */
   readonly id: bigint;
+  /** The etcd version of the server. */
   readonly version: string;
+  /** Whether the member is the leader. */
   readonly isLeader: boolean;
+  /** The member's current revision. */
   readonly revision: number;
+  /** The size of the database in bytes. */
   readonly size: number;
+  /** The size without the free space that `defragment` would release. */
   readonly sizeInUse: number;
   /** Active alarms and other errors that the member reports. */
   readonly errors: readonly string[];

@@ -49,7 +49,7 @@ export function transportOptions(
   } catch (error) {
     if (transport !== undefined || grpc !== undefined) throw error;
     // grpc-js does not load from an ES module bundle that defines no `require`.
-    const advice = 'Keep @grpc/grpc-js out of the bundle, or pass transport: "builtin".';
+    const advice = 'Mark etcdx as external, or pass transport: "builtin".';
     const text = `etcdx uses its built-in transport: grpc-js did not load (${errorText(error)}).`;
     if (!hasWarned) process.emitWarning(`${text} ${advice}`);
     hasWarned = true;

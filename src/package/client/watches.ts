@@ -106,6 +106,7 @@ export class Watch implements AsyncIterable<Change>, AsyncDisposable {
     this.#stop.abort(new ClosedError("the watch is closed"));
   }
 
+  /** Calls `close`. */
   async [Symbol.asyncDispose](): Promise<void> {
     this.close();
   }

@@ -85,6 +85,7 @@ export class TemporaryCluster implements AsyncDisposable {
     this.#folder.remove();
   }
 
+  /** Calls `stop`. */
   [Symbol.asyncDispose](): Promise<void> {
     return this.stop();
   }
@@ -137,7 +138,9 @@ function urlOf({ port }: PeerGate): string {
 
 /** A member of a test cluster, with fault injection. Its URLs stay the same across restarts. */
 export class ClusterMember {
+  /** The member name. */
   readonly name: string;
+  /** The URLs for clients of this member only. */
   readonly clientUrls: readonly string[];
   /** Whether the member is isolated. */
   isCutOff = false;

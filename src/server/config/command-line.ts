@@ -82,3 +82,7 @@ function parseFlag(
   const target = boolean ? `boolean value ${goQuote(text)} for` : `value ${goQuote(text)} for flag`;
   return { error: `invalid ${target} -${name}: ${parsed.error}`, words };
 }
+
+export function isHelpRequest(argv: readonly string[]): boolean {
+  return parseCommandLine(argv).kind === "help";
+}

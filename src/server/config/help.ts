@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { FlagGroup, FlagRow, FlagSupport } from "./flag-row.ts";
+import type { FlagGroup, FlagSupport } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";
 
 /**
  * What goes to standard error on a wrong command line and in front of the help.
- * @param programName what was called: `etcd` is the server alone, any other name has it as a topic
+ * Under the name `etcdx`, oclif renders the help instead.
  */
-export function formatUsage(programName: string): string {
-  if (programName === "etcd") return usageText.replaceAll("<server>", "etcd");
-  return (usageText + examplesText).replaceAll("<server>", `${programName} server`);
+export function formatUsage(): string {
+  return usageText.replaceAll("<server>", "etcd");
 }
 
 const usageText = `Usage:
@@ -37,13 +36,6 @@ const usageText = `Usage:
 
 `;
 
-const examplesText = `Examples:
-
-  <server> --data-dir /var/lib/etcd
-  <server> --config-file /etc/etcdx.yml
-
-`;
-
 const sections: readonly (readonly [title: string, groups: readonly FlagGroup[]])[] = [
   ["Member", ["member"]],
   ["Clustering", ["clustering"]],
@@ -56,13 +48,29 @@ const sections: readonly (readonly [title: string, groups: readonly FlagGroup[]]
   ["Unsafe feature", ["unsafe"]],
 ];
 
-/** The list of all flags, section by section. */
-export function formatHelp(programName: string): string {
-  const parts = sections.map(([title, groups]) => {
+/** The flags that help lists under this name, section by section. */
+export function helpSections(programName: string) {
+  return sections.map(([title, groups]) => {
     const rows = flagTable.filter(
       ({ group, isOwn }) => groups.includes(group) && !(isOwn && programName === "etcd"),
     );
-    return `\n${title}:\n${rows.map(formatRow).join("")}`;
+    const flags = rows.map(({ name, type, help, support, defaultText }) => ({
+      name,
+      type,
+      help: `${help}${notes[support]}`,
+      defaultText: name === "data-dir" ? `\${name}.etcd` : defaultText,
+    }));
+    return { title, flags };
+  });
+}
+
+/** The list of flags in etcd's format. */
+export function formatHelp(): string {
+  const parts = helpSections("etcd").map(({ title, flags }) => {
+    const rows = flags.map(
+      ({ name, defaultText, help }) => `  --${name} '${defaultText}'\n    ${help}\n`,
+    );
+    return `\n${title}:\n${rows.join("")}`;
   });
   const caution =
     "The unsafe flags can break the guarantees of the consensus protocol, and cause data " +
@@ -74,9 +82,3 @@ const notes: Readonly<Record<FlagSupport, string>> = {
   full: "",
   "no-meaning": " (Has no effect in etcdx.)",
 };
-
-function formatRow(row: FlagRow): string {
-  const shown = row.name === "data-dir" ? `\${name}.etcd` : row.defaultText;
-  const note = notes[row.support];
-  return `  --${row.name} '${shown}'\n    ${row.help}${note}\n`;
-}

@@ -36,11 +36,13 @@ export {
   checkConfig,
   isConfigQuestion,
 } from "./check-config.ts";
+export { isHelpRequest } from "./command-line.ts";
 export type { ConfigLine } from "./config-line.ts";
 export type { DiscoveryConfig } from "./discovery-config.ts";
 export type { Environment } from "./environment.ts";
 export { changedGates } from "./feature-gates.ts";
 export { grpcKeepalive, type HostDetection } from "./finish.ts";
+export { helpSections } from "./help.ts";
 export {
   ExitCode,
   type LoadedExit,

@@ -350,16 +350,13 @@ test("an empty configuration file means the defaults", () => {
   expect(runFile("").name).toBe("default");
 });
 
-test.each([
-  ["etcd", 111],
-  ["etcdx", 120],
-])("--help of %s answers on both streams with code 0, and lists %i flags", (programName, count) => {
-  const loaded = loadServerConfig(["-h"], {}, noFile, { programName });
+test("--help of etcd prints to both streams with code 0, and lists only etcd's flags", () => {
+  const loaded = loadServerConfig(["-h"], {}, noFile, { programName: "etcd" });
   if (loaded.kind !== "exit") throw new Error("was accepted");
   expect(loaded.code).toBe(0);
   expect(loaded.stderr.startsWith("Usage:\n")).toBe(true);
-  expect(loaded.stdout.match(/^ {2}--\S+/gm)).toHaveLength(count);
-  expect(loaded.stdout.includes("--rejoin")).toBe(programName === "etcdx");
+  expect(loaded.stdout.match(/^ {2}--\S+/gm)).toHaveLength(111);
+  expect(loaded.stdout).not.toContain("--rejoin");
 });
 
 test("deprecated options are warned about", () => {

@@ -68,7 +68,7 @@ export function loadServerConfig(
 ): LoadedRun | LoadedExit {
   const line = parseCommandLine(argv);
   if (line.kind === "help") {
-    return exit(ExitCode.ok, formatHelp(options.programName), formatUsage(options.programName));
+    return exit(ExitCode.ok, formatHelp(), formatUsage());
   }
   const given = new Settings(line.values);
   const load = new Load(argv, options);
@@ -92,7 +92,7 @@ function exit(code: number, stdout: string, stderr: string): LoadedExit {
 function formatRefusal(refusal: string, programName: string): string {
   const hint = hintFor(refusal);
   const meant = hint === undefined ? "" : `Did you mean ${hint}?\n`;
-  if (programName === "etcd") return `${refusal}\n${formatUsage(programName)}${meant}`;
+  if (programName === "etcd") return `${refusal}\n${formatUsage()}${meant}`;
   return `${refusal}\n${meant}Run '${programName} server --help' for all flags.\n`;
 }
 

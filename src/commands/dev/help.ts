@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type CommandHelp, manifestFlag } from "../../cli/manifest.ts";
+
+const PORT = "clients use the ports 1PORT, 2PORT and 3PORT, and each peer port is one higher";
+
+export const devHelp: CommandHelp = {
+  id: "dev",
+  summary: "Starts a local three-member cluster for development",
+  description:
+    "On a terminal it opens top, where x kills or restarts the selected member. Otherwise it " +
+    "prints the endpoints and runs until it receives a signal.\n\n" +
+    'Run ". DIRECTORY/env" to point other commands at the cluster. Files of another origin in DIRECTORY are ' +
+    "never overwritten, and ETCD_* environment variables are ignored.",
+  usage: ["dev [DIRECTORY] [--port=2379]"],
+  examples: ["etcdx dev", "etcdx dev ./cluster --port=4000"],
+  args: {
+    directory: {
+      name: "directory",
+      description: "for data, logs and certificates; by default a temporary one, removed on exit",
+    },
+  },
+  flags: { port: manifestFlag("port", "int", PORT, "2379") },
+};
