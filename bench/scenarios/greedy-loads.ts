@@ -78,9 +78,10 @@ function call(
 const times = <T>(count: number, make: (at: number) => T): T[] =>
   Array.from({ length: Math.ceil(count) }, (_, at) => make(at));
 
+const keyAt = (at: number): Buffer => Buffer.from(`/a/${String(at).padStart(7, "0")}`);
+
 function puts(first: number, count: number, value: Buffer): Buffer {
-  const key = (at: number): Buffer => Buffer.from(`/a/${String(first + at).padStart(7, "0")}`);
-  const success = times(count, (at) => ({ requestPut: { key: key(at), value } }));
+  const success = times(count, (at) => ({ requestPut: { key: keyAt(first + at), value } }));
   return frame(KVService.txn, { success });
 }
 
@@ -122,9 +123,15 @@ export const greedyLoads: Readonly<Record<string, GreedyLoad>> = {
   },
   "large delete": {
     prepare: (order) => fill(order, 500_000, 10),
-    run: ({ leaderPort }) => {
-      const request = frame(KVService.deleteRange, { ...PREFIX, prevKv: true });
-      return call(session(leaderPort), KVService.deleteRange, request);
+    // If all keys together are rejected for their memory, it deletes a third at a time.
+    run: async ({ leaderPort, scale }) => {
+      const to = session(leaderPort);
+      const remove = (rangeEnd: Buffer): Promise<boolean> => {
+        const request = frame(KVService.deleteRange, { ...PREFIX, rangeEnd, prevKv: true });
+        return call(to, KVService.deleteRange, request);
+      };
+      if (await remove(PREFIX.rangeEnd)) return;
+      for (const part of [1, 2, 3]) await remove(keyAt(Math.ceil((500_000 * scale * part) / 3)));
     },
   },
   "128 range compares": {

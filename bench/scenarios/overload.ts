@@ -16,6 +16,7 @@ const MEMBERS = 3;
 const LIMIT_MIB = 512;
 const LEASE = { ID: 77n, TTL: 5 };
 const FULL_KEYS = 1_000_000;
+const SMOKE_KEYS_MAX = 10_000;
 /** A flood lasts this many times the length of a burst. */
 const BURSTS = 4;
 const REQUEST_GAP_MS = 10;
@@ -149,7 +150,10 @@ function scenario(name: string, threads: number): Scenario {
     open: async (command, size) => ({
       round: async () => {
         const figures: Figure[] = [];
-        for (const load of loads) figures.push(...(await runLoad(command, threads, load, size)));
+        // Starting clusters is all that a smoke run does, so the two scenarios share the loads.
+        const isSmoke = size.keys < SMOKE_KEYS_MAX;
+        const own = loads.filter((_, at) => !isSmoke || at % 2 === Math.min(threads, 1));
+        for (const load of own) figures.push(...(await runLoad(command, threads, load, size)));
         return figures;
       },
       dispose: async () => {},

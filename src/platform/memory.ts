@@ -2,6 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
+import { setFlagsFromString } from "node:v8";
+import { runInNewContext } from "node:vm";
 
 /** The limit of the process's cgroup, or the machine's memory if that is less. */
 export function systemMemoryBytes(): number {
@@ -21,4 +23,15 @@ export function anonymousBytes(): number | undefined {
   } catch {
     return undefined;
   }
+}
+
+let collect: ((options: object) => void) | undefined;
+
+/** Collects all garbage of this thread now. `shrinks`: also gives the heap's free pages back. */
+export function collectGarbage(shrinks: boolean): void {
+  if (collect === undefined) {
+    setFlagsFromString("--expose-gc");
+    collect = runInNewContext("gc") as (options: object) => void;
+  }
+  collect({ type: "major", execution: "sync", flavor: shrinks ? "last-resort" : "regular" });
 }

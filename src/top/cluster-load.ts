@@ -22,6 +22,8 @@ export interface Rate {
   bytes: number;
   /** To be compared with that of all. */
   cost: number;
+  /** Whether a member has found it over a rate limit. */
+  isOverLimit?: boolean;
 }
 
 export interface SlowAtMember extends SlowRequest {
@@ -92,6 +94,7 @@ function addUp(told: readonly Told[], loadsOf: (told: Told) => readonly Load[]):
       rate.writes += load.writes * perSecond;
       rate.bytes += load.bytes * perSecond;
       rate.cost += load.cost * perSecond;
+      if (load.overLimit > 0) rate.isOverLimit = true;
       rates.set(name, rate);
     }
   }

@@ -144,7 +144,8 @@ function rateRows(
     ...rates.slice(0, height - 2).map((rate): Row => {
       const full = Math.round((rate.cost / cost) * BAR_WIDTH);
       const numbers = [rateText(rate.reads), rateText(rate.writes), bytesText(rate.bytes)];
-      const name = fitLeft(rate.name || "(in no folder)", nameWidth);
+      const mark = rate.isOverLimit === true ? "LIMITED " : "";
+      const name = fitLeft(`${mark}${rate.name || "(in no folder)"}`, nameWidth);
       return [
         { text: ` ${name}${numbers.map((number) => fitRight(number, 10)).join("")}  ` },
         { text: "█".repeat(full), color: "green" },

@@ -37,6 +37,27 @@ function leaveUnread({ clientUrl }: StartedMember): Promise<string | undefined> 
   });
 }
 
+test("a delete that cannot fit in memory is rejected before it is proposed", async () => {
+  const { client } = await startMember("--memory-limit=128MiB", "--max-txn-ops=10000");
+  // 32 MiB are enough for about 10,000 such keys.
+  const key = (at: number): Buffer => Buffer.from(`a/${at % 2}/${String(at).padStart(250, "0")}`);
+  for (let first = 0; first < 12_000; first += 4000) {
+    const puts = Array.from({ length: 4000 }, (_, at) => ({
+      requestPut: { key: key(first + at) },
+    }));
+    await client.unary(KVService.txn, { success: puts });
+  }
+  const rejected = {
+    code: GrpcCode.resourceExhausted,
+    details: expect.stringMatching(/deleting 12000 keys.*32 MiB.*nothing was deleted/),
+  };
+  await expect(client.unary(KVService.deleteRange, PREFIX)).rejects.toMatchObject(rejected);
+  const failure = [{ requestTxn: { success: [{ requestDeleteRange: PREFIX }] } }];
+  await expect(client.unary(KVService.txn, { failure })).rejects.toMatchObject(rejected);
+  const half = { ...PREFIX, rangeEnd: Buffer.from("a/1") };
+  expect(await client.unary(KVService.deleteRange, half)).toMatchObject({ deleted: 6000 });
+});
+
 describe.each([0, 2])("with %i client threads", (threads) => {
   test("--memory-limit: a write whose response is too large is applied, and says so", async () => {
     const { client, lines } = await filledMember(threads);

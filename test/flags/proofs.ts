@@ -35,6 +35,8 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "max-request-bytes": [`${cases}/header.test.ts`, "S-011"],
   "client-threads": ["test/e2e/client-threads.test.ts", "--client-threads: calls"],
   "memory-limit": ["test/e2e/overload.test.ts", "--memory-limit"],
+  "rate-limits": ["test/e2e/rate-limits.test.ts", "--rate-limits"],
+  "rate-limit-mode": ["test/e2e/rate-limits.test.ts", "--rate-limit-mode"],
   "max-concurrent-streams": ["test/hostile/connections.test.ts", "one stream more than allowed"],
   "grpc-keepalive-min-time": [`${cases}/transport.test.ts`, "O-grpc-4"],
   "grpc-keepalive-interval": [`${ownFlags}/member.test.ts`, "--grpc-keepalive-interval"],

@@ -39,7 +39,7 @@ const CLIENTS: readonly Rates[] = [
 
 function loadOf([name, reads, writes, bytes]: Rates): Load {
   const cost = bytes + REQUEST_COST * (reads + writes);
-  return { name: Buffer.from(name), reads, writes, bytes, cost };
+  return { name: Buffer.from(name), reads, writes, bytes, cost, overLimit: 0 };
 }
 
 function slowRequest(at: number): SlowRequest {

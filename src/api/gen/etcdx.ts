@@ -36,6 +36,7 @@ export interface Load {
   writes: number;
   bytes: number;
   cost: number;
+  overLimit: number;
 }
 
 export const Load: MessageCodec<Load> = {
@@ -47,6 +48,7 @@ export const Load: MessageCodec<Load> = {
       writes: 0,
       bytes: 0,
       cost: 0,
+      overLimit: 0,
     };
     return init === undefined ? message : complete(message, init);
   },
@@ -58,6 +60,7 @@ export const Load: MessageCodec<Load> = {
     if (message.writes !== undefined && message.writes !== 0) { writer.uint32(24); writer.number64(message.writes); }
     if (message.bytes !== undefined && message.bytes !== 0) { writer.uint32(32); writer.number64(message.bytes); }
     if (message.cost !== undefined && message.cost !== 0) { writer.uint32(40); writer.number64(message.cost); }
+    if (message.overLimit !== undefined && message.overLimit !== 0) { writer.uint32(48); writer.number64(message.overLimit); }
   },
   read(reader, begun) {
     const message: Load = begun ?? {
@@ -66,6 +69,7 @@ export const Load: MessageCodec<Load> = {
       writes: 0,
       bytes: 0,
       cost: 0,
+      overLimit: 0,
     };
     while (reader.position < reader.end) {
       const tag = reader.tag();
@@ -75,6 +79,7 @@ export const Load: MessageCodec<Load> = {
         case 24: message.writes = reader.int64Number(); break;
         case 32: message.bytes = reader.int64Number(); break;
         case 40: message.cost = reader.int64Number(); break;
+        case 48: message.overLimit = reader.int64Number(); break;
         default: reader.skip(tag);
       }
     }

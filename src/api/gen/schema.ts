@@ -431,6 +431,7 @@ export const messageFields: Readonly<Record<string, readonly FieldRow[]>> = {
     [3,"writes","int64",false,""],
     [4,"bytes","int64",false,""],
     [5,"cost","int64",false,""],
+    [6,"over_limit","int64",false,""],
   ],
   "etcdx.SlowRequest": [
     [1,"began_ms","int64",false,""],

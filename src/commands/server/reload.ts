@@ -13,6 +13,8 @@ const RELOADED: ReadonlySet<string> = new Set([
   "auto-compaction-retention",
   "max-txn-ops",
   "max-concurrent-streams",
+  "rate-limits",
+  "rate-limit-mode",
   "max-snapshots",
   "max-wals",
 ]);

@@ -85,11 +85,15 @@ const realDependencies: RunServerDependencies = {
     setFlagsFromString("--no-lazy-feedback-allocation");
     letExternalMemoryGrow();
     const embed = await import("../../server/embed/index.ts");
+    const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
+    // This reaches the threads that start from now on.
+    if (nurseryMib !== undefined) setFlagsFromString(`--max-semi-space-size=${nurseryMib}`);
     const server = await embed.startEtcd(config, logger);
     // By default, the heap grows to little more than the nursery above the live data, and a server
     // that compacts collects all of it once a second, 10 ms at a time. With four times the live
     // data (25 MB) that happens once in many seconds. Garbage from the start is collected first.
-    setFlagsFromString("--heap-growing-percent=300");
+    // A small memory limit allows less.
+    setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
     return server;
   },
   signals: process,

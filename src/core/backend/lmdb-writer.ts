@@ -6,6 +6,7 @@
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
 import { errorText } from "../../base/error-text.ts";
 import { failpoint } from "../../base/failpoint.ts";
+import { freeBytes } from "../../base/free-bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
@@ -93,6 +94,8 @@ class WriterThread {
     }
     const memories = spareOf([...rows, ...index]);
     if (memories.length > 0) this.#answer({ kind: "spare", memories }, memories);
+    // This thread allocates too little for its garbage collector to run soon.
+    for (const pack of [...rows, ...index]) freeBytes(pack);
   }
 
   #beginCopy(spareBytes: number): void {

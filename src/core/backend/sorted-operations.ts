@@ -11,19 +11,32 @@ const COMPARED_BYTES = 6;
  * is one operation per key.
  */
 export class SortedOperations {
-  readonly #tables: number[] = [];
-  readonly #isPut: boolean[] = [];
-  readonly #buffers: Buffer[] = [];
+  readonly length: number;
+  // Typed arrays of the exact size: one large delete has millions of operations.
+  readonly #tables: Uint8Array;
+  readonly #isPut: Uint8Array;
+  readonly #buffers: Buffer[];
   /** Key start, value start and value end of each operation. */
-  readonly #offsets: number[] = [];
+  readonly #offsets: Uint32Array;
   readonly #order: Uint32Array;
 
   constructor(chunks: readonly Uint8Array[]) {
+    let length = 0;
+    visitOperations(chunks, () => void length++);
+    this.length = length;
+    this.#tables = new Uint8Array(length);
+    this.#isPut = new Uint8Array(length);
+    this.#buffers = new Array<Buffer>(length);
+    this.#offsets = new Uint32Array(3 * length);
+    let at = 0;
     visitOperations(chunks, (table, isPut, buffer, keyStart, valueStart, valueEnd) => {
-      this.#tables.push(table);
-      this.#isPut.push(isPut);
-      this.#buffers.push(buffer);
-      this.#offsets.push(keyStart, valueStart, valueEnd);
+      this.#tables[at] = table;
+      this.#isPut[at] = isPut ? 1 : 0;
+      this.#buffers[at] = buffer;
+      this.#offsets[3 * at] = keyStart;
+      this.#offsets[3 * at + 1] = valueStart;
+      this.#offsets[3 * at + 2] = valueEnd;
+      at++;
     });
     this.#order = this.#sorted();
   }
@@ -31,10 +44,6 @@ export class SortedOperations {
   /** Whether they were already in this order. */
   get isInOrder(): boolean {
     return this.#order.every((at, place) => at === place);
-  }
-
-  get length(): number {
-    return this.#tables.length;
   }
 
   /** Passes on the operation at a position of the order. */
@@ -47,7 +56,7 @@ export class SortedOperations {
     const buffer = this.#buffers[at] as Buffer;
     visit(
       this.#tables[at] as number,
-      this.#isPut[at] as boolean,
+      this.#isPut[at] === 1,
       buffer,
       keyStart,
       valueStart,
@@ -63,7 +72,8 @@ export class SortedOperations {
       ranks[at] = this.#rank(at, shared.get(this.#tables[at] as number) ?? 0);
     }
     const tables = this.#tables;
-    return Uint32Array.from(ranks.keys()).sort(
+    const order = new Uint32Array(this.length).map((_, at) => at);
+    return order.sort(
       (a, b) =>
         (tables[a] as number) - (tables[b] as number) ||
         (ranks[a] as number) - (ranks[b] as number),

@@ -4,7 +4,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { runSteps, type Steps } from "../../base/steps.ts";
 import type { StoredEvent } from "./event.ts";
 import type { KeyIndex } from "./key-index.ts";
-import type { KvView } from "./kv-view.ts";
+import { KvView } from "./kv-view.ts";
 import { openEnd, type RangeOptions, type RangeStore, type StoreRange } from "./range-store.ts";
 import type { RowWriter } from "./row-writer.ts";
 
@@ -130,7 +130,8 @@ export class WriteTxn {
       const { kvs, next } = this.#index.slice({ from, to }, state, budget, content);
       for (const pair of kvs) {
         if (previous?.isWanted === true) previous.add(pair);
-        this.#delete(pair.key);
+        // The pair that is kept for the response does not need its fields parsed.
+        this.#delete(new KvView(pair.buffer, pair.start, pair.end).key);
       }
       if (next === undefined) return;
       from = next;

@@ -17,7 +17,7 @@ import { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
 
 /** With more requests than this on their way to the main thread, clients have to wait. */
-const UNREAD_BYTES_BUSY = 128 * 1024;
+const UNREAD_BYTES_BUSY = 32 * 1024;
 
 const port = parentPort;
 invariant(port !== null, "this module runs as a thread");

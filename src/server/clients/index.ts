@@ -15,4 +15,5 @@ export { type ConnectionLimit, connectionLimit } from "./connection-limit.ts";
 export { Front } from "./front.ts";
 export { PortGroup } from "./port-group.ts";
 export { withReservedPorts } from "./port-reservation.ts";
+export { RateLimiter } from "./rate-limiter.ts";
 export { SharedLoad } from "./shared-load.ts";

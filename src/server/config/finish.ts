@@ -17,6 +17,7 @@ import {
   switchedOn,
 } from "./feature-gates.ts";
 import { readMemoryLimit } from "./memory-limit.ts";
+import { readRateLimits } from "./rate-limits.ts";
 import type {
   GrpcKeepalive,
   HttpConfig,
@@ -221,6 +222,7 @@ function readNumbers(settings: Settings) {
     maxRequestBytes: number("max-request-bytes"),
     maxTxnOps: number("max-txn-ops"),
     clientThreads: number("client-threads"),
+    rateLimits: readRateLimits(settings),
     memoryLimitBytes: readMemoryLimit(settings),
     maxConcurrentStreams: number("max-concurrent-streams"),
     authTokenTtlMs: (number("auth-token-ttl") || AUTH_TOKEN_TTL_S_DEFAULT) * 1000,

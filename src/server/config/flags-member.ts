@@ -135,6 +135,23 @@ export const memberFlags: readonly FlagRow[] = [
     { isOwn: true },
   ),
   row(
+    "rate-limits",
+    "strings",
+    "",
+    "member",
+    "Comma-separated limits per second for each user or address at this member, such as " +
+      "'user=app requests=100 bytes=1MiB' or 'address=10.0.0.0/8 requests=500'.",
+    { isOwn: true },
+  ),
+  row(
+    "rate-limit-mode",
+    "string",
+    "enforce",
+    "member",
+    "What happens to a request over a rate limit: 'enforce' rejects it, 'log' only logs and counts it.",
+    { isOwn: true },
+  ),
+  row(
     "max-concurrent-streams",
     "uint32",
     "4294967295",

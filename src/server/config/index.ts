@@ -50,6 +50,7 @@ export {
   type LoadOptions,
   loadServerConfig,
 } from "./load.ts";
+export { parseRateRule, type RateLimitConfig, type RateRule } from "./rate-limits.ts";
 export type {
   AutoCompactionConfig,
   LoggingConfig,

@@ -5,6 +5,7 @@ import type { BackupConfig } from "./backup-config.ts";
 import type { DiscoveryConfig } from "./discovery-config.ts";
 import type { FeatureGate } from "./feature-gates.ts";
 import type { LogRotationConfig } from "./log-rotation.ts";
+import type { RateLimitConfig } from "./rate-limits.ts";
 import type { StorePace } from "./store-pace.ts";
 import type { TlsConfig } from "./tls-config.ts";
 
@@ -179,6 +180,7 @@ export interface ServerConfig {
   readonly clientThreads: number;
   /** `--memory-limit`; 0 for that of the cgroup or the machine. */
   readonly memoryLimitBytes: number;
+  readonly rateLimits: RateLimitConfig;
   /** HTTP/2 streams per client connection. */
   readonly maxConcurrentStreams: number;
 

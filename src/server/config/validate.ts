@@ -14,6 +14,7 @@ import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./featur
 import { flagTable } from "./flag-table.ts";
 import { readLogRotation } from "./log-rotation.ts";
 import { memoryLimitProblem } from "./memory-limit.ts";
+import { rateLimitProblem } from "./rate-limits.ts";
 import type { LoggingConfig, LogThreshold } from "./server-config.ts";
 import type { Settings } from "./settings.ts";
 import { tlsRangeProblem, tlsVersionProblem } from "./tls-config.ts";
@@ -135,6 +136,7 @@ export function* settingsProblems(
   yield* found(checkTlsVersions(settings));
   yield* found(backupProblem(settings));
   yield* found(memoryLimitProblem(settings));
+  yield* found(rateLimitProblem(settings));
   if (settings.text("name") === DEFAULT_NAME) {
     warn(
       "it isn't recommended to use default name, please set a value for --name. " +

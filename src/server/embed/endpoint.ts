@@ -47,6 +47,7 @@ import { callTimes, clientRequests } from "./metrics/rare-metrics.ts";
 import { streamMetrics } from "./metrics/stream-metrics.ts";
 import type { Peers } from "./peers.ts";
 import type { ClientServer } from "./ports.ts";
+import { withRateLimits } from "./rate-limits.ts";
 
 const CALLER = "embed/endpoint.ts";
 
@@ -213,11 +214,13 @@ function buildMethods(
   );
   const calls = LocalCalls.of(methods, clock);
   const coordination = new Map([...electionMethods(calls), ...lockMethods(calls)]);
-  return new Map([
+  const all = new Map([
     ...methods,
     ...gate.guarded(unary(timed(coordination, slowRequests))),
     ...gate.guarded(electionStreams(calls)),
   ]);
+  // The calls that a lock or an election makes are not limited again.
+  return withRateLimits(all, base, logins, activity);
 }
 
 function unaryMethods(
@@ -239,6 +242,7 @@ function unaryMethods(
     slices,
     access,
     lists: listsBeside(base),
+    entryBytesMax: base.memory.entryBytesMax,
   });
   const maintenance = new MaintenanceService({
     replica,

@@ -18,5 +18,6 @@
  * Not here: commands and signals (`commands/server`), configuration (`server/config`).
  */
 export { type RunningEtcd, startEtcd } from "./etcd.ts";
+export { memoryBudget } from "./memory-budget.ts";
 export type { Platform } from "./platform.ts";
 export { startProblems } from "./start-problems.ts";

@@ -5,6 +5,7 @@ import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Cancel } from "../../base/contracts/timers.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
+import { anonymousBytes, collectGarbage } from "../../platform/memory.ts";
 import { mark } from "../bootstrap/index.ts";
 import {
   AutoCompaction,
@@ -17,6 +18,7 @@ import {
   LeaseExpiry,
   type LimitedFiles,
   largestFolders,
+  MemoryRelease,
   SpaceWatch,
   StorageVersionMonitor,
 } from "../jobs/index.ts";
@@ -76,7 +78,31 @@ export function startMember(
     },
   });
   expiry.start();
+  const release = memoryRelease(assembly);
+  cleanup.add(() => release.stop());
   if (config.initialElectionTickAdvance) cleanup.add(hasten(assembly));
+}
+
+function memoryRelease({
+  memory,
+  member,
+  backend,
+  engines,
+  clock,
+  timers,
+}: Assembly): MemoryRelease {
+  return new MemoryRelease({
+    limitBytes: memory.limitBytes,
+    usedBytes: anonymousBytes,
+    requests: () => engines.replica.appliedIndex + engines.store.counters.ranges,
+    collect: collectGarbage,
+    flush: () => {
+      backend.wantIndex();
+      return member.commitStore();
+    },
+    clock,
+    timers,
+  });
 }
 
 function hasten({ config, peers, member, state, clock, timers, logger }: Assembly): Cancel {

@@ -20,13 +20,13 @@ test.each([
 test.each([256, 512, 4096])("all shares together fit in %i MiB", (mebibytes) => {
   const { heldBytesMax, writeBufferBytesMax, log } = memoryBudget(config, mebibytes * MIB, 16);
   const shares = heldBytesMax + writeBufferBytesMax + log.heldLogBytesMax + log.proposalBytesMax;
-  expect(shares).toBeLessThanOrEqual((mebibytes - 96) * MIB);
+  expect(shares).toBeLessThanOrEqual((mebibytes - 112) * MIB);
 });
 
-test("the flag can only lower the system's limit", () => {
+test("the flag replaces the system's limit", () => {
   const limit = (mebibytes: number): number =>
     memoryBudget({ ...config, memoryLimitBytes: mebibytes * MIB }, 512 * MIB).limitBytes / MIB;
-  expect([limit(300), limit(900)]).toEqual([300, 512]);
+  expect([limit(300), limit(900)]).toEqual([300, 900]);
 });
 
 test("the largest allowed request fits however small the limit is", () => {

@@ -11,11 +11,14 @@ const MIB = 1024 * 1024;
 /** Below this limit, a member may be killed under ordinary load. */
 const MEMORY_BYTES_MIN = 256 * MIB;
 /** Node, the code, and the threads for WAL and store. */
-const BASE_BYTES = 96 * MIB;
-/** One client thread under load. */
-const THREAD_BYTES = 24 * MIB;
+const BASE_BYTES = 112 * MIB;
+/** One client thread under load, with its rings. */
+const THREAD_BYTES = 32 * MIB;
 /** Memory above the minimum for each client thread that is not asked for explicitly. */
 const BYTES_PER_DEFAULT_THREAD = 128 * MIB;
+/** Heaps may double in 800 MiB, and grow fourfold from 2.4 GiB on. */
+const BYTES_PER_GROWTH_PERCENT = 8 * MIB;
+const SMALL_LIMIT_BYTES = 2048 * MIB;
 const USABLE_BYTES_MIN = 64 * MIB;
 const HELD_BYTES_MAX = 4096 * MIB;
 
@@ -35,6 +38,10 @@ export interface MemoryBudget {
   /** Applied entries that are kept for followers that lag. */
   readonly catchupBytes: number;
   readonly log: LogMemory;
+  /** How far a heap may grow beyond its live data before it is collected. */
+  readonly heapGrowthPercent: number;
+  /** Half of the young generation of each worker thread; undefined for the default of V8. */
+  readonly nurseryMib: number | undefined;
 }
 
 export function memoryBudget(
@@ -42,7 +49,7 @@ export function memoryBudget(
   systemBytes: number = systemMemoryBytes(),
   processors: number = availableParallelism(),
 ): MemoryBudget {
-  const limitBytes = Math.min(config.memoryLimitBytes || systemBytes, systemBytes);
+  const limitBytes = config.memoryLimitBytes || systemBytes;
   const fitting = Math.max(
     Math.floor((limitBytes - MEMORY_BYTES_MIN) / BYTES_PER_DEFAULT_THREAD),
     0,
@@ -60,9 +67,11 @@ export function memoryBudget(
     clientThreads,
     heldBytesMax,
     writeResponseBytesMax: Math.floor(heldBytesMax / 2),
-    entryBytesMax: usable,
+    entryBytesMax: Math.floor(usable / 2),
     writeBufferBytesMax: share(8, BUFFER_BYTES_MAX),
     catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),
+    heapGrowthPercent: Math.min(Math.max(Math.round(usable / BYTES_PER_GROWTH_PERCENT), 30), 300),
+    nurseryMib: limitBytes < SMALL_LIMIT_BYTES ? 4 : undefined,
     log: {
       proposalBytesMax: share(8, DEFAULT_LOG_MEMORY.proposalBytesMax),
       logBytesMax: share(8, DEFAULT_LOG_MEMORY.logBytesMax),

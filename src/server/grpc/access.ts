@@ -3,7 +3,7 @@
 import type { RangeRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { type Caller, NOBODY, type Permissions } from "../../core/apply/index.ts";
+import { type Caller, NOBODY, type Permissions, type Request } from "../../core/apply/index.ts";
 import type { AuthRefusal, AuthStore } from "../../core/auth/index.ts";
 import type { Tokens } from "../auth/index.ts";
 import { applyErrorStatus } from "./error-status.ts";
@@ -102,6 +102,11 @@ export class Access {
   /** Why a read-only transaction is refused, if so. */
   txn(call: CallIdentity, txn: TxnRequest): RpcError | undefined {
     return this.#check(call, (caller) => this.#read(caller, this.#permissions.txn(txn, caller)));
+  }
+
+  /** Why a write would be rejected if it were applied now. */
+  write(call: CallIdentity, request: Request): RpcError | undefined {
+    return this.#check(call, (caller) => this.#permissions.refusalOf(request, caller));
   }
 
   /** Why a call may not see these keys, if so. */

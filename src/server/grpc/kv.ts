@@ -11,6 +11,7 @@ import {
 import type { UnaryCall } from "../h2/index.ts";
 import type { PreparedRequest, ReplicaHandle, Slices } from "../replica/index.ts";
 import type { Access } from "./access.ts";
+import { DeleteCheck } from "./delete-check.ts";
 import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
 import type { ListsBeside } from "./lists-beside.ts";
 import { refuse, type UnaryMethods } from "./service.ts";
@@ -27,6 +28,8 @@ export interface KvOptions {
   readonly slices: Slices;
   readonly access: Access;
   readonly lists?: ListsBeside | undefined;
+  /** Memory for the changes of one request; unlimited by default. */
+  readonly entryBytesMax?: number;
 }
 
 /** `etcdserverpb.KV`: validates requests, then proposes writes and serves reads. */
@@ -36,12 +39,15 @@ export class KvService {
   readonly #answers: KvAnswers;
   readonly #space: SpaceCheck;
   readonly #access: Access;
+  readonly #deletes: DeleteCheck;
 
   constructor(options: KvOptions) {
     this.#replica = options.replica;
     this.#txnOperationsMax = options.txnOperationsMax;
     this.#space = options.space;
     this.#access = options.access;
+    const { replica, slices, access, entryBytesMax: bytesMax = Number.POSITIVE_INFINITY } = options;
+    this.#deletes = new DeleteCheck({ store: replica.store, slices, access, bytesMax });
     this.#answers = new KvAnswers(options);
   }
 
@@ -108,7 +114,8 @@ export class KvService {
     const error = checkWrite(request, this.#txnOperationsMax());
     if (error !== undefined) return refuse(call, error);
     const waiter = new WriteWaiter(this.#answers, call, this.#replica, request, messageBytes);
-    this.#replica.propose(prepared, waiter);
+    if (!this.#deletes.concerns(request)) return this.#replica.propose(prepared, waiter);
+    this.#deletes.check(call, request, () => this.#replica.propose(prepared, waiter));
   }
 }
 

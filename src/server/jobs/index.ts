@@ -21,5 +21,6 @@ export { hastenElection } from "./hasten-election.ts";
 export { largestFolders } from "./largest-folders.ts";
 export { LeaderMonitor } from "./leader-monitor.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
+export { MemoryRelease } from "./memory-release.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";

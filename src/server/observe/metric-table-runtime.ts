@@ -21,6 +21,10 @@ export const runtimeMetrics = {
   etcdx_event_loop_delay_seconds: summary(
     "Delay of the event loop in the last whole window of at least a minute, by quantile.",
   ),
+  etcdx_rate_limited_requests_total: counter(
+    "Requests over a rate limit, by the rule's user or address; action is rejected or logged.",
+    ["rule", "action"],
+  ),
   etcdx_last_backup_seconds: gauge(
     "Unix time of the last good backup that this member knows of; 0 for none.",
   ),

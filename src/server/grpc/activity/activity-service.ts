@@ -13,7 +13,7 @@ import { bytesOf } from "../../../base/binary-string.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { Timers } from "../../../base/contracts/timers.ts";
 import type { HeavyHitters } from "../../../base/heavy-hitters.ts";
-import type { Observe, UnaryCall } from "../../h2/index.ts";
+import type { CallInfo, Observe, UnaryCall } from "../../h2/index.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
 import type { Access } from "../access.ts";
 import type { UnaryMethods } from "../service.ts";
@@ -58,6 +58,10 @@ export class ActivityService {
   /** Counts the calls that begin from now on, as soon as somebody asks. */
   get observe(): Observe {
     return this.#meter.observe;
+  }
+
+  overLimit(call: CallInfo): void {
+    this.#meter.overLimit(call);
   }
 
   /** The member has caught up and serves clients. */
@@ -109,6 +113,6 @@ function heaviest(hitters: HeavyHitters<Tally>): Load[] {
   return all.sort((a, b) => b.cost - a.cost).slice(0, SHOWN_MAX);
 }
 
-function loadOf(name: string, { reads, writes, bytes, cost }: Tally): Load {
-  return { name: bytesOf(name), reads, writes, bytes, cost };
+function loadOf(name: string, { reads, writes, bytes, cost, overLimit }: Tally): Load {
+  return { name: bytesOf(name), reads, writes, bytes, cost, overLimit };
 }

@@ -28,6 +28,7 @@ export class Tally {
   reads = 0;
   writes = 0;
   bytes = 0;
+  overLimit = 0;
 
   get cost(): number {
     return this.bytes + REQUEST_BYTES * (this.reads + this.writes);
@@ -71,6 +72,12 @@ export class LoadMeter {
 
   readonly observe: Observe = (call) =>
     this.current === undefined && !LASTING.has(call.path) ? undefined : new CallMeter(this, call);
+
+  /** A call was over a rate limit. */
+  overLimit(call: CallInfo): void {
+    const tally = this.current?.clients.add(this.clientOf(call), 0);
+    if (tally !== undefined) tally.overLimit++;
+  }
 
   /** The last full period with its length; at first, what has been counted so far. */
   ask(): readonly [period: Period, lengthMs: number] {
