@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 /** The limit of the process's cgroup, or the machine's memory if that is less. */
@@ -27,11 +27,20 @@ export function anonymousBytes(): number | undefined {
 
 let collect: ((options: object) => void) | undefined;
 
-/** Collects all garbage of this thread now. `shrinks`: also gives the heap's free pages back. */
-export function collectGarbage(shrinks: boolean): void {
+/** A larger heap is left to V8, which collects in steps: one pause could cause an election. */
+const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
+
+/**
+ * Collects all garbage of this thread now; false if that would take too long. `shrinks`: also gives
+ * the heap's free pages back, which takes several passes.
+ */
+export function collectGarbage(shrinks: boolean): boolean {
+  const bytesMax = shrinks ? COLLECTED_HEAP_BYTES_MAX / 2 : COLLECTED_HEAP_BYTES_MAX;
+  if (getHeapStatistics().used_heap_size > bytesMax) return false;
   if (collect === undefined) {
     setFlagsFromString("--expose-gc");
     collect = runInNewContext("gc") as (options: object) => void;
   }
   collect({ type: "major", execution: "sync", flavor: shrinks ? "last-resort" : "regular" });
+  return true;
 }

@@ -190,8 +190,10 @@ export class Replica<P extends Proposal, R> {
   }
 
   /** A follower that cannot keep up with applying drops appends; the leader sends them again. */
-  #lacksMemoryFor({ type, entries }: Message): boolean {
+  #lacksMemoryFor({ type, term, entries }: Message): boolean {
     if (type !== MessageType.MsgApp || entries.length === 0) return false;
+    // Raft must see a later term.
+    if (term > this.#status.term) return false;
     return this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex);
   }
 

@@ -19,6 +19,7 @@ function member() {
     collect: (shrinks) => {
       state.steps.push(shrinks ? "shrink" : "collect");
       state.usedMib = state.liveMib;
+      return true;
     },
     flush: async () => void state.steps.push("flush"),
     clock: { monotonicMs: () => state.nowMs, unixMs: () => 0 },
@@ -53,4 +54,6 @@ test("when load has ended, the write buffer is flushed and the heap shrinks, onc
   expect(await run(30, 1000)).toEqual([]);
   expect(await run(8, 5)).toEqual([]);
   expect(await run(60, 5)).toEqual(["flush", "shrink"]);
+  state.usedMib = 220;
+  expect(await run(60, 5)).toEqual([]);
 });

@@ -17,6 +17,8 @@ const QUIET_MS = 10_000;
 const QUIET_RATE_MAX = 50;
 /** Less growth than this is not worth a collection when load has ended. */
 const RELEASE_BYTES_MIN = 32 * 1024 * 1024;
+/** The same under steady light load, whose ordinary garbage must not cause regular pauses. */
+const STEADY_RELEASE_BYTES_MIN = 128 * 1024 * 1024;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -24,7 +26,8 @@ export interface MemoryReleaseOptions {
   readonly usedBytes: () => number | undefined;
   /** Increases with every request. */
   readonly requests: () => number;
-  readonly collect: (shrinks: boolean) => void;
+  /** False if the heap is too large to be collected now. */
+  readonly collect: (shrinks: boolean) => boolean;
   /** Writes everything in the write buffer to the store. */
   readonly flush: () => Promise<void>;
   readonly clock: Clock;
@@ -41,6 +44,7 @@ export class MemoryRelease {
   #requests: number;
   #lookedMs: number;
   #loadedMs: number;
+  #wasLoaded = false;
   #pausedUntilMs = 0;
   /** The least memory since the last collection of each kind. */
   #afterPressure: number;
@@ -69,7 +73,10 @@ export class MemoryRelease {
     const requests = this.#options.requests();
     if (nowMs - this.#lookedMs >= 1000) {
       const rate = (1000 * (requests - this.#requests)) / (nowMs - this.#lookedMs);
-      if (rate > QUIET_RATE_MAX) this.#loadedMs = nowMs;
+      if (rate > QUIET_RATE_MAX) {
+        this.#loadedMs = nowMs;
+        this.#wasLoaded = true;
+      }
       this.#requests = requests;
       this.#lookedMs = nowMs;
     }
@@ -83,17 +90,20 @@ export class MemoryRelease {
       this.#look,
     );
     if (nowMs < this.#pausedUntilMs) return;
+    const releaseBytes = this.#wasLoaded ? RELEASE_BYTES_MIN : STEADY_RELEASE_BYTES_MIN;
     if (isNearLimit && hasGrown) this.#collect(false);
-    else if (isQuiet && used - this.#afterRelease >= RELEASE_BYTES_MIN) this.#release(nowMs);
+    else if (isQuiet && used - this.#afterRelease >= releaseBytes) this.#release(nowMs);
   };
 
   #collect(shrinks: boolean): void {
     const { clock, collect, usedBytes } = this.#options;
     const beganMs = clock.monotonicMs();
-    collect(shrinks);
+    if (!collect(shrinks)) return;
     this.#pausedUntilMs = beganMs + TIME_PARTS * (clock.monotonicMs() - beganMs);
     this.#afterPressure = usedBytes() ?? 0;
-    if (shrinks) this.#afterRelease = this.#afterPressure;
+    if (!shrinks) return;
+    this.#afterRelease = this.#afterPressure;
+    this.#wasLoaded = false;
   }
 
   #release(nowMs: number): void {

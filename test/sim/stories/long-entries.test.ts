@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { DeleteRangeRequest, LeaseRevokeRequest } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Machine } from "../machine.ts";
-import { type Cluster, story, valueAt } from "../story.ts";
+import { Cluster, story, valueAt } from "../story.ts";
 
 /** Deleting them takes about 20 ms each. */
 const KEYS = 200;
@@ -59,3 +59,20 @@ test("a member that crashes in a long delete replays it whole", () =>
     await cluster.leader();
     expect(alone.member?.store).toMatchObject({ keyCount: 0, currentRevision: KEYS + 2 });
   }));
+
+test("a follower that is busy with a long entry holds few later ones, and catches up", async () => {
+  const cluster = new Cluster(3, { logBytes: 2000 });
+  cluster.start();
+  const follower = await cluster.follower();
+  const leader = await beginDelete(cluster, follower);
+  const { log } = follower;
+  const before = log.lastIndex;
+  for (let at = 0; at < 40; at++) {
+    cluster.write(leader, `later${at}`, "v".repeat(500));
+    await cluster.run(20);
+  }
+  expect(follower.member?.store.hasPartialWrite).toBe(true);
+  expect(log.lastIndex - before).toBeLessThan(10);
+  await cluster.until(() => valueAt(follower, "later39") !== null, "the last write");
+  await cluster.end();
+});
