@@ -9,6 +9,8 @@ const TICKS_PER_SILENCE = 6;
 /** Ticks between probes of each endpoint; fewer while one of them has no leader. */
 const PROBE_TICKS = 6;
 const LEADERLESS_PROBE_TICKS = 1;
+/** Dials that no call waits for get this long, and then as long a pause. */
+const SPARE_DIAL_TICKS = 4;
 /** A client without calls for this long stops probing and redialling until its next call. */
 const IDLE_MS = 300_000;
 /** How long one wait for a connection lasts before it is renewed. */
@@ -21,6 +23,8 @@ export class Balancer {
   readonly #tickMs: number;
   #next = 0;
   #idleTicks = 0;
+  #waiters = 0;
+  #spareDialTicks = 0;
   #ticker: NodeJS.Timeout | undefined;
 
   constructor(connections: readonly Connection[], silenceMs: number) {
@@ -63,7 +67,9 @@ export class Balancer {
     const timer = timerAt(Math.min(deadlineMs, Date.now() + STATE_WAIT_MS), wake);
     if (isBackground === true) timer?.unref();
     for (const connection of this.#connections) connection.connect();
+    this.#waiters++;
     await promise;
+    this.#waiters--;
     clearTimeout(timer);
     signal?.removeEventListener("abort", wake);
     for (const stop of stops) stop();
@@ -82,11 +88,24 @@ export class Balancer {
       probeTicks: Math.round((silenceTicks * 2) / 3),
       intervalTicks: isElecting ? LEADERLESS_PROBE_TICKS : usualTicks,
     };
-    for (const connection of connections) {
-      connection.check(limits);
-      connection.connect();
-    }
+    for (const connection of connections) connection.check(limits);
+    this.#redial();
     if (this.hasHealthy) for (const connection of connections) connection.moveCalls();
+  }
+
+  /**
+   * A pending TCP connect keeps the process alive, even on an unreferenced socket. So unless a call
+   * waits, there are regular pauses without any dial, in which a finished program can exit.
+   */
+  #redial(): void {
+    const connections = this.#connections;
+    const isPaused = this.#spareDialTicks < 0;
+    const isSpare = this.#waiters === 0 && connections.some(({ dialling }) => dialling);
+    this.#spareDialTicks = isPaused || isSpare ? this.#spareDialTicks + 1 : 0;
+    if (this.#spareDialTicks >= SPARE_DIAL_TICKS) {
+      this.#spareDialTicks = -SPARE_DIAL_TICKS;
+      for (const connection of connections) connection.cancelDial();
+    } else if (!isPaused) for (const connection of connections) connection.connect();
   }
 
   #stopTicker(): void {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { AuthService } from "../api/gen/etcdserverpb.ts";
+import { AuthService, KVService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
 import { Balancer } from "./balancer.ts";
 import { type Attempt, type CallableMethod, Connection, type DuplexStream } from "./connection.ts";
@@ -46,9 +46,21 @@ export class Client {
     this.endpoints = options.endpoints;
     this.#parsed = options.endpoints.map(parseEndpoint);
     const tls = tlsOf(this.#parsed, options);
-    this.#login = new LoginKeeper(options, tls !== undefined, (method, request, callOptions) =>
-      this.call(method, request, callOptions),
-    );
+    // Another transport may have credentials of its own.
+    const mayHaveCertificate =
+      tls !== undefined && (tls.certificate ?? options.dialer) !== undefined;
+    this.#login = new LoginKeeper(options, mayHaveCertificate, {
+      authenticate: (user, callOptions) => this.call(AuthService.authenticate, user, callOptions),
+      tryRead: async (callOptions) => {
+        const request = KVService.range.request.encode({
+          key: "\0",
+          serializable: true,
+          countOnly: true,
+        });
+        const outcome = await this.#attempt(KVService.range, request, callOptions, 0);
+        return outcome.kind === "failed" ? outcome.error : undefined;
+      },
+    });
     this.#options = { ...options, credentials: this.#login };
     const proxies = proxiesFor(this.#parsed, process.env);
     const connections = this.#parsed.map(

@@ -100,6 +100,11 @@ export class Connection {
     return (this.#link?.leaderlessReports ?? 0) > 0;
   }
 
+  /** Whether an attempt to connect is still waiting for TCP or TLS. */
+  get dialling(): boolean {
+    return this.#link?.hasSocket === false;
+  }
+
   /** Whether calls are in flight. */
   get busy(): boolean {
     return this.#link?.isBusy === true || this.#draining.size > 0;
@@ -274,6 +279,10 @@ export class Connection {
       this.#handshakeTimeouts++;
       this.#retire(link);
     }, timerDelay(this.#handshakeMs)).unref();
+  }
+
+  cancelDial(): void {
+    if (this.#link?.hasSocket === false) this.#retire(this.#link);
   }
 
   /** Doubles with each timeout, so that a slow network gets its connection in the end. */

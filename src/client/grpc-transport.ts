@@ -115,7 +115,7 @@ class GrpcLink implements Link {
     for (const socket of this.#dialled) socket.destroy();
   }
 
-  /** grpc-js cannot cancel a dial, and a black-holed one would hold the process for minutes. */
+  /** grpc-js cannot cancel a dial, and a black-holed one would keep the process alive for minutes. */
   #adopt(socket: Socket): void {
     if (this.#dialled.has(socket)) return;
     this.#dialled.add(socket);

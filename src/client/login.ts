@@ -36,39 +36,47 @@ const DIAGNOSTIC: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Sent over TLS while the user has no token. Without any token, a server with authentication
+ * Sent with a client certificate while the user has no token. Without any token, a server with authentication
  * would run the call as the common name of the client certificate; this one makes it ask for a
- * login. A server without authentication ignores it.
+ * login. Since etcd 3.5, a server without authentication ignores it.
  */
 const PLACEHOLDER_TOKEN = "none";
 
-type Call = (
-  method: typeof AuthService.authenticate,
-  request: { readonly name: string; readonly password: string },
-  options: CallOptions,
-) => Promise<{ readonly token: string }>;
+interface User {
+  readonly name: string;
+  readonly password: string;
+}
+
+/** The calls of a login. */
+export interface LoginCalls {
+  authenticate(user: User, options: CallOptions): Promise<{ readonly token: string }>;
+  /** One attempt of a read that needs no quorum; returns its error, if any. */
+  tryRead(options: CallOptions): Promise<RpcError | undefined>;
+}
 
 /** Keeps a client logged in. Concurrent calls share one login. */
 export class LoginKeeper implements Credentials {
   /** Counts completed logins. */
   generation = 0;
-  readonly #user: { readonly name: string; readonly password: string } | undefined;
+  readonly #user: User | undefined;
   readonly #isFixed: boolean;
   readonly #placeholder: string;
-  readonly #call: Call;
+  readonly #calls: LoginCalls;
   #token: string;
   #isDue: boolean;
+  /** The server takes no placeholder, so each call first asks whether a login is possible now. */
+  #isUnguarded = false;
   #pending: Promise<unknown> | undefined;
 
   /** @param mayHaveCertificate whether the server may know another identity of this client */
-  constructor({ login }: ClientOptions, mayHaveCertificate: boolean, call: Call) {
+  constructor({ login }: ClientOptions, mayHaveCertificate: boolean, calls: LoginCalls) {
     this.#isFixed = login !== undefined && "token" in login;
     const hasUser = login !== undefined && !("token" in login);
     this.#user = hasUser ? { name: login.username, password: login.password } : undefined;
     this.#placeholder = hasUser && mayHaveCertificate ? PLACEHOLDER_TOKEN : "";
     this.#token = login !== undefined && "token" in login ? login.token : this.#placeholder;
     this.#isDue = hasUser;
-    this.#call = call;
+    this.#calls = calls;
   }
 
   tokenFor(path: string): string {
@@ -112,18 +120,32 @@ export class LoginKeeper implements Credentials {
     }
   }
 
-  async #logIn(user: { name: string; password: string }, options: CallOptions): Promise<void> {
-    try {
-      const repeated = { ...options, repeatable: true };
-      this.#token = (await this.#call(AuthService.authenticate, user, repeated)).token;
-    } catch (error) {
-      if (!(error instanceof RpcError) || error.details !== rpcErrors.authNotEnabled.message) {
-        throw error;
-      }
-      this.#token = this.#placeholder;
+  async #logIn(user: User, options: CallOptions): Promise<void> {
+    let token = await this.#authenticate(user, options);
+    if (token === undefined && this.#placeholder !== "" && !this.#isUnguarded) {
+      const metadata = { token: this.#placeholder };
+      const error = await this.#calls.tryRead({ ...options, metadata, repeatable: true });
+      // Either authentication has just been enabled, or this is etcd 3.4, which rejects any token
+      // while it is disabled.
+      const isRejected = error?.details === rpcErrors.invalidAuthToken.message;
+      token = isRejected ? ((await this.#authenticate(user, options)) ?? "") : this.#placeholder;
     }
-    this.#isDue = false;
+    this.#token = token ?? "";
+    this.#isUnguarded = this.#token === "" && this.#placeholder !== "";
+    this.#isDue = this.#isUnguarded;
     this.generation++;
+  }
+
+  /** A token; undefined while authentication is disabled. */
+  async #authenticate(user: User, options: CallOptions): Promise<string | undefined> {
+    try {
+      return (await this.#calls.authenticate(user, { ...options, repeatable: true })).token;
+    } catch (error) {
+      if (error instanceof RpcError && error.details === rpcErrors.authNotEnabled.message) {
+        return undefined;
+      }
+      throw error;
+    }
   }
 
   /** Whether a failed call may succeed after a new login, or by a retry. */

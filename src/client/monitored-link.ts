@@ -63,6 +63,10 @@ export class MonitoredLink {
     return this.#calls.size > 0;
   }
 
+  get hasSocket(): boolean {
+    return this.#link.socket !== undefined;
+  }
+
   get localAddress(): string | undefined {
     const { localAddress: host, localPort } = this.#link.socket ?? {};
     if (host === undefined) return undefined;

@@ -36,7 +36,7 @@ export interface LinkCall {
 
 /** One HTTP/2 connection. It never reconnects, and does not keep the process alive by itself. */
 export interface Link {
-  /** Defined once the link is ready. */
+  /** Defined once TCP and TLS are established. */
   readonly socket: Socket | undefined;
   start(request: CallRequest, sink: ResponseSink): LinkCall;
   /** Whether the socket keeps the process alive. */

@@ -1,0 +1,63 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { KVService } from "../api/gen/etcdserverpb.ts";
+import { Client } from "./client.ts";
+import type { Transport } from "./transport.ts";
+
+let pending: number;
+let dials: number;
+let client: Client;
+
+/** Every dial is black-holed. */
+const dialer: Transport = () => {
+  dials++;
+  pending++;
+  return {
+    socket: undefined,
+    start: () => expect.unreachable(),
+    setRef: () => {},
+    destroy: () => void pending--,
+  };
+};
+
+beforeEach(() => {
+  vi.useFakeTimers();
+  [pending, dials] = [0, 0];
+  client = new Client({ endpoints: ["a.invalid:1", "b.invalid:1"], dialer });
+});
+
+afterEach(() => {
+  client.close();
+  vi.useRealTimers();
+});
+
+async function callFor(ms: number): Promise<void> {
+  const call = client.call(KVService.range, {}, { deadlineMs: Date.now() + ms });
+  await Promise.all([expect(call).rejects.toThrow("deadline"), vi.advanceTimersByTimeAsync(ms)]);
+}
+
+test("while a call waits, a dial gets 6 s, then 12 s, then 20 s", async () => {
+  await callFor(37_000);
+  expect(dials).toBe(2 * 3);
+});
+
+test("without a call, dials pause together, so that the process can exit", async () => {
+  await callFor(100);
+  let longest = 0;
+  for (let ms = 0, since = 0; ms < 60_000; ms += 100) {
+    await vi.advanceTimersByTimeAsync(100);
+    since = pending > 0 ? since + 100 : 0;
+    longest = Math.max(longest, since);
+  }
+  expect(longest).toBeLessThanOrEqual(2500);
+  expect(dials).toBeGreaterThan(20);
+});
+
+test("a client that is not used for five minutes stops dialling until its next call", async () => {
+  await callFor(100);
+  await vi.advanceTimersByTimeAsync(330_000);
+  expect([pending, vi.getTimerCount()]).toEqual([0, 0]);
+  await callFor(100);
+  expect(pending).toBe(2);
+});
