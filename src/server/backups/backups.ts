@@ -26,6 +26,8 @@ export interface BackupsOptions {
   readonly others: () => Promise<readonly (BackupMember & { readonly lastMs: number })[]>;
   /** The revision after a linearizable read; undefined without a quorum. */
   readonly revision: () => Promise<number | undefined>;
+  /** Must not access the backup directory, which may be a slow mount. */
+  readonly isOnDataVolume: () => boolean;
   readonly open: () => Promise<BackupSource>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -90,7 +92,7 @@ export class Backups {
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
-    else if (mayRetry) await directory.makeSpace(0);
+    else if (mayRetry && this.#options.isOnDataVolume()) await directory.makeSpace(0);
   }
 
   /** Brings the directory up to date; false without a quorum, when this member may be behind. */
@@ -101,6 +103,7 @@ export class Backups {
     const current = await revision();
     if (current === undefined) return false;
     directory.markSuperseded(files, current);
+    await directory.makeSpace(0);
     const times = directory.own().map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
     this.#hasReadDirectory = true;
@@ -132,6 +135,7 @@ export class Backups {
     Object.assign(status, { ownMs: startedMs, latestMs: startedMs, isSaveFailing: false });
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;
+    this.#options.uploads?.added();
     const { bytes, revision } = saved.record;
     logger.log("info", CALLER, "made a backup", {
       path: directory.pathOf(saved.name),

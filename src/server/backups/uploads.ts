@@ -30,12 +30,18 @@ export class Uploads {
   readonly #options: UploadsOptions;
   readonly #abort = new AbortController();
   #running: Promise<void> | undefined;
+  #mayHavePending = true;
   #startedMs = 0;
   #pauseMs = 0;
   #retryAtMs = 0;
 
   constructor(options: UploadsOptions) {
     this.#options = options;
+  }
+
+  /** There is a new backup. Otherwise the directory is not read, since it may be a slow mount. */
+  added(): void {
+    this.#mayHavePending = true;
   }
 
   /** Starts pending uploads, unless one is running or has just failed. Never rejects. */
@@ -47,7 +53,8 @@ export class Uploads {
         status.isUploadFailing = true;
       return this.#running;
     }
-    if (nowMs < this.#retryAtMs || this.#abort.signal.aborted) return Promise.resolve();
+    if (!this.#mayHavePending || nowMs < this.#retryAtMs || this.#abort.signal.aborted)
+      return Promise.resolve();
     this.#running = this.#uploadAll()
       .catch((error: unknown) => this.#failed(error))
       .finally(() => {
@@ -69,6 +76,7 @@ export class Uploads {
       const backup = directory
         .own()
         .findLast(({ record }) => record.isUploadPending && isResponsibleFor(record.memberId));
+      this.#mayHavePending = backup !== undefined;
       if (backup === undefined) break;
       const path = directory.pathOf(backup.name);
       this.#startedMs = clock.monotonicMs();

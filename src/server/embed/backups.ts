@@ -11,11 +11,16 @@ import type { Assembly } from "./assembly.ts";
 
 /** The scheduled backups of a member; nothing runs yet. */
 export function buildBackups(assembly: Assembly, config: BackupConfig): Backups {
-  const { client, state, peers, member, engines, disk, clock, timers, logger } = assembly;
+  const { client, state, peers, member, engines, paths, storage, disk, clock, timers, logger } =
+    assembly;
   const { identity, membership } = state;
   const { memberId } = identity;
   const { intervalMs, command } = config;
-  const spareBytes = (): number => spareBytesIn(config.directory, assembly);
+  let isOnDataVolume = false;
+  const spareBytes = (): number => {
+    isOnDataVolume = [paths.member, paths.wal].some((path) => isSameVolume(path, config.directory));
+    return spareBytesIn(config.directory, isOnDataVolume ? storage.sizeInUseBytes() : undefined);
+  };
   const files = { config, identity, spareBytes, digest: createSha256 };
   const directory = new BackupDirectory({ ...files, disk, timers, logger });
   const common = { directory, status: assembly.backupStatus, intervalMs, clock, logger };
@@ -40,17 +45,18 @@ export function buildBackups(assembly: Assembly, config: BackupConfig): Backups 
   return new Backups({
     ...{ ...common, memberId, others, revision, timers },
     uploads: command === "" ? undefined : uploads,
+    isOnDataVolume: () => isOnDataVolume,
     leader: () => member.loop.status().leader,
     open: () => assembly.exportStore("database"),
   });
 }
 
-function spareBytesIn(directory: string, { paths, storage }: Assembly): number {
+/** `storeBytes` is undefined on a volume without the store and the WAL, which needs no reserve. */
+function spareBytesIn(directory: string, storeBytes: number | undefined): number {
   const { usedBytes, limitBytes } = diskSpace(directory);
   // Some network file systems report no size.
   if (limitBytes === 0) return Number.POSITIVE_INFINITY;
-  const isShared = [paths.member, paths.wal].some((path) => isSameVolume(path, directory));
   return (
-    limitBytes - usedBytes - (isShared ? reserveBytes(limitBytes, storage.sizeInUseBytes()) : 0)
+    limitBytes - usedBytes - (storeBytes === undefined ? 0 : reserveBytes(limitBytes, storeBytes))
   );
 }

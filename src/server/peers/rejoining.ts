@@ -24,6 +24,7 @@ import {
   startupStep,
 } from "../../core/recovery/index.ts";
 import { confChangeOf } from "../../core/replica/index.ts";
+import { createHostLookup } from "../../platform/host-lookup.ts";
 import type { FoundingOptions, LocalDisk, Rejoining, StartPlan } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import {
@@ -146,7 +147,8 @@ export class PeerRejoining implements Rejoining {
       logger.log("warn", CALLER, "failed to find the other members", { error: errorText(error) });
       return [];
     });
-    const addressOf = loggedLookup(logger);
+    // The next survey is the retry.
+    const addressOf = createHostLookup({ repeatsMax: 0 });
     const others = named.filter(({ name }) => name !== config.name);
     return surveyPeers(
       others.map(({ name, peerUrls }) => ({ name, urls: peerUrls })),

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The cases that the model in test/recovery does not have: learners, the time limit, old markers.
+
+import { expect, test } from "vitest";
+import type { Member } from "../membership/index.ts";
+import { type LocalData, type StartupStep, startupStep } from "./index.ts";
+
+const NOW = 1000;
+const EMPTY: LocalData = {
+  state: "empty",
+  identity: undefined,
+  storedMemberIds: [],
+  marker: undefined,
+  hasBackups: false,
+};
+const MARKED: LocalData = { ...EMPTY, marker: { clusterId: 1n } };
+
+function member(id: bigint, isLearner = false): Member {
+  return { id, isLearner, name: `m${id}`, peerUrls: [`p${id}`], clientUrls: [`c${id}`] };
+}
+
+/** Voters 2 and 3 respond, and list these too. */
+function step(local: LocalData, own: Member | undefined, ...more: Member[]): StartupStep {
+  const members = [member(2n), member(3n), ...(own ? [own] : []), ...more];
+  const report = {
+    kind: "member",
+    clusterId: 1n,
+    members,
+    own,
+    isUnused: false,
+    isOwnIdRemoved: false,
+  } as const;
+  const peers = ["2", "3"].map((id) => ({ ...report, name: `m${id}`, urls: [`p${id}`] }));
+  return startupStep({ local, peers, initial: undefined, learnersMax: 1, unixSeconds: NOW });
+}
+
+const waits = (text: string) => ({ kind: "wait", reason: expect.stringContaining(text) });
+
+test("a permanent learner does not prevent a rejoin", () => {
+  expect(step(EMPTY, member(1n), member(4n, true))).toMatchObject({ kind: "remove", id: 1n });
+  expect(step(MARKED, undefined, member(4n, true))).toMatchObject({
+    kind: "add",
+    isLearner: false,
+  });
+  expect(step(MARKED, undefined)).toMatchObject({ kind: "add", isLearner: true });
+});
+
+test("a rejoin neither adds a stranger nor makes a learner a voter", () => {
+  expect(step(EMPTY, undefined)).toEqual(waits("does not list this member"));
+  expect(step({ ...EMPTY, marker: { clusterId: 2n } }, undefined)).toEqual(
+    waits("does not list this member"),
+  );
+  expect(step(EMPTY, member(1n, true))).toEqual(waits("a learner does not rejoin"));
+});
+
+test("a member that has just joined waits before it rejoins", () => {
+  const joined = (seconds: number) => member((0xacceden << 40n) | (BigInt(seconds) << 16n));
+  expect(step(EMPTY, joined(NOW - 599))).toEqual(waits("check its disk"));
+  expect(step(EMPTY, joined(NOW - 600)).kind).toBe("remove");
+});
+
+test("with the marker of an earlier release, the store's members identify the cluster", () => {
+  const local: LocalData = { ...EMPTY, state: "incomplete", marker: { clusterId: undefined } };
+  expect(step({ ...local, storedMemberIds: [1n, 2n, 3n] }, undefined).kind).toBe("add");
+  expect(step({ ...local, storedMemberIds: [7n, 8n, 9n] }, member(1n))).toEqual(
+    waits("local data to another"),
+  );
+});

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { basename, join } from "node:path";
+import { expect, test } from "vitest";
+import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { backupName } from "../../member/index.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { createSha256 } from "../../platform/sha256.ts";
+import { systemTimers } from "../../platform/system-timers.ts";
+import type { BackupSource } from "./backup-directory.ts";
+import { BackupDirectory, BackupStatus, Backups, Uploads } from "./index.ts";
+
+/** At revision 35. */
+const SNAPSHOT = readFileSync(
+  join(import.meta.dirname, "../../../test/fixtures/etcd-3.7.1/snapshot.db"),
+);
+const HOUR_MS = 3_600_000;
+
+async function open(): Promise<BackupSource> {
+  const chunks = [
+    { kind: "chunk", bytes: SNAPSHOT.subarray(0, -32) },
+    { kind: "end", hash: SNAPSHOT.subarray(-32) },
+  ] as const;
+  let at = 0;
+  return {
+    sizeBytes: SNAPSHOT.length - 32,
+    next: async () => chunks[at++] ?? chunks[1],
+    close: () => {},
+  };
+}
+
+/** A backup directory and a clock, which outlast the members. */
+class Site {
+  readonly path = join(tempDir(), "backups");
+  readonly clock = new SimClock();
+  /** How many backups fit besides the reserve. */
+  capacity = 100;
+
+  get files(): string[] {
+    return readdirSync(this.path)
+      .filter((name) => name !== ".records")
+      .sort();
+  }
+
+  member({ clusterId = 1n, memberId = 1n, revision = 35, command = "" } = {}) {
+    const { path, clock } = this;
+    const status = new BackupStatus();
+    const directory = new BackupDirectory({
+      config: { directory: path, intervalMs: HOUR_MS, keep: 2, command },
+      identity: { clusterId, memberId },
+      spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
+      ...{
+        digest: createSha256,
+        disk: new NodeDisk({ neverSyncs: true }),
+        timers: systemTimers,
+        logger: silentLogger,
+      },
+    });
+    const common = { directory, status, intervalMs: HOUR_MS, clock, logger: silentLogger };
+    const member = {
+      status,
+      peers: [] as { id: bigint; lastMs: number; isFailing: boolean }[],
+      run: async (_path: string, _signal: AbortSignal): Promise<void> => {},
+      /** Checks after each of so many steps of the clock. */
+      async pass(steps: number, ms = HOUR_MS): Promise<void> {
+        for (let step = 0; step < steps; step++) {
+          clock.advance(ms);
+          await backups.check();
+          if (command === "waited for") await uploads.check();
+        }
+      },
+      stop: () => backups.stop(),
+    };
+    const uploads = new Uploads({
+      ...common,
+      isResponsibleFor: () => true,
+      run: (...given) => member.run(...given),
+    });
+    const backups: Backups = new Backups({
+      ...{
+        ...common,
+        memberId,
+        open,
+        timers: systemTimers,
+        leader: () => 9n,
+        isOnDataVolume: () => true,
+      },
+      uploads: command === "" ? undefined : uploads,
+      others: async () => member.peers,
+      revision: async () => revision,
+    });
+    return member;
+  }
+}
+
+test("one backup is saved per interval, and the newest are kept", async () => {
+  const site = new Site();
+  await site.member().pass(9, HOUR_MS / 2);
+  const nowMs = site.clock.unixMs();
+  expect(site.files).toEqual([backupName(nowMs - HOUR_MS), backupName(nowMs)]);
+});
+
+test.each([
+  ["another cluster", { clusterId: 2n }],
+  ["an earlier history with the same cluster ID", { revision: 1 }],
+])("backups of %s are never deleted", async (_, successor) => {
+  const site = new Site();
+  await site.member().pass(2);
+  const old = site.files;
+  await site.member(successor).pass(1);
+  // By now its revision has passed the old one.
+  await site.member({ ...successor, revision: 35 }).pass(4);
+  site.capacity = 0;
+  await site.member({ ...successor, revision: 35 }).pass(1);
+  expect(site.files.slice(0, -1)).toEqual(old);
+});
+
+test("files without a record, or that differ from theirs, are never deleted", async () => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(1);
+  const foreign = [backupName(0), ...site.files];
+  for (const name of foreign) writeFileSync(join(site.path, name), "not ours");
+  await member.pass(4);
+  expect(site.files.slice(0, -2)).toEqual(foreign);
+});
+
+test("when space is short, old backups go first, and the last one stays", async () => {
+  const site = new Site();
+  const member = site.member();
+  site.capacity = 2;
+  await member.pass(4);
+  expect([site.files.length, member.status.failures]).toEqual([2, 0]);
+  const newest = site.files.slice(-1);
+  // The store grows between two backups.
+  site.capacity = 1;
+  await member.pass(1, 1000);
+  expect(site.files).toEqual(newest);
+  await member.pass(1);
+  expect([site.files, member.status.isFailing]).toEqual([newest, true]);
+});
+
+test("an unusable directory is a failure that ends when it is repaired", async () => {
+  const site = new Site();
+  writeFileSync(site.path, "");
+  const member = site.member();
+  await member.pass(1);
+  expect(member.status).toMatchObject({ isFailing: true, failures: 1, latestMs: 0 });
+  rmSync(site.path);
+  await member.pass(1, 60_000);
+  expect([member.status.isFailing, site.files.length]).toEqual([false, 1]);
+});
+
+test("a member takes over immediately from one that fails, and later from one that hangs", async () => {
+  const site = new Site();
+  const member = site.member({ memberId: 2n });
+  member.peers = [{ id: 1n, lastMs: 0, isFailing: false }];
+  await member.pass(3, HOUR_MS / 10);
+  expect(site.files).toHaveLength(0);
+  await member.pass(1, HOUR_MS / 10);
+  expect(site.files).toHaveLength(1);
+  member.peers = [{ id: 1n, lastMs: 0, isFailing: true }];
+  await member.pass(1);
+  expect(site.files).toHaveLength(2);
+});
+
+test("a backup time in the future neither causes nor prevents backups", async () => {
+  const site = new Site();
+  const member = site.member();
+  member.peers = [{ id: 2n, lastMs: site.clock.unixMs() + 9000 * HOUR_MS, isFailing: false }];
+  await member.pass(5, 60_000);
+  expect(site.files).toEqual([backupName(member.status.latestMs)]);
+});
+
+test("what a crash left is removed, but not what another member is writing", async () => {
+  const site = new Site();
+  mkdirSync(site.path);
+  const name = backupName(site.clock.unixMs());
+  const kept = [`${name}.2.unfinished`, "notes.unfinished"];
+  for (const file of [...kept, `${name}.1.unfinished`, `${backupName(0)}.unfinished`]) {
+    writeFileSync(join(site.path, file), "");
+  }
+  await site.member().pass(1, 1000);
+  expect(site.files.filter((file) => !file.endsWith(".db"))).toEqual(kept);
+});
+
+test("failed uploads are reported, keep their files, and are retried after a restart", async () => {
+  const site = new Site();
+  const first = site.member({ command: "waited for" });
+  first.run = () => Promise.reject(new Error("no network"));
+  await first.pass(4);
+  expect([first.status.isFailing, first.status.failures, site.files.length]).toEqual([true, 4, 4]);
+  const uploaded: string[] = [];
+  const second = site.member({ command: "waited for" });
+  second.run = async (path) => void uploaded.push(basename(path));
+  await second.pass(1, 1000);
+  expect(uploaded).toEqual(site.files.toReversed());
+  await second.pass(1);
+  expect([second.status.isFailing, site.files.length]).toEqual([false, 2]);
+});
+
+test("a command that hangs is reported, holds up no backup, and is stopped", async () => {
+  const site = new Site();
+  const member = site.member({ command: "hangs" });
+  member.run = (_, signal) =>
+    new Promise((_resolve, reject) => {
+      signal.addEventListener("abort", () => reject(signal.reason));
+    });
+  await member.pass(3);
+  expect([site.files.length, member.status.isFailing]).toEqual([3, true]);
+  await member.stop();
+});

@@ -1,0 +1,45 @@
+# SPDX-License-Identifier: Apache-2.0
+#
+# For the scripts here. They run in an empty directory, with the release's bin/ in PATH, and with free
+# ports in CLIENT_1 to CLIENT_3 and PEER_1 to PEER_3 as URLs.
+
+set -euo pipefail
+trap 'kill -KILL $(jobs -p) 2>/dev/null || true' EXIT
+trap 'echo "failed in line $LINENO: $BASH_COMMAND" >&2' ERR
+
+# start N CLUSTER [flags]: starts member nN, and sets PID.
+start() {
+  local n=$1 client=CLIENT_$1 peer=PEER_$1 cluster=$2
+  shift 2
+  etcdx server --name "n$n" --data-dir "n$n" --listen-client-urls "${!client}" \
+    --advertise-client-urls "${!client}" --listen-peer-urls "${!peer}" \
+    --initial-advertise-peer-urls "${!peer}" --initial-cluster "$cluster" "$@" >>"n$n.log" 2>&1 &
+  PID=$!
+}
+
+stop() { kill "$PID"; wait "$PID" || true; }
+ctl() { etcdx ctl --endpoints "$CLIENT_1" "$@"; }
+
+# eventually COMMAND: polls until it succeeds.
+eventually() {
+  local end=$((SECONDS + 60))
+  until eval "$1" >/dev/null 2>&1; do
+    [ $SECONDS -lt $end ] || { echo "timed out: $1" >&2; return 1; }
+    sleep 0.1
+  done
+}
+
+# prints PATTERN COMMAND...: the whole output must match.
+prints() {
+  local pattern=$1 output
+  shift
+  output=$("$@" 2>&1) || true
+  [[ $output =~ ^$pattern$ ]] || { echo "$* printed: $output" >&2; return 1; }
+}
+
+# restore FILE [flags]: replaces the data of n1, as a cluster of its own.
+restore() {
+  rm -rf n1
+  etcdx util snapshot restore "$@" --data-dir n1 --name n1 --initial-cluster "n1=$PEER_1" \
+    --initial-advertise-peer-urls "$PEER_1"
+}
