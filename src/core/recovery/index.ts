@@ -21,6 +21,7 @@ export {
   reserveBytes,
   supersededBackups,
 } from "./backups.ts";
+export { REJOIN_INTERVAL_SECONDS } from "./rejoin.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type {

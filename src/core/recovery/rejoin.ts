@@ -14,7 +14,7 @@ import {
 import type { LocalData, MemberReport, StartupStep, StartupView } from "./startup-view.ts";
 
 /** Minimum time between two losses of one member's data: its disk may be failing. */
-const REJOIN_INTERVAL_SECONDS = 600;
+export const REJOIN_INTERVAL_SECONDS = 600;
 
 /** A peer's member list, and the other voters that report the same about this member. */
 interface Agreement extends MemberReport {
@@ -116,7 +116,7 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
     );
   }
   const needed = majorityOf(own.isLearner ? others : others + 1);
-  return lacking(needed) ?? { kind: "remove", id: own.id, ...change };
+  return lacking(needed) ?? { kind: "remove", id: own.id, hasStarted: isStarted(own), ...change };
 }
 
 /** Whether a listed ID was added for this member, and no WAL has existed for it. */

@@ -65,7 +65,7 @@ export type StartupStep =
   | { readonly kind: "resume" }
   | { readonly kind: "bootstrap"; readonly clusterId: bigint }
   /** Write the marker, then propose the change to `voters`. */
-  | (Change & { readonly kind: "remove"; readonly id: bigint })
+  | (Change & { readonly kind: "remove"; readonly id: bigint; readonly hasStarted: boolean })
   | (Change & { readonly kind: "add"; readonly isLearner: boolean })
   /** Move the old data aside, and start with an empty WAL. */
   | (Change & { readonly kind: "join"; readonly id: bigint; readonly members: readonly Member[] })

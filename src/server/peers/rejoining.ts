@@ -20,6 +20,7 @@ import {
   isReplaced,
   type LocalData,
   type PeerReport,
+  REJOIN_INTERVAL_SECONDS,
   type StartupStep,
   startupStep,
 } from "../../core/recovery/index.ts";
@@ -77,6 +78,7 @@ export class PeerRejoining implements Rejoining {
   readonly state = new StartupState();
   readonly #dependencies: RejoiningDependencies;
   #timeoutMs = TIMEOUT_MS_MIN;
+  #isLateFirstStart = false;
   #logged = { text: "", atMs: 0 };
 
   constructor(dependencies: RejoiningDependencies) {
@@ -191,8 +193,11 @@ export class PeerRejoining implements Rejoining {
   async #propose(step: Change): Promise<void> {
     const { client, clock } = this.#dependencies;
     const peerUrls = this.#peerUrls;
+    if (step.kind === "remove") this.#isLateFirstStart = !step.hasStarted;
+    // The time in the ID limits how often a member rejoins; a late first start does not count.
+    const earlier = this.#isLateFirstStart ? REJOIN_INTERVAL_SECONDS : 0;
     // Also the sender, which must not be a removed ID.
-    const id = futureVoterId(peerUrls, Math.floor(clock.unixMs() / 1000), sha1);
+    const id = futureVoterId(peerUrls, Math.floor(clock.unixMs() / 1000) - earlier, sha1);
     const member = { id, peerUrls, name: "", clientUrls: [] };
     const change: MemberChange =
       step.kind === "remove"
