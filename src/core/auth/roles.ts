@@ -8,7 +8,6 @@ import type {
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { isStorable, nameBytes } from "./auth-rows.ts";
 import { type AuthState, ROOT_ROLE } from "./auth-state.ts";
-import { sortAppended } from "./go-sort.ts";
 import { isOpenEnd } from "./key-rights.ts";
 import type { AuthRefusal } from "./refusal.ts";
 
@@ -100,12 +99,14 @@ function isSameRange(a: KeyRange, b: KeyRange): boolean {
 }
 
 /**
- * Replaces the first permission with the same key if it has the same end. Like etcd, it does not
- * find others: such a range is in the list twice, on every member.
+ * Permissions are ordered by key, and those with the same key by the time of their grant. A grant
+ * replaces the first permission with its key if the range end is equal too. Like etcd, it does not
+ * look at the others: such a range is then listed twice, on every member.
  */
 function withPermission(permissions: readonly Permission[], added: Permission): Permission[] {
-  const at = permissions.findIndex(({ key }) => compareBytes(key, added.key) >= 0);
-  const found = permissions[at];
-  if (found !== undefined && isSameRange(found, added)) return permissions.with(at, added);
-  return sortAppended([...permissions, added], (a, b) => compareBytes(a.key, b.key) < 0);
+  const first = permissions.findIndex(({ key }) => equalBytes(key, added.key));
+  const found = permissions[first];
+  if (found !== undefined && isSameRange(found, added)) return permissions.with(first, added);
+  const at = permissions.findLastIndex(({ key }) => compareBytes(key, added.key) <= 0) + 1;
+  return permissions.toSpliced(at, 0, added);
 }
