@@ -20,40 +20,47 @@ function effectOf(row: FlagRow): string {
   if (row.type === "feature-gates") {
     const changes = featureGates.map(({ name, enabled }) => `${name}=${!enabled}`);
     const without = gatesWithoutMeaning(changes).join(", ");
-    return `${cell(row.help)} Without effect here, and the log says so: ${without}.`;
+    return `${cell(row.help)} Accepted without effect, which is logged: ${without}.`;
   }
   switch (row.support) {
     case "full":
       return cell(row.help);
     case "no-meaning":
-      return `none here, and the log says so: ${cell(row.help)}`;
+      return `No effect, which is logged. In etcd: ${cell(row.help)}`;
   }
 }
 
-function testOf(row: FlagRow): string {
+/** Throws unless exactly the flags with an effect have a test. */
+function checkTested(row: FlagRow): void {
   const proof = proofs[row.name];
   const hasEffect = row.type !== "ignored" && row.support === "full";
   if (hasEffect !== (proof !== undefined)) {
     const problem = hasEffect ? "has no test" : "has a test and no effect";
     throw new Error(`--${row.name} ${problem}: see test/flags/proofs.ts`);
   }
-  if (proof === undefined) return "";
+  if (proof === undefined) return;
   const [file, title] = proof;
   if (!readFileSync(join(root, file), "utf8").includes(title)) {
     throw new Error(`${file} has no test "${title}" for --${row.name}`);
   }
-  return `[${file.split("/").at(-1)?.replace(".test.ts", "")}](../${file})`;
+}
+
+/** The key in the configuration file, where it is not the flag's name. */
+function keyOf({ name, yaml }: FlagRow): string {
+  if (yaml === name) return "";
+  return yaml === undefined ? "none" : `\`${yaml}\``;
 }
 
 function render(): string {
   const rows = flagTable.map((row) => {
+    checkTested(row);
     const text = row.name === "data-dir" ? "<name>.etcd" : row.defaultText;
     const code = text === "" ? "" : `\`${text.replaceAll("|", "\\|")}\``;
     const { etcdDefault } = row;
     const standard = etcdDefault === undefined ? code : `${code}; as \`etcd\`: \`${etcdDefault}\``;
-    return `| \`--${row.name}\` | ${standard} | ${effectOf(row)} | ${testOf(row)} |`;
+    return `| \`--${row.name}\` | ${standard} | ${effectOf(row)} | ${keyOf(row)} |`;
   });
-  const head = ["| flag | default | effect | test |", "|---|---|---|---|"];
+  const head = ["| Flag | Default | Effect | Key in the file, if different |", "|---|---|---|---|"];
   return [openMark, "", ...head, ...rows, "", closeMark].join("\n");
 }
 

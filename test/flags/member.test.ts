@@ -158,11 +158,11 @@ test("--quota-backend-bytes is what the status tells", async () => {
   expect((await client.unary(MaintenanceService.status, {})).dbSizeQuota).toBe(123_456_789);
 });
 
-test("--watch-space: the alarm goes when there is room again", async () => {
+test.for(["--space-monitor", "--watch-space"])("%s disarms NOSPACE when space is free", async (flag) => {
   const flags = ["--quota-backend-bytes=1000000"];
   const [watching, other] = [
     await startMember(...flags),
-    await startMember(...flags, "--watch-space=false"),
+    await startMember(...flags, `${flag}=false`),
   ];
   const put = ({ client }: StartedMember, bytes: number): Promise<unknown> =>
     client.unary(KVService.put, { key: Buffer.from("a"), value: new Uint8Array(bytes) });

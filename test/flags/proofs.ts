@@ -24,6 +24,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "max-snapshots": ["test/e2e/retention.test.ts", "what is beyond the limits"],
   "max-wals": ["test/e2e/retention.test.ts", "what is beyond the limits"],
   "quota-backend-bytes": [`${ownFlags}/member.test.ts`, "--quota-backend-bytes"],
+  "space-monitor": [`${ownFlags}/member.test.ts`, "--space-monitor"],
   "watch-space": [`${ownFlags}/member.test.ts`, "--watch-space"],
   "backup-dir": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
   "backup-interval": [`${ownFlags}/backups.test.ts`, "--backup-dir"],

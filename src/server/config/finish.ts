@@ -211,7 +211,7 @@ function readNumbers(settings: Settings) {
     bootstrapDefragBytes: number("bootstrap-defrag-threshold-megabytes") * MIB,
     maxLearners: number("max-learners"),
     quotaBackendBytes: number("quota-backend-bytes"),
-    watchesSpace: settings.bool("watch-space"),
+    watchesSpace: settings.bool(settings.isSet("space-monitor") ? "space-monitor" : "watch-space"),
     backups: readBackups(settings),
     storePace: {
       commitMs: settings.durationMs("backend-batch-interval"),

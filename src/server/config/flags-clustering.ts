@@ -142,7 +142,7 @@ export const clusteringFlags: readonly FlagRow[] = [
     "bool",
     "true",
     "clustering",
-    "Add new voters as learners, which get their vote when they have caught up.",
+    "Add new voters as learners, and promote them automatically once they have caught up.",
     { isOwn: true, etcdDefault: "false" },
   ),
   row(
@@ -150,7 +150,7 @@ export const clusteringFlags: readonly FlagRow[] = [
     "bool",
     "false",
     "clustering",
-    "Let a member that has lost its data leave its cluster and join it again as a new one.",
+    "If this member has lost its data, remove its old ID from the cluster and join under a new one.",
     { isOwn: true },
   ),
   row("pre-vote", "bool", "true", "clustering", "Use the raft pre-vote phase."),
@@ -159,7 +159,8 @@ export const clusteringFlags: readonly FlagRow[] = [
     "string",
     "0",
     "clustering",
-    "History that auto compaction keeps; 0 = disabled.",
+    "History that auto compaction keeps: a duration such as 30m or a number of hours, or in revision " +
+      "mode a number of revisions; 0 = disabled.",
   ),
   row(
     "auto-compaction-mode",

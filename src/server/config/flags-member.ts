@@ -5,21 +5,21 @@ import { type FlagRow, row } from "./flag-row.ts";
 export const memberFlags: readonly FlagRow[] = [
   row("name", "string", "default", "member", "Name of this member; must be unique in the cluster."),
   row("data-dir", "string", "", "member", "Directory for all persistent state."),
-  row("wal-dir", "string", "", "member", "Separate directory for the write-ahead log."),
+  row("wal-dir", "string", "", "member", "Separate directory for the write-ahead log (WAL)."),
   row(
     "snapshot-count",
     "uint64",
     "10000",
     "member",
-    "Number of applied entries between two raft snapshots on disk.",
+    "Number of applied entries between two Raft snapshots on disk.",
   ),
-  row("heartbeat-interval", "uint", "100", "member", "Raft tick and leader heartbeat interval."),
+  row("heartbeat-interval", "uint", "100", "member", "Interval of Raft ticks and leader heartbeats, in milliseconds."),
   row(
     "election-timeout",
     "uint",
     "1000",
     "member",
-    "Time without a heartbeat after which a follower starts an election.",
+    "Time without a heartbeat after which a follower starts a leader election, in milliseconds.",
   ),
   row(
     "initial-election-tick-advance",
@@ -50,14 +50,22 @@ export const memberFlags: readonly FlagRow[] = [
     "int64",
     "0",
     "member",
-    "Size quota of the backend; exceeding it raises a NOSPACE alarm.",
+    "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 = 2 GiB.",
+  ),
+  row(
+    "space-monitor",
+    "bool",
+    "true",
+    "member",
+    "Warn at 80% and 95% of the quota or the disk, and disarm NOSPACE when 10% of the quota is free.",
+    { isOwn: true, etcdDefault: "false" },
   ),
   row(
     "watch-space",
     "bool",
     "true",
     "member",
-    "Warn before the quota or the disk is full, and disarm the alarm when there is room again.",
+    "Earlier name of space-monitor; applies unless that is set.",
     { isOwn: true, etcdDefault: "false" },
   ),
   row(
@@ -65,10 +73,10 @@ export const memberFlags: readonly FlagRow[] = [
     "string",
     "",
     "member",
-    "Directory for regular backups, which one of the members that have this flag makes.",
+    "Directory for scheduled backups; one of the members with this flag saves each backup.",
     { isOwn: true },
   ),
-  row("backup-interval", "duration", "1h", "member", "Time between two backups.", { isOwn: true }),
+  row("backup-interval", "duration", "1h", "member", "Interval between backups, such as 30m.", { isOwn: true }),
   row("backup-keep", "uint", "48", "member", "Number of backups to keep; 0 = no limit.", {
     isOwn: true,
   }),
@@ -77,7 +85,7 @@ export const memberFlags: readonly FlagRow[] = [
     "string",
     "",
     "member",
-    "Shell command to run for each new backup, whose path is in the variable BACKUP.",
+    "Shell command to run for each new backup, whose path is in the environment variable BACKUP.",
     { isOwn: true },
   ),
   row(
@@ -93,14 +101,14 @@ export const memberFlags: readonly FlagRow[] = [
     "duration",
     "0s",
     "member",
-    "Maximum time before a batched backend transaction is committed.",
+    "Maximum time before buffered writes are committed to the store; 0 = 1s.",
   ),
   row(
     "backend-batch-limit",
     "int",
     "0",
     "member",
-    "Maximum number of operations in a batched backend transaction.",
+    "Number of buffered operations that triggers a commit to the store; 0 = 10000.",
   ),
   row(
     "max-txn-ops",
@@ -114,15 +122,15 @@ export const memberFlags: readonly FlagRow[] = [
     "uint",
     "1572864",
     "member",
-    "Maximum size of a request; the gRPC receive limit is 524288 bytes higher.",
+    "Maximum size of a request, in bytes; the gRPC receive limit is 524288 bytes higher.",
   ),
   row(
     "client-threads",
     "int",
     "-1",
     "member",
-    "Threads that accept clients, secure their connections and speak their protocols; 0 leaves it to " +
-      "the member's own thread, and -1 chooses by the number of processors (none below 4).",
+    "Worker threads for client connections (TLS, HTTP/2, gRPC); 0 = the main thread serves them, " +
+      "-1 = half of the CPUs, at most 8, and none below 4 CPUs.",
     { isOwn: true },
   ),
   row(

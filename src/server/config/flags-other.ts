@@ -27,7 +27,7 @@ export const otherFlags: readonly FlagRow[] = [
     "uint64",
     "5000",
     "features",
-    "Raft log entries kept in memory behind a snapshot for slow followers.",
+    "Raft log entries kept in memory after a snapshot, for slow followers.",
   ),
   row(
     "listen-metrics-urls",
@@ -44,8 +44,8 @@ export const otherFlags: readonly FlagRow[] = [
     "logging",
     "Log outputs: default, stderr, stdout, systemd/journal or file paths.",
   ),
-  row("log-level", "string", "info", "logging", "Minimum log level."),
-  row("log-format", "string", "json", "logging", "Log encoding."),
+  row("log-level", "string", "info", "logging", "Minimum log level: debug, info, warn, error, panic or fatal."),
+  row("log-format", "string", "json", "logging", "Log format: json or console."),
   row("enable-log-rotation", "bool", "false", "logging", "Enable rotation of the log file."),
   row(
     "log-rotation-config-json",
@@ -108,7 +108,7 @@ export const otherFlags: readonly FlagRow[] = [
     "string",
     "",
     "tracing",
-    "service.instance.id of the traces; left out when empty.",
+    "service.instance.id of the traces; omitted when empty.",
   ),
   row(
     "distributed-tracing-sampling-rate",
@@ -136,14 +136,14 @@ export const otherFlags: readonly FlagRow[] = [
     "int",
     "0",
     "features",
-    "Number of revisions per compaction batch.",
+    "Number of revisions per compaction batch; 0 = chosen by load.",
   ),
   row(
     "compaction-sleep-interval",
     "duration",
     "0s",
     "features",
-    "Pause between compaction batches.",
+    "Pause between compaction batches; 0 = chosen by load.",
   ),
   row(
     "watch-progress-notify-interval",
@@ -188,7 +188,7 @@ export const otherFlags: readonly FlagRow[] = [
     "bool",
     "false",
     "other",
-    "Print the effective configuration, where it comes from and all its problems, and exit.",
+    "Print the effective configuration, the source of each value and all problems, then exit.",
     { yaml: null },
   ),
   row("version", "bool", "false", "other", "Print the version and exit.", {

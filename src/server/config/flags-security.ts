@@ -130,10 +130,10 @@ export const securityFlags: readonly FlagRow[] = [
     "uint",
     "1",
     "security",
-    "Lifetime of auto-generated certificates.",
+    "Lifetime of auto-generated certificates, in years.",
   ),
   row("cipher-suites", "strings", "", "security", "Allowed TLS cipher suites (Go names)."),
-  row("tls-min-version", "string", "TLS1.2", "security", "Minimum TLS version."),
+  row("tls-min-version", "string", "TLS1.2", "security", "Minimum TLS version: TLS1.2 or TLS1.3."),
   row("tls-max-version", "string", "", "security", "Maximum TLS version; empty = library default."),
   row("cors", "urls-or-any", "*", "security", "Allowed CORS origins; empty or * = all."),
   row(
@@ -151,5 +151,5 @@ export const securityFlags: readonly FlagRow[] = [
     'Token type with options: "simple", or "jwt,sign-method=..,pub-key=..,priv-key=..,ttl=..".',
   ),
   row("bcrypt-cost", "uint", "10", "auth", "bcrypt cost for passwords."),
-  row("auth-token-ttl", "uint", "300", "auth", "Lifetime of a simple token since last use."),
+  row("auth-token-ttl", "uint", "300", "auth", "Lifetime of a simple token since its last use, in seconds."),
 ];

@@ -44,7 +44,7 @@ test("every option of the reference is in the table once, with its variable", ()
   // Ours.
   const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
-  const limits = ["memory-limit", "rate-limits", "rate-limit-mode"];
+  const limits = ["space-monitor", "memory-limit", "rate-limits", "rate-limit-mode"];
   for (const name of [...own, ...backups, ...limits]) names.delete(name);
   expect(names.size).toBe(128);
   expect(flagTable.filter((row) => row.type === "ignored").length).toBe(15);
