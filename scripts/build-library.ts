@@ -29,6 +29,7 @@ export async function buildLibrary(
     // Readable in a user's debugger and stack traces.
     minifySyntax: false,
     minifyWhitespace: false,
+    sourcemap: false,
     plugins: [grpcLoader, x509Loader],
   };
   const [{ metafile }] = await Promise.all([

@@ -14,6 +14,7 @@
  * in `src/base/failpoint-names.ts`, into a folder of their own. With `--check` it builds nothing, and only
  * reports whether the generated files are up to date.
  */
+import { spawnSync } from "node:child_process";
 import {
   copyFileSync,
   cpSync,
@@ -38,6 +39,14 @@ const dist = join(output, "dist");
 /** The code that reads this file expects it in its own folder. */
 const KUBERNETES_FIELDS = "fields.json.br";
 
+/** Undefined without Git, or in a source archive, which may be unpacked inside another repository. */
+function commit(): string | undefined {
+  if (!existsSync(join(root, ".git"))) return undefined;
+  const words = ["describe", "--always", "--dirty", "--abbrev=8", "--exclude=*"];
+  const { status, stdout } = spawnSync("git", words, { cwd: root, encoding: "utf8" });
+  return status === 0 ? stdout.trim() : undefined;
+}
+
 const shared = {
   absWorkingDir: root,
   outdir: dist,
@@ -51,8 +60,14 @@ const shared = {
     // Ink imports it if DEV is set.
     "react-devtools-core",
   ],
-  // In production mode React is smaller and has fewer checks.
-  define: { "process.env.NODE_ENV": '"production"' },
+  define: {
+    // In production mode React is smaller and has fewer checks.
+    "process.env.NODE_ENV": '"production"',
+    BUILD_COMMIT: JSON.stringify(commit()) ?? "undefined",
+  },
+  // For stack traces with `--enable-source-maps`, which need positions but not the sources.
+  sourcemap: "linked",
+  sourcesContent: false,
   minifySyntax: true,
   minifyWhitespace: true,
   legalComments: "none",
@@ -262,7 +277,8 @@ if (process.argv.includes("--check")) {
     buildLibrary(shared),
   ]);
   const embed = join(dist, "embed.js");
-  writeFileSync(embed, `${VERSION_CHECK}\n${readFileSync(embed, "utf8")}`);
+  // On the banner's line, so that the source map stays correct.
+  writeFileSync(embed, `${VERSION_CHECK}${readFileSync(embed, "utf8")}`);
   copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
   else writeFileSync(join(dist, "bundled-licences.txt"), licences(metafiles));

@@ -9,7 +9,12 @@ export const CLUSTER_VERSION = "3.7.0";
 /** The lowest cluster version a member can work with. */
 export const MIN_CLUSTER_VERSION = "3.0.0";
 /** etcdx's own version. */
-export const ETCDX_VERSION = "0.1.0";
+export const ETCDX_VERSION = "0.2.0";
+
+/** Defined by `scripts/build.ts`. */
+declare const BUILD_COMMIT: string | undefined;
+/** The commit of this build, with `-dirty` if files were modified; `unknown` outside a Git checkout. */
+export const ETCDX_COMMIT: string = typeof BUILD_COMMIT === "string" ? BUILD_COMMIT : "unknown";
 
 /** `3.7` of `3.7.0`, as logs have the version of a cluster. */
 export function withoutPatch(version: string): string {

@@ -7,6 +7,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import { type Command, Config, Errors, Help, run } from "@oclif/core";
+import { ETCDX_COMMIT } from "../api/versions.ts";
 import { errorText } from "../base/error-text.ts";
 
 /** The width of help that does not go to a terminal. */
@@ -15,7 +16,10 @@ const COLUMNS_DEFAULT = 100;
 /** Passes a command line to oclif: for `--version`, and its spelling `ctl:get`. */
 export async function runOclif(words: readonly string[]): Promise<number> {
   try {
-    await run([...words], await Config.load(packageRoot()));
+    const config = await Config.load(packageRoot());
+    if (words[0] === "--version")
+      process.stdout.write(`${config.userAgent} commit/${ETCDX_COMMIT}\n`);
+    else await run([...words], config);
     return 0;
   } catch (error) {
     if (error instanceof Errors.ExitError) return error.oclif.exit ?? 1;

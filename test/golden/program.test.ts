@@ -181,6 +181,17 @@ test("the shell makes way for the program: what ends one ends the other", async 
   server.close();
 });
 
+test("--version names the release and the commit", async () => {
+  const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const commit = existsSync(join(root, ".git")) ? "[0-9a-f]{8,}(-dirty)?" : "unknown";
+  const own = await run(join(bin, "etcdx"), "--version");
+  expect(own.stdout).toMatch(new RegExp(`^etcdx/${version} .* commit/${commit}\\n$`));
+  const server = await run(join(bin, "etcdx"), "server", "--version");
+  expect(server.stdout).toMatch(
+    new RegExp(`^etcdx Version: ${version}\\n.*Commit: ${commit}`, "s"),
+  );
+});
+
 test("the manifest and the command reference describe the commands that there are", () => {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   for (const [path, text] of Object.entries(commandFiles(version))) {

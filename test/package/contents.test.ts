@@ -7,8 +7,10 @@ import { runNpm } from "../../scripts/run-npm.ts";
 
 const root = join(import.meta.dirname, "../..");
 const outside = [
+  "CHANGELOG.md",
   "LICENSE",
   "README.md",
+  "SECURITY.md",
   "bin/compile-cache.js",
   "bin/etcd",
   "bin/etcdctl",
@@ -23,10 +25,10 @@ const outside = [
   "package.json",
 ];
 /**
- * Programs, their threads and shared parts; declarations; licences; the field tables of Kubernetes.
+ * Programs, their threads and shared parts, with source maps; declarations; licences; the field tables of Kubernetes.
  */
 const built =
-  /^dist\/(?:[\w-]+\.c?js|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|fields\.json\.br)$/;
+  /^dist\/(?:[\w-]+\.c?js(?:\.map)?|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|fields\.json\.br)$/;
 
 test("the package holds what runs, its declarations, and nothing else", () => {
   const text = runNpm(["pack", "--dry-run", "--json", "--ignore-scripts"]);
@@ -36,9 +38,15 @@ test("the package holds what runs, its declarations, and nothing else", () => {
   expect(paths.filter((path) => path.startsWith("dist/") && !built.test(path))).toEqual([]);
   expect(paths).toEqual(
     expect.arrayContaining(
-      ["main.cjs", "server.js", "client.js", "client.cjs", "embed.js", "embed.cjs"].map(
-        (n) => `dist/${n}`,
-      ),
+      [
+        "main.cjs",
+        "server.js",
+        "client.js",
+        "client.cjs",
+        "embed.js",
+        "embed.cjs",
+        "server.js.map",
+      ].map((n) => `dist/${n}`),
     ),
   );
 });

@@ -13,7 +13,13 @@ export const memberFlags: readonly FlagRow[] = [
     "member",
     "Number of applied entries between two Raft snapshots on disk.",
   ),
-  row("heartbeat-interval", "uint", "100", "member", "Interval of Raft ticks and leader heartbeats, in milliseconds."),
+  row(
+    "heartbeat-interval",
+    "uint",
+    "100",
+    "member",
+    "Interval of Raft ticks and leader heartbeats, in milliseconds.",
+  ),
   row(
     "election-timeout",
     "uint",
@@ -50,7 +56,7 @@ export const memberFlags: readonly FlagRow[] = [
     "int64",
     "0",
     "member",
-    "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 = 2 GiB.",
+    "Storage quota in bytes; exceeding it raises the NOSPACE alarm. 0 = 2 GiB, negative = none.",
   ),
   row(
     "space-monitor",
@@ -76,7 +82,9 @@ export const memberFlags: readonly FlagRow[] = [
     "Directory for scheduled backups; one of the members with this flag saves each backup.",
     { isOwn: true },
   ),
-  row("backup-interval", "duration", "1h", "member", "Interval between backups, such as 30m.", { isOwn: true }),
+  row("backup-interval", "duration", "1h", "member", "Interval between backups, such as 30m.", {
+    isOwn: true,
+  }),
   row("backup-keep", "uint", "48", "member", "Number of backups to keep; 0 = no limit.", {
     isOwn: true,
   }),
@@ -130,7 +138,7 @@ export const memberFlags: readonly FlagRow[] = [
     "-1",
     "member",
     "Worker threads for client connections (TLS, HTTP/2, gRPC); 0 = the main thread serves them, " +
-      "-1 = half of the CPUs, at most 8, and none below 4 CPUs.",
+      "-1 = half of the CPUs, at most 8, none below 4 CPUs, and fewer with little memory.",
     { isOwn: true },
   ),
   row(

@@ -44,7 +44,13 @@ export const otherFlags: readonly FlagRow[] = [
     "logging",
     "Log outputs: default, stderr, stdout, systemd/journal or file paths.",
   ),
-  row("log-level", "string", "info", "logging", "Minimum log level: debug, info, warn, error, panic or fatal."),
+  row(
+    "log-level",
+    "string",
+    "info",
+    "logging",
+    "Minimum log level: debug, info, warn, error, panic or fatal.",
+  ),
   row("log-format", "string", "json", "logging", "Log format: json or console."),
   row("enable-log-rotation", "bool", "false", "logging", "Enable rotation of the log file."),
   row(

@@ -151,5 +151,11 @@ export const securityFlags: readonly FlagRow[] = [
     'Token type with options: "simple", or "jwt,sign-method=..,pub-key=..,priv-key=..,ttl=..".',
   ),
   row("bcrypt-cost", "uint", "10", "auth", "bcrypt cost for passwords."),
-  row("auth-token-ttl", "uint", "300", "auth", "Lifetime of a simple token since its last use, in seconds."),
+  row(
+    "auth-token-ttl",
+    "uint",
+    "300",
+    "auth",
+    "Lifetime of a simple token since its last use, in seconds.",
+  ),
 ];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ETCD_VERSION, ETCDX_VERSION } from "../../api/versions.ts";
+import { ETCD_VERSION, ETCDX_COMMIT, ETCDX_VERSION } from "../../api/versions.ts";
 import { invariant } from "../../base/invariant.ts";
 import { parseCommandLine } from "./command-line.ts";
 import type { ReadFile } from "./config-file.ts";
@@ -116,7 +116,8 @@ function formatVersion(options: LoadOptions): string {
     `etcdx Version: ${ETCDX_VERSION}\n` +
     `Compatible with etcd: ${ETCD_VERSION}\n` +
     `Node.js Version: ${nodeVersion}\n` +
-    `OS/Arch: ${os}/${arch}\n`
+    `OS/Arch: ${os}/${arch}\n` +
+    `Commit: ${ETCDX_COMMIT}\n`
   );
 }
 

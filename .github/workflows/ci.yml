@@ -1,0 +1,53 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: "17 2 * * *"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  gate:
+    if: github.event_name != 'schedule'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 240
+    concurrency:
+      group: gate-${{ github.ref }}
+      cancel-in-progress: ${{ github.event_name == 'pull_request' }}
+    steps:
+      - uses: actions/checkout@v4
+      # Only for npm: `npm ci` installs the Node that the project runs on.
+      - uses: actions/setup-node@v4
+        with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/interop/go/go.mod
+          cache-dependency-path: test/interop/go*/go.sum
+      - uses: mamba-org/setup-micromamba@v2
+      - run: .ci/run
+
+  # Too long for every change, or different in every run. A failure prints its seed.
+  nightly:
+    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    runs-on: ubuntu-24.04
+    timeout-minutes: 180
+    strategy:
+      fail-fast: false
+      matrix:
+        command:
+          - for n in $(seq 100); do npm run -s sim -- --seed "$((GITHUB_RUN_NUMBER * 1000 + n))"; done
+          - npm run chaos -- --shipped --minutes 20
+          - npm run sim:mutants
+          - npm run flags:mutants
+          - npm audit --audit-level=high
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with: { node-version: 22, cache: npm }
+      - run: npm ci
+      - run: ${{ matrix.command }}
