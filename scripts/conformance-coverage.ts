@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes the table of numbered behaviours to docs/behaviours.md, between its markers. With --check
+// Writes the table of numbered behaviours to test/conformance/behaviours.md, between its markers. With --check
 // it only compares, and fails if there is a difference.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
@@ -8,7 +8,7 @@ import { type Section, sections, waiting } from "../test/conformance/catalogue.t
 
 const root = join(import.meta.dirname, "..");
 const casesDir = join(root, "test/conformance/cases");
-const document = join(root, "docs/behaviours.md");
+const document = join(root, "test/conformance/behaviours.md");
 const openMark = "<!-- conformance: written by scripts/conformance-coverage.ts -->";
 const closeMark = "<!-- /conformance -->";
 
@@ -122,7 +122,9 @@ function main(): void {
     return;
   }
   if (after === before && existsSync(document)) return;
-  console.error("docs/behaviours.md is out of date: run node scripts/conformance-coverage.ts");
+  console.error(
+    "test/conformance/behaviours.md is out of date: run node scripts/conformance-coverage.ts",
+  );
   process.exitCode = 1;
 }
 

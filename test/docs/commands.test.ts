@@ -2,7 +2,8 @@
 //
 // Runs the commands in the manual, those of a page one after the other in an empty folder. The mark
 // of a block says what it needs: `sh` a new member, `sh stopped` the directory of a stopped one,
-// `sh alone` nothing, since it starts its own. What needs more than that is marked `sh example`.
+// `sh alone` nothing, since it starts its own. Blocks for several machines, `sh on=…`, run in
+// `procedures.test.ts`; those that no test can run are marked `sh example`.
 
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -16,8 +17,8 @@ import { resolveServer } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
 import { tempDir } from "../harness/temp-dir.ts";
 import { sampleOf } from "../harness/thorough.ts";
+import { blocksOf, root } from "./pages.ts";
 
-const root = join(import.meta.dirname, "../..");
 const docs = join(root, "docs");
 const bin = join(root, "bin");
 const TIMEOUT_MS = 120_000;
@@ -29,13 +30,13 @@ type Mark = "" | " stopped" | " alone";
 function pagesWith(mark: Mark): { readonly name: string; readonly script: string }[] {
   return readdirSync(docs)
     .filter((name) => name.endsWith(".md"))
-    .map((name) => ({ name, script: scriptOf(readFileSync(join(docs, name), "utf8"), mark) }))
+    .map((name) => ({ name, script: scriptOf(name, mark) }))
     .filter(({ script }) => script !== "");
 }
 
 function scriptOf(page: string, mark: Mark): string {
-  const blocks = page.matchAll(new RegExp(`^\`\`\`sh${mark}\\n(.*?)^\`\`\`$`, "gms"));
-  return [...blocks].map(([, block]) => block).join("");
+  const blocks = blocksOf(page).filter((block) => block.mark === `sh${mark}`);
+  return blocks.map(({ text }) => text).join("");
 }
 
 const command = resolveServer("etcdx");

@@ -101,7 +101,7 @@ test("of two directories of five members, the one that knows most is recovered",
     D/n1 (n1) goes up to entry 8 of term 2
 
     Recovered D/n1 to D/made, at revision 1000000038.
-    Confirmed writes may be missing: those after entry 8.
+    Acknowledged writes may be missing: those after entry 8.
     The last 3 entries may never have been confirmed, and stay, as with a new leader.
 
     Start the new member, and from then on none on an old directory:
@@ -127,7 +127,7 @@ test("of two directories of five members, the one that knows most is recovered",
 test("with a majority of the directories, nothing is missing", async () => {
   for (const at of [0, 2]) await makeMember(at, 3, ["new1"]);
   const said = await succeed("recover D/n0 D/n2 --data-dir D/made");
-  expect(said).toContain("\nNo confirmed write is missing.\n");
+  expect(said).toContain("\nNo acknowledged write is missing.\n");
   expect(said).toContain("\nThese directories are a majority: ");
 });
 

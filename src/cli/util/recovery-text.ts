@@ -31,8 +31,8 @@ export function lossText(best: Remains, all: readonly Remains[]): string {
   const isComplete = whole > voters - majorityOf(voters);
   const lines = [
     isComplete
-      ? "No confirmed write is missing."
-      : `Confirmed writes may be missing: those after entry ${best.index}.`,
+      ? "No acknowledged write is missing."
+      : `Acknowledged writes may be missing: those after entry ${best.index}.`,
   ];
   const open = best.index - best.commit;
   if (open > 0) {

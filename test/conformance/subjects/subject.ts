@@ -40,7 +40,7 @@ export function describeLongCases(title: string, body: () => void): void {
 
 /**
  * A case that genuine etcd passes and our server is known to fail, for a reason that is also in the
- * table of docs/behaviours.md. With our server the case must fail: once it passes, the gap is
+ * table of test/conformance/behaviours.md. With our server the case must fail: once it passes, the gap is
  * closed, and it becomes a normal test again.
  */
 export function openGap(_reason: string): typeof test.fails | typeof test {
