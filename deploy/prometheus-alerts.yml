@@ -33,7 +33,7 @@ groups:
         expr: etcdx_event_loop_delay_seconds{quantile="1"} > 0.5
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} blocks for half the default election timeout" }
+        annotations: { summary: "{{ $labels.instance }} was blocked for more than 500 ms" }
       - alert: EtcdQuotaNearlyFull
         expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
         for: 10m
