@@ -47,7 +47,7 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   stepBytesMax: 4 * 1024 * 1024,
   sliceEventsMax: 1000,
   sliceEventsMin: 64,
-  sliceBytesMax: 4 * 1024 * 1024,
+  sliceBytesMax: 16 * 1024 * 1024,
   sliceBytesMin: 1024 * 1024,
   // gRPC clients accept 4 MiB by default, including the header.
   responseBytesMax: 4 * 1024 * 1024 - 1024,

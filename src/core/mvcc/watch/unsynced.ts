@@ -72,7 +72,7 @@ export class CatchUp {
       from,
       revision,
       this.#share(chosen.length, "Events"),
-      this.#share(chosen.length, "Bytes"),
+      Math.min(this.#share(chosen.length, "Bytes"), this.#responseBytesMax(leader)),
     );
     const next = slice.nextRevision;
     invariant(next > from && next <= revision + 1, "a slice of history gets on");
@@ -140,6 +140,11 @@ export class CatchUp {
     return Math.max(limits.sliceBytesMin, Math.floor(limits.sliceBytesMax / watchers));
   }
 
+  /** Fragments keep the messages small, so such a watcher gets one response, as from etcd. */
+  #responseBytesMax({ options }: Watcher): number {
+    return options.fragment ? Number.POSITIVE_INFINITY : this.#limits.responseBytesMax;
+  }
+
   #gather(
     chosen: readonly Watcher[],
     events: readonly StoredEvent[],
@@ -158,7 +163,7 @@ export class CatchUp {
           if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
           let response = responses.get(watcher);
           if (response === undefined) {
-            response = new CatchUpResponse(this.#limits.responseBytesMax);
+            response = new CatchUpResponse(this.#responseBytesMax(watcher));
             responses.set(watcher, response);
           }
           response.add(outgoing, watcher.options.withPrevious);
