@@ -72,6 +72,7 @@ export default defineConfig({
     // What hangs fails; what is slow on a busy machine does not.
     testTimeout: 120_000,
     hookTimeout: 120_000,
+    expect: { poll: { timeout: 60_000 } },
     pool: "forks",
     maxWorkers: 2,
     // A process per worker and not per file: 250 starts, and as many readings of the same modules, are

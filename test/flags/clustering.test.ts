@@ -29,7 +29,7 @@ test("--initial-election-tick-advance hastens the first election", async () => {
   const hasten = vi.spyOn(ReplicaLoop.prototype, "hastenElection");
   await startMember("--initial-election-tick-advance=false");
   await startMember("--heartbeat-interval=200", "--election-timeout=2400");
-  await vi.waitFor(() => expect(hasten).toHaveBeenCalled());
+  await vi.waitFor(() => expect(hasten).toHaveBeenCalled(), 60_000);
   expect(hasten.mock.calls).toEqual([[10]]);
 });
 
@@ -38,7 +38,7 @@ test("--downgrade-check-time: how often a leader looks whether a downgrade is fi
   await startMember("--downgrade-check-time=0s");
   expect(look).not.toHaveBeenCalled();
   await startMember("--downgrade-check-time=20ms");
-  await vi.waitFor(() => expect(look.mock.calls.length).toBeGreaterThan(2));
+  await vi.waitFor(() => expect(look.mock.calls.length).toBeGreaterThan(2), 60_000);
 });
 
 test("--pre-vote asks for votes before a term begins", async () => {

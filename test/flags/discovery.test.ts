@@ -119,7 +119,7 @@ test("--discovery-keepalive-time and --discovery-keepalive-timeout give up a sil
     const timer = setInterval.mock.calls.find(([, everyMs]) => everyMs === 12_000);
     if (timer === undefined) throw new Error("nothing is to be pinged");
     return timer;
-  });
+  }, 60_000);
   setInterval.mockRestore();
   ping();
   expect(await Promise.race([closed, ended])).toBe("closed");

@@ -212,26 +212,23 @@ async function countOf(clientUrl: string, histogram: string): Promise<number> {
   return Number(new RegExp(`^${histogram}_count (\\d+)$`, "m").exec(text)?.[1]);
 }
 
-test("--backend-batch-interval and --backend-batch-limit commit the store sooner", async () => {
+test("--backend-batch-interval and --backend-batch-limit decide when the store is committed", async () => {
   const key = bytes("k");
-  for (const [flag, puts] of [
-    ["--backend-batch-interval=1ms", 1],
-    ["--backend-batch-limit=20", 20],
-  ] as const) {
-    const { client, clientUrl } = await startMember(flag);
-    const commits = (): Promise<number> =>
-      countOf(clientUrl, "etcd_disk_backend_commit_duration_seconds");
-    const startMs = performance.now();
-    for (let round = 0; round < 10; round++) {
-      const before = await commits();
-      for (let put = 0; put < puts; put++) await client.unary(KVService.put, { key });
-      await vi.waitFor(async () => expect(await commits()).toBeGreaterThan(before), {
-        interval: 5,
-      });
-    }
-    // By itself the member waits a second for more.
-    expect(performance.now() - startMs).toBeLessThan(9000);
-  }
+  const usual = await startMember();
+  const limited = await startMember("--backend-batch-interval=1h", "--backend-batch-limit=50");
+  const commits = ({ clientUrl }: typeof usual): Promise<number> =>
+    countOf(clientUrl, "etcd_disk_backend_commit_duration_seconds");
+  const putUntilCommit = async (member: typeof usual, puts: number): Promise<void> => {
+    const before = await commits(member);
+    for (let put = 0; put < puts; put++) await member.client.unary(KVService.put, { key });
+    await expect.poll(() => commits(member)).toBeGreaterThan(before);
+  };
+  await putUntilCommit(usual, 1);
+  const before = await commits(limited);
+  await limited.client.unary(KVService.put, { key });
+  for (let round = 0; round < 2; round++) await putUntilCommit(usual, 1);
+  expect(await commits(limited)).toBe(before);
+  await putUntilCommit(limited, 50);
 });
 
 test("--compaction-batch-limit and --compaction-sleep-interval slow compactions down", async () => {

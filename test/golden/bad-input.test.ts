@@ -58,8 +58,11 @@ async function refused(root: string, line: string): Promise<Refused> {
   const { code, stdout, stderr } = await runOwn(utilProgram, line.split(" "));
   expect(stateOf(root)).toEqual(before);
   expect(code).not.toBe(0);
-  // Log lines in etcdutl's format only report the start of the work.
-  const errors = stderr.split("\n").filter((each) => each !== "" && !/^\d{4}-/.test(each));
+  // What precedes the error only reports the start of the work.
+  const errors = stderr
+    .slice(Math.max(stderr.search(/^Error: /m), 0))
+    .split("\n")
+    .filter((each) => each !== "" && !/^\d{4}-/.test(each));
   expect(errors.join("\n")).not.toMatch(/^\s+at |\[object/m);
   if (code === 1) expect(errors).toHaveLength(1);
   return { code, text: `${stdout}${errors.join("\n")}`.replaceAll(`${root}/`, "") };

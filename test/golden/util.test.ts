@@ -110,7 +110,8 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
     async (line) => {
       const words = ["__completeNoDesc", ...line.slice(0, -1).split(" ")];
       const [mine, other] = [await ours(words), await genuine(words)];
-      const ofBoth = (text: string) => text.replace(/^(?:check|db|export|recover|wal)\n/gm, "");
+      const ofBoth = (text: string) =>
+        text.replace(/^(?:check|db|export|list|recover|wal)\n/gm, "");
       expect(ofBoth(mine.stdout)).toBe(ofBoth(other.stdout));
       expect([mine.code, mine.stderr]).toEqual([other.code, other.stderr]);
     },

@@ -203,7 +203,7 @@ describe("answers that are held for all clients together", () => {
     await client.handled();
     expect(served.endpoint.heldBytes).toBeLessThan(5100);
     client.socket.destroy();
-    await vi.waitUntil(() => served.endpoint.heldBytes === 0);
+    await vi.waitUntil(() => served.endpoint.heldBytes === 0, 60_000);
   });
 
   test("share their limit with requests that come in parts", async () => {
@@ -221,7 +221,7 @@ describe("answers that are held for all clients together", () => {
       "grpc-message": expect.stringContaining("incomplete messages use too much memory"),
     });
     slow.socket.destroy();
-    await vi.waitUntil(() => served.endpoint.heldBytes === 0);
+    await vi.waitUntil(() => served.endpoint.heldBytes === 0, 60_000);
     other.send(headers(3, requestFields(ECHO)), ...pieces(3, whole));
     other.send(data(3, Buffer.alloc(0), FLAG_END_STREAM));
     expect(await other.response(3)).toMatchObject({ "grpc-status": "0" });

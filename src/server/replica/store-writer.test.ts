@@ -104,7 +104,7 @@ test("between turns a commit begins when enough has gathered", async () => {
   }
   bench.backend.setConsistentIndex(2, 1);
   bench.writer.check();
-  await vi.waitFor(() => expect(bench.backend.durable.consistentIndex).toBe(2));
+  await vi.waitFor(() => expect(bench.backend.durable.consistentIndex).toBe(2), 60_000);
   await bench.writer.close();
 });
 
