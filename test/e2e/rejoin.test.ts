@@ -33,11 +33,15 @@ test.runIf(orLeftOut(isThorough, "THOROUGH=1 runs it"))(
     await cluster.kill(2);
     rmSync(cluster.member(2).dataDir, { recursive: true });
     await cluster.run(2);
+    // A login is a log entry, so it needs the new member's vote.
+    await cluster.kill(1);
+    await cluster.until("a quorum", () =>
+      cluster.ask(0, (client) => client.unary(AuthService.authenticate, ROOT)),
+    );
     const { members } = await cluster.ask(0, async (client) => {
       const { token } = await client.unary(AuthService.authenticate, ROOT);
       return client.unary(ClusterService.memberList, {}, { metadata: { token } });
     });
-    expect(members.filter(({ isLearner }) => isLearner)).toEqual([]);
     expect(members.map(({ ID }) => ID.toString(16))).toContainEqual(
       expect.stringMatching(/^accede/),
     );

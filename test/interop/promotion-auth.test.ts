@@ -97,9 +97,13 @@ describe.runIf(isHere)("with authentication enabled", () => {
     ["etcdx", "etcd"],
   ])("under a leader %s, a new voter %s is promoted automatically", async (leader, program) => {
     const argsOf = (at: number) => (at === 1 ? ["--add-as-learner"] : []);
-    const { cluster, add, added } = await start(leader, "etcdx", { argsOf });
-    await add(program, false);
-    await cluster.until("its vote", async () => (await added())?.isLearner === false || undefined);
+    const { cluster, add } = await start(leader, "etcdx", { argsOf });
+    const id = await add(program, false);
+    // The client API of etcdx shows it as a voter from the start; the peer port does not.
+    await cluster.until("its vote", async () => {
+      const list = await (await fetch(`${cluster.member(0).peerUrl}/members`)).text();
+      return (list.includes(`"id":${id},`) && !list.includes("isLearner")) || undefined;
+    });
   });
 
   test("root known by its certificate promotes through a follower, once the learner runs", async () => {
