@@ -15,7 +15,7 @@
  * Requests and responses are the generated messages of `api/gen`; a method descriptor such as
  * `KVService.put` has their codecs. Failures are `RpcError`s with the gRPC code.
  *
- * A watch is a stream of answers that survives its connection: when that breaks, it is opened again
+ * A watch is a stream of responses that survives its connection: when that breaks, it is opened again
  * at the revision after the last delivered event. A watch session has several of them on one
  * stream.
  */

@@ -6,7 +6,7 @@
  * A normal entry carries one request (`request.ts` reads and writes its bytes). The applier
  * executes it against the MVCC store and returns data: pairs as stored bytes, counts and revisions,
  * or an error code. It never fails half way: a request is checked completely against the state
- * before it, so a refused request changes only the consistent index.
+ * before it, so a rejected request changes only the consistent index.
  *
  * Invariants: apply is a pure function of state and entry, so that all members reach the same hash;
  * one request that changes keys takes exactly one new revision, one that changes none takes no

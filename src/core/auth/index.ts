@@ -6,8 +6,8 @@
  * enabled, and the auth revision, are rows of `auth`. All are byte for byte as in etcd. A user's
  * permissions are computed on first use and cached until something changes.
  *
- * Invariants: a refused request changes nothing; every other change of users or roles takes one new
- * revision. Unknown callers, and those without permission for the whole range, are refused.
+ * Invariants: a rejected request changes nothing; every other change of users or roles takes one new
+ * revision. Unknown callers, and those without permission for the whole range, are rejected.
  *
  * Not here: checking passwords and tokens (`server/auth`), and which permissions a request needs
  * (`core/apply`).

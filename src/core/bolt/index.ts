@@ -13,7 +13,7 @@
 // buckets.
 //
 // Guarantees:
-// - Reading any file ends: with pairs in ascending order, or with a `BoltError` that names file,
+// - Reading any file terminates: with pairs in ascending order, or with a `BoltError` that names file,
 //   page and error. Values have no checksum, so a changed value goes unnoticed here; that is what
 //   the SHA-256 of a snapshot is for.
 // - Memory does not grow with the file. A cursor keeps one page per level, or up to 256 kB when it

@@ -17,7 +17,7 @@
  * expiry queue, so that a check costs nothing per live lease.
  *
  * Limits: `EXPIRED_PER_INTERVAL_MAX` per `EXPIRY_INTERVAL_MS`, `REVOKES_IN_FLIGHT_MAX` proposals at
- * once, `REVOKES_WAITING_MAX` waiting (then none are added until there is room),
+ * once, `REVOKES_WAITING_MAX` waiting (then none are added until there is space),
  * `PROMOTED_EXPIRIES_PER_SECOND` after a change of leader, `CHECKPOINT_BATCH_MAX` leases per
  * checkpoint.
  *

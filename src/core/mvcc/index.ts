@@ -23,7 +23,7 @@
  * Everything is synchronous and deterministic: same entries, same rows.
  *
  * Reads of many keys run in slices (`RangeReader`, `RangeCounts`) and do not hold up other
- * requests. At most `RANGE_COUNTS_MAX` counts are under way or kept. A write transaction may stay
+ * requests. At most `RANGE_COUNTS_MAX` counts are in progress or kept. A write transaction may stay
  * open across slices too: until it ends, all other readers see the previous revision.
  *
  * Not here: checks of requests, leases and permissions (`core/apply`), watching

@@ -23,8 +23,8 @@
  * - A leader commits by counting only entries of its own term.
  * - At most one configuration change in the log is not applied yet.
  *
- * A broken invariant throws and must end the process. A message that does not fit is answered or
- * ignored; a proposal that cannot be taken is refused with a `StepResult`.
+ * A broken invariant throws and must crash the process. An unexpected message gets a response or is
+ * ignored; a proposal that cannot be taken is rejected with a `StepResult`.
  *
  * Not here: storing (`core/wal`), sending (`server/peers`), applying (`core/replica`), retrying
  * proposals and reads, which may be lost at any time.

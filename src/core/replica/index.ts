@@ -4,13 +4,13 @@
  *
  * Inputs are proposals, linearizable reads, ticks, messages of other members and the completion of
  * log writes. `advance` works until it needs I/O and returns a list of effects (`effects.ts`):
- * append to the log, send, pass events to watchers, answer proposals, serve reads. Raft runs with
+ * append to the log, send, pass events to watchers, resolve proposals, serve reads. Raft runs with
  * asynchronous storage writes, so appends overlap: the next batch may be written while an earlier
  * one is still being synced.
  *
  * Order and safety: an entry is applied only after raft has committed it, and a member's own copy
  * counts only after the `persisted` call. The shell runs effects in order, and calls `persisted` in
- * the order of the appends. So no answer is sent before its entry is durable on a quorum. Entries
+ * the order of the appends. So no response is sent before its entry is durable on a quorum. Entries
  * at or below the backend's consistent index are skipped; for all others the index moves with their
  * changes in one store transaction. Entries are applied in slices (`entry-applier.ts`): the shell
  * calls `advance` again while `hasEntriesToApply`.
@@ -24,8 +24,8 @@
  * committed entry that cannot be decoded stops the member.
  *
  * Limits (`limits.ts`): waiting proposals and reads are limited in number and bytes, and further
- * ones are refused with "too many requests". They fail after the request timeout. The log in memory
- * keeps `catchupEntries` behind the applied index.
+ * ones are rejected with "too many requests". They fail after the request timeout. The log in memory
+ * keeps `catchupEntries` before the applied index.
  *
  * Not here: writing, syncing and sending (`server/replica`), validating requests and the texts of
  * errors (`server/grpc`), making snapshots (`snapshot-policy.ts` decides when, the shell makes

@@ -22,8 +22,8 @@
 // - A failed write or sync makes the log unusable. Nothing is retried in place.
 // - Opening repairs only one thing: a last record that lacks a whole sector or the end of the file,
 //   as after a power failure, and only if nothing committed is lost with it. Anything else is
-//   refused with file, offset and number of the record. This reader is stricter than etcd's: it
-//   also refuses a complete record with a wrong length (etcd would cut off everything after it) and
+//   rejected with file, offset and number of the record. This reader is stricter than etcd's: it
+//   also rejects a complete record with a wrong length (etcd would cut off everything after it) and
 //   a changed type.
 // - A snapshot record proves that its snapshot file exists: the file is durable before its record
 //   is written.

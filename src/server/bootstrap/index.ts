@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * Opening a data directory: from whatever lies there to a store and a log that fit together.
+ * Opening a data directory: from whatever it contains to a store and a WAL that match.
  *
  * `openMember` founds a cluster, joins one, continues a log, or rejoins under a new ID. Before that, `installReceivedStore`
- * finishes the change to a state that a leader has sent, and `takeOverGoDirectory` turns etcd's
+ * finishes the change to a state that a leader has sent, and `takeOverGoDirectory` converts etcd's
  * files into ours.
  *
  * Invariants:

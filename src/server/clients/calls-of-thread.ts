@@ -20,13 +20,13 @@ import {
 } from "./records.ts";
 import type { RingWriter, TakeRecord } from "./ring.ts";
 
-/** Bytes of a stream's answer that may be on their way; behind them the handler waits. */
+/** Bytes of a stream's response that may be in flight; beyond that the handler waits. */
 const AHEAD_BYTES = 1024 * 1024;
 
-/** Hands the memory of a long answer over, which is its end. */
+/** Hands the memory of a long response over, which completes the call. */
 export type SendPages = (call: number, pages: readonly Uint8Array[]) => void;
 
-/** Bytes that several clients of a thread get in one turn, such as an event: they cross over once. */
+/** Bytes that several clients of a thread get in one iteration, such as an event: they cross over once. */
 class SharedBytes {
   readonly #answers: RingWriter;
   readonly #numbers = new Map<Uint8Array, number>();
@@ -124,7 +124,7 @@ export class CallsOfThread {
     call.halfClose();
   }
 
-  /** The thread has ended, and all of its clients with it. */
+  /** The thread has exited, which disconnects all of its clients. */
   cancelAll(): void {
     for (const client of this.#thread.open) client?.call?.cancel();
   }
@@ -137,7 +137,7 @@ function callerFrom(payload: Buffer): CallOrigin {
   return { metadata, peerAddress, localAddress, certificateName, deadlineMs: undefined };
 }
 
-/** The client of a call, as far as the member's thread sees it. */
+/** The client of a call, as far as the main thread sees it. */
 class RemoteClient implements AnswerListener {
   call: LocalCall | undefined;
   bufferedBytes = 0;
@@ -207,7 +207,7 @@ class RemoteClient implements AnswerListener {
   }
 }
 
-/** The client of a call with a stream of answers. */
+/** The client of a call with a stream of responses. */
 class StreamClient extends RemoteClient {
   onShared(head: Uint8Array, shared: readonly Uint8Array[]): boolean {
     const message = Buffer.allocUnsafe(head.length + 4 * shared.length);
@@ -220,7 +220,7 @@ class StreamClient extends RemoteClient {
   }
 }
 
-/** The client of a call with one request and one answer. */
+/** The client of a call with one request and one response. */
 class UnaryClient extends RemoteClient {
   override onMessage(message: Uint8Array): boolean {
     this.endWith(ToClient.answer, 0, message);

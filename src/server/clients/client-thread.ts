@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A thread that accepts connections of clients, secures them and speaks their protocols. Whole
-// requests go to the member's thread, and its answers come back.
+// requests go to the main thread, and its responses come back.
 
 import { parentPort, workerData } from "node:worker_threads";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -16,7 +16,7 @@ import { RingReader, RingWriter } from "./ring.ts";
 import { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
 
-/** With more requests than this on their way to the main thread, clients have to wait. */
+/** With more requests than this in flight to the main thread, clients have to wait. */
 const UNREAD_BYTES_BUSY = 32 * 1024;
 
 const port = parentPort;

@@ -18,12 +18,12 @@ const CALLER = "clients/client-threads.ts";
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error", "panic", "fatal"];
 /** Time for one thread's requests per event-loop iteration; Raft and other threads wait that long. */
 const READ_MS = 2;
-/** How often the threads hear from an idle member. */
+/** How often the threads get a liveness message from an idle main thread. */
 const ALIVE_EVERY_MS = 250;
 
-/** With fewer processors, threads only cost time. */
+/** With fewer CPUs, threads only cost time. */
 const PROCESSORS_MIN = 4;
-/** As many keep the member's thread busy. */
+/** As many keep the main thread busy. */
 const THREADS_MAX = 8;
 
 /** Node 22 can share a port only from this minor version on; other systems than Linux cannot. */
@@ -112,12 +112,12 @@ export class ClientThreads {
     await Promise.all(this.#threads.map((thread) => thread.ask("stop", "stopped")));
   }
 
-  /** Takes no new work and resolves when all is answered. */
+  /** Takes no new work and resolves when all calls have completed. */
   async drain(): Promise<void> {
     await Promise.all(this.#threads.map((thread) => thread.ask("drain", "drained")));
   }
 
-  /** Closes every connection at once. */
+  /** Closes every connection immediately. */
   async close(): Promise<void> {
     clearInterval(this.#alive);
     await Promise.all(this.#threads.map((thread) => thread.close()));
@@ -152,7 +152,7 @@ class ClientThread {
     });
     this.#worker.on("message", (message) => this.#take(message));
     this.#worker.on("error", (error) => {
-      // Without the thread its clients would find nobody: it ends the member as its own errors do.
+      // Without the thread its clients would not be served, so its failure is fatal to the member.
       if (isListening) throw error;
       listening.reject(error);
     });

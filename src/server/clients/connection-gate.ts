@@ -29,7 +29,7 @@ export class ConnectionGate {
     this.#limit = limit;
   }
 
-  /** Counts a connection until it is closed; false when it is one too many, and closed at once. */
+  /** Counts a connection until it is closed; false when it is one too many, and closed immediately. */
   admits(socket: Socket): boolean {
     return this.#limit === undefined || this.#count(socket, this.#limit);
   }
@@ -80,7 +80,7 @@ export class ConnectionGate {
     this.#open++;
     socket.once("close", () => {
       this.#open--;
-      // Told anew only when there was room in earnest.
+      // Logged again only after the count has fallen well below the limit.
       if (this.#open < limit.connectionsMax / 2) this.#isFull = false;
     });
     return true;

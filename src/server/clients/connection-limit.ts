@@ -7,7 +7,7 @@ const CALLER = "embed/connection-limit.ts";
 /** Kept back for the log, the store and connections between members, as in etcd. */
 const FILES_RESERVED = 150;
 
-/** How many clients may be connected, and who hears that one more came. */
+/** How many clients may be connected, and the callback for a connection beyond that. */
 export interface ConnectionLimit {
   readonly connectionsMax: number;
   /** Called once each time that no further connection is taken. */

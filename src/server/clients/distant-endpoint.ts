@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Short HTTP requests between threads: health, versions, metrics and pages for debugging, which
-// only the member's thread can answer.
+// only the main thread can serve.
 
 import { Readable, Writable } from "node:stream";
 import type { Endpoint, Endpoints } from "../http/index.ts";
@@ -23,15 +23,15 @@ export interface HttpAnswer {
   readonly body: Uint8Array;
 }
 
-/** Paths that say how the member is: when it does not, somebody else has to. */
+/** Health and metrics paths, which a client thread serves itself while the main thread is blocked. */
 const TELLS_HEALTH = /^\/(?:health|livez|readyz|metrics)(?:\/|$)/;
-/** How long the member's thread may be silent until they are answered without it. */
+/** How long the main thread may be silent until they are served without it. */
 const PATIENCE_MS = 800;
 
-/** Asks the member's thread. */
+/** Asks the main thread. */
 export class DistantEndpoints implements Endpoints {
   readonly #ask: (question: HttpQuestion) => void;
-  /** How long the member's thread has been silent, in milliseconds. */
+  /** How long the main thread has been silent, in milliseconds. */
   readonly #silentMs: () => number;
   readonly #waiting = new Map<number, (answer: HttpAnswer) => void>();
   #lastId = 0;
@@ -84,7 +84,7 @@ export class DistantEndpoints implements Endpoints {
   }
 }
 
-/** Answers a question of another thread. */
+/** Serves an HTTP request that a client thread has forwarded. */
 export async function answerQuestion(
   endpoints: Endpoints,
   { id, path, method, url, headers }: HttpQuestion,

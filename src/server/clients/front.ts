@@ -65,7 +65,7 @@ export class Front implements Acceptor {
   acceptHttp: Acceptor["accept"] = (socket) => this.#protocols.acceptHttp(socket);
   acceptMetrics: Acceptor["accept"] = (socket) => this.#protocols.acceptMetrics(socket);
 
-  /** Takes no new work and resolves when all is answered. */
+  /** Takes no new work and resolves when all calls have completed. */
   drain(): Promise<void> {
     return this.#protocols.drain();
   }

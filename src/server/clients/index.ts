@@ -4,9 +4,9 @@
  *
  * A port accepts and secures connections (`ClientPorts`), and a `Front` speaks gRPC, JSON and HTTP on
  * them. With `--client-threads` both live in threads of their own. Whole requests then cross over to
- * the member's thread through shared memory (`ring.ts`): there `PassedOn` stands in for the methods,
+ * the main thread through shared memory (`ring.ts`): there `PassedOn` stands in for the methods,
  * here `CallsOfThread` for the clients. The bytes of a record are valid until the ring comes round, so
- * whoever keeps them copies them.
+ * code that keeps them must copy them.
  */
 export { type Acceptor, ClientPorts, type ClientUrls } from "./client-ports.ts";
 export { ClientThreads, clientThreadCount, type Served } from "./client-threads.ts";

@@ -25,13 +25,13 @@ export interface MethodText {
   readonly kind: Method["kind"];
 }
 
-/** Accepted bytes of a stream are told in portions, or when it is the client's turn again. */
+/** Accepted bytes of a stream are reported in batches, or when the handler waits for them. */
 const TOLD_BYTES = 256 * 1024;
-/** Requests of a stream that may be on their way to its handler, each counted with an overhead. */
+/** Requests of a stream that may be in flight to its handler, each counted with an overhead. */
 const WINDOW_BYTES = 256 * 1024;
 const MESSAGE_OVERHEAD_BYTES = 1024;
 
-/** The client thread's end: methods that pass each call on to the member's thread. */
+/** The client thread's end: methods that pass each call on to the main thread. */
 export class PassedOn {
   readonly methods: ReadonlyMap<string, Method>;
   readonly #requests: RingWriter;
@@ -41,7 +41,7 @@ export class PassedOn {
   readonly #free: number[] = [];
   /** Bytes that several messages have in common, by number. */
   readonly #shared: Buffer[] = [];
-  /** Whose headers the member's thread knows, by number. */
+  /** Whose headers the main thread knows, by number. */
   readonly #callers = new Array<Metadata | undefined>(CALLERS_MAX).fill(undefined);
   readonly #numbers = new WeakMap<Metadata, number>();
   #nextCaller = 0;
@@ -59,7 +59,7 @@ export class PassedOn {
     );
   }
 
-  /** Takes what the member's thread answers. */
+  /** Handles the main thread's responses. */
   readonly take: TakeRecord = (kind, id, first, _second, payload) => {
     if (kind === ToClient.shared) {
       if (first === 0) this.#shared.length = 0;
@@ -86,7 +86,7 @@ export class PassedOn {
     return Buffer.concat(parts);
   }
 
-  /** Takes a long answer, whose memory it owns from now on. */
+  /** Takes a long response, whose memory it owns from now on. */
   takePages(id: number, pages: readonly Uint8Array[]): void {
     const call = this.#open[id];
     this.#open[id] = undefined;

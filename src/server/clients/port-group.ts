@@ -91,7 +91,7 @@ export class PortGroup {
     });
   }
 
-  /** Metrics in plain text beside secured clients are usual. */
+  /** Metrics in plain text alongside TLS client ports are usual. */
   #tellUnused({ text }: MemberUrl): void {
     if (this.#purpose === "metrics") return;
     const { certFile, keyFile, clientCertAuth } = this.#tls;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the threads tell each other of calls. A call's number is free again behind the record that
+// The records that threads exchange about calls. A call's number is free again after the record that
 // ends it: `ANSWER`, `END` or `RELEASED`.
 
 /** From a client's thread to the member's. */
@@ -15,17 +15,17 @@ export const ToMember = {
   halfClose: 5,
   /** The client's next message is unreadable. `first`: the code. */
   unreadable: 6,
-  /** Nobody waits for the answer any more. */
+  /** The client no longer waits for the response. */
   cancel: 7,
-  /** `first`: bytes of the answer that the client has accepted. */
+  /** `first`: bytes of the response that the client has accepted. */
   accepted: 8,
   /** The stream has sent a window of requests, and waits for `resume`. */
   windowFull: 9,
 } as const;
 
-/** From the member's thread to a client's. */
+/** From the main thread to a client's. */
 export const ToClient = {
-  /** The only message of an answer, and its end. */
+  /** The only message of a response, and its end. */
   answer: 1,
   message: 2,
   /** `first`: the code. */
@@ -40,10 +40,10 @@ export const ToClient = {
   parts: 8,
 } as const;
 
-/** Numbers of shared bytes: behind the last one they begin anew. */
+/** Numbers of shared bytes: they wrap around after the last one. */
 export const SHARED_MAX = 1024;
 
-/** Callers that the member's thread remembers for each other thread. */
+/** Callers that the main thread remembers for each other thread. */
 export const CALLERS_MAX = 4096;
 const CALLER_BITS = 12;
 

@@ -10,7 +10,7 @@ const READ_AT = 0;
 const WRITTEN_TO = 1;
 /** The reader has to be woken for the next record. */
 const IS_ASLEEP = 2;
-/** The writer waits for room. */
+/** The writer waits for space. */
 const IS_FULL = 3;
 
 /** Of a record: its length, kind and call, and two arguments. */
@@ -64,13 +64,13 @@ class Ring {
   }
 }
 
-/** The end that writes. What finds no room waits in memory of the writer's own. */
+/** The end that writes. What finds no space waits in memory of the writer's own. */
 export class RingWriter extends Ring {
   readonly #wake: () => void;
   readonly #waiting: Waiting[] = [];
   #position = 0;
   #isDue = false;
-  /** Bytes that wait for room. */
+  /** Bytes that wait for space. */
   waitingBytes = 0;
   /** Called with each change of `waitingBytes`. */
   onWaiting: (bytes: number) => void = () => {};
@@ -96,7 +96,7 @@ export class RingWriter extends Ring {
     }
     this.#writePart(kind, call, first, second, start === 0 ? payload : payload.subarray(start));
     if (this.#isDue) return;
-    // All records of this turn wake the reader once.
+    // All records of this iteration wake the reader once.
     this.#isDue = true;
     queueMicrotask(this.#publish);
   }
@@ -108,7 +108,7 @@ export class RingWriter extends Ring {
     this.onWaiting(payload.length);
   }
 
-  /** False without room. */
+  /** False without space. */
   #put(kind: number, call: number, first: number, second: number, payload: Uint8Array): boolean {
     const { words } = this;
     const size = words.length;
@@ -137,7 +137,7 @@ export class RingWriter extends Ring {
     if (Atomics.exchange(this.control, IS_ASLEEP, 0) === 1) this.#wake();
   };
 
-  /** To be called whenever the other thread has woken this one: it may have made room. */
+  /** To be called whenever the other thread has woken this one: it may have made space. */
   retry(): void {
     if (this.#waiting.length === 0) return;
     let done = 0;
@@ -173,7 +173,7 @@ export class RingReader extends Ring {
   #records = 0;
   #position = 0;
 
-  /** @param wake makes the other thread try again what found no room */
+  /** @param wake makes the other thread try again what found no space */
   constructor(shared: SharedArrayBuffer, take: TakeRecord, wake: () => void, pace?: ReadPace) {
     super(shared);
     this.#pace = pace;
@@ -201,7 +201,7 @@ export class RingReader extends Ring {
       if (Atomics.exchange(control, IS_FULL, 0) === 1) this.#wake();
       if (this.#isInterrupted) return;
       Atomics.store(control, IS_ASLEEP, 1);
-      // What came before the reader slept has woken nobody.
+      // What came before the reader slept has triggered no wake-up.
     } while (this.#isNeeded && Atomics.exchange(control, IS_ASLEEP, 0) === 1);
   }
 

@@ -2,7 +2,7 @@
 
 import { HeldBytes } from "../h2/index.ts";
 
-/** A `SharedLoad` on its way to another thread. */
+/** A `SharedLoad` as it is passed to another thread. */
 export interface SharedLoadMemory {
   readonly held: SharedArrayBuffer;
   readonly busy: SharedArrayBuffer;

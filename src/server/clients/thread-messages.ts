@@ -16,12 +16,12 @@ export interface ThreadSetup {
   /** Which levels of the log are written. */
   readonly levels: readonly LogLevel[];
   readonly connectionsMax: number;
-  /** Rings of records to the member's thread, and back. */
+  /** Rings of records to the main thread, and back. */
   readonly requests: SharedArrayBuffer;
   readonly answers: SharedArrayBuffer;
 }
 
-/** Besides these, `WAKE` says that there are records, or room for them. */
+/** Besides these, `WAKE` says that there are records, or space for them. */
 export type ToThread =
   | {
       readonly kind: "serve";
@@ -32,7 +32,7 @@ export type ToThread =
   | { readonly kind: "http"; readonly answer: HttpAnswer }
   | { readonly kind: "waiting"; readonly reason: string }
   | { readonly kind: "limitStreams"; readonly streamsMax: number }
-  /** Sent while the member's thread works: it is silent if none comes. */
+  /** Sent while the main thread works: it is silent if none comes. */
   | { readonly kind: "alive" }
   | { readonly kind: "stop" }
   | { readonly kind: "drain" };

@@ -9,11 +9,11 @@
  *
  * Start: ports, data directory and its lock, store and log, engines, links; then the member joins
  * raft, publishes its name, and only then serves clients.
- * Stop: a leader hands over; new connections are refused, calls in flight end, then loop, store,
+ * Stop: a leader hands over; new connections are rejected, calls in flight complete, then loop, store,
  * log, lock and ports are closed in this order.
  *
  * Invariants: everything that a start takes adds a step to `Cleanup`, which undoes it once; a
- * member that cannot continue cuts its connections at once.
+ * member that cannot continue cuts its connections immediately.
  *
  * Not here: commands and signals (`commands/server`), configuration (`server/config`).
  */

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
  * The gRPC services: they validate requests, pass writes to the replica, read the store, and return
- * answers and errors like etcd 3.7.4.
+ * responses and errors like etcd 3.7.4.
  *
  * Invariants:
  * - Every call passes the `Gate` first, which denies what `needs.ts` does not allow.
- * - Nothing invalid is proposed. A write is answered once it is applied, a linearizable read once
+ * - Nothing invalid is proposed. A write is acknowledged once it is applied, a linearizable read once
  *   the member has proved that its state is current.
  * - A call that has ended is released, and costs no further work.
  *

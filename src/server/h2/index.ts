@@ -10,19 +10,19 @@ export { ErrorCode } from "../../http2/frames.ts";
  * its bytes), `StreamTable` opens a `UnaryStream` or a `MessageStream`, whose `MessageAssembly`
  * splits data into messages and calls the handler. The `Sender` writes the response into the
  * connection's `Output` as far as the client's windows allow and keeps the rest. Everything written
- * in one turn leaves in one socket write.
+ * in one iteration leaves in one socket write.
  *
  * Guarantees:
- * - Handlers run in the turn in which the request's last byte arrived, synchronously. A message is
+ * - Handlers run in the iteration in which the request's last byte arrived, synchronously. A message is
  *   valid only during the call: it may be in the socket's buffer. `respond` and `write` copy their
  *   arguments before they return. Exceptions of handlers are not caught.
  * - A unary handler is called once, when END_STREAM shows that there is exactly one complete
- *   request. grpc-go answers without waiting for that; clients always send it.
+ *   request. grpc-go responds without waiting for that; clients always send it.
  * - After `respond`, `end`, `fail` or a cancellation a call is `ended`; further actions of its
  *   handler are ignored, and it gets no more events.
  * - Stream windows are refilled as messages are consumed, so a paused stream stops its client; the
- *   connection's window is refilled at once, so other streams continue.
- * - Plain HTTP goes to `http` on connections that may use it: a request and an answer as in Node,
+ *   connection's window is refilled immediately, so other streams continue.
+ * - Plain HTTP goes to `http` on connections that may use it: a request and a response as in Node,
  *   within the same windows and limits (`HttpStream`).
  * - Every limit has a name in `H2Limits`, with what happens when it is reached. Status texts, HTTP
  *   codes, the rules for pings and the two-step GOAWAY of a drain are those of grpc-go, which etcd

@@ -2,8 +2,8 @@
 /**
  * The HTTP endpoints of a client listener: health, probes, version, metrics, profiles and traces.
  *
- * Invariants: browsers of other origins and unknown host names are refused where the configuration
- * says so; an endpoint that fails answers with an error, and never ends the member.
+ * Invariants: browsers of other origins and unknown host names are rejected where the configuration
+ * says so; an endpoint that fails responds with an error, and never crashes the member.
  *
  * Not here: the API as JSON (`server/json-gateway`), the port for members (`server/peers`).
  */

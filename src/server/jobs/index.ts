@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What a member does by itself, beside serving requests: it ends leases, compacts, deletes surplus
+ * What a member does in the background: it expires leases, compacts, deletes surplus
  * files, compares its data with that of other members, and keeps versions up to date.
  *
  * Invariants:
- * - A job has its own timer and ends with `stop`. A failure is logged, and the next round repeats
+ * - A job has its own timer, which `stop` cancels. A failure is logged, and the next round repeats
  *   it.
  * - What concerns the cluster is decided by the leader alone, and goes through the log.
  *
- * Not here: the rules behind the decisions (`core/lease`, `core/membership`, `core/backend`), and
+ * Not here: the rules for the decisions (`core/lease`, `core/membership`, `core/backend`), and
  * the work on this member's own disk that follows from entries (`server/replica`).
  */
 export { AutoCompaction } from "./auto-compaction.ts";

@@ -9,7 +9,7 @@
  * Invariants: a metric has one owner and a fixed set of labels; a log line that cannot be written
  * is counted, and never stops the member.
  *
- * Not here: what is counted and logged, which stands beside the work.
+ * Not here: what is counted and logged, which is next to the code that does the work.
  */
 export { EventLoopDelay } from "./event-loop-delay.ts";
 export { JOURNAL_SOCKET } from "./journal.ts";

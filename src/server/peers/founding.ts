@@ -86,7 +86,7 @@ export async function discovered(config: ServerConfig, logger: Logger): Promise<
 }
 
 /**
- * The members of the new cluster that the configuration names. Refuses a member that the others
+ * The members of the new cluster that the configuration names. Rejects a member that the others
  * know already: without its log it would vote a second time.
  */
 export async function foundingMembers(
@@ -151,8 +151,8 @@ export async function joinedCluster(
 }
 
 /**
- * Why this release must not join these members. Asks all at once: a cluster that waits for this member
- * to have a majority cannot answer all.
+ * Why this release must not join these members. Asks all concurrently: a cluster that waits for this member
+ * to have a quorum cannot respond to all.
  */
 export async function joinProblem(
   client: PeerClient,

@@ -24,7 +24,7 @@ export interface PeerIdentity {
   readonly origin?: string | undefined;
 }
 
-/** A refused request, with etcd's status and text. */
+/** A rejected request, with etcd's status and text. */
 export interface PeerRefusal {
   readonly status: number;
   readonly text: string;

@@ -12,7 +12,7 @@ import { PeerRefusedError } from "./unreached-reason.ts";
 
 /** Interval between attempts to open a stream. */
 const REDIAL_MS = 100;
-/** The same after a refusal that only a configuration change can end. */
+/** The same after a rejection that only a configuration change can end. */
 const REDIAL_REFUSED_MS = 1000;
 const REFUSAL_BYTES_MAX = 1024;
 
@@ -30,7 +30,7 @@ export interface IncomingStreamOptions {
   readonly removed: () => void;
 }
 
-/** Opens a stream for a peer's messages, and opens it again whenever it ends. */
+/** Opens a stream for a peer's messages, and opens it again whenever it closes. */
 export class IncomingStream {
   readonly #kind: StreamKind;
   readonly #options: IncomingStreamOptions;
@@ -99,7 +99,7 @@ export class IncomingStream {
     });
   }
 
-  /** Reads the beginning of the answer, for the log. */
+  /** Reads the beginning of the response, for the log. */
   #refused(response: IncomingMessage): void {
     const { statusCode } = response;
     let text = "";
@@ -129,7 +129,7 @@ export class IncomingStream {
   }
 }
 
-/** A proxy or another service may answer anything with status 200. */
+/** A proxy or another service may return anything with status 200. */
 function isStream({ statusCode, headers }: IncomingMessage): boolean {
   return statusCode === 200 && headers[VERSION_HEADER.toLowerCase()] !== undefined;
 }

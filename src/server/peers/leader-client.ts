@@ -14,7 +14,7 @@ import { PROMOTE_PATH, promotionOutcome } from "./promotion.ts";
 export const LEASES_PATH = "/leases";
 export const LEASES_INTERNAL_PATH = "/leases/internal";
 
-/** Interval between attempts, while the leader does not answer. */
+/** Interval between attempts, while the leader does not respond. */
 const RETRY_MS = 50;
 
 export interface LeaderClientOptions {
@@ -32,7 +32,7 @@ interface Refused {
 }
 
 /**
- * Asks whoever leads, at its peer port, what only a leader knows or decides: the time of leases, and
+ * Asks the leader, at its peer port, what only a leader knows or decides: the time of leases, and
  * whether a learner has come far enough. Tries again, also at the next leader, until the time is up.
  */
 export class LeaderClient implements LeaderLeases {
@@ -68,7 +68,7 @@ export class LeaderClient implements LeaderLeases {
     return this.#ask({ path: `${PROMOTE_PATH}${id}`, headers }, promotionOutcome);
   }
 
-  /** `read` returns undefined for what no leader answers; it may throw. */
+  /** `read` returns undefined for a response that is not a leader's; it may throw. */
   async #ask<T>(
     question: Pick<PeerRequest, "path" | "body" | "headers">,
     read: (response: PeerAnswer) => T | undefined,

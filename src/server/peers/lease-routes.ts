@@ -19,7 +19,7 @@ export interface LeaseRouteOptions {
   readonly renewals: LeaseRenewals;
 }
 
-/** What a leader answers about leases, whose time only it measures. */
+/** The leader's responses about leases, whose time only it measures. */
 export function leaseRoutes(options: LeaseRouteOptions): PeerPaths {
   return new Map([
     [LEASES_PATH, leaseRoute(options, renew)],
@@ -33,7 +33,7 @@ type LeaseHandler = (
   response: ServerResponse,
 ) => Promise<void>;
 
-/** What both questions about leases have in common; the handler gets a body within the limit. */
+/** What both requests about leases have in common; the handler gets a body within the limit. */
 function leaseRoute(options: LeaseRouteOptions, handle: LeaseHandler): Http1Endpoint {
   return async (request, response) => {
     if (request.method !== "POST") return respondError(response, 405, "Method Not Allowed");

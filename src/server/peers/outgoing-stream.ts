@@ -15,8 +15,8 @@ const COPIED_BYTES_MAX = 16 * 1024;
 const CHUNK_MORE_BYTES = 12;
 
 /**
- * Sends messages to a peer that has dialled for them, as the body of an endless answer. It writes
- * HTTP chunks directly to the socket: Node's response would send them only after the turn, in which
+ * Sends messages to a peer that has dialled for them, as the body of an endless response. It writes
+ * HTTP chunks directly to the socket: Node's response would send them only after the event-loop iteration, in which
  * the log may be waiting for the disk.
  */
 export class OutgoingStream {
@@ -30,7 +30,7 @@ export class OutgoingStream {
     this.#kind = kind;
   }
 
-  /** Takes over the answer to a peer's request, whose header was sent; an older stream ends. */
+  /** Takes over the response to a peer's request, whose header was sent; an older stream ends. */
   attach(response: ServerResponse): void {
     this.close("closed");
     const { socket } = response;

@@ -42,7 +42,7 @@ export class PeerLinks {
     });
   }
 
-  /** The members have changed, or are told for the first time. */
+  /** The members have changed, or are set for the first time. */
   update(): void {
     const { membership, known = [] } = this.#options;
     const missing = known.filter(({ id }) => !membership.isRemoved(id) && !membership.member(id));

@@ -7,7 +7,7 @@ import type { TransportObserver } from "./transport.ts";
 
 /** Counts the states that go one way, for each peer. */
 export interface SnapshotObserver {
-  /** A state begins to travel; the result says how that ended. */
+  /** A snapshot transfer starts; the returned function records its result. */
   began(peer: bigint): (isDone: boolean) => void;
 }
 

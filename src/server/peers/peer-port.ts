@@ -97,7 +97,7 @@ export class PeerPort {
   }
 }
 
-/** What the leader knows, so that one answer is enough for who asks. */
+/** What the leader knows, so that one response is enough for the caller. */
 function isDowngrading(loop: ReplicaLoop, membership: ClusterMembership): Promise<boolean> {
   return new Promise((resolve, reject) => {
     loop.read({

@@ -10,7 +10,7 @@ import { socketLookup } from "../../platform/name-resolver.ts";
 import type { OutgoingTls } from "../tls/index.ts";
 
 const READ_TIMEOUT_MS = 5000;
-/** Maximum size of a buffered answer; peers' answers are short. */
+/** Maximum size of a buffered response; peers' responses are short. */
 const ANSWER_BYTES_MAX = 100 * 1024 * 1024;
 
 export interface PeerRequest {
@@ -23,7 +23,7 @@ export interface PeerRequest {
   /** Fails after this time without data. */
   readonly timeoutMs: number;
   readonly signal?: AbortSignal;
-  /** For questions that come again and again: a handshake costs more than all of their answers. */
+  /** For frequent requests: a handshake costs more than all of their responses. */
   readonly keepsConnection?: boolean;
 }
 
@@ -99,7 +99,7 @@ export class PeerClient {
     return opened;
   }
 
-  /** Sends a request and reads the answer. Rejects if there is none. */
+  /** Sends a request and reads the response. Rejects if there is none. */
   async ask(options: PeerRequest): Promise<PeerAnswer> {
     const { body } = options;
     const opened = this.open({
@@ -124,7 +124,7 @@ function failedRequest(error: unknown): ClientRequest {
   });
 }
 
-/** A peer may take long to answer, but not to take the connection and to secure it. */
+/** A peer may take long to respond, but not to take the connection and to secure it. */
 function limitConnecting(opened: ClientRequest, isReady: string, limitMs: number): void {
   const timer = setTimeout(() => {
     opened.destroy(new Error(`no connection within ${limitMs} ms`));

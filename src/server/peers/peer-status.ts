@@ -8,9 +8,9 @@ import { unreachedReason } from "./unreached-reason.ts";
 const CALLER = "peers/peer-status.ts";
 /** Members start one after another: only who is away for longer is worth a line. */
 const PATIENCE_MS = 3000;
-/** A reason that has not occurred for this long is told again. */
+/** A reason that has not occurred for this long is logged again. */
 const FORGOTTEN_MS = 60_000;
-/** Reasons that are remembered; what an unknown server answers may differ each time. */
+/** Reasons that are remembered; what an unknown server returns may differ each time. */
 const REASONS_MAX = 8;
 
 export interface PeerStatusOptions {

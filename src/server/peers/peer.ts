@@ -18,7 +18,7 @@ export interface PeerOptions extends PostsOptions, ProberOptions {
 
 /**
  * The connection to one other member: two streams in each direction, so that a heartbeat never
- * waits behind a large append, and single requests while there are no streams.
+ * waits for a large append, and single requests while there are no streams.
  */
 export class Peer {
   readonly status: PeerStatus;
@@ -42,7 +42,7 @@ export class Peer {
     this.#prober = new Prober(options);
   }
 
-  /** Sends the messages of one turn; those that cannot be sent are dropped and reported. */
+  /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */
   send(messages: readonly Message[]): void {
     const { failed, sent } = this.#options;
     this.appends.cork();

@@ -5,7 +5,7 @@ import type { PeerClient } from "./peer-request.ts";
 import type { PeerStatus } from "./peer-status.ts";
 import { PeerRefusedError } from "./unreached-reason.ts";
 
-/** Messages in flight at once, and messages that wait; more are dropped. */
+/** Messages in flight, and messages that wait; more are dropped. */
 const POSTS_MAX = 4;
 const WAITING_MAX = 64;
 

@@ -20,7 +20,7 @@ export interface ProberOptions {
   readonly logger: Logger;
   readonly peerId: bigint;
   readonly urls: () => readonly string[];
-  /** The smoothed round trip, after each answer. */
+  /** The smoothed round trip, after each response. */
   readonly roundTrip: (milliseconds: number) => void;
 }
 

@@ -17,7 +17,7 @@ const CALLER = "peers/promotion.ts";
 /** Covers all paths below it: the ID follows in decimal. */
 export const PROMOTE_PATH = "/members/promote/";
 
-/** How etcd's peer port tells the errors of a promotion. */
+/** How etcd's peer port reports the errors of a promotion. */
 const refusals: readonly { error: RpcError; status: number; text: string }[] = [
   { error: rpcErrors.memberNotFound, status: 404, text: "membership: ID not found" },
   {

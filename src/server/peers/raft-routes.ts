@@ -21,13 +21,13 @@ import {
 import { readWhole } from "./peer-request.ts";
 import type { Transport } from "./transport.ts";
 
-/** Maximum size of all messages that are read at once. */
+/** Maximum size of all messages that are read concurrently. */
 const POSTED_BYTES_MAX = 512 * 1024 * 1024;
-/** Their maximum number; further ones are told to retry. */
+/** Their maximum number; further ones are rejected with a retryable error. */
 const POSTS_MAX = 64;
-/** What a message has beside its largest entry: a peer fills messages up to this size. */
+/** What a message has in addition to its largest entry: a peer fills messages up to this size. */
 const MESSAGE_BYTES_MIN = 8 * 1024 * 1024;
-/** Refused senders that the log names. */
+/** Rejected senders that the log names. */
 const STRANGERS_MAX = 64;
 const CALLER = "peers/raft-routes.ts";
 const STREAM_PATH = /^\/raft\/stream\/([^/]*)\/([^/]*)$/;
@@ -116,7 +116,7 @@ export class RaftRoutes {
     transport.attach(id, kind, response);
   };
 
-  /** The common checks of all raft paths; sends the answer if one fails. */
+  /** The common checks of all raft paths; sends the response if one fails. */
   admits(method: "GET" | "POST", request: IncomingMessage, response: ServerResponse): boolean {
     const { transport } = this.#options;
     if (!allowOnly(method, request, response)) return false;
@@ -149,7 +149,7 @@ export class RaftRoutes {
     return true;
   }
 
-  /** Strangers try again for ever: each is told once. */
+  /** Unknown senders retry indefinitely, so each is logged once. */
   #tellRefusal(
     { headers, socket }: IncomingMessage,
     { id, peerUrls }: Sender,

@@ -6,7 +6,7 @@ import { readWhole } from "./peer-request.ts";
 
 const QUESTION_BYTES_MAX = 64 * 1024;
 
-/** Reads the body of a short question; undefined if it was refused. */
+/** Reads the body of a short request; undefined if it was rejected. */
 export async function readQuestion(
   request: IncomingMessage,
   response: ServerResponse,

@@ -162,7 +162,7 @@ export class PeerRejoining implements Rejoining {
     );
   }
 
-  /** Turns a step into waiting if the old member still runs, or this release cannot join. */
+  /** Converts a step into waiting if the old member still runs, or this release cannot join. */
   async #checked(step: StartupStep): Promise<StartupStep> {
     if (step.kind !== "remove" && step.kind !== "join") return step;
     const { client } = this.#dependencies;

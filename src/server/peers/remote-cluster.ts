@@ -80,7 +80,7 @@ export const SHORT_TIMEOUT_MS = 1000;
 export const LONG_TIMEOUT_MS = 10_000;
 
 /**
- * The first answer of a member's URLs that `read` accepts; undefined if there is none. May throw.
+ * The first response of a member's URLs that `read` accepts; undefined if there is none. May throw.
  */
 async function ask<T>(
   client: PeerClient,

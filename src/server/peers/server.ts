@@ -14,7 +14,7 @@ export type PeerPaths = ReadonlyMap<string, Http1Endpoint>;
 
 /**
  * The server of the peer port, for connections passed in with `emit("connection")`. Like etcd, it
- * closes a connection after 5 s without data in either direction: streams have heartbeats. Answers
+ * closes a connection after 5 s without data in either direction: streams have heartbeats. Responses
  * may take longer, such as after receiving a state, which is imported first.
  */
 export function createPeerServer(paths: PeerPaths, logger: Logger, idleMs = IDLE_MS): Server {

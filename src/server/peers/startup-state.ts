@@ -10,7 +10,7 @@ const QUERY_KEY = "startup";
 const STARTING = "starting";
 
 /**
- * What members tell each other before they run: `starting`, or `empty.<ID>` with the cluster ID that
+ * What members report to each other before they run: `starting`, or `empty.<ID>` with the cluster ID that
  * etcd would compute from their flags. The coordinator appends `.<ID>` for the cluster it would create.
  * Requests carry it too, so the coordinator cannot see a peer as empty without that peer knowing the ID.
  */

@@ -53,7 +53,7 @@ export interface PeerAddress {
   readonly peerUrls: readonly string[];
 }
 
-/** A sender that is in no member list yet: answered by single requests. */
+/** A sender that is in no member list yet: messages to it go as single requests. */
 interface Remote {
   readonly urls: readonly string[];
   readonly posts: Posts;
@@ -68,7 +68,7 @@ export class Transport {
   readonly #remotes = new Map<bigint, Remote>();
   /**
    * Members that were just removed. The message that commits the removal may not be sent yet, and
-   * such a member needs it to answer a client that requested the removal.
+   * such a member needs it to respond to a client that requested the removal.
    */
   readonly #parting = new Map<bigint, Peer>();
   readonly #timer: NodeJS.Timeout;
@@ -107,7 +107,7 @@ export class Transport {
     }
   }
 
-  /** Sends the messages of one turn. */
+  /** Sends the messages of one iteration. */
   send(messages: readonly Message[]): void {
     const [first] = messages;
     if (first === undefined || this.#isStopped) return;
@@ -137,7 +137,7 @@ export class Transport {
     return [...this.#peers.keys()];
   }
 
-  /** A sender that knows the cluster: it can be answered from now on. */
+  /** A sender that knows the cluster: it can be sent messages from now on. */
   heardFrom({ id, peerUrls }: Sender): void {
     if (id === undefined || id === this.own.memberId || this.#isStopped) return;
     if (this.#peers.has(id) || peerUrls.length === 0) return;
@@ -156,7 +156,7 @@ export class Transport {
     return this.#peers.has(id);
   }
 
-  /** A peer has dialled for its messages; the header of the answer was sent. */
+  /** A peer has dialled for its messages; the header of the response was sent. */
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void {
     const peer = this.#peers.get(id);
     invariant(peer !== undefined, `a stream for ${hexId(id)}, which is no peer`);

@@ -13,7 +13,7 @@ export interface UnreachedReason {
   readonly fix: string | undefined;
 }
 
-/** A peer, or whatever answers at its URL, has refused a request. */
+/** A peer, or whatever responds at its URL, has rejected a request. */
 export class PeerRefusedError extends Error {
   override readonly name = "PeerRefusedError";
 
@@ -49,7 +49,7 @@ const FIXES: Readonly<Record<string, string>> = {
   ERR_TLS_CERT_ALTNAME_INVALID: "its certificate has to name the host of its peer URL",
 };
 
-/** Texts in errors and answers, from the most particular to the most general. */
+/** Texts in errors and responses, from the most particular to the most general. */
 const HINTS: readonly (readonly [RegExp, string])[] = [
   [
     /cluster ID mismatch/,

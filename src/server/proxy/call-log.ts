@@ -8,7 +8,7 @@ const CALLER = "proxy/call-log.ts";
 /** Maximum length of a message; the rest is cut off. */
 const CHARACTERS_MAX = 4096;
 
-/** Logs requests and answers; never those about users, which contain passwords. */
+/** Logs requests and responses; never those about users, which contain passwords. */
 export function callLog(logger: Logger): Observe {
   return (call) => (hasSecrets(call.path) ? undefined : new CallLog(call, logger));
 }

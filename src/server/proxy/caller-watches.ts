@@ -22,7 +22,7 @@ const NO_WATCH_ID = -1n;
 export interface CallerWatchesOptions {
   readonly link: ClusterLink;
   readonly caller: Caller;
-  /** The watch has ended. */
+  /** The watch was canceled. */
   readonly onIdle: () => void;
 }
 
@@ -38,11 +38,11 @@ export class CallerWatches {
   /** Watches with the same request, by its text. */
   readonly #alike = new Map<string, Set<Feed>>();
   readonly #feedOf = new Map<Receiver, Feed>();
-  /** Feeds requested from the cluster, which answers in this order. */
+  /** Feeds requested from the cluster, which responds in this order. */
   readonly #asked = new Fifo<Feed>();
   #write: ((message: Uint8Array) => void) | undefined;
   #lastId = 0n;
-  /** Of the last answer. */
+  /** Of the last response. */
   header: ResponseHeader | undefined;
   /** Events passed on to watches that share a feed. */
   sharedEvents = 0;
@@ -173,7 +173,7 @@ export class CallerWatches {
     return full;
   }
 
-  /** An existing watch ends; a new one was never created. */
+  /** An existing watch is canceled; a new one was never created. */
   #refused(feed: Feed, response: WatchResponse): readonly WatchClient[] {
     if (feed.isCreated) feed.deliver({ ...response, created: false });
     else for (const { client } of feed.receivers) client.write(responses.encode(response));

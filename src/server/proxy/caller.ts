@@ -29,7 +29,7 @@ export function callerWith(metadata: Caller["metadata"]): Caller {
   return { key: fields.map(([name, value]) => `${name}=${value}\n`).join(""), metadata };
 }
 
-/** Whether the caller names no user and has no conditions: everybody gets the same answers. */
+/** Whether the caller names no user and has no conditions: all such callers get the same responses. */
 export function isAnybody(metadata: Caller["metadata"] = {}): boolean {
   return Object.keys(metadata).every((name) => name === "client-api-version");
 }

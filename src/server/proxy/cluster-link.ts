@@ -19,7 +19,7 @@ import {
 import { commonNameOf } from "../tls/index.ts";
 
 const CALLER = "proxy/cluster-link.ts";
-/** Calls in progress or waiting for the cluster; further ones are refused. */
+/** Calls in progress or waiting for the cluster; further ones are rejected. */
 const CALLS_MAX = 65_536;
 /** A cluster that accepts no connection for this long counts as unreachable. */
 const CONNECT_MS_MAX = 5000;
@@ -45,7 +45,7 @@ interface Generation {
 
 /**
  * The proxy's connection to the cluster. Calls wait while no member is reachable, which is logged
- * once. New endpoints or certificates get a new client; the old one ends with its last call.
+ * once. New endpoints or certificates get a new client; the old one is closed after its last call.
  */
 export class ClusterLink {
   readonly #options: ClusterLinkOptions;
@@ -221,7 +221,7 @@ const encoded = {
   decode: (message: Uint8Array) => message,
 };
 
-/** The error of a call that gives up at once. */
+/** The error of a call that gives up immediately. */
 async function reasonOf(client: Client): Promise<string> {
   const options = { deadlineMs: Date.now() + REASON_MS_MAX };
   const outcome = client.call(MaintenanceService.status, {}, options);

@@ -46,13 +46,13 @@ export interface GrpcProxyConfig {
   readonly registration: { readonly prefix: string; readonly ttlSeconds: number } | undefined;
   /** Prefix of the keys through which proxies own others; empty if they own none. */
   readonly leasingPrefix: string;
-  /** Whether serializable reads never show an older revision than answers before them. */
+  /** Whether serializable reads never show an older revision than responses before them. */
   readonly isOrdered: boolean;
   readonly keepalive: Partial<KeepaliveOptions>;
   readonly maxConcurrentStreams: number;
-  /** Maximum number of clients; further ones are refused. */
+  /** Maximum number of clients; further ones are rejected. */
   readonly clientsMax: number;
-  /** Whether requests and answers are logged. */
+  /** Whether requests and responses are logged. */
   readonly logsCalls: boolean;
   /** Whether profiles are served at `/debug/pprof/`. */
   readonly hasProfiles: boolean;

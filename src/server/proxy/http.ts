@@ -74,7 +74,7 @@ export function createHttpPaths(dependencies: HttpPathsDependencies): HttpHandle
   };
 }
 
-/** Concurrent requests share one answer. */
+/** Concurrent requests share one response. */
 function healthOf(check: () => Promise<string>, logger: Logger): Endpoint {
   let running: Promise<string> | undefined;
   return async (request, response) => {

@@ -32,7 +32,7 @@ export interface KvDependencies extends ProxyDependencies {
   readonly leasing: Leasing | undefined;
 }
 
-/** The KV service, with a cache for answers of serializable ranges. */
+/** The KV service, with a cache for responses of serializable ranges. */
 export class KvProxy {
   readonly #dependencies: KvDependencies;
 
@@ -89,7 +89,7 @@ export class KvProxy {
     });
   }
 
-  /** @param compared further keys whose cached answers are dropped */
+  /** @param compared further keys whose cached responses are dropped */
   #write<Request, Response>(
     write: KvWrite<Request, Response>,
     compared: (request: Request) => readonly KeyRange[] = () => [],
@@ -127,7 +127,7 @@ export class KvProxy {
     };
   }
 
-  /** @param mayBeOld whether a member may answer without asking the others */
+  /** @param mayBeOld whether a member may respond without asking the others */
   #send(
     path: string,
     message: Uint8Array,
@@ -189,7 +189,7 @@ function decoded<Request>(
   }
 }
 
-/** Caller and request; as in etcd, a linearizable read also answers later serializable ones. */
+/** Caller and request; as in etcd, a linearizable read also serves later serializable ones. */
 function nameOf(call: UnaryCall, request: RangeRequest): string {
   const bytes = KVService.range.request.encode({ ...request, serializable: true });
   return `${callerOf(call).key}\n${binaryString(bytes)}`;

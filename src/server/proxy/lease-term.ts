@@ -27,7 +27,7 @@ export class LeaseTerm {
     return { monotonicMs: this.#clock.monotonicMs(), unixMs: this.#clock.unixMs() };
   }
 
-  /** @param sent when the request was sent that the cluster has answered with this time to live */
+  /** @param sent when the request was sent that the cluster has responded to with this time to live */
   renew(sent: Moment, ttlSeconds: number): void {
     const ms = ttlSeconds * 1000 * SAFE_PART;
     this.#until = { monotonicMs: sent.monotonicMs + ms, unixMs: sent.unixMs + ms };

@@ -5,7 +5,7 @@ import { binaryString } from "../../base/binary-string.ts";
 import type { Namespace } from "./namespace.ts";
 import type { OwnedKeys } from "./owned-keys.ts";
 
-/** Whether the state of a single key answers a read. */
+/** Whether the state of a single key satisfies a read. */
 export function isOfOneKey(request: RangeRequest): boolean {
   const { key, rangeEnd, revision } = request;
   const { sortOrder, sortTarget } = request;
@@ -17,7 +17,7 @@ export function isOfOneKey(request: RangeRequest): boolean {
 }
 
 /**
- * The answer to a read of a whole key, from a range within a transaction. It is kept if the key is
+ * The response to a read of a whole key, from a range within a transaction. It is kept if the key is
  * owned.
  * @param at the position of the range
  */
@@ -36,7 +36,7 @@ export function leasedAnswer(
   return answer;
 }
 
-/** The part of such an answer that a read has asked for. */
+/** The part of such a response that a read has asked for. */
 export function partOf(answer: Uint8Array, { keysOnly, countOnly }: RangeRequest): Uint8Array {
   if (!keysOnly && !countOnly) return answer;
   const { kvs, ...rest } = RangeResponse.decode(answer);

@@ -18,12 +18,12 @@ import { enclosing, type KeyRange } from "./range-cache.ts";
 
 /** How often a write asks other proxies for its keys before it fails. */
 const ATTEMPTS_MAX = 100;
-/** Leasing keys that a write takes back at once; further ones follow. */
+/** Leasing keys that a write revokes in one transaction; further ones follow. */
 const REVOKES_MAX = 500;
 /** How long a write waits for a leasing key that its caller may not watch. */
 const UNSEEN_MS = 500;
 
-/** Writes that wait until no other proxy answers their keys from memory. */
+/** Writes that wait until no other proxy serves their keys from memory. */
 export class LeasedWrites {
   readonly #dependencies: LeasingDependencies;
 
@@ -35,7 +35,7 @@ export class LeasedWrites {
    * @param operation with the namespace's prefix
    * @param written the keys that it may write, without that prefix
    * @param owned what this proxy owns, if the caller may know it
-   * @returns the answer to a transaction with the operation's result first
+   * @returns the response to a transaction with the operation's result first
    * @throws {RpcError} with the status of the cluster
    */
   async write(
@@ -70,7 +70,7 @@ export class LeasedWrites {
     throw new RpcError(GrpcCode.unavailable, text);
   }
 
-  /** Writes if nobody else owns the keys; otherwise the answer has their leasing keys. */
+  /** Writes if no other proxy owns the keys; otherwise the response has their leasing keys. */
   async #attempt(
     operation: Partial<RequestOp>,
     ranges: readonly KeyRange[],

@@ -27,10 +27,10 @@ const CALLER = "proxy/leasing-session.ts";
 /** As in etcd's proxy: others wait this long for the keys of a proxy that has died. */
 const TTL_SECONDS = 60;
 const RETRY_MS = 1000;
-/** How often the session makes sure that everybody may read, and so its answers may be shown. */
+/** How often the session makes sure that anonymous callers may read, and so its responses may be shown. */
 const CHECK_MS = 1000;
 const CALL_MS_MAX = 5000;
-/** How the cluster refuses a read: authentication is on, or its data is corrupt. */
+/** How the cluster rejects a read: authentication is on, or its data is corrupt. */
 const REFUSALS: ReadonlySet<number> = new Set([
   GrpcCode.invalidArgument,
   GrpcCode.permissionDenied,

@@ -21,7 +21,7 @@ import type { KeyRange } from "./range-cache.ts";
 
 /**
  * Linearizable reads from memory, as in etcd's proxy and together with such proxies. For every key
- * that a proxy answers, it has a leasing key in the cluster: the same name behind a prefix. Whoever
+ * that a proxy serves, it has a leasing key in the cluster: the same name under a prefix. A proxy that
  * writes a key through a proxy does so in a transaction that demands that there is no leasing key, or
  * that it is the writer's own. If another proxy has one, the writer sets it to `REVOKE` and waits
  * until its owner has deleted it, or the owner's lease has expired.
@@ -47,7 +47,7 @@ export class Leasing {
     return this.#session.close();
   }
 
-  /** The answer to a read, if it is in memory. */
+  /** The response to a read, if it is in memory. */
   known(request: RangeRequest, metadata: CallOptions["metadata"]): Uint8Array | undefined {
     if (!isAnybody(metadata) || !isOfOneKey(request)) return undefined;
     const answer = this.#session.current?.keys.read(binaryString(request.key));
@@ -70,7 +70,7 @@ export class Leasing {
     return partOf(acquired ?? (await this.#ask(key, keys, options)), request);
   }
 
-  /** Undefined if the cluster refuses: perhaps it only has no room for the leasing key. */
+  /** Undefined if the cluster rejects: perhaps it only has no space for the leasing key. */
   async #acquire(
     key: Uint8Array,
     keys: OwnedKeys,
@@ -110,7 +110,7 @@ export class Leasing {
   }
 
   /**
-   * Writes as soon as no other proxy answers the keys from memory.
+   * Writes as soon as no other proxy serves the keys from memory.
    * @param request with the namespace's prefix
    * @param written the keys that it may write, without that prefix
    * @throws {RpcError} with the status of the cluster

@@ -14,7 +14,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 
 const OPEN_END = Uint8Array.of(0);
 
-/** Adds a prefix to the keys of requests, and removes it from those of answers. */
+/** Adds a prefix to the keys of requests, and removes it from those of responses. */
 export class Namespace {
   readonly #prefix: Uint8Array;
   /** The first key after all keys with the prefix. */

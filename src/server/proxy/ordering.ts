@@ -4,19 +4,19 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { RpcError } from "../../client/index.ts";
 
-/** How often each endpoint may give an answer that is too old before the read fails. */
+/** How often each endpoint may give a response that is too old before the read fails. */
 const ROUNDS_MAX = 5;
 
-/** Reads that never show an older revision than any answer before them. */
+/** Reads that never show an older revision than any response before them. */
 export class Ordering {
-  /** 0 until the first answer: only a linearizable read may give that one. */
+  /** 0 until the first response: only a linearizable read may give that one. */
   #newest = 0;
 
   get isNew(): boolean {
     return this.#newest === 0;
   }
 
-  /** Takes note of an answer of the KV service. */
+  /** Takes note of a response of the KV service. */
   saw(answer: Uint8Array): void {
     this.#newest = Math.max(this.#newest, revisionOf(answer));
   }
@@ -26,7 +26,7 @@ export class Ordering {
   }
 
   /**
-   * Repeats a read, each time with the next endpoint, until its answer is new enough.
+   * Repeats a read, each time with the next endpoint, until its response is new enough.
    * @throws {RpcError} if no endpoint has one
    */
   async read(endpoints: number, ask: () => Promise<Uint8Array>): Promise<Uint8Array> {
@@ -41,7 +41,7 @@ export class Ordering {
   }
 }
 
-/** The answer to a compaction has only what all answers begin with. */
+/** The response to a compaction has only what all responses begin with. */
 function revisionOf(answer: Uint8Array): number {
   return KVService.compact.response.decode(answer).header?.revision ?? 0;
 }

@@ -91,7 +91,7 @@ export class OwnLease {
     return Math.max(seconds, 0);
   }
 
-  /** Removes the lease with its keys; without an answer it expires. */
+  /** Removes the lease with its keys; without a response it expires. */
   async revoke(): Promise<void> {
     const options = { deadlineMs: Date.now() + REVOKE_MS_MAX };
     const revoking = this.#options.link.with((client) =>

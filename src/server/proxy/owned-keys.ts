@@ -4,11 +4,11 @@ import type { LeaseTerm } from "./lease-term.ts";
 
 /** Keys that one proxy owns, */
 const KEYS_MAX = 8192;
-/** and the total size of their answers. Beyond it, others go to the cluster, */
+/** and the total size of their responses. Beyond it, others go to the cluster, */
 const BYTES_MAX = 64 * 1024 * 1024;
-/** until a key was not read for this long, and makes room. */
+/** until a key was not read for this long, and is evicted. */
 const UNREAD_MS = 60_000;
-/** How long a key is not acquired again after somebody else wanted it, or had it. */
+/** How long a key is not acquired again after another proxy wanted it, or had it. */
 const REST_MS = 2000;
 /** Such keys; beyond it the oldest may be acquired early. */
 const RESTING_MAX = 8192;
@@ -42,7 +42,7 @@ export interface OwnedKey {
 }
 
 interface Entry extends OwnedKey {
-  /** The answer is the state at this revision. */
+  /** The response is the state at this revision. */
   revision: number;
   answer: Uint8Array | undefined;
   readAtMs: number;
@@ -54,10 +54,10 @@ interface Entry extends OwnedKey {
 }
 
 /**
- * The keys that this proxy may answer from memory: while their leasing keys exist, no other proxy
+ * The keys that this proxy may serve from memory: while their leasing keys exist, no other proxy
  * writes them.
  *
- * Answers of the cluster may be late, so they never bring back what the watch on the leasing keys has
+ * Responses of the cluster may be late, so they never bring back what the watch on the leasing keys has
  * already seen go. An entry therefore stays until the watch reports that its leasing key is gone.
  */
 export class OwnedKeys {
@@ -78,7 +78,7 @@ export class OwnedKeys {
     return this.#entries.size;
   }
 
-  /** The answer to a read of the key, if it is certain to be the current one. */
+  /** The response to a read of the key, if it is certain to be the current one. */
   read(key: string): Uint8Array | undefined {
     const entry = this.#entries.get(key);
     if (entry?.answer === undefined || entry.writes > 0) return undefined;
@@ -97,7 +97,7 @@ export class OwnedKeys {
     return false;
   }
 
-  /** The cluster has answered that this proxy's leasing key exists. */
+  /** The cluster has confirmed that this proxy's leasing key exists. */
   acquired(key: string, createRevision: number): void {
     if (createRevision > this.#revision) this.#add(key, createRevision);
   }
@@ -124,7 +124,7 @@ export class OwnedKeys {
     this.#makeRoom();
   }
 
-  /** Somebody has written the key, perhaps this proxy. */
+  /** The key was written, perhaps through this proxy. */
   changed(key: string, revision: number): void {
     const entry = this.#entries.get(key);
     if (entry !== undefined && revision > entry.revision) this.learn(key, revision, undefined);
@@ -163,7 +163,7 @@ export class OwnedKeys {
       if (entry !== undefined && entry.createRevision < revision) this.#remove(entry);
       return;
     }
-    // The answer to the acquisition may be late, or lost.
+    // The response to the acquisition may be late, or lost.
     const owned = this.#add(key, change.createRevision);
     if (!change.isRevoked) return;
     this.rest(key);
@@ -172,7 +172,7 @@ export class OwnedKeys {
 
   /** Forgets everything; the leasing keys go with their lease. */
   close(): void {
-    // Answers on their way add nothing any more.
+    // Responses in flight add nothing any more.
     this.#revision = Number.POSITIVE_INFINITY;
     for (const entry of this.#entries.values()) this.#remove(entry);
   }
@@ -200,7 +200,7 @@ export class OwnedKeys {
     entry.answer = answer;
   }
 
-  /** Gives up the key that was not read for longest, if nobody seems to need it. */
+  /** Gives up the key that was not read for longest, if it is idle. */
   #makeRoom(): void {
     for (const entry of this.#entries.values()) {
       if (entry.isLeaving) continue;

@@ -23,7 +23,7 @@ export interface ProxyDependencies {
 /** Unanswered keep-alives of a stream; beyond it the client has to wait. */
 const UNANSWERED_MAX = 1000;
 
-/** Answers a call with the result of the work, or with the status that it throws. */
+/** Responds to a call with the result of the work, or with the status that it throws. */
 export function answer(
   call: UnaryCall,
   clock: Clock,
@@ -37,13 +37,13 @@ export function answer(
   );
 }
 
-/** Ends a call like the cluster has ended it. */
+/** Closes a call with the cluster's status. */
 export function fail(call: UnaryCall | StreamCall, error: unknown): void {
   if (error instanceof RpcError) call.fail(error.code || GrpcCode.unknown, error.details);
   else call.fail(GrpcCode.internal, `etcdx: ${errorText(error)}`);
 }
 
-/** A method with one request and one answer from the cluster. */
+/** A method with one request and one response from the cluster. */
 export function passOn({ link, clock }: ProxyDependencies, path: string): Method {
   return {
     kind: "unary",
@@ -80,7 +80,7 @@ class Relay {
   }
 }
 
-/** A method with one request, answered by a stream from the cluster. */
+/** A method with one request, and a stream of responses from the cluster. */
 export function passOnStream({ link, clock }: ProxyDependencies, path: string): Method {
   const handler: StreamHandler = (call) => {
     const stop = new AbortController();
@@ -109,7 +109,7 @@ export function passOnStream({ link, clock }: ProxyDependencies, path: string): 
   return { kind: "stream", handler };
 }
 
-/** A method with one answer per request, on a stream that the client ends. */
+/** A method with one response per request, on a stream that the client ends. */
 export function passOnDialog({ link, clock }: ProxyDependencies, path: string): Method {
   const handler: StreamHandler = (call) => {
     const stop = new AbortController();
@@ -118,7 +118,7 @@ export function passOnDialog({ link, clock }: ProxyDependencies, path: string): 
     const early: Uint8Array[] = [];
     let write = (message: Uint8Array): void => void early.push(message);
     let unanswered = 0;
-    /** Ends the call after the last answer: the client has sent its last valid message. */
+    /** Ends the call after the last response: the client has sent its last valid message. */
     let end: (() => void) | undefined;
     const endIfDone = (): void => {
       if (end === undefined || unanswered > 0) return;

@@ -11,7 +11,7 @@ import { RenewedIdentity, TlsPort } from "../tls/index.ts";
 
 export interface PortsOptions {
   readonly tls: TlsConfig | undefined;
-  /** For both ports together; further clients are refused. */
+  /** For both ports together; further clients are rejected. */
   readonly clientsMax: number;
   readonly logger: Logger;
 }

@@ -2,13 +2,13 @@
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 
-/** Cached answers, as in etcd; the least recently used one is dropped first. */
+/** Cached responses, as in etcd; the least recently used one is dropped first. */
 const ANSWERS_MAX = 2048;
-/** Their total size, and the maximum size of one answer. */
+/** Their total size, and the maximum size of one response. */
 const BYTES_MAX = 64 * 1024 * 1024;
 const ANSWER_BYTES_MAX = 1024 * 1024;
 /**
- * Maximum age of an answer: writes and revocations that do not pass this proxy are invisible to it.
+ * Maximum age of a response: writes and revocations that do not pass this proxy are invisible to it.
  */
 const AGE_MS_MAX = 10_000;
 /** Recent writes that are compared with returning reads; older ones count as overlapping. */
@@ -33,8 +33,8 @@ interface Answer extends Span {
 }
 
 /**
- * Cached answers of ranges, by a text that identifies caller and request. A write drops all
- * overlapping answers, including those of reads still in progress.
+ * Cached responses of ranges, by a text that identifies caller and request. A write drops all
+ * overlapping responses, including those of reads still in progress.
  */
 export class RangeCache {
   readonly #answers = new Map<string, Answer>();
@@ -61,12 +61,12 @@ export class RangeCache {
     return answer.bytes;
   }
 
-  /** Take this before sending a read, and pass it on with the answer. */
+  /** Take this before sending a read, and pass it on with the response. */
   get moment(): number {
     return this.#dropped;
   }
 
-  /** Caches an answer, unless a write may have changed it since the read began. */
+  /** Caches a response, unless a write may have changed it since the read began. */
   keep(name: string, range: KeyRange, revision: number, bytes: Uint8Array, moment: number): void {
     const span = spanOf(range);
     if (bytes.length > ANSWER_BYTES_MAX) return;
@@ -85,7 +85,7 @@ export class RangeCache {
   }
 
   /**
-   * Drops answers that a write overlaps: call it before the write is sent, and again when it is
+   * Drops responses that a write overlaps: call it before the write is sent, and again when it is
    * done.
    */
   drop(ranges: readonly KeyRange[]): void {
@@ -99,7 +99,7 @@ export class RangeCache {
     }
   }
 
-  /** Drops everything, including the answers of reads in progress. */
+  /** Drops everything, including the responses of reads in progress. */
   clear(): void {
     this.#dropped += DROPS_MAX + 1;
     this.#answers.clear();

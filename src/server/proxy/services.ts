@@ -72,7 +72,7 @@ const changesOfRights = Object.values(AuthService)
   .map(({ path }) => path)
   .filter((path) => !readers.has(path));
 
-/** etcd's proxy does not forward promotions, and refuses them with this text. */
+/** etcd's proxy does not forward promotions, and rejects them with this text. */
 const promotesNobody: Method = {
   kind: "unary",
   handler: (call) => call.fail(GrpcCode.unknown, "not implemented"),

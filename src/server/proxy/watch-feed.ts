@@ -15,9 +15,9 @@ export interface WatchClient {
   write(message: Uint8Array): boolean;
   /** Waits until it has, with a time limit. */
   untilRoom(): Promise<void>;
-  /** The cluster has ended or refused this watch. */
+  /** The cluster has canceled or rejected this watch. */
   ended(receiver: Receiver): void;
-  /** Ends the stream like the cluster has ended it. */
+  /** Closes the stream with the cluster's status. */
   fail(error: unknown): void;
 }
 
@@ -42,9 +42,9 @@ export class Feed {
    */
   next: number;
   isCreated = false;
-  /** The cluster has not answered yet. */
+  /** The cluster has not responded yet. */
   isAsked = false;
-  /** The last answer was a fragment, and more of the same events will follow. */
+  /** The last response was a fragment, and more of the same events will follow. */
   isSplit = false;
 
   constructor(id: bigint, request: WatchCreateRequest, receiver: Receiver) {
@@ -59,13 +59,13 @@ export class Feed {
     return this !== other && this.isCreated && !this.isSplit && this.next <= other.next;
   }
 
-  /** Updates the feed's position after an answer. */
+  /** Updates the feed's position after a response. */
   advance(response: WatchResponse): void {
     this.next = nextRevision(response, this.next);
     this.isSplit = response.fragment;
   }
 
-  /** Sends an answer to all watches that need it; returns those that have to catch up. */
+  /** Sends a response to all watches that need it; returns those that have to catch up. */
   deliver(response: WatchResponse): WatchClient[] {
     const full: WatchClient[] = [];
     /** Most clients use the same watch ID, and so get the same bytes. */
@@ -85,7 +85,7 @@ export class Feed {
   }
 }
 
-/** The part of an answer that a watch did not get from another feed. */
+/** The part of a response that a watch did not get from another feed. */
 function unseen(response: WatchResponse, receiver: Receiver): WatchResponse | undefined {
   const { events, header, canceled } = response;
   if (canceled) return response;

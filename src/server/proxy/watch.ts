@@ -47,7 +47,7 @@ export class WatchProxy {
     return new Map([[path, { kind: "stream", handler }]]);
   }
 
-  /** A watch of the proxy's own; returns a function that ends it. */
+  /** A watch of the proxy's own; returns a function that cancels it. */
   follow(
     client: WatchClient,
     request: WatchCreateRequest,
@@ -128,7 +128,7 @@ class ClientWatches implements StreamListener, WatchClient {
       this.#close();
       return this.#call.fail(refusal.code, refusal.message);
     }
-    // Like etcd's proxy, does not answer progress requests: other watches may be further behind.
+    // Like etcd's proxy, ignores progress requests: other watches may be further behind.
     if (request.createRequest !== undefined) this.#create(request.createRequest);
     else if (request.cancelRequest !== undefined) this.#cancel(request.cancelRequest.watchId);
   }

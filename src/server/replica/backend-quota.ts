@@ -8,7 +8,7 @@ export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
 
 /**
  * An empty store of ours needs this much more than one of etcd, having more tables. It does not
- * count: with a quota of a few pages, as tests have it, nothing would fit beside it.
+ * count: with a quota of a few pages, as tests have it, nothing would fit in addition.
  */
 export const TABLES_BYTES = 24 * 1024;
 

@@ -6,14 +6,14 @@ import { type Message, MessageType } from "../../core/raft/index.ts";
 
 /** How long news may wait for a message to join. */
 const WAIT_MS = 1;
-/** For this long after a forwarded proposal, its member is told of commits at once. */
+/** For this long after a forwarded proposal, its member is notified of commits immediately. */
 const EAGER_MS = 1000;
 
 /**
- * Holds back what only tells a follower of a commit: the next append says it as well, and a lone
- * client's next write comes soon. That halves the messages of such a write, and its answer does not
- * wait until they are written. A follower whose clients write learns of commits at once, since their
- * answers depend on it.
+ * Holds back messages that only carry a commit index: the next append says it as well, and a lone
+ * client's next write comes soon. That halves the messages of such a write, and its response does not
+ * wait until they are written. A follower whose clients write learns of commits immediately, since their
+ * responses depend on it.
  */
 export class CommitNews {
   readonly #clock: Clock;
@@ -77,7 +77,7 @@ function isNews({ type, entries }: Message): boolean {
   return type === MessageType.MsgApp && entries.length === 0;
 }
 
-/** Whether a later message tells all that the news does. */
+/** Whether a later message supersedes the held one. */
 function includes({ type, term, commit }: Message, news: Message): boolean {
   const tellsCommit = type === MessageType.MsgApp || type === MessageType.MsgHeartbeat;
   return tellsCommit && term === news.term && commit >= news.commit;

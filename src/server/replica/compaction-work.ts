@@ -14,7 +14,7 @@ const SLICE_MS = 1.5;
 const SLICE_OPERATIONS = 20 * STEP_OPERATIONS;
 /**
  * Pause between slices while there are requests, which leaves a compaction a fifth of the loop. The
- * duration of a turn does not show whether there are any: writes mostly wait for the disk.
+ * duration of an iteration does not show whether there are any: writes mostly wait for the disk.
  */
 const PAUSE_MS = 5;
 /** After this time without a request, slices follow each other without a pause. */
@@ -44,7 +44,7 @@ export interface CompactionDependencies {
 }
 
 /**
- * Removes compacted revisions from the store in short slices between the turns of the event loop,
+ * Removes compacted revisions from the store in short slices between event-loop iterations,
  * with pauses while there are requests, so that these get most of the time.
  */
 export class CompactionWork {
@@ -124,7 +124,7 @@ export class CompactionWork {
     if (this.#waiters.length > 0) this.wake();
   }
 
-  /** Lets the next turn run, or several while there are requests. */
+  /** Lets the next iteration run, or several while there are requests. */
   async #yield(): Promise<void> {
     const { clock, timers, requests, pace } = this.#dependencies;
     if (pace.compactionPauseMs > 0) return this.#pause(pace.compactionPauseMs);

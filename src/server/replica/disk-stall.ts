@@ -8,7 +8,7 @@ const CALLER = "replica/disk-stall.ts";
 /** A write that takes longer is worth a word; etcd warns of such syncs afterwards. */
 const STALL_MS = 1000;
 
-/** Tells of a disk that does not finish a write to the log, while it stands still and afterwards. */
+/** Reports a stalled WAL write, while it lasts and afterwards. */
 export class DiskStall {
   readonly #waitsForMs: () => number;
   readonly #clock: Clock;
@@ -21,12 +21,12 @@ export class DiskStall {
     this.#logger = logger;
   }
 
-  /** For how long a write has been under way, in milliseconds; 0 without one. */
+  /** For how long a write has been in progress, in milliseconds; 0 without one. */
   get waitsForMs(): number {
     return this.#waitsForMs();
   }
 
-  /** What is wrong and since when; undefined while the disk answers. */
+  /** What is wrong and since when; undefined while the disk responds. */
   get cause(): string | undefined {
     const waitsMs = this.#waitsForMs();
     if (waitsMs < STALL_MS) return undefined;

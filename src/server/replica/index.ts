@@ -1,19 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The loop around a replica, and its I/O. `ReplicaLoop` collects what arrives in a turn, lets
+ * The loop around a replica, and its I/O. `ReplicaLoop` collects what arrives in an iteration, lets
  * `core/replica` work, and carries out its effects in order. `Member` adds log, store, compactions
  * and snapshots. Services see both as a `ReplicaHandle`.
  *
  * Invariants:
- * - Effects are carried out in their order; an answer is sent only after the append before it is
+ * - Effects are carried out in their order; a response is sent only after the append before it is
  *   durable.
  * - The store is committed in larger steps than the log, which is released only up to what the
  *   store holds safely.
- * - Long work (compactions, long reads, hashes) takes its turns in slices, so that heartbeats go
+ * - Long work (compactions, long reads, hashes) runs in slices, so that heartbeats go
  *   out.
- * - An error of the disk ends the member.
+ * - A disk error is fatal to the member.
  *
- * Not here: decisions (`core/replica`), answers and their errors (`server/grpc`), connections
+ * Not here: decisions (`core/replica`), responses and their errors (`server/grpc`), connections
  * between members (`server/peers`), jobs with timers (`server/jobs`).
  */
 export { BackendQuota, QUOTA_BYTES_DEFAULT } from "./backend-quota.ts";

@@ -8,14 +8,14 @@ import type { Committed, Wal } from "../../core/wal/index.ts";
 
 /**
  * For batches of at most this many entries the member waits on the spot, since coming back to them in
- * a later turn costs more; but not while reads are being served.
+ * a later iteration costs more; but not while reads are being served.
  */
 const WAITED_ENTRIES_MAX = 2;
 /** After reads with pauses up to this length, more are expected. */
 const READ_PAUSE_MS_MAX = 1_000;
 /** With a slower disk, the member never waits on the spot. */
 const WAITED_SYNC_MS_MAX = 1.5;
-/** A disk may stall for any time: then the member goes on. */
+/** A disk may stall for any time: then the member continues. */
 const PATIENCE_MS = 3;
 /** A new commit index waits this long for a batch that it can join. */
 const COMMIT_INDEX_MS = 50;
@@ -27,7 +27,7 @@ export interface LogWriterObserver {
 }
 
 /**
- * Runs append effects: everything collected is written at once and made durable with one fdatasync, in
+ * Runs append effects: everything collected is written in one call and made durable with one fdatasync, in
  * the log's own thread, and completions are reported in the order of the appends. Meanwhile appends
  * are only collected: writing to a file that is being synced waits for the disk.
  */
@@ -57,7 +57,7 @@ export class LogWriter {
 
   /**
    * `reads` increases with every served read. `done` is called for each durable append; `wake` for
-   * completions outside a turn; `failed` after a failed write or sync, after which nothing is
+   * completions outside an iteration; `failed` after a failed write or sync, after which nothing is
    * reported as done.
    */
   constructor(options: {
@@ -87,7 +87,7 @@ export class LogWriter {
     if (!this.#dead) this.#writeCommitIndex();
   }
 
-  /** For how long the disk has not answered, in milliseconds; 0 while it is idle. */
+  /** For how long the disk has not responded, in milliseconds; 0 while it is idle. */
   get waitsForMs(): number {
     const sinceMs = this.#busySinceMs;
     return sinceMs === undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
@@ -99,7 +99,7 @@ export class LogWriter {
 
   /**
    * Writes and syncs the collected appends. True if completions were reported during the call, so
-   * that there is more to do in this turn.
+   * that there is more to do in this iteration.
    */
   flush(): boolean {
     if (this.#dead || this.#syncing) return false;
@@ -240,7 +240,7 @@ export class LogWriter {
   }
 
   /**
-   * Writes something else than an append and makes it durable, in its turn between batches. Rejects
+   * Writes something else than an append and makes it durable, in order, between batches. Rejects
    * when the log has failed.
    */
   async record(write: () => void): Promise<void> {

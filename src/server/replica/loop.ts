@@ -54,7 +54,7 @@ import { type Role, TurnTimes } from "./turn-times.ts";
 
 const CALLER = "replica/loop.ts";
 /**
- * Applying and answering many requests together blocks the loop for about this number times 20 µs.
+ * Applying and responding to many requests together blocks the loop for about this number times 20 µs.
  * With more in progress clients have to wait: the other members expect a heartbeat every 100 ms.
  * Transactions and large requests count as several, see `costOf`.
  */
@@ -89,19 +89,19 @@ export interface LoopCallbacks {
   send(messages: readonly Message[]): void;
   /** Sends the state with this message, and reports the outcome with `snapshotSent`. */
   sendSnapshot(message: Message): void;
-  /** Whether a request without an answer may have been lost on a broken connection. */
+  /** Whether a request without a response may have been lost on a broken connection. */
   hasLostConnection(): boolean;
   /** Members were added, removed or moved. */
   members(change: MemberChange | undefined): void;
   events(events: readonly StoredEvent[]): void;
   /** See `EarlyEventsEffect`. */
   earlyEvents(events: readonly StoredEvent[]): void;
-  /** A turn has ended. */
+  /** An iteration has finished. */
   turned(): void;
   whenCompacted(done: () => void): void;
-  /** A request was applied that the store has no room for. */
+  /** A request was applied that the store has no space for. */
   overQuota(): void;
-  /** The member must not go on. */
+  /** The member must stop. */
   lostEntries(lost: LostEntriesEffect): void;
 }
 
@@ -112,7 +112,7 @@ interface Condition {
 }
 
 /**
- * Passes inputs to the replica and runs its effects. All inputs of one turn of the event loop form
+ * Passes inputs to the replica and runs its effects. All inputs of one event-loop iteration form
  * one batch: one append, one sync, one apply.
  */
 export class ReplicaLoop implements ReplicaHandle {
@@ -189,7 +189,7 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   /**
-   * Resolves with true after the turn in which the condition holds, with false after the timeout.
+   * Resolves with true after the event-loop iteration in which the condition holds, with false after the timeout.
    */
   until(holds: () => boolean, timeoutMs: number): Promise<boolean> {
     if (holds()) return Promise.resolve(true);
@@ -239,7 +239,7 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   /**
-   * Whether enough requests wait for raft to fill a turn when their answers come. Without a leader
+   * Whether enough requests wait for raft to fill an iteration when their responses come. Without a leader
    * that time is unknown, and further requests should rather fail in time.
    */
   get isBusy(): boolean {
@@ -333,14 +333,14 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#callbacks?.whenCompacted(done);
   }
 
-  /** Schedules a turn after the current input from sockets. */
+  /** Schedules an iteration after the current input from sockets. */
   wake(): void {
     if (this.#scheduled || this.#stopped) return;
     this.#scheduled = true;
     this.#timers.soon(this.#turn);
   }
 
-  /** Answers all waiting requests with "server stopped" and stops. */
+  /** Fails all waiting requests with "server stopped" and stops. */
   stop(): void {
     if (this.#stopped) return;
     this.#stopped = true;
@@ -360,7 +360,7 @@ export class ReplicaLoop implements ReplicaHandle {
       failpoint("raftBeforeLeaderSend", () => effects.length > 0 && this.role !== "follower");
       for (const effect of effects) this.#run(effect);
     } while (!this.#stopped && callbacks.log.flush());
-    // The log may have failed in this turn: then nothing more is started.
+    // The log may have failed in this iteration: then nothing more is started.
     if (this.#stopped) return;
     this.#tellLeader();
     for (const condition of this.#conditions) if (condition.holds()) condition.end(true);
@@ -402,7 +402,7 @@ export class ReplicaLoop implements ReplicaHandle {
     const now = this.#clock.monotonicMs();
     this.#checkHeartbeat(now - this.#nextTickMs);
     // A late timer stands for the ticks it missed, but after a suspended process these do not count
-    // against the leader all at once.
+    // against the leader in one step.
     if (now - this.#nextTickMs > this.#options.tickMs * 5) this.#nextTickMs = now;
     while (this.#nextTickMs <= now) {
       this.#nextTickMs += this.#options.tickMs;

@@ -328,7 +328,7 @@ export class Member {
     }
   }
 
-  /** Stops; everything answered is already on disk. Log and store may be closed then. */
+  /** Stops; everything acknowledged is already on disk. Log and store may be closed then. */
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.loop.stop();

@@ -45,7 +45,7 @@ export class NoSpaceAlarm {
 
   /**
    * Raises the alarm unless it is active. Calls back when it is active, or when the proposal has
-   * failed: then the next write without room retries.
+   * failed: then the next write without space retries.
    */
   raise(done: () => void = () => {}): void {
     const { replica, logger } = this.#dependencies;

@@ -21,8 +21,8 @@ export function proposeOwn(
 /**
  * Publishes this member's name and client URLs, with retries until that is applied; false if the
  * member stops first. `failed` is called for each failure. The entry may arrive as part of a
- * leader's state, and its proposal then gets no answer: `restored` resolves after such a state.
- * `pause` comes before each retry: while a leader's state is being taken, proposals are refused at
+ * leader's state, and its proposal then gets no response: `restored` resolves after such a state.
+ * `pause` comes before each retry: while a leader's state is being taken, proposals are rejected at
  * once, and retries without a pause would keep the process from taking it.
  */
 export async function publishAttributes(

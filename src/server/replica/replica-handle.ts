@@ -31,7 +31,7 @@ export interface WaitingProposal extends Proposal {
   readonly proposedMs: number;
 }
 
-/** Raft's view of this member, for answers and probes. */
+/** Raft's view of this member, for responses and probes. */
 export interface ReplicaStatus {
   readonly term: number;
   /** 0 while there is no known leader. */
@@ -50,7 +50,7 @@ export interface PreparedRequest {
   readonly caller?: Caller;
 }
 
-/** The member's interface for the services. All calls and callbacks happen in the loop's turns. */
+/** The member's interface for the services. All calls and callbacks happen in the loop's iterations. */
 export interface ReplicaHandle {
   readonly clusterId: bigint;
   readonly memberId: bigint;
@@ -63,7 +63,7 @@ export interface ReplicaHandle {
   prepare(kind: RequestKind, message: Uint8Array, caller?: Caller): PreparedRequest;
   /** The member itself as a caller, with all permissions. */
   ownCaller(): Caller;
-  /** Proposes a prepared and validated request. Refusals come through the waiter. */
+  /** Proposes a prepared and validated request. Rejections come through the waiter. */
   propose(prepared: PreparedRequest, waiter: ProposalWaiter): void;
   /** The same for a leader's decision: it counts only if this member still leads. */
   proposeAsLeader(prepared: PreparedRequest, waiter: ProposalWaiter): void;

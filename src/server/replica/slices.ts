@@ -4,17 +4,17 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import { FairQueue } from "../../base/fair-queue.ts";
 
 /**
- * Maximum time for all long work in one turn of the event loop, in milliseconds. A write needs two or
- * three turns, and waits that long in each of them.
+ * Maximum time for all long work in one event-loop iteration, in milliseconds. A write needs two or
+ * three iterations, and waits that long in each of them.
  */
 const TURN_MS = 1;
-/** Number of long jobs that may start in one turn; further ones wait. */
+/** Number of long jobs that may start in one iteration; further ones wait. */
 const BEGINNINGS_MAX = 4;
-/** Time for the first slices of jobs in one turn, in milliseconds; further jobs wait. */
+/** Time for the first slices of jobs in one iteration, in milliseconds; further jobs wait. */
 const BEGINNINGS_MS = 10;
 /** Number of long jobs in progress; no more start meanwhile, except a client's first. */
 const UNDER_WAY_MAX = 1000;
-/** Number of jobs that wait to start; further ones are refused, except a client's first. */
+/** Number of jobs that wait to start; further ones are rejected, except a client's first. */
 export const WAITING_MAX = 10_000;
 
 /** One job: does a little and returns whether it is done. A slice takes 1 ms at most. */
@@ -26,10 +26,10 @@ interface Job {
 }
 
 /**
- * Runs long jobs in slices between the turns, so that neither the loop nor shorter jobs wait for the
- * longest one. Clients take turns, and so do the jobs of each client. Jobs of a single slice run at
- * once while the turn has time: answers that leave together cost half as much as those that leave in
- * several turns. Only a few longer jobs start per turn.
+ * Runs long jobs in slices between the iterations, so that neither the loop nor shorter jobs wait for the
+ * longest one. Clients are served round-robin, as are the jobs of each. Jobs of a single slice run
+ * immediately while the iteration has time: responses that leave together cost half as much as those that leave in
+ * several iterations. Only a few longer jobs start per iteration.
  */
 export class Slices {
   readonly #clock: Clock;
@@ -37,7 +37,7 @@ export class Slices {
   readonly #underWay = new FairQueue<Job>();
   readonly #waiting = new FairQueue<Job>();
   #scheduled = false;
-  /** The number of longer jobs started in this turn. */
+  /** The number of longer jobs started in this iteration. */
   #begun = 0;
   #beginningsMs = 0;
 
@@ -47,7 +47,7 @@ export class Slices {
   }
 
   /**
-   * Runs the first slice at once, or in a later turn if enough jobs have started in this one. False
+   * Runs the first slice immediately, or in a later iteration if enough jobs have started in this one. False
    * if too many jobs wait already. `client` is the connection that the job is for.
    */
   run(step: Step, client = ""): boolean {

@@ -68,7 +68,7 @@ export class SnapshotWork {
     this.#policy = new SnapshotPolicy({ ...options, intervalMinMs: SNAPSHOT_INTERVAL_MIN_MS });
   }
 
-  /** Called between turns: starts a snapshot if one is due. */
+  /** Called between iterations: starts a snapshot if one is due. */
   check(appliedIndex: number): void {
     const nowMs = this.#dependencies.clock.monotonicMs();
     const isLogLong = this.#dependencies.wal.heldBytes > this.#logBytesMax;
@@ -108,7 +108,7 @@ export class SnapshotWork {
 
   async #take(): Promise<void> {
     const { backend, storage, wal, logger } = this.#dependencies;
-    // Collected at once: entries are still being applied, and may change the members.
+    // Collected now: entries are still being applied, and may change the members.
     const { consistentIndex: index, term } = backend.boundary;
     const confState = this.#dependencies.confState();
     const data = this.#dependencies.membership();

@@ -49,7 +49,7 @@ export class StoreWriter {
     this.#afterCommit = options.afterCommit;
   }
 
-  /** Call this after each turn: starts a commit if enough has gathered, else sets the timer. */
+  /** Call this after each iteration: starts a commit if enough has gathered, else sets the timer. */
   check(): void {
     const { wantsCommit, pendingOperations } = this.#backend;
     if (wantsCommit || pendingOperations >= this.#operationsMax) this.#start();

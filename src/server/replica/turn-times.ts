@@ -3,7 +3,7 @@
 /** The role of a member. */
 export type Role = "alone" | "leader" | "follower";
 
-/** Times of a turn, future or past; NaN for events that have not happened. */
+/** Times of an iteration, future or past; NaN for events that have not happened. */
 export interface Turn {
   beganMs: number;
   /** Its log entries are on this member's disk. */
@@ -11,15 +11,15 @@ export interface Turn {
 }
 
 /**
- * Times of the loop's events that requests wait for. They are recorded once per turn, for all of
- * its requests: each request refers to its turn, which is read only if the answer was slow.
+ * Times of the loop's events that requests wait for. They are recorded once per event-loop iteration, for all of
+ * its requests: each request refers to its iteration, which is read only if the response was slow.
  */
 export class TurnTimes {
-  /** The turn that will handle newly arrived requests. */
+  /** The iteration that will handle newly arrived requests. */
   upcoming: Turn = newTurn();
-  /** The start of the current turn. */
+  /** The start of the current iteration. */
   beganMs = 0;
-  /** When it started to answer, after applying entries. */
+  /** When it started to respond, after applying entries. */
   answersMs = 0;
   /** Since when the current leader is known. */
   leaderSinceMs = 0;
@@ -33,7 +33,7 @@ export class TurnTimes {
     this.upcoming = newTurn();
   }
 
-  /** An append of this turn was passed to the log. */
+  /** An append of this iteration was passed to the log. */
   appending(): void {
     this.#appending.push(this.#current);
   }

@@ -2,7 +2,7 @@
 
 import type { StoredEvent, WatchHub } from "../../core/mvcc/watch/index.ts";
 
-/** Calls back in a later turn of the event loop, after pending input was handled. */
+/** Calls back in a later event-loop iteration, after pending input was handled. */
 export type Defer = (run: () => void) => void;
 
 /** Called with the time spent on sending; a single response is too short to be measured. */
@@ -14,7 +14,7 @@ export interface SendingObserver {
 
 /**
  * Passes events from the loop to the watch hub and runs the hub's steps: while watchers lag, one
- * bounded step per turn of the event loop, so that catching up never blocks requests.
+ * bounded step per event-loop iteration, so that catching up never blocks requests.
  */
 export class WatchFanout {
   readonly #hub: WatchHub;

@@ -6,7 +6,7 @@
  *
  * How it is driven:
  * - after each apply batch the loop calls `notify` with the batch's events;
- * - while `hasWork()` the shell calls `step()` once per turn: each call reads one bounded slice of
+ * - while `hasWork()` the shell calls `step()` once per event-loop iteration: each call reads one bounded slice of
  *   history for the watchers that lag;
  * - a stream's sink takes responses and reports when it is full; the shell calls `resume` when it
  *   has drained, and `tickProgress` when a stream's progress interval is over.
@@ -14,7 +14,7 @@
  * A watcher is in one of these states:
  *
  *     synced ──(its stream is full, or the batch is too big)──▶ victim or unsynced
- *     victim ──(stream has room)──▶ unsynced ──(read up to the hub's revision)──▶ synced
+ *     victim ──(stream has space)──▶ unsynced ──(read up to the hub's revision)──▶ synced
  *     unsynced ──(position compacted)──▶ closed, with a cancel that carries compact_revision
  *
  * Invariants:

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Before a member sends its state, it asks in which form the other one keeps its store. If the
-// answer is its own form, it sends the store's pages; otherwise etcd's database, which every member
+// response is its own form, it sends the store's pages; otherwise etcd's database, which every member
 // understands. Go etcd knows no such path.
 
 import { IMAGE_FORM } from "../../../core/backend/index.ts";

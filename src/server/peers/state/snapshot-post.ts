@@ -10,7 +10,7 @@ import { answerTo, type PeerClient } from "../peer-request.ts";
 import { IMAGE_FORM_HEADER } from "./image-form.ts";
 
 /**
- * Time limit for a peer without a response. It answers once the state is durable on its disk, which
+ * Time limit for a peer without a response. It responds once the state is durable on its disk, which
  * takes some minutes for a large one.
  */
 const SILENCE_MS_MAX = 10 * 60 * 1000;
@@ -64,7 +64,7 @@ export async function postSnapshot(
   });
   const answered = answerTo(request);
   const taken = untilTaken(request, takingMs);
-  // A peer may refuse before it has received everything: that answer counts, not the broken
+  // A peer may reject before it has received everything: that response counts, not the broken
   // connection.
   const written = taken
     .then(() => writeAll(request, [head, body], state, pace))
@@ -78,7 +78,7 @@ export async function postSnapshot(
   }
 }
 
-/** Resolves when the peer wants the state; rejects if it answers without it, or not at all. */
+/** Resolves when the peer wants the state; rejects if it responds without it, or not at all. */
 function untilTaken(request: ClientRequest, limitMs: number): Promise<void> {
   return new Promise((resolve, reject) => {
     const timer = setTimeout(() => {

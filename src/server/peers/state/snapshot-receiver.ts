@@ -22,7 +22,7 @@ export interface SnapshotReceiverOptions {
   readonly appliedIndex: () => number;
 }
 
-/** Builds a store from the state of a leader, beside the live one; one at a time. */
+/** Builds a store from the state of a leader, next to the live one; one at a time. */
 export class SnapshotReceiver {
   readonly #options: SnapshotReceiverOptions;
   #isReceiving = false;

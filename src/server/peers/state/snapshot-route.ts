@@ -40,7 +40,7 @@ export function snapshotRoute({ routes, keep, receive }: SnapshotRouteOptions): 
     if (form !== undefined && form !== IMAGE_FORM) {
       return respondError(response, 400, `the store of this member has the form ${IMAGE_FORM}`);
     }
-    // The rest takes as long as the disk needs; the sender waits for the answer.
+    // The rest takes as long as the disk needs; the sender waits for the response.
     try {
       await keep(message, { isImage: form !== undefined, bytes: body.rest() });
     } catch (error) {

@@ -16,7 +16,7 @@ import { takesImages } from "./image-form.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
 
 const CALLER = "peers/snapshot-sender.ts";
-/** States sent at once: each takes its size on the disk, and time of the store. */
+/** Snapshots sent concurrently: each takes its size on the disk, and time of the store. */
 const SENDING_MAX = 2;
 /**
  * All of them together: a network of ten gigabits has a third left for the work of the cluster, and
@@ -33,11 +33,11 @@ export interface SnapshotSenderOptions {
   readonly observer: SnapshotObserver;
   /** Exports what is applied now. */
   readonly exportStore: (form: ExportForm) => Promise<StateStream>;
-  /** Tells raft how it went. */
+  /** Reports the result to raft. */
   readonly sent: (to: bigint, isDone: boolean) => void;
 }
 
-/** Sends the whole state to members that the log does not reach. */
+/** Sends a snapshot to members whose next entry is compacted. */
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #sending = new Set<bigint>();
@@ -50,7 +50,7 @@ export class SnapshotSender {
     this.#options = options;
   }
 
-  /** Answers a message of raft with the state that it calls for. */
+  /** Sends the snapshot that a raft message requests. */
   async send(message: Message): Promise<void> {
     const { transport, logger, observer, sent } = this.#options;
     const { to } = message;
