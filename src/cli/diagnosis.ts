@@ -70,6 +70,6 @@ async function peerPortAdvice(
 
 function silence(endpoints: readonly string[]): string {
   const names = shown(endpoints.join(", "));
-  const checks = "check that a majority of the members is running and that no firewall blocks them";
-  return `no answer from ${names}: ${checks}`;
+  const checks = "check that a quorum of the members is running and that no firewall blocks them";
+  return `no response from ${names}: ${checks}`;
 }

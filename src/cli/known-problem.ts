@@ -66,7 +66,7 @@ const rows: readonly Row[] = [
   [
     /etcdserver: no leader|request timed out, possibly/,
     "the cluster has no leader",
-    "make sure that a majority of its members is running and connected (see `endpoint status`)",
+    "make sure that a quorum of its members is running and connected (see `endpoint status`)",
   ],
   [
     /not supported for learner/,

@@ -102,7 +102,7 @@ export class Call implements LinkCall, MessageSink {
 
   acceptsMessage(flag: number, length: number): boolean {
     if (flag !== 0) {
-      this.fail(GrpcCode.internal, "the answer is compressed, which was not asked for");
+      this.fail(GrpcCode.internal, "the response is compressed, which was not requested");
     } else if (length > this.#bytesMax) {
       const sizes = `${length} vs. ${this.#bytesMax}`;
       this.fail(GrpcCode.resourceExhausted, `grpc: received message larger than max (${sizes})`);
@@ -128,7 +128,7 @@ export class Call implements LinkCall, MessageSink {
     } else if (status !== "0") {
       this.fail(Number(status), decodeMessage(this.#answerFields.get("grpc-message") ?? ""));
     } else if (!this.#assembly.atBoundary) {
-      this.fail(GrpcCode.internal, "the answer ended within a message");
+      this.fail(GrpcCode.internal, "the response was truncated within a message");
     } else this.end(undefined);
   }
 

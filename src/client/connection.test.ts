@@ -264,7 +264,7 @@ describe("on the built-in transport, with a peer of bytes", () => {
     [
       "an answer without a message",
       (stream) => encodeFrame(FRAME_HEADERS, endOfStream, stream, ok),
-      [13, "the server sent no answer"],
+      [13, "the server sent no response"],
     ],
     [
       "headers that do not decode",
@@ -382,7 +382,7 @@ describe("on the built-in transport, with a peer of bytes", () => {
           encodeFrame(FRAME_DATA, 0, id, framed(9, 2).subarray(0, 8)),
           encodeFrame(FRAME_HEADERS, endOfStream, id, ok),
         ],
-        /ended within a message/,
+        /truncated within a message/,
       ],
       [
         "a compressed message",

@@ -159,7 +159,7 @@ export class Connection {
     if (end === "unsent") return { kind: "unconnected", problem: this.#problem };
     if (end !== undefined) return this.#failed(end);
     if (response === undefined) {
-      return this.#failed(new RpcError(GrpcCode.internal, "the server sent no answer"));
+      return this.#failed(new RpcError(GrpcCode.internal, "the server sent no response"));
     }
     return { kind: "answer", response: method.response.decode(response) };
   }

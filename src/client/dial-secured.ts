@@ -105,7 +105,7 @@ function answerHead(socket: Socket, signal: AbortSignal): Promise<string> {
           return settle(() => resolve(received.toString("latin1", 0, end)));
         }
         if (received.length > ANSWER_BYTES_MAX)
-          return fail(new Error("the proxy's answer is long"));
+          return fail(new Error("the proxy's response is too long"));
       }
     };
     socket.on("readable", read).on("error", fail).on("close", closed);

@@ -15,7 +15,7 @@ export async function importBeside(order: ImportOrder): Promise<number> {
   const answered = Promise.withResolvers<ImportAnswer>();
   worker.on("message", answered.resolve);
   worker.on("error", answered.reject);
-  worker.on("exit", () => answered.reject(new Error("the thread that imports has ended early")));
+  worker.on("exit", () => answered.reject(new Error("the import thread exited early")));
   try {
     const answer = await answered.promise;
     if (answer.kind === "failed") throw new Error(answer.message);

@@ -150,7 +150,7 @@ export class WriteThread {
     const ended = (error: unknown): void => {
       if (this.#worker !== worker) return;
       this.#worker = undefined;
-      this.#promised?.reject(new Error(`the log's thread has ended: ${String(error)}`));
+      this.#promised?.reject(new Error(`the WAL thread has exited: ${String(error)}`));
     };
     worker.on("error", ended);
     worker.on("exit", ended);

@@ -47,7 +47,7 @@ test("who tells nothing is named, with the reason; what all say is said once", a
   expect(problems).toEqual([
     "only users with the role root may see the load",
     "n5: timed out",
-    "n3, n4 run as etcd, which does not tell their load",
+    "n3, n4 run as etcd, which does not report their load",
   ]);
 });
 

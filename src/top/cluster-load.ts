@@ -66,7 +66,7 @@ export async function readClusterLoad(members: readonly MemberAccess[]): Promise
   );
   if (olds.length > 0) {
     const [verb, whose] = olds.length === 1 ? ["runs", "its"] : ["run", "their"];
-    problems.add(`${olds.sort().join(", ")} ${verb} as etcd, which does not tell ${whose} load`);
+    problems.add(`${olds.sort().join(", ")} ${verb} as etcd, which does not report ${whose} load`);
   }
   return {
     folders: addUp(told, ({ folders }) => folders),

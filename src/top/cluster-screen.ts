@@ -105,7 +105,7 @@ export class ClusterScreen implements Screen {
     if (chosen === undefined) return [];
     const hasAlarm = this.#state.alarmsOf(chosen.id).length > 0;
     return [
-      ...(this.#power === undefined ? [] : [["x", "end or start it"] as const]),
+      ...(this.#power === undefined ? [] : [["x", "kill or start it"] as const]),
       ["m", "make it the leader"],
       ["d", "defragment"],
       ...(hasAlarm ? [["a", "disarm"] as const] : []),
@@ -162,9 +162,9 @@ export class ClusterScreen implements Screen {
 
   /** As many members as there is room for below the header, among them the chosen one. */
   #table({ columns, rows }: Size, nowMs: number): Row[] {
-    return memberRows(this.#state, columns, nowMs, (members, draw) =>
-      this.#cursor.rows(members, rows, draw),
-    );
+    return memberRows(this.#state, columns, nowMs, {
+      drawMembers: (members, draw) => this.#cursor.rows(members, rows, draw),
+    });
   }
 
   /** All charts or, if the screen is full of members, none. */
@@ -223,7 +223,10 @@ export function memberRows(
   state: ClusterState,
   columns: number,
   nowMs: number,
-  drawMembers: DrawMembers = (members, draw) => members.map((one) => listRow(draw(one), false)),
+  {
+    drawMembers = (members, draw) => members.map((one) => listRow(draw(one), false)),
+    isOnce = false,
+  }: { readonly drawMembers?: DrawMembers; readonly isOnce?: boolean },
 ): Row[] {
   const { members } = state;
   const table = new MemberTable(columns, members);
@@ -232,5 +235,5 @@ export function memberRows(
     nowMs,
     alarmsOf: (id) => state.alarmsOf(id),
   };
-  return [table.head(), ...drawMembers(members, (member) => table.row(member, view))];
+  return [table.head(isOnce), ...drawMembers(members, (member) => table.row(member, view))];
 }

@@ -52,9 +52,9 @@ test("a cluster is well, degraded, or without a quorum", () => {
   expect(round(state, [1, 2, 3], 2).word).toBe("WELL");
   expect(eventsOf(state)).toEqual([
     "n1 is the leader",
-    "n1 does not answer: connection refused (? tells what to do)",
+    "n1 does not respond: connection refused (? for help)",
     "n3 is the leader, was n1",
-    "n2 does not answer: connection refused (? tells what to do)",
+    "n2 does not respond: connection refused (? for help)",
     "no leader",
     "n1 answers again",
     "n2 answers again",
@@ -72,7 +72,7 @@ test("an alarm is told of the member that has it, and when it is over", () => {
   expect(state.alarmsOf(idOf(1))).toEqual([]);
   round(state, [1, 2, 3], 1);
   expect(eventsOf(state).slice(1)).toEqual([
-    "n2 alarm NOSPACE: make room (? tells how)",
+    "n2 alarm NOSPACE: free space (? for help)",
     "n2 alarm NOSPACE is over",
   ]);
 });
@@ -86,8 +86,8 @@ test("a quota and a disk that fill up are told while there is time, once", () =>
     state.settle(START_MS);
   }
   expect(eventsOf(state).slice(1)).toEqual([
-    "n1 uses 83 % of its quota (? tells what to do)",
-    "n1 uses 96 % of its disk (? tells what to do)",
+    "n1 uses 83 % of its quota (? for help)",
+    "n1 uses 96 % of its disk (? for help)",
   ]);
 });
 

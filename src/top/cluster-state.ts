@@ -20,8 +20,8 @@ import { shown, spanText } from "./text.ts";
 const PEERS_NOTICE_MS = 6000;
 
 const ALARM_HELP: Readonly<Record<string, string>> = {
-  NOSPACE: "make room (? tells how)",
-  CORRUPT: "its data differs from the others' (? tells more)",
+  NOSPACE: "free space (? for help)",
+  CORRUPT: "its data differs from the others' (? for help)",
 };
 
 /** The state of the cluster, derived from the members' answers. */
@@ -185,7 +185,7 @@ export class ClusterState {
     member.presence = hasAnswered ? "answers" : absence;
     if (member.presence === before) return;
     if (member.presence === "silent") {
-      const text = `${name} does not answer: ${member.problem} (? tells what to do)`;
+      const text = `${name} does not respond: ${member.problem} (? for help)`;
       this.events.add(nowMs, text, "bad");
     } else if (before === "silent") {
       const text = hasAnswered ? "answers again" : "is not reachable from here";
@@ -244,7 +244,7 @@ export class ClusterState {
     for (const [name, space] of Object.entries(spaces)) {
       if (space === undefined || !this.#warnings.areDue(`${member.id} ${name}`, space)) continue;
       const used = `${Math.floor(shareOf(space) * 100)} % of its ${name}`;
-      this.events.add(nowMs, `${member.name} uses ${used} (? tells what to do)`, "bad");
+      this.events.add(nowMs, `${member.name} uses ${used} (? for help)`, "bad");
     }
   }
 

@@ -27,12 +27,12 @@ const COLOURS: Readonly<Record<Word, Colour>> = {
   UNKNOWN: "white",
 };
 
-/** The verdict about the cluster, and `rest` on the right. */
-export function titleRow(state: ClusterState, rest: string, columns: number): Row {
+/** The verdict about the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
+export function titleRow(state: ClusterState, rest: string, columns: number, isOnce = false): Row {
   const { word, text } = verdictOf(state);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
-    text: ` ${word} `,
+    text: ` ${word === "WELL" && !isOnce ? "HEALTHY" : word} `,
     backgroundColor: COLOURS[word],
     color: "black",
     bold: true,

@@ -15,7 +15,7 @@ const KEYS: readonly (readonly [string, string])[] = [
   ["g G, PgUp PgDn", "first and last row; page up and down"],
   ["/, n", "filter the open folder, then Enter searches below it; find next"],
   ["s", "sort keys by name, number in a folder, last change or size"],
-  ["h", "the versions of a key, or a folder's latest changes; r brings one back"],
+  ["h", "the versions of a key, or a folder's latest changes; r restores one"],
   ["x, v, y", "show a hidden value; change the format of a value; copy it"],
   ["+ -", "refresh less or more often, every 0.5 to 60 s"],
   ["p, r", "pause; refresh now"],
@@ -33,7 +33,7 @@ const SECTIONS: readonly (readonly [string, readonly string[]])[] = [
   [
     "TERMS",
     [
-      "WELL        all members respond, one is the leader, and there is no alarm.",
+      "HEALTHY     all members respond, one is the leader, and there is no alarm.",
       "DEGRADED    a member is down or has an alarm, or there is no leader.",
       "NO QUORUM   too few members respond: all writes fail.",
       "BEHIND      log entries that the member has not applied yet.",
@@ -44,13 +44,13 @@ const SECTIONS: readonly (readonly [string, readonly string[]])[] = [
     [
       "1. delete what you do not need:  etcdx ctl du / shows the largest folders",
       "2. drop the history:             etcdx ctl compaction --physical",
-      "The alarm goes when a tenth of the quota is free. Members of Go etcd need",
+      "With --space-monitor, the alarm clears once 10% is free. Upstream etcd needs",
       "etcdx ctl defrag --cluster, and then etcdx ctl alarm disarm.",
       "Or restart the members with a larger --quota-backend-bytes.",
     ],
   ],
   [
-    "A MEMBER DOES NOT ANSWER",
+    "A MEMBER DOES NOT RESPOND",
     [
       "1. start it: the others bring it up to date",
       "2. if its machine or its data are lost, replace it by a new one:",

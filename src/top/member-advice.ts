@@ -35,7 +35,7 @@ export function adviceFor(member: MemberState, state: ClusterState): Advice | un
 function adviceForRunning(member: MemberState, state: ClusterState): Advice | undefined {
   const alarms = state.alarmsOf(member.id);
   if (alarms.includes("CORRUPT") || state.diverged.includes(member.name)) {
-    const text = "Its data may differ from the others' (? tells more). To find out:";
+    const text = "Its data may differ from the others' (? for help). To find out:";
     return { text, command: "etcdx ctl endpoint hashkv --cluster" };
   }
   if (alarms.includes("NOSPACE")) {

@@ -144,8 +144,11 @@ export class MemberTable {
     this.#nameWidth = Math.min(longest, NAME_WIDTH + spare, NAME_WIDTH_MAX);
   }
 
-  head(): Row {
-    const titles = this.#columns.map((column) => cellText(column, column.title));
+  /** Scripts read `ANSWER` from `--once`. The longer title takes one column of its gap. */
+  head(isOnce: boolean): Row {
+    const titles = this.#columns.map((column) =>
+      column === answer && !isOnce ? " LATENCY" : cellText(column, column.title),
+    );
     const text = `${" ".repeat(MARK_WIDTH)}${fitLeft("MEMBER", this.#nameWidth)}${titles.join("")}`;
     return [{ text, bold: true }];
   }

@@ -72,8 +72,9 @@ async function tellOnce(
   out: (text: string) => void,
 ): Promise<number> {
   await poll.round({ isPatient: true });
-  const table = state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now());
-  const rows = [titleRow(state, "", COLUMNS), ...table];
+  const table =
+    state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), { isOnce: true });
+  const rows = [titleRow(state, "", COLUMNS, true), ...table];
   out(rows.map((spans) => `${plain(spans).trimEnd()}\n`).join(""));
   return verdictOf(state).word === "WELL" ? 0 : 1;
 }

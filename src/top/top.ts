@@ -242,7 +242,7 @@ export class Top {
         ({ name }, at): Command => [String(at + 1), `show ${name}`, () => this.#show(at)],
       ),
       ["r", "refresh now", () => this.#refresh(false)],
-      ["p", "pause, or go on", () => this.#rounds.pause()],
+      ["p", "pause or resume", () => this.#rounds.pause()],
       ["+", "refresh less often", () => this.#rounds.changeInterval(1)],
       ["-", "refresh more often", () => this.#rounds.changeInterval(-1)],
       ["?", "help", () => this.#toggleHelp()],

@@ -49,7 +49,7 @@ test.each(faults)("when %s, the member stops and nothing acknowledged is lost", 
     .trim()
     .split("\n")
     .map((line) => JSON.parse(line));
-  expect(lines.at(-2)).toMatchObject({ level: "error", msg: "the member cannot go on" });
+  expect(lines.at(-2)).toMatchObject({ level: "error", msg: "the member cannot continue" });
   expect(lines.at(-1)).toMatchObject({ level: "fatal", msg: "server failed" });
   expect(lines.at(-1).error).toContain(code);
   expect(lines.at(-1).error).toContain(dataDir);

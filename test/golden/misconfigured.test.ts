@@ -177,7 +177,7 @@ describe("what is wrong is told", () => {
 
   test("a member that listens, but waits for the others", async () => {
     const text = await toldBy("http", () => {});
-    expect(text).toContain("check that a majority of the members is running");
+    expect(text).toContain("check that a quorum of the members is running");
   });
 
   test("in a line of its own for each", async () => {

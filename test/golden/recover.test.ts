@@ -102,7 +102,7 @@ test("of two directories of five members, the one that knows most is recovered",
 
     Recovered D/n1 to D/made, at revision 1000000038.
     Acknowledged writes may be missing: those after entry 8.
-    The last 3 entries may never have been confirmed, and stay, as with a new leader.
+    The last 3 entries may never have been acknowledged, and will be kept, as by a new leader.
 
     Start the new member, and from then on none on an old directory:
 
@@ -128,7 +128,7 @@ test("with a majority of the directories, nothing is missing", async () => {
   for (const at of [0, 2]) await makeMember(at, 3, ["new1"]);
   const said = await succeed("recover D/n0 D/n2 --data-dir D/made");
   expect(said).toContain("\nNo acknowledged write is missing.\n");
-  expect(said).toContain("\nThese directories are a majority: ");
+  expect(said).toContain("\nThese directories are a quorum: ");
 });
 
 test("nothing is recovered while a majority answers, unless forced", async () => {
@@ -138,7 +138,7 @@ test("nothing is recovered while a majority answers, unless forced", async () =>
   await answerAt(2);
   const refused = await run("recover D/n0 --data-dir D/two");
   expect(refused.code).toBe(1);
-  expect(refused.stderr).toContain(`a majority still answers: n1 at ${url(1)}, n2 at ${url(2)}; `);
+  expect(refused.stderr).toContain(`a quorum still responds: n1 at ${url(1)}, n2 at ${url(2)}; `);
   expect(readdirSync(folder).sort()).toEqual(["n0", "one"]);
   await succeed("recover D/n0 --data-dir D/two --force");
 });

@@ -21,7 +21,7 @@ function start(allowsChanges = false) {
 
 test("every command is found by what it does, and runs", async () => {
   const { screen, seen } = start();
-  await seen("WELL");
+  await seen("HEALTHY");
   screen.type(":");
   expect(await seen("COMMANDS")).toContain("> Enter   details");
   screen.type("show lea");
@@ -54,7 +54,7 @@ test("a command that changes the cluster is offered where that is allowed, and a
 
 test("a click presses a key or chooses a row, a further one opens it, and the wheel moves", async () => {
   const { screen, seen } = start();
-  await seen("WELL");
+  await seen("HEALTHY");
   await screen.click("n3 ");
   await seen(" > n3");
   await screen.click("n3 ");

@@ -15,7 +15,7 @@ test("without a terminal the state is told once, and the exit code says whether 
   expect(outcome).toMatchObject({ code: 0, stderr: "" });
   const [title = "", head = "", member = "", ...rest] = outcome.stdout.split("\n");
   expect(title).toMatch(/^ WELL {2}1 of 1 member answers, no more may fail +revision 1$/);
-  expect(head).toMatch(/^ {3}MEMBER +ROLE +VERSION /);
+  expect(head).toMatch(/^ {3}MEMBER +ROLE +VERSION +ANSWER /);
   expect(member).toMatch(/^ {3}\S+ +leader +3\./);
   expect(rest).toEqual([""]);
 });

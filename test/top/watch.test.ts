@@ -33,7 +33,7 @@ test("a watch shows each change, and makes the cluster write nothing", async () 
   const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
   onTestFinished(() => screen.close());
 
-  expect(await screen.seen("WELL")).toContain("WELL");
+  expect(await screen.seen("HEALTHY")).toContain("HEALTHY");
   const index = state.members[0]?.status?.raftIndex;
   screen.type("4");
   expect(await screen.seen("WATCH all keys")).toContain("WATCH all keys");

@@ -37,12 +37,12 @@ export function lossText(best: Remains, all: readonly Remains[]): string {
   const open = best.index - best.commit;
   if (open > 0) {
     const which = open === 1 ? "The last entry" : `The last ${open} entries`;
-    lines.push(`${which} may never have been confirmed, and stay, as with a new leader.`);
+    lines.push(`${which} may never have been acknowledged, and will be kept, as by a new leader.`);
   }
   if (whole >= majorityOf(voters)) {
     lines.push(
-      "These directories are a majority: if their members can start where they were, do that instead,",
-      "and the old cluster goes on.",
+      "These directories are a quorum: if their members can start where they were, do that instead,",
+      "and the old cluster resumes.",
     );
   }
   return `${lines.join("\n")}\n`;

@@ -110,10 +110,10 @@ export const grpcProxy = [
       "resolver-ttl": int64Flag("time to live of the proxy's registration in seconds"),
       namespace: textFlag("prefix added to all keys in the cluster"),
       "experimental-serializable-ordering": boolFlag(
-        "never answer a serializable read with an older revision than before",
+        "never serve a serializable read at an older revision than an earlier response",
       ),
       "experimental-leasing-prefix": textFlag(
-        "key prefix under which proxies own keys, to answer linearizable reads themselves",
+        "key prefix under which proxies own keys, to serve linearizable reads from their cache",
       ),
       "experimental-enable-grpc-logging": boolFlag("log every call"),
       debug: boolFlag("enable debug logging"),

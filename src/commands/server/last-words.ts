@@ -22,7 +22,7 @@ export function leaveLastWords(target: EscapeTarget, logger: Logger): { release(
   const end = (error: unknown): void => {
     const { stack: stacktrace = undefined, cause = undefined } =
       error instanceof Error ? error : {};
-    logger.log("fatal", CALLER, "server failed: nobody handled an error", {
+    logger.log("fatal", CALLER, "server failed: unhandled error", {
       error: errorText(error),
       cause: cause === undefined ? undefined : errorText(cause),
       stacktrace,

@@ -18,7 +18,7 @@ export const defrag = command({
   summary: "Defragments the store of a stopped member to free disk space",
   description: `Defragments the store of a stopped member to free disk space.
 
-The store, of etcdx or Go etcd, is replaced by a defragmented copy, so the disk needs room for both.
+The store, of etcdx or Go etcd, is replaced by a defragmented copy, so the disk needs space for both.
 Use etcdctl defrag for a running member.`,
   examples: ["defrag --data-dir /var/lib/etcd"],
   synopsis: "defrag",

@@ -30,12 +30,12 @@ export const recoverCluster = command({
   words: ["recover"],
   group: UtilGroup.files,
   isOwn: true,
-  summary: "Makes a new cluster of what is left when the majority of members is lost",
-  description: `Makes a new cluster of what is left when the majority of members is lost.
+  summary: "Creates a new cluster from the remaining data directories after quorum loss",
+  description: `Creates a new cluster from the remaining data directories after quorum loss.
 
 Name all data directories that are left, of etcdx or of Go etcd, or copies of them. The new cluster
-has one member, made of the directory that knows most, with everything in its log. The given
-directories are not changed. At the end you see what may be missing, and the commands to run next.`,
+has one member, created from the most up-to-date directory, including its whole WAL. The given
+directories are not changed. It reports which writes may be missing, and prints the next commands.`,
   examples: ["recover /var/lib/etcd --data-dir new"],
   synopsis: "recover <directory>... [options]",
   args: {
@@ -49,7 +49,7 @@ directories are not changed. At the end you see what may be missing, and the com
     ),
     name: textFlag("name of the new member; that of the old one by default"),
     "initial-advertise-peer-urls": textFlag("its peer URLs; those of the old one by default"),
-    force: boolFlag("do not ask whether a majority of the old members still answers"),
+    force: boolFlag("skip the check that no quorum of the old members responds"),
   },
   run,
 });
@@ -112,7 +112,7 @@ async function refuseMajority(
     : "some of these only accept connections, and may be frozen or waiting: stop them";
   throw new CommandFailure(
     ExitCode.error,
-    `a majority still answers: ${names.sort().join(", ")}; ${advice} or, if these do not belong to the ` +
+    `a quorum still responds: ${names.sort().join(", ")}; ${advice} or, if these do not belong to the ` +
       "old cluster any more, use --force",
   );
 }
@@ -131,7 +131,7 @@ function requestFor({ values }: Call, old: Member | undefined): RecoverRequest {
     return { dataDir: values.text("data-dir") || `${name}.etcd`, name, peerUrls };
   throw new CommandFailure(
     ExitCode.badArguments,
-    "without its log, the directory does not tell which member it belongs to; set --name to its " +
+    "without its WAL, the directory does not identify its member; set --name to its " +
       "name, or to a new one together with --initial-advertise-peer-urls",
   );
 }

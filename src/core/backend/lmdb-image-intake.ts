@@ -71,6 +71,6 @@ export class ImageIntake {
       throw new BackendError("the image of the store is incomplete");
     }
     if (Buffer.compare(this.#digest.finish(), this.#head) === 0) return;
-    throw new BackendError("the image of the store has changed on its way");
+    throw new BackendError("the image of the store was corrupted in transit");
   }
 }

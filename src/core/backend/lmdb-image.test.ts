@@ -105,5 +105,5 @@ test("an image that is cut, too long or changed on its way is refused", async ()
   expect(() => taken(bytes.subarray(0, -1), random)).toThrow("is incomplete");
   expect(() => taken(bytes.subarray(0, bytes.length >> 1), random)).toThrow("is incomplete");
   expect(() => taken(Buffer.concat([bytes, bytes]), random)).toThrow("is too long");
-  expect(() => taken(changed, random)).toThrow("has changed on its way");
+  expect(() => taken(changed, random)).toThrow("was corrupted in transit");
 });

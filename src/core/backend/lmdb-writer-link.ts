@@ -38,7 +38,7 @@ export class WriterLink {
         new BackendError(`the writer thread failed: ${errorText(error)}`, { cause: error }),
       ),
     );
-    this.#worker.on("exit", () => this.#fail(new BackendError("the writer thread has ended")));
+    this.#worker.on("exit", () => this.#fail(new BackendError("the writer thread has exited")));
   }
 
   ready(): Promise<void> {

@@ -51,7 +51,7 @@ function cutOff(disk: Disk, directory: string, torn: Parameters<typeof cutTornTa
     const { path: file, offset } = torn;
     const text = {
       problem: `cannot truncate the record that a crash left incomplete: ${cause.message}`,
-      fix: "check the disk (room for a copy of this file, hardware, mount) and restart the member",
+      fix: "check the disk (space for a copy of this file, hardware, mount) and restart the member",
     };
     throw new WalError("unusable", { file, offset }, text, { cause });
   }

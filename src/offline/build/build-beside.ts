@@ -39,7 +39,7 @@ export async function buildAside(order: BuildOrder, hooks: BuildHooks): Promise<
   const stop = (): void => done.reject(new StoppedError("stopped"));
   signal.addEventListener("abort", stop);
   worker.on("error", (error) => done.reject(error));
-  worker.on("exit", () => done.reject(new Error("the thread that builds has ended early")));
+  worker.on("exit", () => done.reject(new Error("the build thread exited early")));
   worker.on("message", (answer: BuildAnswer) => {
     switch (answer.kind) {
       case "progress":

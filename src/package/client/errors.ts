@@ -153,7 +153,7 @@ export function explained(error: unknown, signal?: AbortSignal): unknown {
   }
   if (code === GrpcCode.unavailable) return new UnavailableError(text, options);
   if (code === GrpcCode.deadlineExceeded) {
-    return new TimeoutError("no answer in time (`timeoutMs` sets the limit)", options);
+    return new TimeoutError("no response in time (`timeoutMs` sets the limit)", options);
   }
   return new EtcdError(text, options);
 }

@@ -122,7 +122,7 @@ export class Passwords {
       for (const { reject } of this.#waiting.splice(0)) reject(error);
     };
     worker.on("error", ended);
-    worker.on("exit", () => ended(new Error("the thread for passwords has ended")));
+    worker.on("exit", () => ended(new Error("the password thread has exited")));
     return worker;
   }
 }

@@ -12,7 +12,7 @@ const SYNC_BYTES = 32 << 20;
 
 /**
  * Makes a store in a new directory from the arriving image of another member's store, durable when
- * this resolves. Returns the size of the image. Rejects if it has changed on its way, or does not
+ * this resolves. Returns the size of the image. Rejects if it was corrupted in transit, or does not
  * end at entry `index`.
  */
 export async function takeImage(

@@ -73,13 +73,13 @@ export class DistantEndpoints implements Endpoints {
     if (path === "/metrics") {
       response.setHeader("Content-Type", "text/plain; version=0.0.4; charset=utf-8");
       response.end(
-        "# HELP etcdx_member_silent_seconds How long the member has not answered its own threads.\n" +
+        "# HELP etcdx_member_silent_seconds Seconds for which the main thread has not responded to client threads.\n" +
           "# TYPE etcdx_member_silent_seconds gauge\n" +
           `etcdx_member_silent_seconds ${sinceMs / 1000}\n`,
       );
       return;
     }
-    const reason = `the member is stuck since ${since}: it waits for its disk, or for a processor`;
+    const reason = `the member is stuck since ${since}: it waits for its disk, or for a CPU`;
     respondError(response, 503, JSON.stringify({ health: "false", reason }));
   }
 }

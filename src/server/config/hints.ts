@@ -27,6 +27,8 @@ const BARE_ADDRESS =
 export function hintFor(refusal: string): string | undefined {
   const address = BARE_ADDRESS.exec(refusal)?.[1];
   if (address !== undefined) return `http://${address}`;
+  const successor = successorOf(/-experimental-([\w-]+)$/.exec(refusal)?.[1]);
+  if (successor !== undefined) return successor;
   for (const [, quoted, last] of refusal.matchAll(/"([^"]+)"|: ([\w-]+)$/g)) {
     const word = quoted ?? last ?? "";
     // A word with a dash was meant as a flag.
@@ -35,6 +37,13 @@ export function hintFor(refusal: string): string | undefined {
     if (nearest !== undefined) return nearest.replace(/^-/, "--");
   }
   return undefined;
+}
+
+/** What replaced the flag `--experimental-<name>` of etcd 3.5: a flag, or a feature gate. */
+function successorOf(name: string | undefined): string | undefined {
+  if (flagTable.some((row) => row.name === name)) return `--${name}`;
+  const gate = featureGates.find((one) => one.name.toLowerCase() === name?.replaceAll("-", ""));
+  return gate && `--feature-gates=${gate.name}=true`;
 }
 
 /** An unknown key of the configuration file, with the one that was probably meant. */

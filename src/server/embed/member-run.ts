@@ -233,7 +233,7 @@ export class MemberRun {
 
   /** Closes all connections at once: nothing may be acknowledged that is not on the disk. */
   #fail(error: Error): void {
-    this.#logger.log("error", CALLER, "the member cannot go on", { error: error.message });
+    this.#logger.log("error", CALLER, "the member cannot continue", { error: error.message });
     this.#assembly?.endpoint.close();
     this.#end.resolve({ kind: "failed", error });
   }
@@ -245,7 +245,12 @@ export class MemberRun {
     } catch (error) {
       // The first error counts.
       const fields = { error: errorText(error) };
-      this.#logger.log("warn", CALLER, "could not close everything of a member that ended", fields);
+      this.#logger.log(
+        "warn",
+        CALLER,
+        "failed to release the resources of a stopped member",
+        fields,
+      );
     }
   }
 

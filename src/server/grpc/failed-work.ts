@@ -14,7 +14,7 @@ const CALLER = "grpc/failed-work.ts";
 export function failing(call: UnaryCall | StreamCall, logger: Logger): (error: unknown) => void {
   return (error) => {
     const text = errorText(error);
-    logger.log("error", CALLER, "failed to answer a call", { method: call.path, error: text });
+    logger.log("error", CALLER, "failed to handle an RPC", { method: call.path, error: text });
     if (!call.ended) call.fail(GrpcCode.unknown, text);
     else if ("release" in call) call.release();
   };

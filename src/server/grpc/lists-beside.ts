@@ -108,7 +108,7 @@ export class ListsBeside {
   }
 
   #tell(error: string): void {
-    this.#options.logger.log("warn", CALLER, "could not read a long list beside other requests", {
+    this.#options.logger.log("warn", CALLER, "failed to read a long list in a worker thread", {
       error,
     });
   }

@@ -112,7 +112,7 @@ test.each([
   ["/etcdserverpb.Auth/Authenticate", "lower --bcrypt-cost"],
   ["/etcdserverpb.Maintenance/HashKV", "the whole store"],
   ["/v3lockpb.Lock/Lock", "another client held the lock"],
-  ["/etcdserverpb.Cluster/MemberList", "a member was slow to answer"],
+  ["/etcdserverpb.Cluster/MemberList", "a member was slow to respond"],
 ])("why %s took long is not told as if it were a read of keys", (path, text) => {
   const { lines, slow, times } = warnings({ requestMs: 100, applyMs: 100 });
   slow.warnOther(path, "127.0.0.1:1", times(0));

@@ -24,6 +24,6 @@ const causes: ReadonlyMap<string, string> = new Map([
 export function causeOfWork(path: string): string {
   return (
     causes.get(path) ??
-    "a member was slow to answer: check the members' CPU, and the network between them"
+    "a member was slow to respond: check the members' CPU, and the network between them"
   );
 }

@@ -21,7 +21,7 @@ function watched() {
     logger: {
       enabled: () => true,
       log: (_, __, message, fields = {}) => {
-        lines.push(`${/quota|disk|room/.exec(message)?.[0]} ${fields["used"] ?? ""}`);
+        lines.push(`${/quota|disk|available/.exec(message)?.[0]} ${fields["used"] ?? ""}`);
       },
     },
   });
@@ -50,7 +50,7 @@ test("the alarm goes when a tenth of the quota is free", async () => {
   const { world, check } = watched();
   await check({ hasAlarm: true, quota: 91 });
   expect(world.disarmed).toBe(0);
-  expect(await check({ quota: 50 })).toEqual(["room "]);
+  expect(await check({ quota: 50 })).toEqual(["available "]);
   expect(world.disarmed).toBe(1);
   await check({ hasAlarm: false });
   expect(world.disarmed).toBe(1);

@@ -45,7 +45,7 @@ export class SpaceWatch {
     const { quota, disk, hasAlarm, disarm, largestFolders, logger } = this.#options;
     const store = quota();
     if (store !== undefined && hasAlarm() && shareOf(store) <= DISARM_AT) {
-      logger.log("info", CALLER, "there is room again; disarming alarm", { alarm: "NOSPACE" });
+      logger.log("info", CALLER, "space is available again; disarming alarm", { alarm: "NOSPACE" });
       disarm();
     }
     const ofDisk = this.#due("disk", disk());

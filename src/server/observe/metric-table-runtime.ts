@@ -13,11 +13,11 @@ export const runtimeMetrics = {
   etcdx_backup_failing: gauge("1 while this member fails to save or upload backups, else 0."),
   etcdx_backup_failures_total: counter("Failed attempts to save or upload a backup."),
   etcdx_certificate_not_after_seconds: gauge(
-    "Unix time at which the certificate of a port ends; port is client or peer.",
+    "Unix time at which the certificate of a port expires; port is client or peer.",
     ["port"],
   ),
   etcdx_disk_used_bytes: gauge("Bytes in use on the disk of the data directory."),
-  etcdx_disk_limit_bytes: gauge("Bytes that may be in use there."),
+  etcdx_disk_limit_bytes: gauge("Usable bytes on the disk of the data directory."),
   etcdx_event_loop_delay_seconds: summary(
     "Delay of the event loop in the last whole window of at least a minute, by quantile.",
   ),
@@ -29,10 +29,10 @@ export const runtimeMetrics = {
     "Unix time of the last good backup that this member knows of; 0 for none.",
   ),
   etcdx_log_write_seconds: gauge(
-    "For how long the disk has been busy with a write to the log; 0 without one.",
+    "Age of the WAL write in progress, in seconds; 0 if there is none.",
   ),
-  grpc_server_started_total: counter("RPCs begun.", call),
-  grpc_server_handled_total: counter("RPCs ended, by status code.", [...call, "grpc_code"]),
+  grpc_server_started_total: counter("RPCs started.", call),
+  grpc_server_handled_total: counter("RPCs completed, by status code.", [...call, "grpc_code"]),
   grpc_server_msg_received_total: counter("Messages received in RPCs.", call),
   grpc_server_msg_sent_total: counter("Messages sent in RPCs.", call),
   grpc_server_handling_seconds: histogram("Time spent on RPCs.", handlingBounds, call),
@@ -45,6 +45,6 @@ export const runtimeMetrics = {
   process_start_time_seconds: gauge("Unix time at which the process began, in seconds."),
   process_virtual_memory_bytes: gauge("Address space of the process, in bytes."),
   process_virtual_memory_max_bytes: gauge("Address space that the process may use, in bytes."),
-  promhttp_metric_handler_requests_in_flight: gauge("Scrapes being answered."),
-  promhttp_metric_handler_requests_total: counter("Scrapes answered, by HTTP status.", ["code"]),
+  promhttp_metric_handler_requests_in_flight: gauge("Scrapes in progress."),
+  promhttp_metric_handler_requests_total: counter("Scrapes served, by HTTP status.", ["code"]),
 } as const;

@@ -102,8 +102,8 @@ export const serverMetrics = {
   ),
   etcd_server_go_version: gauge("1 with the Go runtime version as label.", ["server_go_version"]),
   etcd_server_has_leader: gauge("1 if a leader is known."),
-  etcd_server_health_failures: counter("/health answers that were false."),
-  etcd_server_health_success: counter("/health answers that were true."),
+  etcd_server_health_failures: counter("/health responses that were false."),
+  etcd_server_health_success: counter("/health responses that were true."),
   etcd_server_healthcheck: gauge(
     "Last result (1 ok, 0 failed) of each livez/readyz check; type is livez|readyz, name is the check.",
     ["type", "name"],
@@ -138,14 +138,14 @@ export const serverMetrics = {
   ),
   etcd_server_read_indexes_failed_total: counter("Read index requests that failed."),
   etcd_server_request_duration_seconds: histogram(
-    "Time from proposal (or local read) to answer; type is Range, ReadonlyTxn or the raft request name; success true|false.",
+    "Time from proposal (or local read) to response; type is Range, ReadonlyTxn or the raft request name; success true|false.",
     exponential(0.001, 2, 14),
     ["type", "success"],
   ),
   etcd_server_slow_apply_total: counter(
     "Requests whose apply (or local read) took longer than warning-apply-duration.",
   ),
-  etcd_server_slow_read_indexes_total: counter("Late or timed-out read index answers."),
+  etcd_server_slow_read_indexes_total: counter("Late or timed-out read index responses."),
   etcd_server_snapshot_apply_in_progress_total: gauge("1 while a received snapshot is applied."),
   etcd_server_version: gauge("1 with the server version as label.", ["server_version"]),
   os_fd_limit: gauge("File descriptor limit, sampled at start and every 10 minutes."),

@@ -62,7 +62,7 @@ export class RaftRoutes {
   readonly post: Http1Endpoint = async (request, response) => {
     if (!this.admits("POST", request, response)) return;
     if (this.#posts >= this.#postsMax) {
-      respondError(response, 503, "too many messages at once, try again");
+      respondError(response, 503, "too many concurrent messages, try again");
       return;
     }
     this.#posts++;

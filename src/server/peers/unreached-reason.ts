@@ -18,7 +18,7 @@ export class PeerRefusedError extends Error {
   override readonly name = "PeerRefusedError";
 
   constructor(status: number | undefined, text: string) {
-    super(`it answers with status ${status}: ${firstLine(text)}`);
+    super(`it responds with status ${status}: ${firstLine(text)}`);
   }
 }
 
@@ -60,7 +60,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   [/sender not found/, "it does not know this member: etcdctl member add"],
   [
     /to field mismatch/,
-    "another member answers there: correct its peer URL (etcdctl member update)",
+    "another member responds there: correct its peer URL (etcdctl member update)",
   ],
   [/HTTP request to an HTTPS server/, NEEDS_HTTPS],
   [
@@ -77,7 +77,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   [/no connection within/, CHECK_NETWORK],
   [
     /no response within/,
-    "it takes connections without an answer: check that its peer URL has the port of " +
+    "it accepts connections but does not respond: check that its peer URL has the port of " +
       "--listen-peer-urls, and that it is not stopped",
   ],
 ];

@@ -21,7 +21,7 @@ import type { KeyRange } from "./range-cache.ts";
 
 /**
  * Linearizable reads from memory, as in etcd's proxy and together with such proxies. For every key
- * that a proxy serves, it has a leasing key in the cluster: the same name under a prefix. A proxy that
+ * that a proxy serves, it has a leasing key in the cluster: the same name under a prefix. A client that
  * writes a key through a proxy does so in a transaction that demands that there is no leasing key, or
  * that it is the writer's own. If another proxy has one, the writer sets it to `REVOKE` and waits
  * until its owner has deleted it, or the owner's lease has expired.

@@ -42,7 +42,7 @@ export class DiskStall {
       if (this.#toldSinceMs !== undefined) return;
       this.#toldSinceMs = nowMs - this.#waitsForMs();
       this.#logger.log("warn", CALLER, cause, {
-        effect: "writes wait; reads and heartbeats go on",
+        effect: "writes wait; reads and heartbeats continue",
         fix: "check the disk of the data directory, and what else writes to it",
       });
     } else if (this.#toldSinceMs !== undefined) {

@@ -25,7 +25,7 @@ export async function start(
   const words = [program, "top", `--endpoints=${cluster.endpoints.join()}`, ...flags].join(" ");
   const script = `echo \\$\\$ > ${tmux.dir}/pid; ${before} exec ${words}`;
   tmux.command(`sh -c "${script}"; echo "code $?"; stty -a > ${tmux.dir}/after`);
-  await tmux.until(/^ WELL/);
+  await tmux.until(/^ HEALTHY/);
   assert.equal(tmux.flags(), "1 0");
 }
 
