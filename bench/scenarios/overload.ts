@@ -14,7 +14,7 @@ import type { Figure, Scenario, Size } from "./scenario.ts";
 
 const MEMBERS = 3;
 const LIMIT_MIB = 512;
-const LEASE = { ID: 77n, TTL: 5 };
+const LEASE_SECONDS = 5;
 const FULL_KEYS = 1_000_000;
 const SMOKE_KEYS_MAX = 10_000;
 /** A flood lasts this many times the length of a burst. */
@@ -45,9 +45,13 @@ async function repeat(over: Promise<unknown>, request: () => Promise<unknown>): 
   return { p99Ms: times[Math.floor(times.length * 0.99)] ?? 0, errors };
 }
 
-function smallClient(client: GrpcClient, over: Promise<unknown>): Promise<[Latencies, Latencies]> {
+function smallClient(
+  client: GrpcClient,
+  lease: bigint,
+  over: Promise<unknown>,
+): Promise<[Latencies, Latencies]> {
   return Promise.all([
-    repeat(over, () => client.unary(KVService.put, { key: KEY, lease: LEASE.ID })),
+    repeat(over, () => client.unary(KVService.put, { key: KEY, lease })),
     repeat(over, () => client.unary(KVService.range, { key: KEY, serializable: true })),
   ]);
 }
@@ -68,26 +72,26 @@ async function measure(
   await runInThread({ ...order, ...(await ports()), phase: "prepare" });
   const { leader, ...where } = await ports();
   const client = new GrpcClient(cluster.endpoints[leader] ?? "");
-  await client.unary(LeaseService.leaseGrant, LEASE);
+  const { ID } = await client.unary(LeaseService.leaseGrant, { TTL: LEASE_SECONDS });
   const renewals = client.bidi(LeaseService.leaseKeepAlive).on("error", () => {});
   renewals.resume();
-  const renewing = setInterval(() => renewals.write({ ID: LEASE.ID }), RENEWAL_GAP_MS);
+  const renewing = setInterval(() => renewals.write({ ID }), RENEWAL_GAP_MS);
   const pids = cluster.processes.map(({ pid }) => pid);
   let peak = 0;
   const looking = setInterval(() => {
     peak = Math.max(peak, ...pids.map(anonymousMegabytes));
   }, LOOK_GAP_MS);
   try {
-    const [quiet] = await smallClient(client, delay(size.seconds * 1000));
+    const [quiet] = await smallClient(client, ID, delay(size.seconds * 1000));
     const { raftTerm } = await cluster.status(leader);
     await Promise.all(probes.map((probe) => probe.read()));
     const loaded = runInThread({ ...order, ...where, phase: "run" });
     const settled = loaded.then(() => delay(size.seconds * 1000));
-    const [puts, reads] = await smallClient(client, loaded);
+    const [puts, reads] = await smallClient(client, ID, loaded);
     await settled;
     const pauses = await Promise.all(probes.map((probe) => probe.read().catch(() => undefined)));
     const after = await cluster.status(leader).catch(() => undefined);
-    const lease = await client.unary(LeaseService.leaseTimeToLive, LEASE).catch(() => undefined);
+    const lease = await client.unary(LeaseService.leaseTimeToLive, { ID }).catch(() => undefined);
     const figures: readonly [string, number, Figure["unit"]][] = [
       ["members that crashed", pids.filter((pid) => anonymousMegabytes(pid) === 0).length, ""],
       ["elections", Number(after?.raftTerm ?? raftTerm) - Number(raftTerm), ""],
@@ -113,8 +117,12 @@ async function measure(
   }
 }
 
-/** Each load gets a new cluster. */
-async function runLoad(command: ServerCommand, threads: number, name: string, size: Size) {
+async function runLoads(
+  command: ServerCommand,
+  threads: number,
+  names: readonly string[],
+  size: Size,
+): Promise<Figure[]> {
   const directory = mkdtempSync(join(size.parentDir, "etcdx-overload-"));
   const all = Array.from({ length: MEMBERS }, () => LoopProbe.into(command, directory));
   const probes = all.filter((probe) => probe !== undefined);
@@ -124,7 +132,9 @@ async function runLoad(command: ServerCommand, threads: number, name: string, si
     args: probes.length > 0 ? own : [],
   });
   try {
-    return await measure(cluster, probes, name, size);
+    const figures: Figure[] = [];
+    for (const name of names) figures.push(...(await measure(cluster, probes, name, size)));
+    return figures;
   } finally {
     await cluster.dispose();
     rmSync(directory, { recursive: true, force: true });
@@ -149,11 +159,11 @@ function scenario(name: string, threads: number): Scenario {
     ),
     open: async (command, size) => ({
       round: async () => {
+        // Each load gets a new cluster, except in a smoke run.
+        const groups = size.keys < SMOKE_KEYS_MAX ? [loads] : loads.map((load) => [load]);
         const figures: Figure[] = [];
-        // Starting clusters is all that a smoke run does, so the two scenarios share the loads.
-        const isSmoke = size.keys < SMOKE_KEYS_MAX;
-        const own = loads.filter((_, at) => !isSmoke || at % 2 === Math.min(threads, 1));
-        for (const load of own) figures.push(...(await runLoad(command, threads, load, size)));
+        for (const group of groups)
+          figures.push(...(await runLoads(command, threads, group, size)));
         return figures;
       },
       dispose: async () => {},
