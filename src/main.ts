@@ -2,7 +2,7 @@
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { closeNames } from "./cli/command-tree.ts";
-import { exactly, ownProgram } from "./cli/own-program.ts";
+import { inCompatMode, ownProgram } from "./cli/own-program.ts";
 import { runProgram, unknownCommandText } from "./cli/program.ts";
 import { rawArguments } from "./cli/raw-arguments.ts";
 import { processTerminal } from "./cli/terminal.ts";
@@ -112,7 +112,7 @@ async function completeWords(verb: string, words: readonly string[]): Promise<nu
 async function runCtl(words: readonly string[], isExact: boolean): Promise<number> {
   const { ctlProgram } = await import("./commands/ctl/index.ts");
   const surroundings = { environment: process.env, terminal: processTerminal() };
-  const program = isExact ? exactly(ctlProgram) : ownProgram(ctlProgram, "etcdx ctl");
+  const program = isExact ? inCompatMode(ctlProgram) : ownProgram(ctlProgram, "etcdx ctl");
   return runProgram(program, rawArguments(words), surroundings);
 }
 
@@ -129,6 +129,6 @@ async function runServer(programName: string, words: readonly string[]): Promise
 async function runUtil(words: readonly string[], isExact: boolean): Promise<number> {
   const { utilProgram } = await import("./commands/util/index.ts");
   const surroundings = { environment: process.env, terminal: processTerminal() };
-  const program = isExact ? exactly(utilProgram) : ownProgram(utilProgram, "etcdx util");
+  const program = isExact ? inCompatMode(utilProgram) : ownProgram(utilProgram, "etcdx util");
   return runProgram(program, rawArguments(words), surroundings);
 }

@@ -28,8 +28,8 @@ export class ForwardingDisk implements Disk {
   removeFile(path: string): void {
     this.disk.removeFile(path);
   }
-  removeFileAside(path: string): Promise<void> {
-    return this.disk.removeFileAside(path);
+  removeFileAsync(path: string): Promise<void> {
+    return this.disk.removeFileAsync(path);
   }
   removeTree(path: string): void {
     this.disk.removeTree(path);
@@ -37,8 +37,8 @@ export class ForwardingDisk implements Disk {
   syncDirectory(path: string): void {
     this.disk.syncDirectory(path);
   }
-  syncDirectoryAside(path: string): Promise<void> {
-    return this.disk.syncDirectoryAside(path);
+  syncDirectoryAsync(path: string): Promise<void> {
+    return this.disk.syncDirectoryAsync(path);
   }
 }
 

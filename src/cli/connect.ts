@@ -17,10 +17,10 @@ import type { Call } from "./command.ts";
 import { applyEnvironment, variableName } from "./environment.ts";
 import { badArguments, CommandFailure, ExitCode } from "./exit-code.ts";
 import { type FlagValues, formatFlagValue } from "./flag.ts";
+import { isInteractive, isPersonHelped, isTableFitted } from "./interactive.ts";
 import { authoritiesProblem, keyPairProblem } from "./key-pair.ts";
 import { logLine } from "./log-line.ts";
 import { askPassword, passwordLogin } from "./password.ts";
-import { isPersonHelped, isPersonLooking, isTableFitted } from "./person.ts";
 import type { Print, Printer, PrintOptions } from "./print/printable.ts";
 import { createPrinter, type Format, isFormat } from "./print/printer.ts";
 import { COLUMNS_DEFAULT, type Terminal } from "./terminal.ts";
@@ -73,7 +73,7 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
     throw new CommandFailure(ExitCode.badFeature, "unsupported output format");
   }
   const hex = values.bool("hex");
-  const isForPerson = isPersonLooking(call);
+  const isForPerson = isInteractive(call);
   const printOptions = { hex, valueOnly: options.valueOnly ?? false, isQuoted: isForPerson };
   let printer = await printerOf(values.ownText("decode"), format, printOptions);
   const isTable = format === "table" && isTableFitted(call);

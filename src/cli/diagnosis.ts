@@ -2,7 +2,7 @@
 
 import { MaintenanceService } from "../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
-import { shown } from "../base/shown-text.ts";
+import { escapeForTerminal } from "../base/terminal-text.ts";
 import { Client, type ClientOptions, RpcError } from "../client/index.ts";
 import { adviceFor } from "./advice.ts";
 import { knowsNoLeader, plainPage } from "./plain-page.ts";
@@ -63,13 +63,13 @@ async function peerPortAdvice(
     const page = await plainPage(endpoint, "/members", { tls, waitMs });
     const urls = page?.startsWith("[{") && /"peerURLs".*"clientURLs":\["([^"]*)"/s.exec(page)?.[1];
     if (!urls) continue;
-    return `${shown(endpoint)} is the port for members: use a client URL, such as ${shown(urls)}`;
+    return `${escapeForTerminal(endpoint)} is the port for members: use a client URL, such as ${escapeForTerminal(urls)}`;
   }
   return undefined;
 }
 
 function silence(endpoints: readonly string[]): string {
-  const names = shown(endpoints.join(", "));
+  const names = escapeForTerminal(endpoints.join(", "));
   const checks = "check that a quorum of the members is running and that no firewall blocks them";
   return `no response from ${names}: ${checks}`;
 }

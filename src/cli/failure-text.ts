@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { errorText } from "../base/error-text.ts";
-import { shown } from "../base/shown-text.ts";
+import { escapeForTerminal } from "../base/terminal-text.ts";
 import { RpcError } from "../client/index.ts";
 import { knownProblem } from "./known-problem.ts";
 
@@ -9,14 +9,16 @@ import { knownProblem } from "./known-problem.ts";
 export function failureText(error: unknown): string {
   const text = error instanceof RpcError ? error.details : errorText(error);
   const dialled = /Error while dialing: (?:.*: )?(.*?)"?$/s.exec(text)?.[1];
-  if (dialled !== undefined) return shown(dialled);
+  if (dialled !== undefined) return escapeForTerminal(dialled);
   const known = knownProblem(text);
   if (known !== undefined) return known.cause;
   const handshake = /(?:authentication handshake failed|server preface): (?:.*: )?(.*?)"?$/s;
   const refused = handshake.exec(text)?.[1];
-  if (refused !== undefined) return shown(refused);
+  if (refused !== undefined) return escapeForTerminal(refused);
   if (text.includes("context deadline exceeded")) return "timed out";
-  return shown(text.replace(/^rpc error: code = \w+ desc = /, "").replace(/^etcdserver: /, ""));
+  return escapeForTerminal(
+    text.replace(/^rpc error: code = \w+ desc = /, "").replace(/^etcdserver: /, ""),
+  );
 }
 
 /** The same with the remedy, where there is a line for it. */

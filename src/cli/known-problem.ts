@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { shown } from "../base/shown-text.ts";
+import { escapeForTerminal } from "../base/terminal-text.ts";
 
 /** An error in plain words. */
 export interface Problem {
@@ -96,7 +96,7 @@ export function knownProblem(text: string): Problem | undefined {
   for (const [pattern, cause, remedy] of rows) {
     const found = pattern.exec(text);
     if (found === null) continue;
-    return { cause: shown(cause.replace("$1", () => found[1] ?? "")), remedy };
+    return { cause: escapeForTerminal(cause.replace("$1", () => found[1] ?? "")), remedy };
   }
   return undefined;
 }

@@ -4,7 +4,7 @@ import type { Program } from "./command.ts";
 import { formats } from "./print/printer.ts";
 
 /** A program under etcd's name. */
-export function exactly(program: Program): Program {
+export function inCompatMode(program: Program): Program {
   return { ...program, isExact: true };
 }
 

@@ -7,7 +7,7 @@ import { allFlags, closeNames, findCommand, firstWord, suggestions } from "./com
 import { CommandFailure, ExitCode } from "./exit-code.ts";
 import { parseFlags } from "./flag-parser.ts";
 import { helpOf, usageText } from "./help.ts";
-import { isPersonHelped } from "./person.ts";
+import { isPersonHelped } from "./interactive.ts";
 import type { Terminal } from "./terminal.ts";
 import { UsageFailure } from "./usage-failure.ts";
 

@@ -3,9 +3,9 @@
 import { STATUS_CODES } from "node:http";
 import { connect, isIP, type Socket, type SocketConstructorOpts } from "node:net";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
-import { lookAgain } from "../platform/repeated-names.ts";
 import { authoritiesIn, secureOptions } from "../platform/secure-options.ts";
 import { serverNameProblem } from "../platform/server-name.ts";
+import { overrideTlsVerifyError } from "../platform/tls-verify-override.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
@@ -60,7 +60,9 @@ export function startTls(
     ...(isIP(host) === 0 ? { servername: host } : {}),
     checkServerIdentity: (_name, peer) => serverNameProblem(host, peer),
   });
-  lookAgain(socket, () => (tls.authorities === undefined ? [] : authoritiesIn(tls.authorities)));
+  overrideTlsVerifyError(socket, () =>
+    tls.authorities === undefined ? [] : authoritiesIn(tls.authorities),
+  );
   return socket;
 }
 

@@ -5,7 +5,7 @@ import type { Program } from "../cli/command.ts";
 import { allFlags, findCommand, subcommands } from "../cli/command-tree.ts";
 import { parseFlags } from "../cli/flag-parser.ts";
 import { exampleLines, helpText } from "../cli/help.ts";
-import { exactly, ownProgram } from "../cli/own-program.ts";
+import { inCompatMode, ownProgram } from "../cli/own-program.ts";
 import { ctlProgram } from "./ctl/index.ts";
 import { gateway } from "./server/gateway.ts";
 import { grpcProxy } from "./server/grpc-proxy.ts";
@@ -35,7 +35,7 @@ test.each(programs)("each help of %s has an example that runs this command", (na
 });
 
 test("under etcd's names only what etcd's programs show has examples", () => {
-  const exact = exactly(ctlProgram);
+  const exact = inCompatMode(ctlProgram);
   const shown = exact.commands.filter((one) => helpText(exact, one).includes("Examples:"));
   expect(shown.map(({ words }) => words.join(" "))).toEqual(["snapshot"]);
 });

@@ -5,7 +5,7 @@ import { CtlGroup } from "../cli/command-groups.ts";
 import { openSession } from "../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../cli/exit-code.ts";
 import { boolFlag } from "../cli/flag.ts";
-import { isPersonLooking } from "../cli/person.ts";
+import { isInteractive } from "../cli/interactive.ts";
 
 export const top = command({
   words: ["top"],
@@ -42,10 +42,10 @@ async function run(call: Call): Promise<number> {
   }
   // The screen itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...client } = options;
-  const isInteractive = !call.values.bool("once") && isPersonLooking(call);
+  const isLive = !call.values.bool("once") && isInteractive(call);
   const { runTop } = await import("../top/run.ts");
   const allowsChanges = call.values.bool("allow-changes");
   const hasMouse = call.values.bool("mouse");
   const out = (text: string): void => call.terminal.out(text);
-  return runTop({ client, isInteractive, allowsChanges, hasMouse, out });
+  return runTop({ client, isInteractive: isLive, allowsChanges, hasMouse, out });
 }

@@ -20,7 +20,7 @@ import { TemporaryFile } from "./temporary-file.ts";
 /** What to export the store as: etcd's database, or its own pages, see `StoreImage`. */
 export type ExportForm = "database" | "image";
 
-export interface ExportOrder {
+export interface ExportJob {
   readonly form: ExportForm;
   /** The store's directory. */
   readonly store: string;
@@ -60,7 +60,7 @@ function exportDatabase(store: string, file: TemporaryFile): Exported {
   return { sizeBytes, snapshot, read: (target) => file.read(target), close: () => {} };
 }
 
-function serve({ form, store, path, chunkBytes }: ExportOrder): void {
+function serve({ form, store, path, chunkBytes }: ExportJob): void {
   yieldToOtherThreads();
   const port = parentPort;
   invariant(port !== null, "the export runs in a thread of its own");

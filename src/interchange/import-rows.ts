@@ -17,8 +17,8 @@ import type { BoltReader } from "../core/bolt/index.ts";
 import { type BucketEdit, editedPairs, KeyRows } from "../core/etcd-db/index.ts";
 import { KeyRowImporter } from "../core/mvcc/index.ts";
 import { ImportStore } from "./import-store.ts";
+import { SortWorker } from "./sort-worker.ts";
 import { SorterHere } from "./sorter.ts";
-import { SorterBeside } from "./sorter-beside.ts";
 import { StagedRows } from "./staged-rows.ts";
 
 const CALLER = "interchange/import-rows.ts";
@@ -77,7 +77,7 @@ export async function importRows(
   const sorter =
     reader.sizeBytes < BESIDE_BYTES_MIN
       ? new SorterHere(scratch, SEGMENT_BYTES)
-      : new SorterBeside(scratchPath, SEGMENT_BYTES);
+      : new SortWorker(scratchPath, SEGMENT_BYTES);
   const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, sorter));
   try {
     for (const table of ETCD_TABLES) {

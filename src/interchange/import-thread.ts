@@ -15,7 +15,7 @@ import { systemClock } from "../platform/system-clock.ts";
 import { yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { importRows } from "./import-rows.ts";
 
-export interface ImportOrder {
+export interface ImportJob {
   readonly database: string;
   /** The directory for the store, which does not exist yet. */
   readonly directory: string;
@@ -32,7 +32,7 @@ export type ImportAnswer =
 
 const DIRECTORY_MODE = 0o700;
 
-async function importStore(order: ImportOrder): Promise<number> {
+async function importStore(order: ImportJob): Promise<number> {
   const { database, directory, index, term, membership } = order;
   const disk = new NodeDisk();
   const file = disk.open(database, "read");
@@ -76,7 +76,7 @@ function numberOf(reader: BoltReader, key: Uint8Array): number {
   return Number(new DataView(value.buffer, value.byteOffset, 8).getBigUint64(0));
 }
 
-async function serve(order: ImportOrder): Promise<ImportAnswer> {
+async function serve(order: ImportJob): Promise<ImportAnswer> {
   try {
     yieldToOtherThreads();
     return { kind: "imported", rows: await importStore(order) };

@@ -17,4 +17,4 @@ export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows } from "./import-rows.ts";
 export { type ExportChunk, type StartedExport, StoreExport } from "./store-export.ts";
-export { importBeside } from "./store-import.ts";
+export { importInWorker } from "./store-import.ts";

@@ -11,7 +11,7 @@ import { NodeDisk } from "../platform/node-disk.ts";
 import { RunSorter } from "./run-sorter.ts";
 import { NO_TABLE, Segment, TASKS } from "./segment.ts";
 
-export interface SorterOrder {
+export interface SorterJob {
   /** The existing, empty file for the runs. */
   readonly path: string;
   readonly memory: readonly SharedArrayBuffer[];
@@ -38,7 +38,7 @@ function failureOf(error: unknown): SorterFailure {
   return { kind: "other", message: errorText(error) };
 }
 
-function serve(order: SorterOrder, segments: readonly Segment[]): void {
+function serve(order: SorterJob, segments: readonly Segment[]): void {
   const sorter = new RunSorter(new NodeDisk().open(order.path, "write"));
   for (;;) {
     for (const segment of segments) {
@@ -52,7 +52,7 @@ function serve(order: SorterOrder, segments: readonly Segment[]): void {
   }
 }
 
-const order: SorterOrder = workerData;
+const order: SorterJob = workerData;
 const segments = order.memory.map((memory) => new Segment(memory));
 try {
   serve(order, segments);

@@ -10,8 +10,8 @@ import { withThreadFault } from "../../test/harness/thread-faults.ts";
 import { THREAD_FAULTS } from "../../test/harness/unreliable-atomics.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { HEADER_BYTES } from "./run-records.ts";
+import { SortWorker } from "./sort-worker.ts";
 import { type Sorter, SorterHere } from "./sorter.ts";
-import { SorterBeside } from "./sorter-beside.ts";
 import { StagedRows } from "./staged-rows.ts";
 
 const disk = new NodeDisk();
@@ -24,7 +24,7 @@ const SEGMENT_BYTES = 1 << 14;
 const sorters = {
   "in this thread": (path: string): Sorter =>
     new SorterHere(disk.open(path, "create"), SEGMENT_BYTES),
-  "in a thread beside": (path: string): Sorter => new SorterBeside(path, SEGMENT_BYTES),
+  "in a thread beside": (path: string): Sorter => new SortWorker(path, SEGMENT_BYTES),
 };
 
 function staged(create: (path: string) => Sorter): StagedRows {
@@ -106,7 +106,7 @@ test.each(Object.entries(sorters))("nothing at all is staged and sorted %s", (_,
 test("what fails in the thread beside fails here, as an error of the disk", () => {
   const path = join(tempDir(), "scratch");
   closeSync(openSync(path, "w"));
-  const sorter = new SorterBeside(`${path}.missing`, SEGMENT_BYTES);
+  const sorter = new SortWorker(`${path}.missing`, SEGMENT_BYTES);
   open.push(sorter);
   const rows = new StagedRows(disk.open(path, "read"), sorter);
   const fill = (): void => {
@@ -117,7 +117,7 @@ test("what fails in the thread beside fails here, as an error of the disk", () =
 
 test.each(THREAD_FAULTS)("with %s wake-ups the sorter thread returns each row once", (fault) => {
   withThreadFault(fault, "sorter-thread");
-  const rows = staged((path) => new SorterBeside(path, SEGMENT_BYTES));
+  const rows = staged((path) => new SortWorker(path, SEGMENT_BYTES));
   const keys = Array.from({ length: 4000 }, (_, at) => String((at * 7919) % 4000).padStart(4, "0"));
   for (const key of keys) put(rows, 0, key, key.repeat(20));
   expect(drained(rows)).toEqual(keys.toSorted().map((key) => [`0${key}`, key.repeat(20)]));

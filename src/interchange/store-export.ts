@@ -5,7 +5,7 @@ import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import type { Snapshot } from "../core/raft/index.ts";
-import type { ExportAnswer, ExportOrder, ExportRequest } from "./export-thread.ts";
+import type { ExportAnswer, ExportJob, ExportRequest } from "./export-thread.ts";
 
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
@@ -35,7 +35,7 @@ export class StoreExport {
   #given: Uint8Array<ArrayBuffer> | undefined;
   #failure: Error | undefined;
 
-  private constructor(order: ExportOrder) {
+  private constructor(order: ExportJob) {
     const url = threadUrl("export-thread", import.meta.url);
     this.#worker = new Worker(url, { workerData: order, name: "store export" });
     this.#worker.unref();
@@ -51,7 +51,7 @@ export class StoreExport {
    * Starts exporting the committed state. Returns the size of the database in bytes once it is
    * written; from then on the store is no longer needed. Rejects if that fails.
    */
-  static async start(order: ExportOrder): Promise<StartedExport> {
+  static async start(order: ExportJob): Promise<StartedExport> {
     const started = new StoreExport(order);
     try {
       const answer = await started.#expect();

@@ -3,10 +3,10 @@
 import { once } from "node:events";
 import { Worker } from "node:worker_threads";
 import { threadUrl } from "../base/thread-url.ts";
-import type { ImportAnswer, ImportOrder } from "./import-thread.ts";
+import type { ImportAnswer, ImportJob } from "./import-thread.ts";
 
 /** Builds a store from a database in a separate thread; returns the number of rows. */
-export async function importBeside(order: ImportOrder): Promise<number> {
+export async function importInWorker(order: ImportJob): Promise<number> {
   const worker = new Worker(threadUrl("import-thread", import.meta.url), {
     workerData: order,
     name: "store import",

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { decodeConfChange } from "../core/raft/index.ts";
-import { decodeMetadata, encodeMetadata, foundCluster } from "./identity.ts";
+import { bootstrapCluster, decodeMetadata, encodeMetadata } from "./identity.ts";
 
 const members = ["a", "b", "c"].map((name, at) => ({
   name,
@@ -10,7 +10,7 @@ const members = ["a", "b", "c"].map((name, at) => ({
 }));
 
 test("all founding members write the same log, each under its own ID", () => {
-  const logs = members.map(({ name }) => foundCluster(members, name, "token"));
+  const logs = members.map(({ name }) => bootstrapCluster(members, name, "token"));
   const [first] = logs;
   for (const log of logs) {
     expect(log.entries).toEqual(first?.entries);
@@ -21,14 +21,14 @@ test("all founding members write the same log, each under its own ID", () => {
 });
 
 test("the conf changes stand in ascending order of the members' IDs", () => {
-  const { entries } = foundCluster(members, "a", "token");
+  const { entries } = bootstrapCluster(members, "a", "token");
   const ids = entries.map((entry) => decodeConfChange(entry.data).nodeId);
   expect(ids).toEqual(ids.toSorted((a, b) => (a < b ? -1 : 1)));
   expect(entries.map((entry) => entry.index)).toEqual([1, 2, 3]);
 });
 
 test("another token is another cluster with other members", () => {
-  const [one, other] = ["x", "y"].map((token) => foundCluster(members, "a", token).identity);
+  const [one, other] = ["x", "y"].map((token) => bootstrapCluster(members, "a", token).identity);
   expect(one?.clusterId).not.toBe(other?.clusterId);
   expect(one?.memberId).not.toBe(other?.memberId);
 });
@@ -36,7 +36,7 @@ test("another token is another cluster with other members", () => {
 test("the IDs are those that Go etcd gives the same flags", () => {
   // `etcd --name m1 --initial-cluster m1=http://127.0.0.1:2380` with the default token.
   const alone = [{ name: "m1", peerUrls: ["http://127.0.0.1:2380"] }];
-  const { identity } = foundCluster(alone, "m1", "etcd-cluster");
+  const { identity } = bootstrapCluster(alone, "m1", "etcd-cluster");
   expect(identity.memberId.toString(16)).toBe("b71f75320dc06a6c");
   expect(identity.clusterId.toString(16)).toBe("1c45a069f3a1d796");
 });

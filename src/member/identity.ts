@@ -50,7 +50,7 @@ export interface Founding {
 }
 
 /** The first log of a new cluster: one conf change per member, ascending by ID, all committed. */
-export function foundCluster(
+export function bootstrapCluster(
   members: readonly InitialMember[],
   own: string,
   token: string,

@@ -15,10 +15,10 @@ export {
 } from "./backup-records.ts";
 export { type DataPaths, dataPaths } from "./data-paths.ts";
 export {
+  bootstrapCluster,
   decodeMetadata,
   encodeMetadata,
   type Founding,
-  foundCluster,
   type Identity,
   type InitialMember,
 } from "./identity.ts";

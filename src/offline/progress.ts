@@ -8,7 +8,7 @@ export type ReportProgress = (done: number, total: number) => void;
 const REPORT_BYTES = 4 << 20;
 
 /** Passes on progress only every few megabytes. */
-export function seldom(report: ReportProgress): ReportProgress {
+export function throttleProgress(report: ReportProgress): ReportProgress {
   let told = 0;
   return (done, total) => {
     if (done - told < REPORT_BYTES) return;
@@ -27,7 +27,7 @@ export class CountedSource implements ByteSource {
   constructor(source: ByteSource, passes: number, report: ReportProgress) {
     this.#source = source;
     this.#total = source.size() * passes;
-    this.#report = seldom(report);
+    this.#report = throttleProgress(report);
   }
 
   get path(): string {

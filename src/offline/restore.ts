@@ -12,7 +12,7 @@ import {
 import { type DataPaths, dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
 import { type BuildHooks, buildAside, StoppedError } from "./build/build-beside.ts";
-import type { BuildOrder } from "./build/build-thread.ts";
+import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
@@ -172,7 +172,7 @@ export async function restoreSnapshot(
 async function buildHashed(
   disk: Disk,
   build: typeof buildAside,
-  order: Extract<BuildOrder, { readonly kind: "restore" }>,
+  order: Extract<BuildJob, { readonly kind: "restore" }>,
   hooks: BuildHooks,
 ): Promise<void> {
   const stop = new AbortController();

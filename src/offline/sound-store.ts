@@ -7,7 +7,7 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { LmdbDamage, LmdbFile } from "../core/backend/index.ts";
 import { OfflineError } from "./errors.ts";
 import { MeteredDisk } from "./metered-disk.ts";
-import { type ReportProgress, seldom } from "./progress.ts";
+import { type ReportProgress, throttleProgress } from "./progress.ts";
 
 const REMEDY =
   "run `util check` for details, and restore the data directory from a copy or a snapshot";
@@ -23,7 +23,7 @@ export function requireSoundStore(
       `${path} is a directory, but should be the file of the store; ${REMEDY}`,
     );
   }
-  const metered = new MeteredDisk(disk, [{ path, times: 1 }], seldom(report));
+  const metered = new MeteredDisk(disk, [{ path, times: 1 }], throttleProgress(report));
   const file = metered.open(path, "read");
   try {
     new LmdbFile(file).check((problem) => {

@@ -143,7 +143,7 @@ describe.each(SUBJECTS)("$name", ({ make }) => {
     write(`${root}/x.tmp/f`, 3);
     disk.syncDirectory(`${root}/x.tmp`);
     disk.rename(`${root}/x.tmp`, `${root}/x`);
-    await disk.syncDirectoryAside(root);
+    await disk.syncDirectoryAsync(root);
     const moved = disk.open(`${root}/x/f`, "read");
     expect([...moved.read(0, 9)]).toEqual([3]);
     moved.close();

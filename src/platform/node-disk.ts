@@ -257,7 +257,7 @@ export class NodeDisk implements Disk {
     attempt("unlink", path, () => fs.unlinkSync(path));
   }
 
-  async removeFileAside(path: string): Promise<void> {
+  async removeFileAsync(path: string): Promise<void> {
     try {
       await fs.promises.unlink(path);
     } catch (cause) {
@@ -280,7 +280,7 @@ export class NodeDisk implements Disk {
     });
   }
 
-  async syncDirectoryAside(path: string): Promise<void> {
+  async syncDirectoryAsync(path: string): Promise<void> {
     try {
       const handle = await fs.promises.open(path, "r");
       try {

@@ -8,11 +8,11 @@ import { failpoint } from "../base/failpoint.ts";
 import { invariant } from "../base/invariant.ts";
 import { errorCode } from "../base/system-error.ts";
 import { waitWhile } from "../base/wait-while.ts";
-import { type Area, after, Word, type WriteDesk } from "./write-desk.ts";
+import { type Area, after, Word, type WriteControlBlock } from "./write-control-block.ts";
 
 const port = parentPort;
 invariant(port !== null, "the log is written by a thread of its own");
-const { desk }: { desk: WriteDesk } = workerData;
+const { desk }: { desk: WriteControlBlock } = workerData;
 const { words, numbers } = desk;
 let area: Area = workerData.area;
 

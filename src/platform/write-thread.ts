@@ -4,7 +4,14 @@ import { Worker } from "node:worker_threads";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import { waitWhile } from "../base/wait-while.ts";
-import { type Area, after, newArea, newDesk, Word, type WriteDesk } from "./write-desk.ts";
+import {
+  type Area,
+  after,
+  newArea,
+  newControlBlock,
+  Word,
+  type WriteControlBlock,
+} from "./write-control-block.ts";
 
 const AREA_BYTES = 1 << 20;
 /** An area that grew beyond this for a large batch is given up after it. */
@@ -13,7 +20,7 @@ const AREA_KEEP_BYTES = 4 << 20;
 const REST_MS = 2000;
 
 /** One write. */
-export interface WriteOrder {
+export interface WriteJob {
   readonly descriptor: number;
   readonly bytes: Uint8Array;
   readonly position: number;
@@ -36,11 +43,11 @@ interface Promised {
  * whose results come one turn of the event loop later.
  */
 export class WriteThread {
-  #desk: WriteDesk = newDesk();
+  #desk: WriteControlBlock = newControlBlock();
   #area: Area = newArea(AREA_BYTES);
   #worker: Worker | undefined;
   #promised: Promised | undefined;
-  #synced: WriteOrder["synced"];
+  #synced: WriteJob["synced"];
   #isBusy = false;
   readonly #users = new Set<object>();
   #rest: NodeJS.Timeout | undefined;
@@ -65,7 +72,7 @@ export class WriteThread {
    * Waits on the spot for `patienceMs` at most; then the result is a promise. The result is the time
    * that the write took without the sync, in milliseconds.
    */
-  run(write: WriteOrder, patienceMs: number): number | Promise<number> {
+  run(write: WriteJob, patienceMs: number): number | Promise<number> {
     invariant(!this.#isBusy, "a write before the end of the last one");
     this.#isBusy = true;
     this.#worker ??= this.#start();
@@ -90,7 +97,7 @@ export class WriteThread {
     return Atomics.exchange(words, Word.awaited, 0) === order;
   }
 
-  #put({ descriptor, bytes, position, zeros, isDurable }: WriteOrder): void {
+  #put({ descriptor, bytes, position, zeros, isDurable }: WriteJob): void {
     const { words, numbers } = this.#desk;
     const { length } = bytes;
     if (length > this.#area.length || this.#area.length > Math.max(AREA_KEEP_BYTES, length)) {
@@ -130,7 +137,7 @@ export class WriteThread {
   #start(): Worker {
     const url = threadUrl("write-loop", import.meta.url);
     // A previous thread may not have exited yet, and must not see this one's writes.
-    this.#desk = newDesk();
+    this.#desk = newControlBlock();
     const workerData = { desk: this.#desk, area: this.#area };
     const worker = new Worker(url, { workerData, name: "log" });
     worker.unref();

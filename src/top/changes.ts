@@ -13,7 +13,7 @@ import { type Access, callOptions } from "./access.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import type { Key } from "./keys.ts";
 import type { MemberState } from "./member-state.ts";
-import { isReadable, shown } from "./text.ts";
+import { escapeForTerminal, isReadable } from "./text.ts";
 
 /** The member copies its whole store meanwhile. */
 const DEFRAGMENT_MS = 10 * 60_000;
@@ -76,18 +76,20 @@ export function memberChange(
 export function deletion({ call }: Access, key: Uint8Array): Change {
   const run = async (): Promise<string> => {
     const { deleted } = await call(KVService.deleteRange, { key }, callOptions());
-    return deleted === 0 ? `${shown(key)} does not exist any more` : `deleted ${shown(key)}`;
+    return deleted === 0
+      ? `${escapeForTerminal(key)} does not exist any more`
+      : `deleted ${escapeForTerminal(key)}`;
   };
-  return { question: `Delete ${shown(key)}?`, run };
+  return { question: `Delete ${escapeForTerminal(key)}?`, run };
 }
 
 /** Opens the value of a key in the user's editor; its lease stays. */
 export async function edition({ call }: Access, key: Uint8Array): Promise<string> {
   const [before] = (await call(KVService.range, { key }, callOptions())).kvs;
-  if (before === undefined) return `${shown(key)} does not exist any more`;
+  if (before === undefined) return `${escapeForTerminal(key)} does not exist any more`;
   if (!isReadable(decodeBytes(before.value))) return "the value is not text, and cannot be edited";
   const write = async (request: object): Promise<boolean> =>
     (await call(KVService.txn, request, callOptions())).succeeded;
   const isChanged = await editValue({ key, before, environment: process.env, write });
-  return isChanged ? `updated ${shown(key)}` : "no changes";
+  return isChanged ? `updated ${escapeForTerminal(key)}` : "no changes";
 }

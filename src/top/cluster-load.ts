@@ -10,7 +10,7 @@ import { GrpcCode } from "../api/rpc-errors.ts";
 import { failureText } from "../cli/failure-text.ts";
 import { RpcError } from "../client/index.ts";
 import type { MemberAccess } from "./access.ts";
-import { shown } from "./text.ts";
+import { escapeForTerminal } from "./text.ts";
 
 const WAIT_MS = 2000;
 
@@ -88,7 +88,7 @@ function addUp(told: readonly Told[], loadsOf: (told: Told) => readonly Load[]):
     if (one.periodMs === 0) continue;
     const perSecond = 1000 / one.periodMs;
     for (const { name: bytes, ...load } of loadsOf(one)) {
-      const name = shown(bytes);
+      const name = escapeForTerminal(bytes);
       const rate = rates.get(name) ?? { name, reads: 0, writes: 0, bytes: 0, cost: 0 };
       rate.reads += load.reads * perSecond;
       rate.writes += load.writes * perSecond;

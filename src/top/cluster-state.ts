@@ -14,7 +14,7 @@ import {
   quotaOf,
 } from "./member-state.ts";
 import type { Metrics } from "./metrics.ts";
-import { shown, spanText } from "./text.ts";
+import { escapeForTerminal, spanText } from "./text.ts";
 
 // Other members notice a hanging peer after five seconds, and metrics are read every five.
 const PEERS_NOTICE_MS = 6000;
@@ -101,7 +101,7 @@ export class ClusterState {
     if (member === undefined) return;
     const before = member.status?.version ?? status.version;
     if (before !== status.version) {
-      const versions = `${shown(status.version)}, was ${shown(before)}`;
+      const versions = `${escapeForTerminal(status.version)}, was ${escapeForTerminal(before)}`;
       this.events.add(nowMs, `${member.name} runs ${versions}`);
     }
     this.#heard.isAnswered = true;

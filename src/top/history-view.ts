@@ -16,7 +16,7 @@ import type { Key } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { type Row, row, type Size, type Span, sideBySide } from "./row.ts";
 import type { Hint } from "./screen.ts";
-import { bytesText, countText, fitLeft, fitRight, shown } from "./text.ts";
+import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "./text.ts";
 import { differenceRows } from "./value-difference.ts";
 import { isSecret } from "./value-view.ts";
 
@@ -136,7 +136,7 @@ export class HistoryView {
     const isUndelete = chosen === latest && chosen.bytes === undefined;
     const { key } = chosen;
     const revision = isUndelete ? chosen.revision - 1 : chosen.revision;
-    const name = shown(key);
+    const name = escapeForTerminal(key);
     const question =
       chosen.bytes === undefined && !isUndelete
         ? `Delete ${name}?`
@@ -158,7 +158,7 @@ export class HistoryView {
 
   rows({ columns, rows }: Size): Row[] {
     const what = this.#isFolder ? "its latest changes" : "its versions";
-    const title = row(` ${shown(this.#range.key)}, ${what}`, { bold: true });
+    const title = row(` ${escapeForTerminal(this.#range.key)}, ${what}`, { bold: true });
     const chosen = this.#chosen;
     if (chosen === undefined) return [title, row(` ${this.#note || "there are none"}`)];
     const height = rows - 2;
@@ -193,7 +193,7 @@ export class HistoryView {
     return [
       { text: `${fitRight(countText(revision), REVISION_WIDTH)}  ` },
       { text: mark, color },
-      { text: ` ${shown(key.subarray(this.#range.key.length))}` },
+      { text: ` ${escapeForTerminal(key.subarray(this.#range.key.length))}` },
     ];
   }
 

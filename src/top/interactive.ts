@@ -9,7 +9,7 @@ import { createElement } from "react";
 import { errorText } from "../base/error-text.ts";
 import { InkScreen } from "./ink-screen.ts";
 import { isAsciiLocale } from "./plain-characters.ts";
-import { shown } from "./text.ts";
+import { escapeForTerminal } from "./text.ts";
 import type { Top } from "./top.ts";
 
 /** Options for drawing with Ink. */
@@ -70,7 +70,7 @@ function stopGroup(): void {
 /** One line; the details go into a file. */
 function failureLine(error: unknown): string {
   const path = join(tmpdir(), `etcdx-top-${process.pid}.txt`);
-  const text = `Error: top failed: ${shown(errorText(error))}`;
+  const text = `Error: top failed: ${escapeForTerminal(errorText(error))}`;
   try {
     writeFileSync(path, `${inspect(error)}\n`, { mode: 0o600, flag: "wx" });
     return `${text}; see ${path} for details`;

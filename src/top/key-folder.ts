@@ -9,7 +9,7 @@ import { behind, prefixEnd } from "../cli/key-range.ts";
 import { RpcError } from "../client/index.ts";
 import { type Access, ALL_KEYS, callOptions, type KeyFacts, type KeyRange } from "./access.ts";
 import { grantedRanges } from "./granted-ranges.ts";
-import { shown } from "./text.ts";
+import { escapeForTerminal } from "./text.ts";
 
 const KEYS_MAX = 1000;
 /** Page size if all rows are needed, and skipping folders does not pay off. */
@@ -128,7 +128,7 @@ export class KeyFolder {
       for (const { key, rangeEnd } of this.ranges) {
         const isOne = rangeEnd.length === 0;
         const facts = isOne ? { key, version: 0, modRevision: 0 } : undefined;
-        this.rows.push({ label: shown(key), key, facts });
+        this.rows.push({ label: escapeForTerminal(key), key, facts });
       }
       this.isWhole = true;
       return this.ranges.length === 0 ? "your roles have no permissions for keys" : "";
@@ -143,7 +143,7 @@ export class KeyFolder {
       if (compareBytes(key, this.#at) < 0) continue;
       const cut = folderCut(key, this.prefixLength);
       const whole = cut === undefined ? key : key.slice(0, cut);
-      const label = shown(whole.subarray(this.prefixLength));
+      const label = escapeForTerminal(whole.subarray(this.prefixLength));
       this.rows.push({ label, key: whole, facts: cut === undefined ? facts : undefined });
       this.#at = cut === undefined ? behind(key) : prefixEnd(whole);
     }

@@ -9,7 +9,7 @@ import { KeySizes } from "./key-sizes.ts";
 import type { Key } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { type Row, row, type Size } from "./row.ts";
-import { bytesText, countText, fitLeft, fitRight, shown } from "./text.ts";
+import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "./text.ts";
 
 const MARK_WIDTH = 3;
 const SIZE_WIDTH = 9;
@@ -215,7 +215,7 @@ export class KeyList {
 
   #title(width: number, note: string): Row {
     const { rows, isWhole, isReading, problem, prefixLength, range } = this.folder;
-    const path = prefixLength === 0 ? "all keys" : shown(range.key);
+    const path = prefixLength === 0 ? "all keys" : escapeForTerminal(range.key);
     const isCut = rows.length >= ROWS_MAX || this.folder.from !== undefined;
     const more = isCut ? "+, use / to find others" : isWhole ? "" : "+";
     const count = this.#rows.length;

@@ -13,7 +13,7 @@ import { behindMatch, searchKeys } from "./key-search.ts";
 import { BACK, type Key, OPEN } from "./keys.ts";
 import { BESIDE_COLUMNS, type Row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { countText, shown } from "./text.ts";
+import { countText, escapeForTerminal } from "./text.ts";
 import { ValueView } from "./value-view.ts";
 
 /** All keys as nested folders, and their values. */
@@ -180,7 +180,7 @@ export class KeysScreen implements Screen {
     this.#value = undefined;
     const text = this.#text;
     const onProgress = (count: number): void => {
-      this.#note = `searching for ${shown(text)}: ${countText(count)} keys read, Esc cancels`;
+      this.#note = `searching for ${escapeForTerminal(text)}: ${countText(count)} keys read, Esc cancels`;
       this.#access.changed();
     };
     onProgress(0);
@@ -191,7 +191,7 @@ export class KeysScreen implements Screen {
       const search = { text, from, prefix, ranges, signal, onProgress };
       const found = await searchKeys(this.#access, search);
       if (signal.aborted) return;
-      this.#note = found === undefined ? `no key matches ${shown(text)}` : "";
+      this.#note = found === undefined ? `no key matches ${escapeForTerminal(text)}` : "";
       if (found !== undefined) this.#goTo(found);
     } catch (error) {
       this.#note = `search failed: ${String(error)}`;

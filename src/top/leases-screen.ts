@@ -7,7 +7,7 @@ import { BACK, type Key, OPEN } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { countText, fitLeft, fitRight, shown, spanText } from "./text.ts";
+import { countText, escapeForTerminal, fitLeft, fitRight, spanText } from "./text.ts";
 
 const LIST_EVERY_MS = 5000;
 /** A renewed lease restarts its time, which is read again after this interval. */
@@ -90,7 +90,7 @@ export class LeasesScreen implements Screen {
     const part = grantedTTL === 0 ? 0 : leftMs / (grantedTTL * 1000);
     const full = Math.min(Math.ceil(part * BAR_WIDTH), barWidth);
     const times = `${fitRight(spanText(grantedTTL * 1000), 10)}${fitRight(spanText(leftMs), 12)}  `;
-    const names = `${fitLeft(countText(keys.length), 6)} ${keys.slice(0, NAMES_MAX).map(shown).join(" ")}`;
+    const names = `${fitLeft(countText(keys.length), 6)} ${keys.slice(0, NAMES_MAX).map(escapeForTerminal).join(" ")}`;
     const colour = part < 0.25 ? "yellow" : "green";
     return [
       { text: start + times },
@@ -111,7 +111,7 @@ export class LeasesScreen implements Screen {
     return [
       row(` LEASE ${id.toString(16)}`, { bold: true }),
       row(` ${left}attached keys:`, { dimColor: true }),
-      ...keys.slice(0, size.rows - 2).map((key) => row(` ${shown(key)}`)),
+      ...keys.slice(0, size.rows - 2).map((key) => row(` ${escapeForTerminal(key)}`)),
     ];
   }
 

@@ -9,10 +9,10 @@ import type { Hint, Screen } from "./screen.ts";
 import {
   bytesText,
   countText,
+  escapeForTerminal,
   fitLeft,
   fitRight,
   millisecondsText,
-  shown,
   timeText,
   wrapWords,
 } from "./text.ts";
@@ -90,7 +90,7 @@ export class LoadScreen implements Screen {
       ...this.#cursor.rows(slow, height - 1, (one) => {
         const start = `${timeText(one.beganMs)}${fitRight(millisecondsText(one.tookMs), 8)}  `;
         const [cause = ""] = hasCause ? one.cause.split(":") : [];
-        return row(`${start}${fitLeft(textOf(one), textWidth - 2)}  ${shown(cause)}`);
+        return row(`${start}${fitLeft(textOf(one), textWidth - 2)}  ${escapeForTerminal(cause)}`);
       }),
     ];
   }
@@ -121,7 +121,7 @@ function isSame(one: SlowAtMember, other: SlowAtMember): boolean {
 
 /** `Range key:"a"`. */
 function textOf({ method, request }: SlowAtMember): string {
-  return shown(`${method.slice(method.lastIndexOf("/") + 1)} ${request}`.trimEnd());
+  return escapeForTerminal(`${method.slice(method.lastIndexOf("/") + 1)} ${request}`.trimEnd());
 }
 
 /** A long list is heavy even if somebody asks for it every few seconds only. */
@@ -161,9 +161,9 @@ function detailsOf(one: SlowAtMember, columns: number): Row[] {
     ["Request", textOf(one)],
     ["Began", timeText(one.beganMs)],
     ["Took", millisecondsText(one.tookMs)],
-    ["Stages", shown(one.stages)],
-    ["Cause", shown(one.cause)],
-    ["Client", shown(one.client)],
+    ["Stages", escapeForTerminal(one.stages)],
+    ["Cause", escapeForTerminal(one.cause)],
+    ["Client", escapeForTerminal(one.client)],
     ["Member", one.member],
   ];
   return [

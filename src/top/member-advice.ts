@@ -4,7 +4,7 @@ import { shellWord } from "../base/shell-word.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { CLOCKS_APART_MS, countedBytes, type MemberState, quotaOf } from "./member-state.ts";
 import { emptyRow, type Row, row } from "./row.ts";
-import { countText, shown, spanText } from "./text.ts";
+import { countText, escapeForTerminal, spanText } from "./text.ts";
 
 /** From this number of entries on a member is behind. */
 export const LAG_SLOW = 1000;
@@ -25,7 +25,7 @@ export function adviceFor(member: MemberState, state: ClusterState): Advice | un
     return { text, command: `etcdx ctl member remove ${id.toString(16)}` };
   }
   if (presence === "silent") {
-    const [word, url] = [name, shown(member.peerUrls[0] ?? "URL")].map(shellWord);
+    const [word, url] = [name, escapeForTerminal(member.peerUrls[0] ?? "URL")].map(shellWord);
     const command = `etcdx ctl member replace ${word} ${word} --peer-urls=${url}`;
     return { text: "It is down: start it. If its machine or its data are lost:", command };
   }

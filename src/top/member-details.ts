@@ -3,7 +3,14 @@
 import type { ClusterState } from "./cluster-state.ts";
 import { errorsIn, type MemberState, quotaOf, roleOf } from "./member-state.ts";
 import { type Row, row } from "./row.ts";
-import { bytesText, countText, fitLeft, millisecondsText, shown, spanText } from "./text.ts";
+import {
+  bytesText,
+  countText,
+  escapeForTerminal,
+  fitLeft,
+  millisecondsText,
+  spanText,
+} from "./text.ts";
 
 const LABEL_WIDTH = 16;
 
@@ -19,10 +26,13 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
     ["Status", presenceText(member, nowMs)],
     ["Role", roleOf(member)],
     ["ID", member.id.toString(16)],
-    ["Client URLs", shown(member.urls.join(" "))],
-    ["Peer URLs", shown(member.peerUrls.join(" "))],
-    ["Version", status && shown(status.version)],
-    ["Storage version", status?.storageVersion ? shown(status.storageVersion) : undefined],
+    ["Client URLs", escapeForTerminal(member.urls.join(" "))],
+    ["Peer URLs", escapeForTerminal(member.peerUrls.join(" "))],
+    ["Version", status && escapeForTerminal(status.version)],
+    [
+      "Storage version",
+      status?.storageVersion ? escapeForTerminal(status.storageVersion) : undefined,
+    ],
     ["Term", status && countText(status.raftTerm)],
     ["Committed index", status && countText(status.raftIndex)],
     ["Applied index", status && countText(status.raftAppliedIndex)],
@@ -34,7 +44,7 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
       lastBackupMs === undefined ? undefined : `${spanText(nowMs - lastBackupMs)} ago`,
     ],
     ["Alarms", state.alarmsOf(member.id).join(" ") || "none"],
-    ["Errors", errors.length === 0 ? undefined : shown(errors.join("; "))],
+    ["Errors", errors.length === 0 ? undefined : escapeForTerminal(errors.join("; "))],
   ];
   return [
     row(` MEMBER ${member.name}`, { bold: true }),

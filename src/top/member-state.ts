@@ -2,7 +2,7 @@
 
 import type { Member, StatusResponse } from "../api/gen/etcdserverpb.ts";
 import type { Metrics } from "./metrics.ts";
-import { shown } from "./text.ts";
+import { escapeForTerminal } from "./text.ts";
 
 /**
  * `new`: added, but not started yet. `asked`: still unknown. `remote`: unreachable from here, but connected to the cluster. `silent`:
@@ -59,7 +59,7 @@ export function newMember(member: Member): MemberState {
 /** A member that was added and has not started yet has no name, but it has an address. */
 export function nameOf({ ID, name, peerURLs }: Member): string {
   const address = peerURLs[0]?.replace(/^\w+:\/\//, "") ?? ID.toString(16);
-  return shown(name || address);
+  return escapeForTerminal(name || address);
 }
 
 export type Role = "leader" | "follower" | "learner" | "no leader";

@@ -7,10 +7,10 @@ import type { Row, Span, Style } from "./row.ts";
 import {
   bytesText,
   countText,
+  escapeForTerminal,
   fitLeft,
   fitRight,
   millisecondsText,
-  shown,
   spanText,
   widthOf,
 } from "./text.ts";
@@ -46,7 +46,7 @@ const bad: Style = { color: "red", bold: true };
 const version: Column = {
   title: "VERSION",
   width: 7,
-  cell: ({ status }) => ({ text: shown(status?.version ?? "-") }),
+  cell: ({ status }) => ({ text: escapeForTerminal(status?.version ?? "-") }),
 };
 const answer: Column = {
   title: "ANSWER",
@@ -116,7 +116,7 @@ const memberId: Column = {
 const address: Column = {
   title: "ADDRESS",
   width: 30,
-  cell: ({ urls }) => ({ text: shown(urls.join(" ")) }),
+  cell: ({ urls }) => ({ text: escapeForTerminal(urls.join(" ")) }),
 };
 
 const NARROW: readonly Column[] = [role, answer, behind, quotaShort, alarms];

@@ -5,10 +5,10 @@ import { chart } from "./chart.ts";
 import {
   bytesText,
   countText,
+  escapeForTerminal,
   fitLeft,
   fitRight,
   millisecondsText,
-  shown,
   spanText,
   widthOf,
 } from "./text.ts";
@@ -21,12 +21,12 @@ test.each([
   ["日本語 é", "日本語 é"],
   ["☺\ufe0f", "☺\\U0000fe0f"],
 ])("%j is shown as %j", (told, text) => {
-  expect(shown(told)).toBe(text);
-  expect(shown(Buffer.from(told))).toBe(text);
+  expect(escapeForTerminal(told)).toBe(text);
+  expect(escapeForTerminal(Buffer.from(told))).toBe(text);
 });
 
 test("a lone byte is shown as its number", () => {
-  expect(shown(Uint8Array.of(0x61, 0xff))).toBe("a\\xff");
+  expect(escapeForTerminal(Uint8Array.of(0x61, 0xff))).toBe("a\\xff");
 });
 
 test("texts fill exactly the columns that they are given", () => {

@@ -3,15 +3,15 @@
 import stringWidth from "string-width";
 import { decodeBytes } from "../base/byte-text.ts";
 import { localTime } from "../base/local-time.ts";
-import { printable, shown as quoted, WIDTH_CHANGERS } from "../base/shown-text.ts";
+import { printable, escapeForTerminal as quoted, WIDTH_CHANGERS } from "../base/terminal-text.ts";
 
-export { isReadable } from "../base/shown-text.ts";
+export { isReadable } from "../base/terminal-text.ts";
 
 /**
  * Makes text from a server safe for the screen: no control characters, no line breaks, and nothing
  * of a disputed width. All else stays as it is, backslashes too.
  */
-export function shown(told: string | Uint8Array): string {
+export function escapeForTerminal(told: string | Uint8Array): string {
   const text = printable(typeof told === "string" ? told : decodeBytes(told));
   return WIDTH_CHANGERS.test(text) ? quoted(told) : text;
 }

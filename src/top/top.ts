@@ -15,7 +15,7 @@ import { Palette } from "./palette.ts";
 import { Rounds } from "./rounds.ts";
 import { type Row, row, type Size, spanAt } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { shown } from "./text.ts";
+import { escapeForTerminal } from "./text.ts";
 
 const TEXT_LENGTH_MAX = 100_000;
 /** Minimum interval between two redraws because of new data. */
@@ -113,8 +113,8 @@ export class Top {
   }
 
   get #screen(): Screen {
-    const shown = this.#isHelping ? this.#help : this.#screens[this.#chosen];
-    return this.#palette ?? shown ?? this.#help;
+    const escapeForTerminal = this.#isHelping ? this.#help : this.#screens[this.#chosen];
+    return this.#palette ?? escapeForTerminal ?? this.#help;
   }
 
   /** All rows of the screen, top to bottom. */
@@ -142,7 +142,7 @@ export class Top {
 
   #lastRow(columns: number): Row {
     if (this.#prompt !== undefined) {
-      return row(` ${this.#prompt.label} ${shown(this.#prompt.text)}▏`, { bold: true });
+      return row(` ${this.#prompt.label} ${escapeForTerminal(this.#prompt.text)}▏`, { bold: true });
     }
     if (this.#change !== undefined) {
       const answers: Row = [

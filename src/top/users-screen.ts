@@ -10,7 +10,7 @@ import { BACK, type Key, OPEN } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, emptyRow, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { fitLeft, shown } from "./text.ts";
+import { escapeForTerminal, fitLeft } from "./text.ts";
 
 interface Entry {
   readonly kind: "user" | "role";
@@ -75,7 +75,7 @@ export class UsersScreen implements Screen {
   }
 
   async #open({ kind, name }: Entry): Promise<void> {
-    const title = row(` ${kind.toUpperCase()} ${shown(name)}`, { bold: true });
+    const title = row(` ${kind.toUpperCase()} ${escapeForTerminal(name)}`, { bold: true });
     this.#details = [title, row(" loading")];
     try {
       const { call } = this.#access;
@@ -83,7 +83,8 @@ export class UsersScreen implements Screen {
         kind === "role" ? [name] : (await call(AuthService.userGet, { name }, callOptions())).roles;
       const rows: Row[] = kind === "user" && roles.length === 0 ? [row(" no roles")] : [];
       for (const role of roles) {
-        if (kind === "user") rows.push(emptyRow, row(` Role ${shown(role)}`, { bold: true }));
+        if (kind === "user")
+          rows.push(emptyRow, row(` Role ${escapeForTerminal(role)}`, { bold: true }));
         if (role === "root") {
           rows.push(row(" full access"));
           continue;
@@ -107,7 +108,7 @@ export class UsersScreen implements Screen {
       [{ text: " USERS AND ROLES  ", bold: true }, { text: this.#state }],
       row(`   ${fitLeft("KIND", 8)}NAME`, { bold: true }),
       ...this.#cursor.rows(this.#entries, size.rows - 2, ({ kind, name }) =>
-        row(fitLeft(kind, 8) + shown(name)),
+        row(fitLeft(kind, 8) + escapeForTerminal(name)),
       ),
     ];
     return details === undefined ? list : sideBySide(list, details, Math.floor(size.columns / 2));
@@ -122,13 +123,13 @@ const VERBS: Readonly<Record<number, string>> = {
 
 function permissionRow({ permType, key, rangeEnd }: Permission): Row {
   const verb = ` ${fitLeft(VERBS[permType] ?? String(permType), 13)}`;
-  const start = key.length === 1 && key[0] === 0 ? "the first key" : shown(key);
+  const start = key.length === 1 && key[0] === 0 ? "the first key" : escapeForTerminal(key);
   if (rangeEnd.length === 0) return row(`${verb}key ${start}`);
   const isOpen = rangeEnd.length === 1 && rangeEnd[0] === 0;
   if (isOpen) return row(`${verb}all keys from ${start}`);
   const isPrefix = equalBytes(prefixEnd(key), rangeEnd);
   const text = isPrefix
     ? `keys with prefix ${start}`
-    : `keys from ${start} to ${shown(rangeEnd)} (exclusive)`;
+    : `keys from ${start} to ${escapeForTerminal(rangeEnd)} (exclusive)`;
   return row(verb + text);
 }

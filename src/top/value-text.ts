@@ -4,7 +4,7 @@ import { type ByteText, decodeBytes } from "../base/byte-text.ts";
 import { decodeKubernetes, isStoredByKubernetes } from "../cli/kubernetes/decode.ts";
 import { yamlText } from "../cli/print/yaml-text.ts";
 import { type Row, row, type Span } from "./row.ts";
-import { isReadable, shown, widthOf } from "./text.ts";
+import { escapeForTerminal, isReadable, widthOf } from "./text.ts";
 import { colouredJson, colouredYaml } from "./value-colours.ts";
 
 /** The formats in which a value is shown. */
@@ -36,7 +36,9 @@ export function valueRows(value: Uint8Array, form: Form, width: number): Row[] {
   const text = form === "JSON" ? indentJson(decodeBytes(value)) : valueText(value, form);
   const lines = text.replace(/\r?\n$/, "").split(/\r?\n/);
   const coloured = COLOURED[form] ?? row;
-  return lines.flatMap((line) => wrap(coloured(shown(line.replaceAll("\t", TAB))), width));
+  return lines.flatMap((line) =>
+    wrap(coloured(escapeForTerminal(line.replaceAll("\t", TAB))), width),
+  );
 }
 
 const COLOURED: Readonly<Partial<Record<Form, (line: string) => Row>>> = {

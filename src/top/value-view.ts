@@ -9,7 +9,7 @@ import type { Key } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { type Row, row, type Size } from "./row.ts";
 import type { Hint } from "./screen.ts";
-import { bytesText, countText, shown } from "./text.ts";
+import { bytesText, countText, escapeForTerminal } from "./text.ts";
 import { type Form, formsOf, valueRows, valueText } from "./value-text.ts";
 
 const SECRETS = Buffer.from("/registry/secrets/");
@@ -72,7 +72,7 @@ export class ValueView {
 
   rows({ columns, rows }: Size): Row[] {
     const kv = this.#kv;
-    const title = row(` ${shown(this.key)}`, { bold: true });
+    const title = row(` ${escapeForTerminal(this.key)}`, { bold: true });
     if (kv === undefined) return [title, row(` ${this.#note}`)];
     const form = this.#forms[this.#form] ?? "text";
     const lease = kv.lease === 0n ? "" : `, lease ${kv.lease.toString(16)}`;

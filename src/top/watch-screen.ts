@@ -9,7 +9,7 @@ import { BACK, type Key, OPEN } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
-import { bytesText, countText, fitLeft, fitRight, shown, timeText } from "./text.ts";
+import { bytesText, countText, escapeForTerminal, fitLeft, fitRight, timeText } from "./text.ts";
 import { formsOf, valueRows } from "./value-text.ts";
 import { isSecret } from "./value-view.ts";
 
@@ -142,7 +142,7 @@ export class WatchScreen implements Screen {
     const details = chosen && changeDetails(chosen, isWide ? size.columns - width - 1 : width);
     if (this.#isOpen && details !== undefined && !isWide) return details.slice(0, size.rows);
     const isAll = this.#prefix.length === 0 || this.#prefix[0] === 0;
-    const what = isAll ? "all keys" : shown(this.#prefix);
+    const what = isAll ? "all keys" : escapeForTerminal(this.#prefix);
     const count =
       this.#problem || `${countText(this.#count)} ${this.#count === 1 ? "change" : "changes"}`;
     const list = [
@@ -164,7 +164,10 @@ function changeDetails({ atMs, event: { type, kv } }: Change, width: number): Ro
     ? "deleted"
     : `${bytesText(kv.value.length)}, version ${countText(kv.version)}`;
   const facts = ` ${what}, revision ${countText(kv.modRevision)} at ${timeText(atMs)}`;
-  const head = [row(` ${shown(kv.key)}`, { bold: true }), row(facts, { dimColor: true })];
+  const head = [
+    row(` ${escapeForTerminal(kv.key)}`, { bold: true }),
+    row(facts, { dimColor: true }),
+  ];
   if (isDelete) return head;
   if (isSecret(kv.key)) return [...head, row(" hidden")];
   const rows = valueRows(kv.value, formsOf(kv.value)[0] ?? "text", width - 2);
@@ -175,7 +178,7 @@ function changeRow({ atMs, event }: Change, columns: number): Row {
   const { type, kv } = event;
   const revision = fitRight(countText(kv?.modRevision ?? 0), 10);
   const start = `${fitLeft(timeText(atMs), 10)}${revision}  `;
-  const key = shown(kv?.key ?? new Uint8Array());
+  const key = escapeForTerminal(kv?.key ?? new Uint8Array());
   const isDelete = type === Event_EventType.DELETE;
   const word = isDelete ? "delete" : kv?.version === 1 ? "new" : "put";
   const value = isDelete || kv === undefined ? "" : valueText(kv.key, kv.value, columns);
@@ -189,5 +192,5 @@ function changeRow({ atMs, event }: Change, columns: number): Row {
 
 function valueText(key: Uint8Array, value: Uint8Array, columns: number): string {
   if (isSecret(key)) return `hidden, ${bytesText(value.length)}`;
-  return shown(value.subarray(0, Math.min(columns, VALUE_BYTES)));
+  return escapeForTerminal(value.subarray(0, Math.min(columns, VALUE_BYTES)));
 }

@@ -26,7 +26,7 @@ test("--raft-read-timeout and --raft-write-timeout: silence between members", as
 });
 
 test("--initial-election-tick-advance hastens the first election", async () => {
-  const hasten = vi.spyOn(ReplicaLoop.prototype, "hastenElection");
+  const hasten = vi.spyOn(ReplicaLoop.prototype, "advanceElectionTicks");
   await startMember("--initial-election-tick-advance=false");
   await startMember("--heartbeat-interval=200", "--election-timeout=2400");
   await vi.waitFor(() => expect(hasten).toHaveBeenCalled(), 60_000);

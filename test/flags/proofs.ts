@@ -49,7 +49,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "feature-gates": ["test/e2e/lease-checkpoints.test.ts", "a restart goes on with what was left"],
   "initial-advertise-peer-urls": [`${ownFlags}/member.test.ts`, "--name"],
   "advertise-client-urls": [`${ownFlags}/member.test.ts`, "--name"],
-  "initial-cluster": ["src/server/peers/founding.test.ts", "a cluster without this member"],
+  "initial-cluster": ["src/server/peers/bootstrap-mode.test.ts", "a cluster without this member"],
   "initial-cluster-state": [`${ownFlags}/clustering.test.ts`, "--initial-cluster-state"],
   "initial-cluster-token": [`${cases}/identity.test.ts`, "S-371"],
   "discovery-endpoints": [`${ownFlags}/discovery.test.ts`, "members meet"],

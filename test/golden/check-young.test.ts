@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
-import { dataPaths, foundCluster } from "../../src/member/index.ts";
+import { bootstrapCluster, dataPaths } from "../../src/member/index.ts";
 import { checkDirectory } from "../../src/offline/index.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
 import { prepareDataDir } from "../../src/server/bootstrap/data-dir.ts";
@@ -16,7 +16,7 @@ const FOUNDING = {
   name: "b",
   token: "t",
 };
-const { identity } = foundCluster(FOUNDING.members, "b", "t");
+const { identity } = bootstrapCluster(FOUNDING.members, "b", "t");
 
 test.each<[string, Beginning]>([
   ["founds its cluster", { kind: "found", founding: async () => FOUNDING }],

@@ -8,9 +8,9 @@ import { stripVTControlCharacters } from "node:util";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ClusterService, KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../src/api/rpc-errors.ts";
-import { calmest } from "../../src/cli/ctl/calmest-member.ts";
+import { pickSnapshotSource } from "../../src/cli/ctl/snapshot-source.ts";
 import { diagnose } from "../../src/cli/diagnosis.ts";
-import { exactly, ownProgram } from "../../src/cli/own-program.ts";
+import { inCompatMode, ownProgram } from "../../src/cli/own-program.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
 import { utilProgram } from "../../src/commands/util/index.ts";
@@ -49,7 +49,7 @@ test("a flag wins over its variable, and a variable without effect is told in a 
   expect((await runForPerson(words, { ETCDCTL_CACERT: "" })).stderr).toBe(
     "Warning: ETCDCTL_CACERT is empty, and has no effect\n",
   );
-  const exact = await runOwn(exactly(ctlProgram), words, { environment: quiet });
+  const exact = await runOwn(inCompatMode(ctlProgram), words, { environment: quiet });
   expect([exact.code, exact.stderr]).toEqual([1, expect.stringContaining("is shadowed by")]);
 });
 
@@ -78,7 +78,7 @@ test("a shell is offered keys like paths, and members by name", async () => {
   server.answer(ClusterService.memberList, { members: [{ ID: 1n, name: "n1" }, { ID: 0xabn }] });
   expect(await offered(["member", "remove", ""])).toBe("n1\nab\n:4\n");
   expect(await offered(["get", ""], { ETCDCTL_USER: "root" })).toBe("/app/\n:6\n");
-  const exact = await runOwn(exactly(ctlProgram), ["__completeNoDesc", "get", ""]);
+  const exact = await runOwn(inCompatMode(ctlProgram), ["__completeNoDesc", "get", ""]);
   expect(exact.stdout).toBe(":0\n");
 });
 
@@ -191,7 +191,7 @@ test("a snapshot of several endpoints comes from a follower", async () => {
   leader.answer(MaintenanceService.status, { ...answer, header: { memberId: 1n } } as never);
   server.answer(MaintenanceService.status, { ...answer, header: { memberId: 2n } } as never);
   const endpoints = [leader.endpoint, `127.0.0.1:${await freePort()}`, server.endpoint];
-  const chosen = await calmest({ endpoints });
+  const chosen = await pickSnapshotSource({ endpoints });
   leader.stop();
   expect(chosen.endpoints).toEqual([server.endpoint]);
 });

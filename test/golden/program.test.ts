@@ -24,7 +24,7 @@ import {
   MaintenanceService,
 } from "../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../src/api/rpc-errors.ts";
-import { exactly } from "../../src/cli/own-program.ts";
+import { inCompatMode } from "../../src/cli/own-program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
 import { orLeftOut } from "../harness/left-out.ts";
 import { tempDir } from "../harness/temp-dir.ts";
@@ -214,7 +214,7 @@ test.each([
     'bad member ID arg (strconv.ParseUint: parsing "n2": invalid syntax), expecting ID in Hex',
   ],
 ])("member %s asks nobody", async (words, code, reason) => {
-  const program = words.startsWith("replace") ? ctlProgram : exactly(ctlProgram);
+  const program = words.startsWith("replace") ? ctlProgram : inCompatMode(ctlProgram);
   const outcome = await runOwn(program, ["member", ...words.split(" ")]);
   expect(outcome).toEqual({ code, stdout: "", stderr: `Error: ${reason}\n` });
 });

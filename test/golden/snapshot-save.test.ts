@@ -6,7 +6,7 @@
 import { existsSync, mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { exactly } from "../../src/cli/own-program.ts";
+import { inCompatMode } from "../../src/cli/own-program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
 import { genuineCommand } from "../harness/server-command.ts";
 import { ServerProcess } from "../harness/server-process.ts";
@@ -58,7 +58,7 @@ describe.skipIf(!isHere)("snapshot save beside genuine etcdctl", () => {
     return {
       ours,
       outcomes: [
-        mask(await runOwn(exactly(ctlProgram), words(ours)), ours),
+        mask(await runOwn(inCompatMode(ctlProgram), words(ours)), ours),
         mask(await runOther([etcdctl], words(theirs)), theirs),
       ],
     };

@@ -225,7 +225,7 @@ export class SimDisk implements Disk {
     this.#change(parentOf(path), new Map([[path, undefined]]));
   }
 
-  removeFileAside(path: string): Promise<void> {
+  removeFileAsync(path: string): Promise<void> {
     return this.runAside(() => this.removeFile(path));
   }
 
@@ -248,7 +248,7 @@ export class SimDisk implements Disk {
     this.#changes.delete(path);
   }
 
-  syncDirectoryAside(path: string): Promise<void> {
+  syncDirectoryAsync(path: string): Promise<void> {
     return this.runAside(() => this.syncDirectory(path));
   }
 

@@ -14,7 +14,7 @@ import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
 import { ownPace } from "../../src/server/config/index.ts";
 import { raftLimits } from "../../src/server/embed/engines.ts";
 import { FilePurge } from "../../src/server/jobs/file-purge.ts";
-import { FutureVoters } from "../../src/server/jobs/future-voters.ts";
+import { LearnerPromoter } from "../../src/server/jobs/learner-promoter.ts";
 import type { ReplicaLoop } from "../../src/server/replica/loop.ts";
 import { Member as ServerMember } from "../../src/server/replica/member.ts";
 import type { ProposalWaiter } from "../../src/server/replica/replica-handle.ts";
@@ -52,7 +52,7 @@ export class Member implements SimMember {
   readonly #purge: FilePurge;
   readonly #earlyEvents: StoredEvent[] = [];
   readonly #waitingSnapshots: Message[] = [];
-  readonly #futureVoters: FutureVoters;
+  readonly #futureVoters: LearnerPromoter;
 
   constructor(machine: SimMachine) {
     this.machine = machine;
@@ -135,7 +135,7 @@ export class Member implements SimMember {
     this.hub = new WatchHub({ history: this.store, hashSeed: 1 });
     this.fanout = new WatchFanout(this.hub, (run) => timers.soon(run));
     this.#leaseWork = new LeaseWork(machine, this.loop, timers);
-    this.#futureVoters = new FutureVoters({
+    this.#futureVoters = new LearnerPromoter({
       // Simulated members do not publish themselves.
       members: () => this.membership.members().map((each) => ({ ...each, clientUrls: ["sim"] })),
       view: (id) => ({

@@ -71,13 +71,13 @@ export interface Disk {
   rename(from: string, to: string): void;
   removeFile(path: string): void;
   /** The same in the background: freeing the blocks of a large file takes tens of ms. */
-  removeFileAside(path: string): Promise<void>;
+  removeFileAsync(path: string): Promise<void>;
   /** Removes a file or a directory with its contents; a missing one is not an error. */
   removeTree(path: string): void;
   /** Makes the directory's entries durable, blocking. */
   syncDirectory(path: string): void;
   /** The same in the background. */
-  syncDirectoryAside(path: string): Promise<void>;
+  syncDirectoryAsync(path: string): Promise<void>;
 }
 
 /** An error of the disk, with the operation, the path and the cause. */

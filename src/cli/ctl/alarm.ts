@@ -7,12 +7,12 @@ import {
   MaintenanceService,
   type Member,
 } from "../../api/gen/etcdserverpb.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import type { CallOptions, Client, Repeatable } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
 import { badArguments, ExitCode } from "../exit-code.ts";
-import { isPersonLooking } from "../person.ts";
+import { isInteractive } from "../interactive.ts";
 import { alarmName } from "../print/alarm-name.ts";
 
 type Ask = (client: Client, options: CallOptions & Repeatable) => Promise<AlarmResponse>;
@@ -21,7 +21,7 @@ export async function printAlarms(call: Call, refusal: string, ask: Ask): Promis
   if (call.positional.length > 0) throw badArguments(refusal);
   const options = { deadlineMs: commandDeadline(call.values), repeatable: true };
   const session = await openSession(call);
-  if (isPersonLooking(call)) {
+  if (isInteractive(call)) {
     const text = await withClient(session.options, async (client) => {
       const { alarms } = await ask(client, options);
       const { members } = await client.call(ClusterService.memberList, {}, options);
@@ -38,7 +38,7 @@ export async function printAlarms(call: Call, refusal: string, ask: Ask): Promis
 function alarmSentence({ memberID, alarm }: AlarmMember, members: readonly Member[]): string {
   const name = members.find(({ ID }) => ID === memberID)?.name ?? "";
   const id = memberID.toString(16);
-  return `${name === "" ? id : `${shown(name)} (${id})`}: ${alarmName(alarm)}\n`;
+  return `${name === "" ? id : `${escapeForTerminal(name)} (${id})`}: ${alarmName(alarm)}\n`;
 }
 
 export const listAlarms: Ask = (client, options) =>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { parseGoInt64 } from "../../base/go-number.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { badArguments, CommandFailure } from "../exit-code.ts";
@@ -19,7 +19,7 @@ export function leaseArgument({ positional, program }: Call, missing: string): b
   const id = parseGoInt64(word, 16);
   if (id.ok) return id.value;
   if (program.isExact !== true) {
-    const text = `${shown(word)} is no lease ID; \`lease list\` shows them`;
+    const text = `${escapeForTerminal(word)} is no lease ID; \`lease list\` shows them`;
     throw badArguments(text);
   }
   const text = `bad lease ID arg (${id.error}), expecting ID in Hex`;

@@ -3,7 +3,7 @@
 import { ClusterService, type Member } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { parseGoInteger } from "../../base/go-number.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Client, RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
@@ -90,7 +90,9 @@ export async function memberIdOf(
 }
 
 function unclear(name: string, count: number, members: readonly Member[]): string {
-  const list = members.map((one) => `${shown(one.name) || "not started"} (${one.ID.toString(16)})`);
+  const list = members.map(
+    (one) => `${escapeForTerminal(one.name) || "not started"} (${one.ID.toString(16)})`,
+  );
   const what = count > 1 ? "several members are" : "no member is";
-  return `${what} called ${shown(name)}; the members: ${list.join(", ")}`;
+  return `${what} called ${escapeForTerminal(name)}; the members: ${list.join(", ")}`;
 }

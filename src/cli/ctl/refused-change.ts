@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ClusterService, type Member } from "../../api/gen/etcdserverpb.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Client, RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { isPersonHelped } from "../person.ts";
+import { isPersonHelped } from "../interactive.ts";
 
 /** How a member refuses a change that could cost the cluster its majority. */
 const REFUSED = /unhealthy cluster|not enough started members/;
@@ -38,7 +38,7 @@ function reasonOf(members: readonly Member[], programName: string): string {
   if (fresh === undefined) {
     return "a member is unreachable, or has been connected for only a few seconds; `endpoint health --cluster` shows which";
   }
-  const place = shown(fresh.peerURLs.join(", "));
+  const place = escapeForTerminal(fresh.peerURLs.join(", "));
   const removal = `${programName} member remove ${fresh.ID.toString(16)}`;
   return `the member at ${place} was added and has not started yet: start it, or run ${removal}`;
 }

@@ -2,7 +2,7 @@
 
 import { decodeBytes } from "../../base/byte-text.ts";
 import { exactJson } from "../../base/exact-json.ts";
-import { printable, printableLines } from "../../base/shown-text.ts";
+import { printable, printableLines } from "../../base/terminal-text.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../exit-code.ts";

@@ -2,7 +2,7 @@
 
 import { decodeBytes } from "../../base/byte-text.ts";
 import { parseExactJson } from "../../base/exact-json.ts";
-import { isReadable } from "../../base/shown-text.ts";
+import { isReadable } from "../../base/terminal-text.ts";
 
 /** Fields of etcd's JSON that contain bytes in base64. */
 const BYTES: ReadonlySet<string> = new Set(["key", "value", "range_end", "keys"]);

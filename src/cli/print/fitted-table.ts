@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import Table from "cli-table3";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import type { Columns } from "./columns.ts";
 
 const GAP = 2;
@@ -22,7 +22,7 @@ const NO_LINES = Object.fromEntries(
  * lost. A separate bundle, only for terminals.
  */
 export function fittedTable({ titles, rows }: Columns, columns: number): string {
-  const cells = rows.map((row) => row.map((cell) => shown(cell.trim())));
+  const cells = rows.map((row) => row.map((cell) => escapeForTerminal(cell.trim())));
   const wanted = wantedWidths({ titles, rows: cells });
   const table = new Table({
     head: titles.map((title) => title.replaceAll("_", " ").toUpperCase()),

@@ -10,7 +10,7 @@ import type {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Event, KeyValue } from "../../api/gen/mvccpb.ts";
 import { decodeBytes, encodeText } from "../../base/byte-text.ts";
-import { printable, printableLines } from "../../base/shown-text.ts";
+import { printable, printableLines } from "../../base/terminal-text.ts";
 import { alarmName } from "./alarm-name.ts";
 import { type Columns, hashKvColumns, memberColumns, statusColumns } from "./columns.ts";
 import { hexText } from "./hex-text.ts";

@@ -34,7 +34,7 @@ export function offlineNow<T>(work: () => T): T {
 }
 
 /** The positional words, if there are exactly this many. */
-export function exactly(call: Call, count: number): readonly string[] {
+export function inCompatMode(call: Call, count: number): readonly string[] {
   const { positional } = call;
   if (positional.length === count) return positional;
   throw new UsageFailure(`accepts ${count} arg(s), received ${positional.length}`);

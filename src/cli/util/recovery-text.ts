@@ -4,8 +4,8 @@
 
 import { majorityOf } from "../../base/majority.ts";
 import { shellWord } from "../../base/shell-word.ts";
+import type { Remains } from "../../offline/recover/inspect-data-dir.ts";
 import { type RecoverRequest, votersOf, wholeVoters } from "../../offline/recover/recover.ts";
-import type { Remains } from "../../offline/recover/remains.ts";
 import { clientUrls, serverCommand } from "../ctl/start-command.ts";
 
 type Member = Remains["members"][number];

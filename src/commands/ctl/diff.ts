@@ -8,6 +8,7 @@ import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, type Session, withClient } from "../../cli/connect.ts";
 import { badArguments, ExitCode } from "../../cli/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flag.ts";
+import { isInteractive } from "../../cli/interactive.ts";
 import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/key-flags.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { eachPair, type KeySource } from "../../cli/keys/key-source.ts";
@@ -16,7 +17,6 @@ import { type Wanted, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { type SpelledValue, valueSpelling } from "../../cli/keys/value-spelling.ts";
-import { isPersonLooking } from "../../cli/person.ts";
 import { pointInTime } from "../../cli/point-in-time.ts";
 
 /** The earliest time that an error suggests is rounded up to a second. */
@@ -81,7 +81,7 @@ async function run(call: Call): Promise<number> {
   const old = { range, ...(await startingPoint(call, session)) };
   const records = await Records.open(call, session.format);
   const spell = await valueSpelling(values);
-  const marks = isPersonLooking(call) ? colouredMarks(call.environment) : MARKS;
+  const marks = isInteractive(call) ? colouredMarks(call.environment) : MARKS;
   const showsValues = values.bool("values");
   const present = { range, revision: values.counter("to-rev"), snapshot: "" };
   try {

@@ -5,7 +5,7 @@ import { decodeBytes, encodeText } from "../../base/byte-text.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { errorText } from "../../base/error-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { isReadable } from "../../base/shown-text.ts";
+import { isReadable } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";

@@ -6,13 +6,13 @@ import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
+import { isInteractive } from "../../cli/interactive.ts";
 import { decodeFlag } from "../../cli/key-flags.ts";
 import { oldestRevision } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { valueSpelling } from "../../cli/keys/value-spelling.ts";
 import { keyVersions } from "../../cli/keys/versions.ts";
-import { isPersonLooking } from "../../cli/person.ts";
 import type { Client } from "../../client/index.ts";
 
 export const history = command({
@@ -47,7 +47,7 @@ async function run(call: Call): Promise<number> {
   const spell = await valueSpelling(values);
   const options = { deadlineMs: commandDeadline(values), repeatable: true };
   // Programs that read the text know it without times.
-  const hasTimes = !records.isText || isPersonLooking(call);
+  const hasTimes = !records.isText || isInteractive(call);
   const tell = async (client: Client, times: RevisionTimes): Promise<void> => {
     const oldest = await oldestRevision(client, key, options);
     const versions = keyVersions(client, key, oldest, options, hasTimes ? times : undefined);

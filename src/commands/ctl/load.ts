@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createReadStream, statSync } from "node:fs";
-import { shown } from "../../base/shown-text.ts";
 import { systemErrorText } from "../../base/system-error.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
@@ -57,7 +57,7 @@ async function run(call: Call): Promise<number> {
   const done = (key: Uint8Array, outcome: LoadOutcome): void => {
     counts[outcome]++;
     const notice = NOTICES[outcome];
-    if (notice !== undefined) terminal.error(`${notice}: ${shown(key)}\n`);
+    if (notice !== undefined) terminal.error(`${notice}: ${escapeForTerminal(key)}\n`);
     if (isDryRun && (outcome === "written" || outcome === "permanent")) records.tell([key, "\n"]);
   };
   let failedLine = 0;

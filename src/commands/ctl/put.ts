@@ -7,8 +7,8 @@ import { commandDeadline, openSession, printAnswer, withClient } from "../../cli
 import { putRequest } from "../../cli/ctl/kv-requests.ts";
 import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flag.ts";
+import { isPersonHelped } from "../../cli/interactive.ts";
 import { readRest } from "../../cli/line-reader.ts";
-import { isPersonHelped } from "../../cli/person.ts";
 
 export const put = command({
   words: ["put"],

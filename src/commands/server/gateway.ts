@@ -10,8 +10,8 @@ import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { hostAndPort, type Remote, Remotes, TcpGateway } from "../../server/gateway/index.ts";
 import { openFilesMax } from "../../server/observe/index.ts";
+import { installCrashHandler } from "./crash-handler.ts";
 import { discoveredServers, discoveryFlags } from "./discovery.ts";
-import { leaveLastWords } from "./last-words.ts";
 import { openProgramLog } from "./program-log.ts";
 import { tellServiceManager } from "./tell-service-manager.ts";
 
@@ -55,7 +55,7 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
     clientsMax: Math.max(Math.floor((openFilesMax() - FILES_RESERVED) / 2), 1),
   });
   const signals = catchStopSignals(process);
-  const lastWords = leaveLastWords(process, logger);
+  const lastWords = installCrashHandler(process, logger);
   await server.listen(listenAddress).catch((error: Error) => {
     throw new CommandFailure(ExitCode.error, error.message);
   });

@@ -28,8 +28,8 @@ import {
 } from "../../server/config/index.ts";
 import { openFilesMax } from "../../server/observe/index.ts";
 import { GrpcProxy, type GrpcProxyConfig } from "../../server/proxy/index.ts";
+import { installCrashHandler } from "./crash-handler.ts";
 import { discoveredServers, discoveryFlags } from "./discovery.ts";
-import { leaveLastWords } from "./last-words.ts";
 import { openProgramLog } from "./program-log.ts";
 import { tellServiceManager } from "./tell-service-manager.ts";
 
@@ -141,7 +141,7 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
     return ExitCode.error;
   }
   const signals = catchStopSignals(process);
-  const lastWords = leaveLastWords(process, logger);
+  const lastWords = installCrashHandler(process, logger);
   logger.log("info", CALLER, "started gRPC proxy", { address });
   await tellServiceManager("READY=1", environment, logger);
   const signal = await signals.received;

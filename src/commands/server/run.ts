@@ -6,7 +6,7 @@ import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
@@ -30,7 +30,7 @@ import {
 } from "../../server/config/index.ts";
 import type { ServerLogger } from "../../server/observe/index.ts";
 import { answerConfigQuestion } from "./check.ts";
-import { type EscapeTarget, leaveLastWords } from "./last-words.ts";
+import { type EscapeTarget, installCrashHandler } from "./crash-handler.ts";
 import { Reload } from "./reload.ts";
 import { openStartLog } from "./server-log.ts";
 import { tellServiceManager } from "./tell-service-manager.ts";
@@ -139,7 +139,7 @@ export async function runServer(
   const streams = { stdout: io.stdout, stderr: io.stderr, identifier: io.programName };
   const log = await openStartLog(logging, streams, loaded.warnings);
   if (log === undefined) return ExitCode.refused;
-  const lastWords = leaveLastWords(dependencies.signals ?? process, log.logger);
+  const lastWords = installCrashHandler(dependencies.signals ?? process, log.logger);
   try {
     for (const line of loaded.warnings) {
       const target = line.early ? log.early : log.logger;
@@ -193,7 +193,7 @@ async function serve(
 function readyText({ dataDir, advertiseClientUrls }: ServerConfig): string {
   const urls = advertiseClientUrls.map(({ text }) => text).join(" ");
   const seconds = (performance.now() / 1000).toFixed(1);
-  return `data in ${shown(resolve(dataDir))}\nready in ${seconds} s on ${shown(urls)}\n`;
+  return `data in ${escapeForTerminal(resolve(dataDir))}\nready in ${seconds} s on ${escapeForTerminal(urls)}\n`;
 }
 
 /**

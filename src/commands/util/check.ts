@@ -3,7 +3,7 @@
 import { type Call, command } from "../../cli/command.ts";
 import { UtilGroup } from "../../cli/command-groups.ts";
 import { counted } from "../../cli/counted.ts";
-import { exactly } from "../../cli/util/database.ts";
+import { inCompatMode } from "../../cli/util/database.ts";
 import {
   findingCount,
   findingLines,
@@ -37,7 +37,7 @@ Exit codes:
 });
 
 async function run(call: Call): Promise<number> {
-  exactly(call, 0);
+  inCompatMode(call, 0);
   const format = findingsFormat(call);
   // One pass each for pages, rows and index.
   const { findings, survey, store } = await walReading(

@@ -5,7 +5,7 @@ import { UtilGroup } from "../../cli/command-groups.ts";
 import { badArguments, ExitCode } from "../../cli/exit-code.ts";
 import { boolFlag, textFlag } from "../../cli/flag.ts";
 import { logRescued, logToConsole } from "../../cli/util/console-log.ts";
-import { exactly } from "../../cli/util/database.ts";
+import { inCompatMode } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
 import { exportMember } from "../../offline/export.ts";
@@ -39,7 +39,7 @@ const CALLER = "util/export.ts";
 
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
-  exactly(call, 0);
+  inCompatMode(call, 0);
   const [dataDir, target] = [values.text("data-dir"), values.text("to")];
   for (const [flag, value] of Object.entries({ "data-dir": dataDir, to: target })) {
     if (value === "") throw badArguments(`--${flag} is required`);

@@ -4,7 +4,7 @@ import { type Call, command } from "../../cli/command.ts";
 import { UtilGroup } from "../../cli/command-groups.ts";
 import { ExitCode } from "../../cli/exit-code.ts";
 import { int64Flag } from "../../cli/flag.ts";
-import { databaseOptions, exactly } from "../../cli/util/database.ts";
+import { databaseOptions, inCompatMode } from "../../cli/util/database.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { printReport, reportFormat } from "../../cli/util/report.ts";
 import { databaseHashKv, findOwnStore } from "../../offline/index.ts";
@@ -30,7 +30,7 @@ export const hashKv = command({
 });
 
 async function run(call: Call): Promise<number> {
-  const [path = ""] = exactly(call, 1);
+  const [path = ""] = inCompatMode(call, 1);
   const format = reportFormat(call);
   const revision = call.values.bigint("rev");
   const file = findOwnStore(databaseOptions(call, path, new NodeDisk())) ?? path;

@@ -13,13 +13,13 @@ import { reading } from "../../cli/util/reading.ts";
 import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
+import { inspectDataDir, type Remains } from "../../offline/recover/inspect-data-dir.ts";
 import {
   mostKnowing,
   type RecoverRequest,
   recover,
   votersOf,
 } from "../../offline/recover/recover.ts";
-import { type Remains, remainsIn } from "../../offline/recover/remains.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 const ANSWER_MS_MAX = 2000;
@@ -89,7 +89,7 @@ async function readRemains(call: Call): Promise<readonly Remains[]> {
   const passes = places.flatMap(({ dataDir, walDir }) => memberPasses(dataDir, walDir, 1));
   return reading(call, { passes, isOfEtcd: false, printsRows: false }, async (disk) => {
     const all: Remains[] = [];
-    for (const place of places) all.push(await remainsIn({ disk, ...place }));
+    for (const place of places) all.push(await inspectDataDir({ disk, ...place }));
     return all;
   });
 }

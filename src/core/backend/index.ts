@@ -36,6 +36,7 @@ export {
   type CountedPiece,
   DEFRAGMENT_SPARE_BYTES,
   DefragmentError,
+  type DirectoryOps,
   type Existence,
   INDEX_BYTES,
   INDEX_OPERATIONS,
@@ -44,7 +45,6 @@ export {
   type PinnedView,
   type RowStore,
   type RowVisitor,
-  type StorePlaces,
   StoreSpaceError,
 } from "./backend.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";

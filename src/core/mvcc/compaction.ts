@@ -2,7 +2,7 @@
 
 import { failpoint } from "../../base/failpoint.ts";
 import type { Backend } from "../backend/index.ts";
-import { DoomedRows } from "./doomed-rows.ts";
+import { DeleteBatch } from "./delete-batch.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, Mark, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -49,7 +49,7 @@ export class Compactor {
   readonly #previous = new Mark();
   readonly #jump = new Mark();
   readonly #head = new Head();
-  readonly #doomed = new DoomedRows();
+  readonly #doomed = new DeleteBatch();
   #run: Run | undefined;
   /** Rows removed since the start. */
   removedRows = 0;

@@ -53,7 +53,7 @@ export class Snapshotter {
       file.close();
     }
     this.#disk.rename(temporary, `${this.#directory}/${name}`);
-    await this.#disk.syncDirectoryAside(this.#directory);
+    await this.#disk.syncDirectoryAsync(this.#directory);
     return name;
   }
 
@@ -108,7 +108,7 @@ export class Snapshotter {
     const doomed = [SNAP_SUFFIX, DATABASE_SUFFIX].flatMap((suffix) =>
       this.#endingIn(suffix).slice(0, -countMax),
     );
-    for (const name of doomed) await this.#disk.removeFileAside(`${this.#directory}/${name}`);
+    for (const name of doomed) await this.#disk.removeFileAsync(`${this.#directory}/${name}`);
     return doomed;
   }
 

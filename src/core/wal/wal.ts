@@ -295,9 +295,9 @@ export class Wal {
   async purgeAside(countMax: number): Promise<string[]> {
     const oldest = this.#purgeable(countMax);
     if (oldest === undefined) return [];
-    if (this.#owesDirectorySync) await this.#disk.syncDirectoryAside(this.#directory);
+    if (this.#owesDirectorySync) await this.#disk.syncDirectoryAsync(this.#directory);
     this.#owesDirectorySync = true;
-    await this.#disk.removeFileAside(`${this.#directory}/${oldest.name}`);
+    await this.#disk.removeFileAsync(`${this.#directory}/${oldest.name}`);
     this.#segments.shift();
     return [oldest.name];
   }
@@ -365,7 +365,7 @@ export class Wal {
       await Promise.all([old.datasync(), next.datasync()]);
       this.#assertUsable();
       this.#disk.rename(path, this.#lastPath());
-      await this.#disk.syncDirectoryAside(this.#directory);
+      await this.#disk.syncDirectoryAsync(this.#directory);
       old.close();
     } catch (error) {
       throw this.#fail(error);

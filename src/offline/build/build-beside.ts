@@ -5,7 +5,7 @@ import { Worker } from "node:worker_threads";
 import { threadUrl } from "../../base/thread-url.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";
-import type { BuildAnswer, BuildOrder } from "./build-thread.ts";
+import type { BuildAnswer, BuildJob } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
 
 const NURSERY_MIB = 3;
@@ -25,7 +25,7 @@ export class StoppedError extends Error {
 }
 
 /** Runs a build in a thread. Rejects with an `OfflineError` if it fails. */
-export async function buildAside(order: BuildOrder, hooks: BuildHooks): Promise<void> {
+export async function buildAside(order: BuildJob, hooks: BuildHooks): Promise<void> {
   const { report, note, signal } = hooks;
   if (signal.aborted) throw new StoppedError("stopped");
   const worker = new Worker(threadUrl("build-thread", import.meta.url), {

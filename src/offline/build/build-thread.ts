@@ -9,14 +9,14 @@ import { BackendError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
-import { buildDefragmented, type DefragmentOrder } from "./defragment-build.ts";
-import { buildExported, type ExportOrder } from "./export-build.ts";
-import { buildRestored, type RestoreNote, type RestoreOrder } from "./restore-build.ts";
+import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
+import { buildExported, type ExportJob } from "./export-build.ts";
+import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
 
-export type BuildOrder = { readonly spelling: Spelling } & (
-  | ({ readonly kind: "restore" } & RestoreOrder)
-  | ({ readonly kind: "export" } & ExportOrder)
-  | ({ readonly kind: "defragment" } & DefragmentOrder)
+export type BuildJob = { readonly spelling: Spelling } & (
+  | ({ readonly kind: "restore" } & RestoreJob)
+  | ({ readonly kind: "export" } & ExportJob)
+  | ({ readonly kind: "defragment" } & DefragmentJob)
 );
 
 export type BuildAnswer =
@@ -27,7 +27,7 @@ export type BuildAnswer =
   | { readonly kind: "refused"; readonly message: string }
   | { readonly kind: "broken"; readonly error: unknown };
 
-async function serve(order: BuildOrder): Promise<void> {
+async function serve(order: BuildJob): Promise<void> {
   const port = parentPort;
   invariant(port !== null, "a directory is built in a thread of its own");
   const answer = (message: BuildAnswer): void => port.postMessage(message);

@@ -5,7 +5,7 @@ import { BoltReader } from "../../core/bolt/index.ts";
 import { copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
 
-export interface DefragmentOrder {
+export interface DefragmentJob {
   /** The database. */
   readonly from: string;
   /** The copy to make. */
@@ -17,7 +17,7 @@ const FILE_MODE = 0o600;
 /** Copies an etcd database row by row, durably, with pages of the same size. */
 export function buildDefragmented(
   disk: Disk,
-  { from, to }: DefragmentOrder,
+  { from, to }: DefragmentJob,
   report: ReportProgress,
 ): void {
   const source = disk.open(from, "read");

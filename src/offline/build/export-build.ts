@@ -20,7 +20,7 @@ import { atMost, minorOf, type StorageVersion, versionEdits } from "./version-ed
 const FILE_MODE = 0o600;
 const DIRECTORY_MODE = 0o700;
 /** The complete input of an export, for a thread. */
-export interface ExportOrder {
+export interface ExportJob {
   /** The exported member. */
   readonly from: DataPaths;
   /** Where to build the files for etcd. These directories are empty or missing. */
@@ -43,7 +43,7 @@ interface StorePosition {
  */
 export async function buildExported(
   disk: Disk,
-  order: ExportOrder,
+  order: ExportJob,
   report: ReportProgress,
 ): Promise<void> {
   const { from, paths, storageVersion } = order;
@@ -126,7 +126,7 @@ function confStateOf(membership: ClusterMembership): ConfState {
 /** Makes the copied log begin at the database's position. */
 async function recordSnapshot(
   disk: Disk,
-  { from, paths, storageVersion }: ExportOrder,
+  { from, paths, storageVersion }: ExportJob,
   { index, term, confState }: StorePosition,
   data: Uint8Array,
 ): Promise<void> {

@@ -21,10 +21,10 @@ import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { importRows } from "../../interchange/index.ts";
 import {
+  bootstrapCluster,
   type DataPaths,
   encodeMetadata,
   type Founding,
-  foundCluster,
   type InitialMember,
   snapshotRevision,
   storedHash,
@@ -47,7 +47,7 @@ const STORE_DATABASE = "store.db";
 export type DirectoryFormat = "etcdx" | "go";
 
 /** The complete input of a restore, for a thread. */
-export interface RestoreOrder {
+export interface RestoreJob {
   /** Absolute path of the snapshot. */
   readonly snapshot: string;
   /** Whether the snapshot is the file of a store of our own instead of a database. */
@@ -89,11 +89,11 @@ export interface RestoreReport {
 /** Builds the directories, durable when this resolves. Sources are only read. */
 export async function buildRestored(
   disk: Disk,
-  order: RestoreOrder,
+  order: RestoreJob,
   { progress, note }: RestoreReport,
 ): Promise<void> {
   const { paths, members, name, token } = order;
-  let founding = foundCluster(members, name, token);
+  let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
   const store = await storeOf(disk, order);
@@ -119,7 +119,7 @@ export async function buildRestored(
 }
 
 /** Members that were restored from different states get different IDs, and reject each other. */
-function withClusterId(founding: Founding, file: ByteSource, order: RestoreOrder): Founding {
+function withClusterId(founding: Founding, file: ByteSource, order: RestoreJob): Founding {
   const { salt, bumpRevision, keepsHistory } = order;
   const state = (): string =>
     [salt, storedHash(file), snapshotRevision(file), bumpRevision, keepsHistory].join(" ");
@@ -133,7 +133,7 @@ function withClusterId(founding: Founding, file: ByteSource, order: RestoreOrder
 }
 
 /** The file of the store to restore; undefined for a database. */
-async function storeOf(disk: Disk, order: RestoreOrder): Promise<string | undefined> {
+async function storeOf(disk: Disk, order: RestoreJob): Promise<string | undefined> {
   const { snapshot, isStore, member, paths } = order;
   if (member === undefined) return isStore ? snapshot : undefined;
   // It opens directories as a server does, with much that other builds need not load.
@@ -144,7 +144,7 @@ async function storeOf(disk: Disk, order: RestoreOrder): Promise<string | undefi
 /** The changes to the database, in etcd's order. */
 function tell(
   source: ByteSource,
-  { bumpRevision }: RestoreOrder,
+  { bumpRevision }: RestoreJob,
   { identity, members }: Founding,
   note: RestoreReport["note"],
 ): void {
@@ -159,11 +159,11 @@ function tell(
 }
 
 /** How often the snapshot is read; in etcd's format a bump edits the copy in a second pass. */
-function passesOf({ format, bumpRevision }: RestoreOrder): number {
+function passesOf({ format, bumpRevision }: RestoreJob): number {
   return format === "go" && bumpRevision > 0 ? 2 : 1;
 }
 
-function restoreOptions(order: RestoreOrder, founding: Founding): RestoreOptions {
+function restoreOptions(order: RestoreJob, founding: Founding): RestoreOptions {
   const { skipsHashCheck, bumpRevision, keepsHistory = false } = order;
   const members = founding.members.map((member) => ({
     id: member.id,
@@ -216,7 +216,7 @@ async function buildStore(
 }
 
 /** The common initial log of all restored members, and a snapshot at its end. */
-async function writeLog(disk: Disk, order: RestoreOrder, founding: Founding): Promise<void> {
+async function writeLog(disk: Disk, order: RestoreJob, founding: Founding): Promise<void> {
   const { paths } = order;
   const { members, entries, identity } = founding;
   const index = entries.length;

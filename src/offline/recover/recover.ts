@@ -12,7 +12,7 @@ import {
   restoredMembers,
   restoreSnapshot,
 } from "../restore.ts";
-import type { Remains } from "./remains.ts";
+import type { Remains } from "./inspect-data-dir.ts";
 
 /**
  * The remains that know most, as raft compares logs: by the last term, then by the last index. So

@@ -8,7 +8,7 @@ import type { Calls } from "./calls.ts";
 import { EtcdError, explained, LostError, TimeoutError } from "./errors.ts";
 import { Lease } from "./leases.ts";
 import { polledSignal } from "./polled-signal.ts";
-import { type FirstKey, PatientCalls, stepForward } from "./queue.ts";
+import { enqueueAndWait, type FirstKey, RetryingCalls } from "./queue.ts";
 
 /** Options of a lock or an election campaign. */
 export interface HoldOptions {
@@ -64,7 +64,7 @@ export async function waitInQueue(
   try {
     // `timeoutMs` limits the wait for others, not the round trip that finds out about them.
     giveUpAfter(Math.max(timeoutMs, calls.timeoutMs), "no response in time");
-    const own = await stepForward(calls, { name, value, lease, signal: end }, () =>
+    const own = await enqueueAndWait(calls, { name, value, lease, signal: end }, () =>
       giveUpAfter(timeoutMs, `others still hold ${Buffer.from(name)} after ${timeoutMs} ms`),
     );
     lease.signal.throwIfAborted();
@@ -134,7 +134,7 @@ export class Hold implements AsyncDisposable {
 
   /** Resolves when the key is deleted, which lets the next one in the queue proceed. */
   async #watch(): Promise<void> {
-    const keys = new PatientCalls(this.#calls, { signal: this.signal, isBackground: true });
+    const keys = new RetryingCalls(this.#calls, { signal: this.signal, isBackground: true });
     let revision = this.token;
     while (!(await untilDeleted(keys, this.#key, revision))) {
       // A compaction may have removed the event.

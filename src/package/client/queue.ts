@@ -26,7 +26,7 @@ export interface FirstKey {
 }
 
 /** The calls of a queue. They outlast any outage: only the signal or a rejection ends them. */
-export class PatientCalls implements KeyCalls {
+export class RetryingCalls implements KeyCalls {
   readonly #calls: Calls;
   readonly #options: CallOptions & { readonly signal: AbortSignal };
 
@@ -75,12 +75,12 @@ interface Candidate {
  * @param onWait called if there are earlier keys
  * @throws {LostError} if our key was deleted meanwhile
  */
-export async function stepForward(
+export async function enqueueAndWait(
   calls: Calls,
   { name, value, lease, signal }: Candidate,
   onWait: () => void,
 ): Promise<FirstKey> {
-  const keys = new PatientCalls(calls, { signal });
+  const keys = new RetryingCalls(calls, { signal });
   const { key, revision, isFirst } = await joinQueue(keys, name, lease.id, value);
   if (isFirst) return { lease, key, revision };
   onWait();

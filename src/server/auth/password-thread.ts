@@ -7,7 +7,7 @@ import { parentPort } from "node:worker_threads";
 import { invariant } from "../../base/invariant.ts";
 import { hashPassword, isPassword } from "../../platform/bcrypt.ts";
 
-export type PasswordOrder =
+export type PasswordJob =
   | { readonly kind: "hash"; readonly password: string; readonly cost: number }
   | { readonly kind: "compare"; readonly password: string; readonly hash: Uint8Array };
 
@@ -16,7 +16,7 @@ export type PasswordAnswer = Uint8Array | boolean | undefined;
 
 const port = parentPort;
 invariant(port !== null, "passwords are hashed in a thread of their own");
-port.on("message", (order: PasswordOrder) => {
+port.on("message", (order: PasswordJob) => {
   const answer: PasswordAnswer =
     order.kind === "hash"
       ? hashPassword(order.password, order.cost)

@@ -3,7 +3,7 @@
 import { createHmac, randomBytes } from "node:crypto";
 import { Worker } from "node:worker_threads";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { PasswordAnswer, PasswordOrder } from "./password-thread.ts";
+import type { PasswordAnswer, PasswordJob } from "./password-thread.ts";
 
 /** Passwords that wait for the thread; further ones are refused. */
 export const WAITING_MAX = 256;
@@ -16,7 +16,7 @@ const FINGERPRINT_KEY_BYTES = 32;
 type IsOver = () => boolean;
 
 interface Waiting {
-  readonly order: PasswordOrder;
+  readonly order: PasswordJob;
   readonly isOver: IsOver;
   readonly resolve: (answer: PasswordAnswer) => void;
   readonly reject: (error: Error) => void;
@@ -88,7 +88,7 @@ export class Passwords {
       .digest("latin1");
   }
 
-  #ask(order: PasswordOrder, isOver: IsOver): Promise<PasswordAnswer> {
+  #ask(order: PasswordJob, isOver: IsOver): Promise<PasswordAnswer> {
     return new Promise((resolve, reject) => {
       this.#waiting.push({ order, isOver, resolve, reject });
       this.#next();

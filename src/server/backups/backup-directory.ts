@@ -144,7 +144,7 @@ export class BackupDirectory {
 
   async #remove({ name }: BackupFile): Promise<void> {
     const { disk } = this.#options;
-    await disk.removeFileAside(this.pathOf(name)).catch((error: unknown) => {
+    await disk.removeFileAsync(this.pathOf(name)).catch((error: unknown) => {
       // Another member may have been faster.
       if (disk.stat(this.pathOf(name)) !== undefined) throw error;
     });
@@ -174,7 +174,7 @@ export class BackupDirectory {
       };
       writeRecord(disk, this.#path, name, record, identity.memberId);
       disk.rename(unfinished, path);
-      await disk.syncDirectoryAside(this.#path);
+      await disk.syncDirectoryAsync(this.#path);
       return { name, unixMs, record };
     } finally {
       file.close();

@@ -32,9 +32,9 @@ import {
   type WalOptions,
 } from "../../core/wal/index.ts";
 import {
+  bootstrapCluster,
   decodeMetadata,
   encodeMetadata,
-  foundCluster,
   type Identity,
   type InitialMember,
 } from "../../member/index.ts";
@@ -89,7 +89,7 @@ export function foundMember(
   options: FoundingOptions,
 ): MemberState {
   const { members, name, token, clusterId } = options;
-  const { hardState, entries, identity: derived } = foundCluster(members, name, token);
+  const { hardState, entries, identity: derived } = bootstrapCluster(members, name, token);
   const identity = { ...derived, clusterId: clusterId ?? derived.clusterId };
   if (backend.boundary.consistentIndex > 0) throw withoutLog(paths);
   const wal = createLog(disk, paths, identity, { ...options.wal, first: { hardState, entries } });

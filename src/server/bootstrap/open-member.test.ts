@@ -15,7 +15,7 @@ import { silentLogger } from "../../base/contracts/logger.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
-import { encodeMetadata, foundCluster } from "../../member/index.ts";
+import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 import { mark, markRejoining, rejoinMarker, unmark } from "./marks.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
@@ -84,7 +84,7 @@ class World {
 
   /** The log of a member that was founded, with entries up to `LAST`, all committed. */
   writeLog(): void {
-    const { identity, entries } = foundCluster(FOUNDING.members, "m", "t");
+    const { identity, entries } = bootstrapCluster(FOUNDING.members, "m", "t");
     const more = Array.from({ length: LAST - entries.length }, (_, at): Entry => {
       return { type: 0, term: 1, index: entries.length + at + 1, data: new Uint8Array() };
     });

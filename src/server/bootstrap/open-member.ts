@@ -14,11 +14,11 @@ import {
 } from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
 import { type SnapshotMark, Wal, WalError } from "../../core/wal/index.ts";
-import { encodeMetadata, foundCluster } from "../../member/index.ts";
+import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { rescue, withoutLog } from "./check-position.ts";
 import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
 import { DataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
-import { forceAlone } from "./force-alone.ts";
+import { forceNewCluster } from "./force-new-cluster.ts";
 import { refuseMarked, unmark } from "./marks.ts";
 import {
   checkVersions,
@@ -144,7 +144,7 @@ async function reopen(
     const begun = await withFounding(log, options);
     if (isBroken) setAside(disk, paths, logger);
     return await withStore(disk, paths, logger, (backend) => {
-      const ended = isAlone ? forceAlone(begun, backend, logger) : begun;
+      const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
         unmark(disk, paths, "lost-entries");
         unmark(disk, paths, "rejoining");
@@ -199,7 +199,7 @@ async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise
   // With --rejoin the initial entries are written together with the log, or come from the leader.
   if (isBegun || beginning.kind === "join" || options.rejoining !== undefined) return log;
   const { members, name, token } = await beginning.founding();
-  const { identity, hardState, entries } = foundCluster(members, name, token);
+  const { identity, hardState, entries } = bootstrapCluster(members, name, token);
   if (Buffer.compare(encodeMetadata(identity), log.metadata) !== 0) {
     const text =
       "the log is still empty: this member waits for the cluster it was added to; the first " +

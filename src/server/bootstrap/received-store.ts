@@ -11,7 +11,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot } from "../../core/wal/index.ts";
-import { importBeside } from "../../interchange/index.ts";
+import { importInWorker } from "../../interchange/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { takeImage } from "./received-image.ts";
 
@@ -56,14 +56,14 @@ export async function receiveStore(
     if (state.isImage) bytes = await takeImage(disk, directory, state.bytes, index);
     else {
       bytes = await writeAll(disk, path, state.bytes);
-      await importBeside({ database: path, directory, index, term, membership: data });
+      await importInWorker({ database: path, directory, index, term, membership: data });
     }
     await new Snapshotter(disk, paths.snap).save({ data, metadata });
     const received = join(paths.snap, receivedName(index));
     // The same state was received before, and may be about to be used.
     if (disk.stat(received) !== undefined) disk.removeTree(directory);
     else disk.rename(directory, received);
-    await disk.syncDirectoryAside(paths.snap);
+    await disk.syncDirectoryAsync(paths.snap);
     return { bytes };
   } catch (error) {
     disk.removeTree(directory);

@@ -9,10 +9,10 @@ import { invariant } from "../../base/invariant.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { HeldBytes } from "../h2/index.ts";
 import { ClientPorts } from "./client-ports.ts";
-import { DistantEndpoints } from "./distant-endpoint.ts";
 import { Front } from "./front.ts";
-import { PassedOn } from "./passed-on.ts";
+import { MainThreadHttpProxy } from "./main-thread-http-proxy.ts";
 import { RingReader, RingWriter } from "./ring.ts";
+import { RpcForwarder } from "./rpc-forwarder.ts";
 import { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
 
@@ -41,19 +41,19 @@ const full = (): void =>
 const ports = new ClientPorts(setup.tls, { connectionsMax, full }, logger);
 const requests = new RingWriter(setup.requests, wake);
 let heardMs = nowMs();
-const endpoints = new DistantEndpoints(
+const endpoints = new MainThreadHttpProxy(
   (question) => tell({ kind: "http", question }),
   () => nowMs() - heardMs,
 );
 let front: Front | undefined;
-let passed: PassedOn | undefined;
+let passed: RpcForwarder | undefined;
 let answers: RingReader | undefined;
 let held: HeldBytes | undefined;
 
 function serve({ methods, load: memory }: Extract<ToThread, { kind: "serve" }>): void {
   const load = new SharedLoad(memory);
   held = load.held;
-  passed = new PassedOn(methods, requests, nowMs);
+  passed = new RpcForwarder(methods, requests, nowMs);
   answers = new RingReader(setup.answers, passed.take, wake);
   front = new Front({
     config,

@@ -7,12 +7,12 @@ import { threadUrl } from "../../base/thread-url.ts";
 import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { LocalCalls, Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
-import { CallsOfThread } from "./calls-of-thread.ts";
 import type { ClientUrls } from "./client-ports.ts";
-import { answerQuestion, type HttpQuestion } from "./distant-endpoint.ts";
+import { answerQuestion, type ForwardedHttpRequest } from "./main-thread-http-proxy.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import type { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
+import { WorkerRpcDispatcher } from "./worker-rpc-dispatcher.ts";
 
 const CALLER = "clients/client-threads.ts";
 const LEVELS: readonly LogLevel[] = ["debug", "info", "warn", "error", "panic", "fatal"];
@@ -131,7 +131,7 @@ class ClientThread {
   readonly #requests: SharedArrayBuffer;
   readonly #logger: Logger;
   readonly #heard = new Map<FromThread["kind"], PromiseWithResolvers<void>>();
-  #calls: CallsOfThread | undefined;
+  #calls: WorkerRpcDispatcher | undefined;
   #reader: RingReader | undefined;
   #endpoints: Endpoints | undefined;
 
@@ -187,7 +187,7 @@ class ClientThread {
       this.tell({ kind: "pages", call, pages }, memory);
     };
     const paths = all.map(({ path }) => path);
-    this.#calls = new CallsOfThread(calls, paths, this.#answers, sendPages);
+    this.#calls = new WorkerRpcDispatcher(calls, paths, this.#answers, sendPages);
     const wake = (): void => this.#worker.postMessage(WAKE);
     this.#reader = new RingReader(this.#requests, this.#calls.take, wake, {
       readMs: READ_MS,
@@ -216,7 +216,7 @@ class ClientThread {
     }
   }
 
-  #answer(question: HttpQuestion): void {
+  #answer(question: ForwardedHttpRequest): void {
     if (this.#endpoints === undefined) return;
     answerQuestion(this.#endpoints, question).then(
       (answer) => this.tell({ kind: "http", answer }),

@@ -4,8 +4,8 @@
  *
  * A port accepts and secures connections (`ClientPorts`), and a `Front` speaks gRPC, JSON and HTTP on
  * them. With `--client-threads` both live in threads of their own. Whole requests then cross over to
- * the main thread through shared memory (`ring.ts`): there `PassedOn` stands in for the methods,
- * here `CallsOfThread` for the clients. The bytes of a record are valid until the ring comes round, so
+ * the main thread through shared memory (`ring.ts`): there `RpcForwarder` stands in for the methods,
+ * here `WorkerRpcDispatcher` for the clients. The bytes of a record are valid until the ring comes round, so
  * code that keeps them must copy them.
  */
 export { type Acceptor, ClientPorts, type ClientUrls } from "./client-ports.ts";

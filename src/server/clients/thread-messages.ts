@@ -3,8 +3,8 @@
 import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { ClientUrls } from "./client-ports.ts";
-import type { HttpAnswer, HttpQuestion } from "./distant-endpoint.ts";
-import type { MethodText } from "./passed-on.ts";
+import type { ForwardedHttpRequest, HttpAnswer } from "./main-thread-http-proxy.ts";
+import type { MethodText } from "./rpc-forwarder.ts";
 import type { SharedLoadMemory } from "./shared-load.ts";
 
 /** What a client thread is started with. */
@@ -40,7 +40,7 @@ export type ToThread =
 export type FromThread =
   | { readonly kind: "listening" }
   | { readonly kind: "failed"; readonly error: unknown }
-  | { readonly kind: "http"; readonly question: HttpQuestion }
+  | { readonly kind: "http"; readonly question: ForwardedHttpRequest }
   | {
       readonly kind: "log";
       readonly line: Parameters<Logger["log"]>;

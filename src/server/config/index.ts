@@ -28,6 +28,7 @@ export {
   parseInitialCluster,
   parseMemberUrls,
 } from "../../cluster-urls/index.ts";
+export { type BackendTuning, ownPace } from "./backend-tuning.ts";
 export type { BackupConfig } from "./backup-config.ts";
 export { parseByteSize } from "./byte-size.ts";
 export {
@@ -58,7 +59,6 @@ export type {
   ServerConfig,
   TracingConfig,
 } from "./server-config.ts";
-export { ownPace, type StorePace } from "./store-pace.ts";
 export {
   cipherProblem,
   type TlsConfig,

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { MemberUrl } from "../../cluster-urls/index.ts";
+import type { BackendTuning } from "./backend-tuning.ts";
 import type { BackupConfig } from "./backup-config.ts";
 import type { DiscoveryConfig } from "./discovery-config.ts";
 import type { FeatureGate } from "./feature-gates.ts";
 import type { LogRotationConfig } from "./log-rotation.ts";
 import type { RateLimitConfig } from "./rate-limits.ts";
-import type { StorePace } from "./store-pace.ts";
 import type { TlsConfig } from "./tls-config.ts";
 
 /** The lowest level that is written; zap's levels. */
@@ -162,7 +162,7 @@ export interface ServerConfig {
   readonly quotaBackendBytes: number;
   /** Whether to warn before quota or disk are full, and to disarm the alarm when there is room. */
   readonly watchesSpace: boolean;
-  readonly storePace: StorePace;
+  readonly storePace: BackendTuning;
 
   /** Undefined for none. */
   readonly backups: BackupConfig | undefined;

@@ -24,11 +24,11 @@ import {
   KvService,
   LeaseKeepAliveService,
   LeaseService,
-  ListsBeside,
   lockMethods,
   MaintenanceService,
   type Methods,
   RangeStreamService,
+  RangeWorker,
   SlowRequests,
   SnapshotService,
   SpaceCheck,
@@ -273,12 +273,12 @@ function unaryMethods(
 }
 
 /** Reads long lists from the disk, after a commit of all that is applied. */
-function listsBeside({ paths, backend, member, load, cleanup, logger }: MemberBase): ListsBeside {
+function listsBeside({ paths, backend, member, load, cleanup, logger }: MemberBase): RangeWorker {
   const commit = (): Promise<void> => {
     backend.wantIndex();
     return member.commitStore();
   };
-  const lists = new ListsBeside({
+  const lists = new RangeWorker({
     directory: paths.store,
     commit,
     freeBytes: () => load.freeBytes,

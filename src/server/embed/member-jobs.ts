@@ -9,12 +9,12 @@ import { anonymousBytes, collectGarbage } from "../../platform/memory.ts";
 import { mark } from "../bootstrap/index.ts";
 import {
   AutoCompaction,
+  advanceElectionTicks,
   ClusterVersionMonitor,
   compactionSchedule,
   FilePurge,
-  FutureVoters,
-  hastenElection,
   LeaderMonitor,
+  LearnerPromoter,
   LeaseExpiry,
   type LimitedFiles,
   largestFolders,
@@ -106,24 +106,31 @@ function memoryRelease({
 }
 
 function hasten({ config, peers, member, state, clock, timers, logger }: Assembly): Cancel {
-  return hastenElection({
+  return advanceElectionTicks({
     memberId: state.identity.memberId,
     electionTicks: config.electionTicks,
     tickMs: config.heartbeatIntervalMs,
     reachesMajority: () => peers.links.reachesMajority,
     reachedMembers: () => peers.links.activeMembers,
     isAlone: () => state.membership.size === 1,
-    hasten: (ticks) => member.loop.hastenElection(ticks),
+    hasten: (ticks) => member.loop.advanceElectionTicks(ticks),
     clock,
     timers,
     logger,
   });
 }
 
-function futureVotersOf({ member, peers, state, clock, timers, logger }: Assembly): FutureVoters {
+function futureVotersOf({
+  member,
+  peers,
+  state,
+  clock,
+  timers,
+  logger,
+}: Assembly): LearnerPromoter {
   const { links, changes } = peers;
   const { memberId } = state.identity;
-  return new FutureVoters({
+  return new LearnerPromoter({
     members: () => state.membership.members(),
     view: (id) => ({
       isReached: id === memberId || links.transport.activeSinceMs(id) !== undefined,

@@ -18,7 +18,7 @@ import {
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
-import { beginningOf, PeerRejoining } from "../peers/index.ts";
+import { bootstrapMode, PeerRejoining } from "../peers/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { type Assembly, assemble } from "./assembly.ts";
 import { Cleanup } from "./cleanup.ts";
@@ -195,7 +195,7 @@ export class MemberRun {
         rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : urls),
     });
     const opened = await openMember(disk, paths, {
-      beginning: beginningOf(this.#ports.client, this.#config, logger),
+      beginning: bootstrapMode(this.#ports.client, this.#config, logger),
       isForcedAlone: this.#config.forceNewCluster,
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,

@@ -17,10 +17,10 @@ import type {
   UnaryHandler,
 } from "../h2/index.ts";
 import type { Access, CallIdentity } from "./access.ts";
+import { needOf } from "./auth-requirement.ts";
 import { failing } from "./failed-work.ts";
 import { HeldStream } from "./held-stream.ts";
 import { malformedRequest } from "./malformed.ts";
-import { needOf } from "./needs.ts";
 import { type Methods, refuse } from "./service.ts";
 
 const CALLER = "grpc/gate.ts";

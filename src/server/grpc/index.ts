@@ -4,7 +4,7 @@
  * responses and errors like etcd 3.7.4.
  *
  * Invariants:
- * - Every call passes the `Gate` first, which denies what `needs.ts` does not allow.
+ * - Every call passes the `Gate` first, which denies what `auth-requirement.ts` does not allow.
  * - Nothing invalid is proposed. A write is acknowledged once it is applied, a linearizable read once
  *   the member has proved that its state is current.
  * - A call that has ended is released, and costs no further work.
@@ -29,11 +29,11 @@ export type { LeaderLeases, LeaseAnswer } from "./leader-leases.ts";
 export { LeaseService, leaseTimeToLive } from "./lease.ts";
 export { LeaseKeepAliveService } from "./lease-keep-alive.ts";
 export { LeaseRenewals } from "./lease-renewals.ts";
-export { ListsBeside } from "./lists-beside.ts";
 export { lockMethods } from "./lock.ts";
 export { MaintenanceService } from "./maintenance.ts";
 export { MemberChanges, type MembersOutcome } from "./member-changes.ts";
 export { RangeStreamService } from "./range-stream-service.ts";
+export { RangeWorker } from "./range-worker.ts";
 export { type Methods, unary } from "./service.ts";
 export { type ReadType, SlowRequests } from "./slow-requests.ts";
 export { type DatabaseStream, SnapshotService } from "./snapshot.ts";

@@ -35,8 +35,8 @@ import {
   respondInSteps,
 } from "./large-response.ts";
 import type { ListPages } from "./list-thread.ts";
-import type { ListsBeside } from "./lists-beside.ts";
 import { LongRange } from "./long-range.ts";
+import type { RangeWorker } from "./range-worker.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
 import { HeaderWriter } from "./response-header.ts";
 import { refuse } from "./service.ts";
@@ -61,7 +61,7 @@ export interface KvAnswersDependencies {
   readonly slices: Slices;
   readonly access: Access;
   /** Reads long lists beside this thread; without it they take turns with everything else. */
-  readonly lists?: ListsBeside | undefined;
+  readonly lists?: RangeWorker | undefined;
 }
 
 /** Encodes results as answers and warns about slow ones. */
@@ -70,7 +70,7 @@ export class KvAnswers {
   readonly #slow: SlowRequests;
   readonly #slices: Slices;
   readonly #access: Access;
-  readonly #lists: ListsBeside | undefined;
+  readonly #lists: RangeWorker | undefined;
   readonly #headers: HeaderWriter;
   #writer = new WireWriter(ANSWER_BUFFER_BYTES);
 
@@ -126,7 +126,7 @@ export class KvAnswers {
     range: RangeRequest,
     times: RequestTimes,
     requestBytes: number,
-    lists?: ListsBeside,
+    lists?: RangeWorker,
   ): void {
     const request: Request = { kind: "range", range };
     const pages = this.#pages();
@@ -157,7 +157,7 @@ export class KvAnswers {
 
   /** Lets another thread read a long list; if it cannot, this one does. */
   #beside(
-    lists: ListsBeside,
+    lists: RangeWorker,
     call: UnaryCall,
     range: RangeRequest,
     times: RequestTimes,

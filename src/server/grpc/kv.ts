@@ -13,7 +13,7 @@ import type { PreparedRequest, ReplicaHandle, Slices } from "../replica/index.ts
 import type { Access } from "./access.ts";
 import { DeleteCheck } from "./delete-check.ts";
 import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
-import type { ListsBeside } from "./lists-beside.ts";
+import type { RangeWorker } from "./range-worker.ts";
 import { refuse, type UnaryMethods } from "./service.ts";
 import type { SlowRequests } from "./slow-requests.ts";
 import type { SpaceCheck } from "./space-check.ts";
@@ -27,7 +27,7 @@ export interface KvOptions {
   readonly space: SpaceCheck;
   readonly slices: Slices;
   readonly access: Access;
-  readonly lists?: ListsBeside | undefined;
+  readonly lists?: RangeWorker | undefined;
   /** Memory for the changes of one request; unlimited by default. */
   readonly entryBytesMax?: number;
 }

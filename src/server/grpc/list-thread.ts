@@ -11,7 +11,7 @@ import { type CommittedPairs, type PairSink, readCommittedPairs } from "../../co
 import { PAGE_BYTES } from "./answer-pages.ts";
 import { writePair } from "./kv-encoding.ts";
 
-export interface ListOrder {
+export interface ListJob {
   readonly from: Uint8Array;
   readonly end: Uint8Array;
   /** Reading stops after more than this. */
@@ -34,7 +34,7 @@ export interface ListAnswer {
 
 const directory: string = workerData;
 
-function read({ from, end, bytesMax }: ListOrder): ListAnswer["list"] {
+function read({ from, end, bytesMax }: ListJob): ListAnswer["list"] {
   const pages: Uint8Array<ArrayBuffer>[] = [];
   const writer = new WireWriter(2 * PAGE_BYTES);
   let bytes = 0;
@@ -61,7 +61,7 @@ function read({ from, end, bytesMax }: ListOrder): ListAnswer["list"] {
   }
 }
 
-function answer(order: ListOrder): ListAnswer {
+function answer(order: ListJob): ListAnswer {
   try {
     return { list: read(order), error: undefined };
   } catch (error) {
@@ -69,7 +69,7 @@ function answer(order: ListOrder): ListAnswer {
   }
 }
 
-parentPort?.on("message", (order: ListOrder) => {
+parentPort?.on("message", (order: ListJob) => {
   const answered = answer(order);
   const memory =
     typeof answered.list === "object" ? answered.list.pages.map(({ buffer }) => buffer) : [];

@@ -9,7 +9,7 @@ import { type ApplyResult, isReadOnly, type Request } from "../../core/apply/ind
 import type { Role, TurnTimes } from "../replica/index.ts";
 import { describeRequest } from "../replica/index.ts";
 import { causeOfWork } from "./slow-work.ts";
-import { type RequestTimes, type TimeSpent, timeSpent, type Way } from "./time-spent.ts";
+import { type RequestKind, type RequestTimes, type TimeSpent, timeSpent } from "./time-spent.ts";
 
 const CALLER = "grpc/slow-requests.ts";
 /** Log texts for the messages of services other than KV. */
@@ -115,7 +115,7 @@ export class SlowRequests {
     });
   }
 
-  #timeSpent(times: RequestTimes, way: Way, work?: string): TimeSpent {
+  #timeSpent(times: RequestTimes, way: RequestKind, work?: string): TimeSpent {
     return timeSpent(times, way, this.turns, this.#options.role(), this.now(), work);
   }
 

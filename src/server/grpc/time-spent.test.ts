@@ -2,10 +2,10 @@
 
 import { expect, test } from "vitest";
 import { type Role, TurnTimes } from "../replica/index.ts";
-import { timeSpent, type Way } from "./time-spent.ts";
+import { type RequestKind, timeSpent } from "./time-spent.ts";
 
 interface Story {
-  readonly way: Way;
+  readonly way: RequestKind;
   readonly role?: Role;
   readonly beganMs: number;
   readonly durableMs?: number;

@@ -4,7 +4,7 @@ import { durationText } from "../../base/duration-text.ts";
 import type { Role, Turn, TurnTimes } from "../replica/index.ts";
 
 /** What a request waits for: the log, a read index, or neither. */
-export type Way = "write" | "read" | "other";
+export type RequestKind = "write" | "read" | "other";
 
 /** When a request came, and what it waits for. */
 export interface RequestTimes {
@@ -42,7 +42,7 @@ const causes: Readonly<Record<Exclude<Stage, "log">, string>> = {
  */
 export function timeSpent(
   times: RequestTimes,
-  way: Way,
+  way: RequestKind,
   turns: TurnTimes,
   role: Role,
   nowMs: number,
@@ -68,7 +68,7 @@ export function timeSpent(
 
 function stagesOf(
   { startedMs, turn, reachedMs }: RequestTimes,
-  way: Way,
+  way: RequestKind,
   turns: TurnTimes,
   nowMs: number,
 ): (readonly [Stage, number])[] {

@@ -27,8 +27,8 @@ import { Output, type OutputShare } from "./output.ts";
 import { ownSettings } from "./peer-settings.ts";
 import { PingPolicy } from "./ping-policy.ts";
 import { Sender } from "./sender.ts";
+import { SettingsRateLimiter } from "./settings-rate-limiter.ts";
 import { StreamTable } from "./stream-table.ts";
-import { WindowWork } from "./window-work.ts";
 
 /** The common parts of an endpoint's connections. */
 export interface ConnectionShare {
@@ -67,7 +67,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   readonly sender: Sender;
   readonly streams: StreamTable;
   readonly headers: HeaderBlocks;
-  readonly windowWork: WindowWork;
+  readonly windowWork: SettingsRateLimiter;
   readonly pings: PingPolicy;
   /** Further input is ignored. */
   closing = false;
@@ -97,7 +97,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     this.limits = limits;
     this.wheel = share.wheel;
     this.headers = new HeaderBlocks(share.methods, limits, share.held);
-    this.windowWork = new WindowWork(limits);
+    this.windowWork = new SettingsRateLimiter(limits);
     // With TLS, etcd serves gRPC through Go's HTTP server, which accepts any number of pings.
     this.pings = new PingPolicy(keepalive, socket instanceof TLSSocket);
     this.output = new Output(socket, share.output, () => socket.pause());

@@ -6,7 +6,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { HttpHandler, HttpRequest, HttpResponse } from "../net/index.ts";
 import { admits, type HttpAccess } from "./access-control.ts";
-import { ClosedSides } from "./closed-sides.ts";
+import { HalfCloseHandler } from "./half-close-handler.ts";
 import { htmlText } from "./html.ts";
 import { cleanPath, readTarget, writeTarget } from "./request-target.ts";
 import { type Endpoint, respond, respondError, TEXT_PLAIN } from "./respond.ts";
@@ -97,7 +97,7 @@ export function createHttpServer(
     maxHeaderSize: HEADER_BYTES_MAX,
     IncomingMessage: Http1Request,
   };
-  const closedSides = new ClosedSides();
+  const closedSides = new HalfCloseHandler();
   const server = createServer(options, (request, response) => {
     // Go sends no header for connections that stay open; Node would.
     if (response.shouldKeepAlive) response.removeHeader("Connection");

@@ -11,15 +11,16 @@
  * Not here: the rules for the decisions (`core/lease`, `core/membership`, `core/backend`), and
  * the work on this member's own disk that follows from entries (`server/replica`).
  */
+
+export { advanceElectionTicks } from "./advance-election-ticks.ts";
 export { AutoCompaction } from "./auto-compaction.ts";
 export { ClusterVersionMonitor } from "./cluster-version.ts";
 export { compactionSchedule } from "./compaction-schedule.ts";
 export { CorruptionCheck, isContradicted, type PeerHash } from "./corruption-check.ts";
 export { FilePurge, type LimitedFiles } from "./file-purge.ts";
-export { FutureVoters } from "./future-voters.ts";
-export { hastenElection } from "./hasten-election.ts";
 export { largestFolders } from "./largest-folders.ts";
 export { LeaderMonitor } from "./leader-monitor.ts";
+export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MemoryRelease } from "./memory-release.ts";
 export { SpaceWatch } from "./space-watch.ts";

@@ -4,7 +4,7 @@ import { binaryString } from "../../base/binary-string.ts";
 import { copyBytes } from "../../base/bytes.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { FOLDER_LEVELS, folderCut } from "../../base/folder-sizes.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Backend, etcdValueEnd } from "../../core/backend/index.ts";
 import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
 
@@ -96,5 +96,5 @@ function describe(name: string, bytes: number, historyBytes: number): string {
   const megabytes = (count: number): number => Math.round(count / 1e5) / 10;
   const history =
     megabytes(historyBytes) > 0 ? `, ${megabytes(historyBytes)} MB of it history` : "";
-  return `${shown(Buffer.from(name, "latin1"))} ${megabytes(bytes)} MB${history}`;
+  return `${escapeForTerminal(Buffer.from(name, "latin1"))} ${megabytes(bytes)} MB${history}`;
 }

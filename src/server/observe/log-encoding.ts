@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { LogFields, LogLevel } from "../../base/contracts/logger.ts";
-import { shown } from "../../base/shown-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 
 /** One line before it is written. */
 export interface LogEntry {
@@ -37,10 +37,10 @@ export function encodeConsole(entry: LogEntry): string {
 function encodeShort({ level, message, fields }: LogEntry): string {
   const told = Object.entries(fields).flatMap(([name, value]) => {
     const text = typeof value === "string" ? value : encodeValue(value, ": ", ", ", 0);
-    return text === undefined ? [] : [`${name}: ${shown(text)}`];
+    return text === undefined ? [] : [`${name}: ${escapeForTerminal(text)}`];
   });
   const word = level === "warn" ? "Warning" : level === "info" ? "Note" : "Error";
-  return `${word}: ${shown(message)}${told.length === 0 ? "" : ` (${told.join(", ")})`}\n`;
+  return `${word}: ${escapeForTerminal(message)}${told.length === 0 ? "" : ` (${told.join(", ")})`}\n`;
 }
 
 export const encoders = { json: encodeJson, console: encodeConsole, short: encodeShort };

@@ -5,7 +5,7 @@ import type { HashJobs } from "../grpc/index.ts";
 import { allowOnly, type Http1Endpoint, respond, respondError } from "../http/index.ts";
 import type { ReplicaLoop } from "../replica/index.ts";
 import { CLUSTER_ID_HEADER, clusterRefusal, hexId, type PeerIdentity } from "./headers.ts";
-import { readQuestion } from "./read-question.ts";
+import { readRequestBody } from "./read-request-body.ts";
 
 /** `/members/hashkv`: the hash of the keys at a revision, asked by a body in a GET. */
 export function hashRoute(own: PeerIdentity, loop: ReplicaLoop, hashes: HashJobs): Http1Endpoint {
@@ -16,7 +16,7 @@ export function hashRoute(own: PeerIdentity, loop: ReplicaLoop, hashes: HashJobs
       const refusal = clusterRefusal(request.headers, own);
       if (refusal !== undefined) return respondError(response, refusal.status, refusal.text);
     }
-    const body = await readQuestion(request, response);
+    const body = await readRequestBody(request, response);
     if (body === undefined) return;
     const revision = revisionIn(body);
     if (revision === undefined) return respondError(response, 400, "error unmarshalling request");

@@ -30,7 +30,7 @@
  * Not here: what messages mean (`core/raft`), building a store from what arrives
  * (`server/bootstrap/received-store`, also used at a start), certificates (`server/tls`).
  */
-export { beginningOf, checkedInitialCluster } from "./founding.ts";
+export { bootstrapMode, checkedInitialCluster } from "./bootstrap-mode.ts";
 export { hexId } from "./headers.ts";
 export { LeaderClient } from "./leader-client.ts";
 export { PeerLinks } from "./peer-links.ts";

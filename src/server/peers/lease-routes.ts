@@ -8,7 +8,7 @@ import { type LeaseRenewals, leaseTimeToLive, refusalStatus } from "../grpc/inde
 import { type Http1Endpoint, respond, respondError } from "../http/index.ts";
 import type { ReplicaLoop } from "../replica/index.ts";
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from "./leader-client.ts";
-import { readQuestion } from "./read-question.ts";
+import { readRequestBody } from "./read-request-body.ts";
 import type { PeerPaths } from "./server.ts";
 
 const PROTOBUF = "application/protobuf";
@@ -37,7 +37,7 @@ type LeaseHandler = (
 function leaseRoute(options: LeaseRouteOptions, handle: LeaseHandler): Http1Endpoint {
   return async (request, response) => {
     if (request.method !== "POST") return respondError(response, 405, "Method Not Allowed");
-    const body = await readQuestion(request, response);
+    const body = await readRequestBody(request, response);
     if (body === undefined) return;
     try {
       await handle(options, body, response);

@@ -4,7 +4,7 @@ import { encoded, encodeMessage, type Message, MessageType } from "../../core/ra
 import { IncomingStream } from "./incoming-stream.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
-import { Posts, type PostsOptions } from "./posts.ts";
+import { Pipeline, type PostsOptions } from "./pipeline.ts";
 import { Prober, type ProberOptions } from "./prober.ts";
 import { streamLog } from "./stream-log.ts";
 
@@ -25,7 +25,7 @@ export class Peer {
   readonly appends: OutgoingStream;
   readonly messages: OutgoingStream;
   readonly #options: PeerOptions;
-  readonly #posts: Posts;
+  readonly #posts: Pipeline;
   readonly #incoming: readonly IncomingStream[];
   readonly #prober: Prober;
 
@@ -34,7 +34,7 @@ export class Peer {
     this.status = options.status;
     this.appends = new OutgoingStream("msgapp", streamLog(options, "writer", "msgapp"));
     this.messages = new OutgoingStream("message", streamLog(options, "writer", "message"));
-    this.#posts = new Posts(options);
+    this.#posts = new Pipeline(options);
     this.#incoming = [
       new IncomingStream("message", options, streamLog(options, "reader", "message")),
       new IncomingStream("msgapp", options, streamLog(options, "reader", "msgapp")),

@@ -35,7 +35,7 @@ import {
   loggedLookup,
   memberAt,
   namedMembers,
-} from "./founding.ts";
+} from "./bootstrap-mode.ts";
 import { hexId, postHeaders } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
 import { surveyPeers } from "./peer-survey.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { InitialCluster } from "../../core/recovery/index.ts";
-import { foundCluster, type InitialMember } from "../../member/index.ts";
+import { bootstrapCluster, type InitialMember } from "../../member/index.ts";
 import { hexId, parseHexId } from "./headers.ts";
 
 /** Marks the 503 response to `/members` of a member that does not run yet. */
@@ -26,7 +26,7 @@ export class StartupState {
 
   /** Sets the cluster that the flags describe. `randomId` is used if this member coordinates. */
   expect(members: readonly InitialMember[], name: string, token: string, randomId: bigint): void {
-    const { identity, members: listed } = foundCluster(members, name, token);
+    const { identity, members: listed } = bootstrapCluster(members, name, token);
     const isCoordinator = members.every((member) => member.name >= name);
     this.#flagsId = hexId(identity.clusterId);
     this.#initial = {

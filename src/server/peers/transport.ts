@@ -10,7 +10,7 @@ import { hexId, type PeerIdentity, type Sender } from "./headers.ts";
 import { Peer } from "./peer.ts";
 import type { PeerClient } from "./peer-request.ts";
 import { PeerStatus } from "./peer-status.ts";
-import { Posts } from "./posts.ts";
+import { Pipeline } from "./pipeline.ts";
 
 const CALLER = "peers/transport.ts";
 /** Readers close a link after 5 s of silence. */
@@ -56,7 +56,7 @@ export interface PeerAddress {
 /** A sender that is in no member list yet: messages to it go as single requests. */
 interface Remote {
   readonly urls: readonly string[];
-  readonly posts: Posts;
+  readonly posts: Pipeline;
 }
 
 /** The links to all other members. Messages may be lost, which is reported to raft. */
@@ -147,7 +147,7 @@ export class Transport {
     const [oldest] = this.#remotes.keys();
     if (oldest !== undefined && this.#remotes.size >= REMOTES_MAX) this.#forget(oldest);
     const status = this.#statusOf(id);
-    const posts = new Posts({ ...this.#waysOf(id), status });
+    const posts = new Pipeline({ ...this.#waysOf(id), status });
     this.#remotes.set(id, { urls: peerUrls, posts });
   }
 

@@ -4,7 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { commitsBatch, failpoint } from "../../base/failpoint.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
-import type { StorePace } from "../config/index.ts";
+import type { BackendTuning } from "../config/index.ts";
 
 /** Operations per step: a fraction of a millisecond, or 2 ms before the code is compiled. */
 const STEP_OPERATIONS = 200;
@@ -40,7 +40,7 @@ export interface CompactionDependencies {
   /** Commits the store; false if it has failed. */
   readonly commit: () => Promise<boolean>;
   readonly failed: (error: unknown) => void;
-  readonly pace: StorePace;
+  readonly pace: BackendTuning;
 }
 
 /**

@@ -38,7 +38,7 @@ import type {
   SlowApplyEffect,
   Unserved,
 } from "../../core/replica/index.ts";
-import { CommitNews } from "./commit-news.ts";
+import { CommitIndexCoalescer } from "./commit-index-coalescer.ts";
 import { describeEntry } from "./describe-request.ts";
 import type { LogWriter } from "./log-writer.ts";
 import type {
@@ -131,7 +131,7 @@ export class ReplicaLoop implements ReplicaHandle {
   readonly #options: LoopOptions;
   readonly #entryWriter = new WireWriter(4096);
   readonly #entries = new ByteArena();
-  readonly #news: CommitNews;
+  readonly #news: CommitIndexCoalescer;
   #callbacks: LoopCallbacks | undefined;
   #stopTicking: Cancel = () => {};
   #nextTickMs = 0;
@@ -152,7 +152,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#logger = dependencies.logger;
     this.#proposed = dependencies.proposed;
     this.#options = options;
-    this.#news = new CommitNews(dependencies.clock, dependencies.timers, (messages) =>
+    this.#news = new CommitIndexCoalescer(dependencies.clock, dependencies.timers, (messages) =>
       this.#callbacks?.send(messages),
     );
     this.store = dependencies.store;
@@ -213,7 +213,7 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   /** Makes the first election come this many ticks sooner. */
-  hastenElection(ticks: number): void {
+  advanceElectionTicks(ticks: number): void {
     for (let tick = 0; tick < ticks; tick++) this.#replica.tick();
     this.wake();
   }

@@ -13,7 +13,7 @@ import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
 import type { AppendEffect } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
-import type { StorePace } from "../config/index.ts";
+import type { BackendTuning } from "../config/index.ts";
 import { type CompactionObserver, CompactionWork } from "./compaction-work.ts";
 import { DiskStall } from "./disk-stall.ts";
 import { LogWriter } from "./log-writer.ts";
@@ -60,7 +60,7 @@ export interface MemberEngines
 export interface MemberOptions extends Omit<LoopOptions, "clusterId" | "memberId"> {
   /** Entries between two snapshots. */
   readonly snapshotCount: number;
-  readonly pace: StorePace;
+  readonly pace: BackendTuning;
 }
 
 export interface MemberDependencies {

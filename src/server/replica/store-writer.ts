@@ -3,7 +3,7 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { type Backend, COMMIT_INTERVAL_MS } from "../../core/backend/index.ts";
-import type { StorePace } from "../config/index.ts";
+import type { BackendTuning } from "../config/index.ts";
 
 export interface StoreWriterObserver {
   /** One commit of the backend took this long. */
@@ -36,7 +36,7 @@ export class StoreWriter {
     observer: StoreWriterObserver;
     failed: (error: unknown) => void;
     afterCommit: () => void;
-    pace: StorePace;
+    pace: BackendTuning;
   }) {
     const { commitMs, commitOperations } = options.pace;
     this.#intervalMs = commitMs || COMMIT_INTERVAL_MS;

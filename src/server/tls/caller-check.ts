@@ -4,7 +4,7 @@ import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
 import { addressesOf, namesOf } from "../../platform/name-resolver.ts";
-import { isMisjudged } from "../../platform/repeated-names.ts";
+import { isSignedByTrustedCa } from "../../platform/tls-verify-override.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { unmappedAddress } from "../net/index.ts";
 import type { Identity } from "./identity-files.ts";
@@ -69,7 +69,8 @@ export async function refusalOfCaller(
     return demandsCertificate(rules) ? NO_CERTIFICATE : undefined;
   }
   const isTrusted =
-    socket.authorized || isMisjudged(socket.authorizationError, certificate, authorities, "client");
+    socket.authorized ||
+    isSignedByTrustedCa(socket.authorizationError, certificate, authorities, "client");
   if (!isTrusted && demandsCertificate(rules)) return refusalOfVerdict(socket);
   // A session that goes on was verified when it began.
   if (demandsCertificate(rules) && Date.parse(certificate.validTo) < Date.now()) return EXPIRED;

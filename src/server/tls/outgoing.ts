@@ -3,8 +3,8 @@
 import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from "node:tls";
 import type { Logger } from "../../base/contracts/logger.ts";
-import { lookAgain } from "../../platform/repeated-names.ts";
 import { serverNameProblem } from "../../platform/server-name.ts";
+import { overrideTlsVerifyError } from "../../platform/tls-verify-override.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { refusalOfNames } from "./caller-check.ts";
 import { RenewedIdentity } from "./renewed-identity.ts";
@@ -48,7 +48,7 @@ export function outgoingTls(tls: TlsConfig, logger: Logger): OutgoingTls {
       rejectUnauthorized: !tls.isAuto || hasNames,
       checkServerIdentity: (host, peer) => serverNameProblem(host, peer) ?? nameProblem(peer, tls),
     };
-    return { options, watch: (socket) => lookAgain(socket, () => authorities) };
+    return { options, watch: (socket) => overrideTlsVerifyError(socket, () => authorities) };
   };
 }
 

@@ -8,7 +8,7 @@ import { attemptReporter, commandDeadline, durationMs, printAnswer } from "../..
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
 import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
 import { failureText } from "../../../cli/failure-text.ts";
-import { isPersonHelped } from "../../../cli/person.ts";
+import { isPersonHelped } from "../../../cli/interactive.ts";
 import type { EndpointHealth } from "../../../cli/print/printable.ts";
 import { healthLine } from "../../../cli/print/simple.ts";
 import { Client, RpcError } from "../../../client/index.ts";

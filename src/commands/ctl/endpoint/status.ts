@@ -2,13 +2,13 @@
 
 import { MaintenanceService, type StatusResponse } from "../../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
-import { shown } from "../../../base/shown-text.ts";
+import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, printAnswer, withClient } from "../../../cli/connect.ts";
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
 import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
 import { failureText } from "../../../cli/failure-text.ts";
-import { isPersonHelped } from "../../../cli/person.ts";
+import { isPersonHelped } from "../../../cli/interactive.ts";
 import { knowsNoLeader } from "../../../cli/plain-page.ts";
 import type { EndpointStatus } from "../../../cli/print/printable.ts";
 import { type Client, type ClientOptions, RpcError } from "../../../client/index.ts";
@@ -59,7 +59,7 @@ async function statusForPerson(call: Call, session: EndpointSession): Promise<nu
     printAnswer(call.terminal, session.format, session.printer.endpointStatus, found);
   }
   for (const { endpoint, problem } of answers) {
-    if (problem !== undefined) call.terminal.error(`${shown(endpoint)}: ${problem}\n`);
+    if (problem !== undefined) call.terminal.error(`${escapeForTerminal(endpoint)}: ${problem}\n`);
   }
   return found.length < answers.length ? ExitCode.error : ExitCode.success;
 }

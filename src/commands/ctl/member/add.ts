@@ -8,7 +8,7 @@ import { changeMembers } from "../../../cli/ctl/refused-change.ts";
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
 import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
 import { boolFlag, textFlag } from "../../../cli/flag.ts";
-import { isPersonLooking } from "../../../cli/person.ts";
+import { isInteractive } from "../../../cli/interactive.ts";
 
 export const memberAdd = command({
   words: ["member", "add"],
@@ -42,7 +42,7 @@ async function run(call: Call): Promise<number> {
   const { member, members } = response;
   const added = { name, urls, member, members };
   terminal.out(
-    isPersonLooking(call)
+    isInteractive(call)
       ? `\nStart it on its machine, with an empty data directory:\n\n${startCommand(added)}`
       : startSettings(added),
   );

@@ -11,7 +11,7 @@ import { nextStep, refusalOf, type Situation, type Step } from "../../../cli/ctl
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
 import { durationFlag, textFlag } from "../../../cli/flag.ts";
-import { isPersonLooking } from "../../../cli/person.ts";
+import { isInteractive } from "../../../cli/interactive.ts";
 import type { Terminal } from "../../../cli/terminal.ts";
 import { Client, type ClientOptions } from "../../../client/index.ts";
 
@@ -65,7 +65,7 @@ async function run(call: Call): Promise<number> {
   const id = await withClient(options, (client) => memberIdOf(client, member, Date.now() + callMs));
   const parts = { id, name, urls, list, options, callMs, waitMs, terminal };
   const isNamed = id !== member.id;
-  await new Replacement({ ...parts, isNamed, isPerson: isPersonLooking(call) }).run();
+  await new Replacement({ ...parts, isNamed, isPerson: isInteractive(call) }).run();
   return ExitCode.success;
 }
 

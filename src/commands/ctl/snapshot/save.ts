@@ -3,11 +3,11 @@
 import { formatGoDuration } from "../../../base/go-duration.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
-import { calmest } from "../../../cli/ctl/calmest-member.ts";
 import { PartFile } from "../../../cli/ctl/part-file.ts";
+import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
+import { isPersonHelped } from "../../../cli/interactive.ts";
 import { type LogFields, logLine } from "../../../cli/log-line.ts";
-import { isPersonHelped } from "../../../cli/person.ts";
 import { formatSize } from "../../../cli/print/columns.ts";
 import { catchStopSignals } from "../../../cli/stop-signals.ts";
 import type { Terminal } from "../../../cli/terminal.ts";
@@ -51,7 +51,7 @@ async function run(call: Call): Promise<number> {
   }
   const session = await openSession(call);
   const isOne = session.options.endpoints.length === 1 || call.program.isExact === true;
-  const options = isOne ? session.options : await calmest(session.options);
+  const options = isOne ? session.options : await pickSnapshotSource(session.options);
   const { endpoints } = options;
   const [endpoint] = endpoints;
   if (endpoint === undefined || endpoints.length > 1) {

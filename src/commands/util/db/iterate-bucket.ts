@@ -4,7 +4,7 @@ import { type Call, command } from "../../../cli/command.ts";
 import { boolFlag, int64Flag } from "../../../cli/flag.ts";
 import { UsageFailure } from "../../../cli/usage-failure.ts";
 import { decodedRow, plainRow } from "../../../cli/util/bucket-texts.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import { printLines } from "../../../cli/util/db.ts";
 import { eachRow } from "../../../offline/index.ts";
 
@@ -25,7 +25,7 @@ export const dbIterateBucket = command({
 });
 
 async function run(call: Call): Promise<number> {
-  const [path = "", bucket = ""] = exactly(call, 2);
+  const [path = "", bucket = ""] = inCompatMode(call, 2);
   const limit = call.values.bigint("limit");
   if (limit < 0n) throw new UsageFailure("--limit must not be negative");
   const text = call.values.bool("decode") ? decodedRow(bucket) : plainRow;

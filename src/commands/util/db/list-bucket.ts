@@ -2,7 +2,7 @@
 
 import { type Call, command } from "../../../cli/command.ts";
 import { ExitCode } from "../../../cli/exit-code.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import { withBuckets } from "../../../cli/util/db.ts";
 import { listBuckets } from "../../../offline/index.ts";
 
@@ -18,7 +18,7 @@ export const dbListBucket = command({
 });
 
 async function run(call: Call): Promise<number> {
-  const [path = ""] = exactly(call, 1);
+  const [path = ""] = inCompatMode(call, 1);
   const names = await withBuckets(call, path, false, listBuckets);
   call.terminal.out(names.map((name) => `${name}\n`).join(""));
   return ExitCode.success;

@@ -4,7 +4,7 @@ import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
 import { decodedRow } from "../../../cli/util/bucket-texts.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import { printLines } from "../../../cli/util/db.ts";
 import { scanRows } from "../../../offline/index.ts";
 
@@ -25,7 +25,7 @@ export const dbScanKeys = command({
 });
 
 async function run(call: Call): Promise<number> {
-  const [path = "", start = ""] = exactly(call, 2);
+  const [path = "", start = ""] = inCompatMode(call, 2);
   const parsed = parseGoInt64(start, 10);
   if (!parsed.ok) throw new CommandFailure(ExitCode.error, parsed.error);
   const text = decodedRow("key");

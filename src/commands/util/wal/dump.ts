@@ -5,7 +5,7 @@ import { type Call, command } from "../../../cli/command.ts";
 import { ExitCode } from "../../../cli/exit-code.ts";
 import { int64Flag, listFlag, textFlag } from "../../../cli/flag.ts";
 import { UsageFailure } from "../../../cli/usage-failure.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import { findingsFormat } from "../../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../../cli/util/wal-location.ts";
 import {
@@ -45,7 +45,7 @@ are set, a record must match all of them.`,
 const OUTPUT_BYTES = 64 * 1024;
 
 async function run(call: Call): Promise<number> {
-  exactly(call, 0);
+  inCompatMode(call, 0);
   const isJson = findingsFormat(call) === "json";
   const filter = filterOf(call);
   const { terminal } = call;

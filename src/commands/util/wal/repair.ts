@@ -2,7 +2,7 @@
 
 import { type Call, command } from "../../../cli/command.ts";
 import { boolFlag } from "../../../cli/flag.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import {
   FindingsExit,
   findingCount,
@@ -37,7 +37,7 @@ Exit codes:
 });
 
 async function run(call: Call): Promise<number> {
-  exactly(call, 0);
+  inCompatMode(call, 0);
   const format = findingsFormat(call);
   const outcome = await walReading(call, { storeTimes: 0, printsRows: false }, (place) =>
     repairWal(place, call.values.bool("apply")),

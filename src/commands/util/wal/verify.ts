@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { exactly } from "../../../cli/util/database.ts";
+import { inCompatMode } from "../../../cli/util/database.ts";
 import {
   findingCount,
   findingLines,
@@ -33,7 +33,7 @@ Exit codes:
 });
 
 async function run(call: Call): Promise<number> {
-  exactly(call, 0);
+  inCompatMode(call, 0);
   const format = findingsFormat(call);
   const { findings, survey } = await walReading(
     call,

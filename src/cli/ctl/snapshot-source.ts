@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
+import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { failureAdvice } from "../failure-text.ts";
+
+const WAIT_MS = 2000;
+
+interface Answer {
+  readonly endpoint: string;
+  readonly index: number;
+  readonly isLeader: boolean;
+}
+
+/**
+ * The options for the one member that work such as a snapshot disturbs least: a follower that has
+ * applied as much as the others, else the leader.
+ * @throws {CommandFailure} if none answers
+ */
+export async function pickSnapshotSource(options: ClientOptions): Promise<ClientOptions> {
+  // Members that do not answer are no news as long as one does.
+  const { onAttemptFailure: _, ...quiet } = options;
+  const problems: string[] = [];
+  const ask = async (endpoint: string): Promise<Answer[]> => {
+    const client = new Client({ ...quiet, endpoints: [endpoint] });
+    try {
+      const limits = { deadlineMs: Date.now() + WAIT_MS, failsFast: true };
+      const status = await client.call(MaintenanceService.status, {}, limits);
+      const { leader, header, raftAppliedIndex: index, isLearner } = status;
+      if (leader === 0n || isLearner) return [];
+      return [{ endpoint, index, isLeader: leader === header?.memberId }];
+    } catch (error) {
+      if (!(error instanceof RpcError)) throw error;
+      problems.push(`${endpoint}: ${failureAdvice(error)}`);
+      return [];
+    } finally {
+      client.close();
+    }
+  };
+  const answers = (await Promise.all(options.endpoints.map(ask))).flat();
+  const most = Math.max(...answers.map(({ index }) => index));
+  const followers = answers.filter(({ isLeader, index }) => !isLeader && most - index <= LAG_MAX);
+  const chosen = followers[0] ?? answers.find(({ isLeader }) => isLeader) ?? answers[0];
+  if (chosen !== undefined) return { ...options, endpoints: [chosen.endpoint] };
+  const reasons = problems.length === 0 ? "no member knows a leader" : problems.join("; ");
+  throw new CommandFailure(ExitCode.interrupted, `no member can save a snapshot: ${reasons}`);
+}
+
+/** Entries that a healthy follower may be behind. */
+const LAG_MAX = 1000;

@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
+import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import { decodeConfChange, type Entry, EntryType, NO_BYTES } from "../../core/raft/index.ts";
+import { memberChangeOf } from "../../core/replica/index.ts";
+import { dataPaths } from "./data-dir.ts";
+import { forceNewCluster } from "./force-new-cluster.ts";
+import { foundMember, logStart, type OpenedLog, openLog } from "./member-state.ts";
+
+const PATHS = dataPaths("/d", undefined);
+const members = ["a", "b", "c"].map((name) => ({ name, peerUrls: [`http://${name}:2380`] }));
+const LAST = 9;
+
+/** Three founding members, then entries of which those up to `commit` are known to be committed. */
+function openLogOfThree(disk: SimDisk, commit: number): OpenedLog {
+  disk.makeDirectory(PATHS.member);
+  const founding = { members, name: "a", token: "t" };
+  const { wal } = foundMember(disk, PATHS, openMemoryBackend(new MemoryDisk()), founding);
+  const entry = (index: number): Entry => ({ type: 0, term: 4, index, data: NO_BYTES });
+  const entries = Array.from({ length: LAST - 3 }, (_, at) => entry(at + 4));
+  wal.append({ term: 4, vote: 0n, commit }, entries);
+  wal.close();
+  return reopened(disk, 0);
+}
+
+function reopened(disk: SimDisk, consistentIndex: number): OpenedLog {
+  const place = { start: logStart(disk, PATHS), consistentIndex };
+  return openLog(disk, PATHS, place, silentLogger);
+}
+
+test("what was not committed is replaced by the removal of the others", () => {
+  const disk = new SimDisk();
+  const log = openLogOfThree(disk, 6);
+  const warnings: string[] = [];
+  const write: Logger["log"] = (level, _, text) => void (level === "warn" && warnings.push(text));
+  const forced = forceNewCluster(log, openMemoryBackend(), { enabled: () => true, log: write });
+  expect(warnings).toEqual(["--force-new-cluster removes all other members at each start"]);
+  const changes = forced.entries.slice(6).map(({ type, index, term, data }) => {
+    expect(type).toBe(EntryType.confChange);
+    return { index, term, kind: memberChangeOf(decodeConfChange(data)).kind };
+  });
+  expect(changes).toEqual([
+    { index: 7, term: 4, kind: "remove" },
+    { index: 8, term: 4, kind: "remove" },
+  ]);
+  expect(forced.hardState.commit).toBe(8);
+  log.wal.close();
+  disk.crash({ seed: 1 });
+  const again = reopened(disk, 0);
+  const texts = (entries: readonly Entry[]): string[] =>
+    entries.map(({ index, data }) => `${index} ${Buffer.from(data).toString("hex")}`);
+  expect(texts(again.entries)).toEqual(texts(forced.entries));
+  expect(again.hardState).toEqual(forced.hardState);
+});
+
+test("a member that its store does not know is refused, and its log stays", () => {
+  const backend = openMemoryBackend();
+  const log = openLogOfThree(new SimDisk(), 3);
+  backend.setConsistentIndex(8, 4);
+  expect(() => forceNewCluster(log, backend, silentLogger)).toThrow("is not part of its cluster");
+  expect(log.entries).toHaveLength(LAST);
+});

@@ -1,0 +1,233 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import {
+  type AnswerListener,
+  type CallOrigin,
+  type LocalCall,
+  type LocalCalls,
+  Metadata,
+} from "../h2/index.ts";
+import {
+  CALLERS_MAX,
+  type CallerText,
+  callerOf,
+  methodOf,
+  NO_BYTES,
+  NO_TIMEOUT,
+  SHARED_MAX,
+  ToClient,
+  ToMember,
+} from "./records.ts";
+import type { RingWriter, TakeRecord } from "./ring.ts";
+
+/** Bytes of a stream's response that may be in flight; beyond that the handler waits. */
+const AHEAD_BYTES = 1024 * 1024;
+
+/** Hands the memory of a long response over, which completes the call. */
+export type SendPages = (call: number, pages: readonly Uint8Array[]) => void;
+
+/** Bytes that several clients of a thread get in one iteration, such as an event: they cross over once. */
+class SharedBytes {
+  readonly #answers: RingWriter;
+  readonly #numbers = new Map<Uint8Array, number>();
+
+  constructor(answers: RingWriter) {
+    this.#answers = answers;
+  }
+
+  /** The numbers by which the thread knows these parts of one message. */
+  numbersOf(parts: readonly Uint8Array[]): number[] {
+    if (this.#numbers.size + parts.length > SHARED_MAX) this.#numbers.clear();
+    return parts.map((part) => this.#numbers.get(part) ?? this.#tell(part));
+  }
+
+  #tell(bytes: Uint8Array): number {
+    const number = this.#numbers.size;
+    // Later in the process the same memory may hold something else.
+    if (number === 0) setImmediate(() => this.#numbers.clear());
+    this.#numbers.set(bytes, number);
+    this.#answers.write(ToClient.shared, 0, number, 0, bytes);
+    return number;
+  }
+}
+
+/** The way back to a thread, and its calls by their number. */
+interface Thread {
+  readonly answers: RingWriter;
+  readonly shared: SharedBytes;
+  readonly sendPages: SendPages;
+  readonly open: (RemoteClient | undefined)[];
+}
+
+/** The member's end of the calls that one client thread passes on. */
+export class WorkerRpcDispatcher {
+  readonly #calls: LocalCalls;
+  readonly #paths: readonly string[];
+  readonly #thread: Thread;
+  readonly #callers = new Array<CallOrigin | undefined>(CALLERS_MAX).fill(undefined);
+
+  constructor(
+    calls: LocalCalls,
+    paths: readonly string[],
+    answers: RingWriter,
+    sendPages: SendPages,
+  ) {
+    this.#calls = calls;
+    this.#paths = paths;
+    this.#thread = { answers, shared: new SharedBytes(answers), sendPages, open: [] };
+  }
+
+  readonly take: TakeRecord = (kind, id, first, second, payload) => {
+    const { open } = this.#thread;
+    switch (kind) {
+      case ToMember.caller:
+        this.#callers[first] = callerFrom(payload);
+        break;
+      case ToMember.unary:
+      case ToMember.stream:
+        this.#begin(kind === ToMember.unary, id, first, second, payload);
+        break;
+      case ToMember.message:
+        open[id]?.send(Buffer.from(payload));
+        break;
+      case ToMember.halfClose:
+        open[id]?.call?.halfClose();
+        break;
+      case ToMember.unreadable:
+        open[id]?.call?.unreadable(first, payload.toString());
+        break;
+      case ToMember.cancel:
+        open[id]?.call?.cancel();
+        break;
+      case ToMember.windowFull:
+        open[id]?.windowFull();
+        break;
+      case ToMember.accepted:
+        open[id]?.accepted(first);
+    }
+  };
+
+  #begin(isUnary: boolean, id: number, both: number, timeoutMs: number, request: Buffer): void {
+    const caller = this.#callers[callerOf(both)];
+    const path = this.#paths[methodOf(both)];
+    if (caller === undefined || path === undefined) return;
+    const client = new (isUnary ? UnaryClient : StreamClient)(id, this.#thread);
+    this.#thread.open[id] = client;
+    const origin =
+      timeoutMs === NO_TIMEOUT
+        ? caller
+        : { ...caller, deadlineMs: this.#calls.nowMs() + timeoutMs };
+    const call = this.#calls.begin(path, origin, client);
+    client.call = call;
+    if (!isUnary) return;
+    call.send(request);
+    call.halfClose();
+  }
+
+  /** The thread has exited, which disconnects all of its clients. */
+  cancelAll(): void {
+    for (const client of this.#thread.open) client?.call?.cancel();
+  }
+}
+
+function callerFrom(payload: Buffer): CallOrigin {
+  const text: CallerText = JSON.parse(payload.toString());
+  const { peerAddress, localAddress, certificateName, fields } = text;
+  const metadata = Metadata.of(fields);
+  return { metadata, peerAddress, localAddress, certificateName, deadlineMs: undefined };
+}
+
+/** The client of a call, as far as the main thread sees it. */
+class RemoteClient implements AnswerListener {
+  call: LocalCall | undefined;
+  bufferedBytes = 0;
+  protected readonly id: number;
+  protected readonly thread: Thread;
+  #isOver = false;
+  #isPaused = false;
+  #owesResume = false;
+
+  constructor(id: number, thread: Thread) {
+    this.id = id;
+    this.thread = thread;
+  }
+
+  send(message: Uint8Array): void {
+    this.#isPaused = this.call?.send(message) === false;
+  }
+
+  windowFull(): void {
+    this.#owesResume = true;
+    if (!this.#isPaused) this.onReady();
+  }
+
+  onReady(): void {
+    this.#isPaused = false;
+    if (this.#owesResume) this.#write(ToClient.resume);
+    this.#owesResume = false;
+  }
+
+  accepted(bytes: number): void {
+    this.bufferedBytes -= bytes;
+    if (this.bufferedBytes <= AHEAD_BYTES / 2) this.call?.drained();
+  }
+
+  onMessage(message: Uint8Array): boolean {
+    return this.sendMessage(ToClient.message, 0, message, message.length);
+  }
+
+  protected sendMessage(kind: number, first: number, payload: Uint8Array, bytes: number): boolean {
+    this.bufferedBytes += bytes;
+    this.#write(kind, first, payload);
+    return this.bufferedBytes <= AHEAD_BYTES;
+  }
+
+  onEnd(code: number, message: string): void {
+    this.endWith(ToClient.end, code, message === "" ? NO_BYTES : Buffer.from(message));
+  }
+
+  onReleased(): void {
+    this.endWith(ToClient.released, 0, NO_BYTES);
+  }
+
+  protected endWith(kind: number, code: number, payload: Uint8Array): void {
+    if (this.leave()) this.#write(kind, code, payload);
+  }
+
+  /** Frees the call's number; false if it is free already. */
+  protected leave(): boolean {
+    if (this.#isOver) return false;
+    this.#isOver = true;
+    this.thread.open[this.id] = undefined;
+    return true;
+  }
+
+  #write(kind: number, first = 0, payload: Uint8Array = NO_BYTES): void {
+    this.thread.answers.write(kind, this.id, first, 0, payload);
+  }
+}
+
+/** The client of a call with a stream of responses. */
+class StreamClient extends RemoteClient {
+  onShared(head: Uint8Array, shared: readonly Uint8Array[]): boolean {
+    const message = Buffer.allocUnsafe(head.length + 4 * shared.length);
+    message.set(head);
+    for (const [index, number] of this.thread.shared.numbersOf(shared).entries()) {
+      message.writeUInt32LE(number, head.length + 4 * index);
+    }
+    const bytes = shared.reduce((sum, { length }) => sum + length, head.length);
+    return this.sendMessage(ToClient.parts, head.length, message, bytes);
+  }
+}
+
+/** The client of a call with one request and one response. */
+class UnaryClient extends RemoteClient {
+  override onMessage(message: Uint8Array): boolean {
+    this.endWith(ToClient.answer, 0, message);
+    return true;
+  }
+
+  onPages(pages: readonly Uint8Array[]): void {
+    if (this.leave()) this.thread.sendPages(this.id, pages);
+  }
+}

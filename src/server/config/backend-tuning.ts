@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** The rate of commits and compactions. */
+export interface BackendTuning {
+  /** Maximum time between a write and its commit, in milliseconds. */
+  readonly commitMs: number;
+  /** Operations after which the store is committed at once. */
+  readonly commitOperations: number;
+  /** Rows that a compaction deletes between two pauses. */
+  readonly compactionRows: number;
+  /** Length of such a pause in milliseconds. */
+  readonly compactionPauseMs: number;
+}
+
+/** For 0, the member chooses a value by its load. */
+export const ownPace: BackendTuning = {
+  ...{ commitMs: 0, commitOperations: 0 },
+  ...{ compactionRows: 0, compactionPauseMs: 0 },
+};
