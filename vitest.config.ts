@@ -11,7 +11,7 @@ const WITH_PROCESSES = [
   "src/server/bootstrap/discovery/discovery.test.ts",
   "src/server/config/load-refusals.test.ts",
   "src/server/embed/reconfigure.test.ts",
-  "src/server/grpc/range-worker.test.ts",
+  "src/server/grpc/kv/range-worker.test.ts",
 ];
 const FRESH_BUILD = "test/harness/fresh-build.ts";
 

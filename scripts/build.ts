@@ -181,7 +181,7 @@ async function buildOclif(): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
     ...commonJs,
-    entryPoints: { oclif: "src/cli/oclif.ts" },
+    entryPoints: { oclif: "src/cli/help/oclif.ts" },
   });
   return metafile;
 }
@@ -205,7 +205,7 @@ async function buildModules(): Promise<Metafile> {
       embed: "src/package/embed.ts",
       top: "src/top/run.ts",
       "yaml-text": "src/cli/print/yaml-text.ts",
-      spinner: "src/cli/spinner.ts",
+      spinner: "src/cli/terminal/spinner.ts",
       "fitted-table": "src/cli/print/fitted-table.ts",
       // Their parents look for them in their own folder, so chunks must be in the same one.
       ...threads,

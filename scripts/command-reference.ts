@@ -6,7 +6,7 @@ import {
   type Manifest,
   type ManifestCommand,
   type ManifestFlag,
-} from "../src/cli/manifest.ts";
+} from "../src/cli/help/manifest.ts";
 import { ownProgram } from "../src/cli/own-program.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { devHelp } from "../src/commands/dev/help.ts";

@@ -2,10 +2,10 @@
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { closeNames } from "./cli/command-tree.ts";
+import { rawArguments } from "./cli/flags/raw-arguments.ts";
 import { inCompatMode, ownProgram } from "./cli/own-program.ts";
 import { runProgram, unknownCommandText } from "./cli/program.ts";
-import { rawArguments } from "./cli/raw-arguments.ts";
-import { processTerminal } from "./cli/terminal.ts";
+import { processTerminal } from "./cli/terminal/terminal.ts";
 
 /**
  * Of a host's several addresses, Node gives up all but the last after 250 or 500 ms. A slow network
@@ -68,13 +68,13 @@ async function runTopic(words: readonly string[]): Promise<number> {
 }
 
 async function showHelp(): Promise<number> {
-  const { oclifHelp } = await import("./cli/oclif.ts");
+  const { oclifHelp } = await import("./cli/help/oclif.ts");
   processTerminal().out(await oclifHelp([]));
   return 0;
 }
 
 async function runOwn(words: readonly string[]): Promise<number> {
-  const { runOclif } = await import("./cli/oclif.ts");
+  const { runOclif } = await import("./cli/help/oclif.ts");
   return runOclif(words);
 }
 

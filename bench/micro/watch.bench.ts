@@ -10,7 +10,7 @@ import { WatchRequest } from "../../src/api/gen/etcdserverpb.ts";
 import { KeyValue } from "../../src/api/gen/mvccpb.ts";
 import { type HistorySource, type StoredEvent, WatchHub } from "../../src/core/mvcc/watch/index.ts";
 import { openAccess } from "../../src/server/grpc/testing/open-access.ts";
-import { type WatchCall, WatchService } from "../../src/server/grpc/watch.ts";
+import { type WatchCall, WatchService } from "../../src/server/grpc/watch/watch.ts";
 import { WatchFanout } from "../../src/server/replica/watch-fanout.ts";
 
 const SECONDS = Number(process.env["SECONDS"] ?? 1);

@@ -2,7 +2,7 @@
 
 import { editDistance } from "../base/nearest-word.ts";
 import type { Command, Program } from "./command.ts";
-import { boolFlag, type Flag, type Flags } from "./flag.ts";
+import { boolFlag, type Flag, type Flags } from "./flags/flag.ts";
 
 /** The result of parsing a command line: the command, or none for the program itself. */
 export interface Target {

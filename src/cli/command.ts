@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Flags, FlagValues } from "./flag.ts";
-import type { Terminal } from "./terminal.ts";
+import type { Flags, FlagValues } from "./flags/flag.ts";
+import type { Terminal } from "./terminal/terminal.ts";
 
 /** One positional word, for help and manifest. */
 export interface Argument {

@@ -14,16 +14,16 @@ import {
   type TlsOptions,
 } from "../client/index.ts";
 import type { Call } from "./command.ts";
-import { applyEnvironment, variableName } from "./environment.ts";
-import { badArguments, CommandFailure, ExitCode } from "./exit-code.ts";
-import { type FlagValues, formatFlagValue } from "./flag.ts";
-import { isInteractive, isPersonHelped, isTableFitted } from "./interactive.ts";
+import { badArguments, CommandFailure, ExitCode } from "./failures/exit-code.ts";
+import { applyEnvironment, variableName } from "./flags/environment.ts";
+import { type FlagValues, formatFlagValue } from "./flags/flag.ts";
 import { authoritiesProblem, keyPairProblem } from "./key-pair.ts";
-import { logLine } from "./log-line.ts";
-import { askPassword, passwordLogin } from "./password.ts";
 import type { Print, Printer, PrintOptions } from "./print/printable.ts";
 import { createPrinter, type Format, isFormat } from "./print/printer.ts";
-import { COLUMNS_DEFAULT, type Terminal } from "./terminal.ts";
+import { isInteractive, isPersonHelped, isTableFitted } from "./terminal/interactive.ts";
+import { logLine } from "./terminal/log-line.ts";
+import { askPassword, passwordLogin } from "./terminal/password.ts";
+import { COLUMNS_DEFAULT, type Terminal } from "./terminal/terminal.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000;
 
@@ -85,7 +85,7 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
   if (!isPersonHelped(call.program, terminal)) return { format, printer, options: clientOptions };
   // Log lines about each attempt do not help a user who already has the error.
   const { onAttemptFailure: _, ...quiet } = clientOptions;
-  const { Waiting } = await import("./waiting.ts");
+  const { Waiting } = await import("./terminal/waiting.ts");
   const { begin: onWait } = new Waiting(terminal, quiet);
   return { format, printer, options: { ...quiet, onWait } };
 }

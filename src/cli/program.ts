@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { goQuote } from "../base/go-quote.ts";
-import { inColour } from "./colour.ts";
 import type { Command, Program } from "./command.ts";
 import { allFlags, closeNames, findCommand, firstWord, suggestions } from "./command-tree.ts";
-import { CommandFailure, ExitCode } from "./exit-code.ts";
-import { parseFlags } from "./flag-parser.ts";
-import { helpOf, usageText } from "./help.ts";
-import { isPersonHelped } from "./interactive.ts";
-import type { Terminal } from "./terminal.ts";
-import { UsageFailure } from "./usage-failure.ts";
+import { CommandFailure, ExitCode } from "./failures/exit-code.ts";
+import { UsageFailure } from "./failures/usage-failure.ts";
+import { parseFlags } from "./flags/flag-parser.ts";
+import { helpOf, usageText } from "./help/help.ts";
+import { inColour } from "./terminal/colour.ts";
+import { isPersonHelped } from "./terminal/interactive.ts";
+import type { Terminal } from "./terminal/terminal.ts";
 
 /** The environment of a run. */
 export interface Surroundings {
@@ -70,7 +70,7 @@ async function runAction(
       terminal.error(`${errorWord(program, surroundings)} ${error.message}\n`);
     }
     if (isPersonHelped(program, terminal)) {
-      (await import("./advice.ts")).tellAdviceOn(terminal, error);
+      (await import("./failures/advice.ts")).tellAdviceOn(terminal, error);
     }
     return error.exitCode;
   }

@@ -3,8 +3,8 @@
 import { expect, test } from "vitest";
 import type { Program } from "../cli/command.ts";
 import { allFlags, findCommand, subcommands } from "../cli/command-tree.ts";
-import { parseFlags } from "../cli/flag-parser.ts";
-import { exampleLines, helpText } from "../cli/help.ts";
+import { parseFlags } from "../cli/flags/flag-parser.ts";
+import { exampleLines, helpText } from "../cli/help/help.ts";
 import { inCompatMode, ownProgram } from "../cli/own-program.ts";
 import { ctlProgram } from "./ctl/index.ts";
 import { gateway } from "./server/gateway.ts";

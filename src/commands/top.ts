@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../cli/command.ts";
-import { CtlGroup } from "../cli/command-groups.ts";
 import { openSession } from "../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../cli/exit-code.ts";
-import { boolFlag } from "../cli/flag.ts";
-import { isInteractive } from "../cli/interactive.ts";
+import { badArguments, CommandFailure, ExitCode } from "../cli/failures/exit-code.ts";
+import { boolFlag } from "../cli/flags/flag.ts";
+import { CtlGroup } from "../cli/help/command-groups.ts";
+import { isInteractive } from "../cli/terminal/interactive.ts";
 
 export const top = command({
   words: ["top"],

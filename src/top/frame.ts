@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterState } from "./cluster-state.ts";
-import { keyNamed } from "./keys.ts";
+import type { ClusterState } from "./cluster/cluster-state.ts";
+import { verdictOf, type Word } from "./cluster/verdict.ts";
 import {
   type Colour,
   emptyRow,
@@ -13,8 +13,8 @@ import {
   type Span,
 } from "./row.ts";
 import type { Hint } from "./screen.ts";
+import { keyNamed } from "./terminal/keys.ts";
 import { countText, widthOf } from "./text.ts";
-import { verdictOf, type Word } from "./verdict.ts";
 
 /** The smallest screen with room for everything. */
 export const SIZE_MIN: Size = { columns: 60, rows: 16 };

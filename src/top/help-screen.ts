@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Key } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { emptyRow, type Row, row, type Size } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
+import type { Key } from "./terminal/keys.ts";
 import { fitLeft, wrapWords } from "./text.ts";
 
 const KEY_WIDTH = 14;

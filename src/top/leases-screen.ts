@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseService, type LeaseTimeToLiveResponse } from "../api/gen/etcdserverpb.ts";
-import { failureText } from "../cli/failure-text.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
 import { type Access, callOptions } from "./access.ts";
-import { BACK, type Key, OPEN } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
+import { BACK, type Key, OPEN } from "./terminal/keys.ts";
 import { countText, escapeForTerminal, fitLeft, fitRight, spanText } from "./text.ts";
 
 const LIST_EVERY_MS = 5000;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Key } from "./keys.ts";
 import { type Click, listRow, type Row } from "./row.ts";
+import type { Key } from "./terminal/keys.ts";
 
 /** The selected row of a list, and its visible part. */
 export class ListCursor {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Key } from "./keys.ts";
+import type { Key } from "./terminal/keys.ts";
 import { fitLeft, widthOf } from "./text.ts";
 
 export type Colour =

@@ -3,15 +3,15 @@
 import { X509Certificate } from "node:crypto";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import type { Power } from "./changes.ts";
-import { memberRows } from "./cluster-screen.ts";
-import { ClusterState } from "./cluster-state.ts";
+import { memberRows } from "./cluster/cluster-screen.ts";
+import { ClusterState } from "./cluster/cluster-state.ts";
+import { Poll } from "./cluster/poll.ts";
+import { verdictOf } from "./cluster/verdict.ts";
 import { titleRow } from "./frame.ts";
-import { Poll } from "./poll.ts";
 import { plain } from "./row.ts";
 import type { Screen } from "./screen.ts";
 import { furtherScreens } from "./screens.ts";
 import { Top } from "./top.ts";
-import { verdictOf } from "./verdict.ts";
 
 const COLUMNS = 80;
 
@@ -59,7 +59,7 @@ export async function runTop({
       clientOf: (id) => poll.clientOf(id),
       ...(power && { power }),
     });
-    const { runInteractive } = await import("./interactive.ts");
+    const { runInteractive } = await import("./terminal/interactive.ts");
     return await runInteractive(top, hasMouse);
   } finally {
     poll.close();

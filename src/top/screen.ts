@@ -2,8 +2,8 @@
 
 import type { ByteText } from "../base/byte-text.ts";
 import type { Change } from "./changes.ts";
-import type { Key } from "./keys.ts";
 import type { Row, Size } from "./row.ts";
+import type { Key } from "./terminal/keys.ts";
 
 /** A key and what it does. */
 export type Hint = readonly [key: Key, effect: string];

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Access } from "./access.ts";
-import { KeysScreen } from "./keys-screen.ts";
+import { KeysScreen } from "./keys/keys-screen.ts";
 import { LeasesScreen } from "./leases-screen.ts";
-import { LoadScreen } from "./load-screen.ts";
+import { LoadScreen } from "./load/load-screen.ts";
 import type { Screen } from "./screen.ts";
 import { UsersScreen } from "./users-screen.ts";
 import { WatchScreen } from "./watch-screen.ts";

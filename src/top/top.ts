@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ByteText } from "../base/byte-text.ts";
-import { failureText } from "../cli/failure-text.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
 import type { Client } from "../client/index.ts";
 import type { Change, Power } from "./changes.ts";
-import { COPIED_BYTES_MAX, clipboardSequence } from "./clipboard.ts";
-import { ClusterScreen } from "./cluster-screen.ts";
-import type { ClusterState } from "./cluster-state.ts";
+import { ClusterScreen } from "./cluster/cluster-screen.ts";
+import type { ClusterState } from "./cluster/cluster-state.ts";
 import { footerRow, frame, hintSpans, SIZE_MIN, smallFrame, titleRow } from "./frame.ts";
 import { HelpScreen } from "./help-screen.ts";
-import type { Key } from "./keys.ts";
-import type { MouseEvent } from "./mouse.ts";
 import { Palette } from "./palette.ts";
 import { Rounds } from "./rounds.ts";
 import { type Row, row, type Size, spanAt } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
+import { COPIED_BYTES_MAX, clipboardSequence } from "./terminal/clipboard.ts";
+import type { Key } from "./terminal/keys.ts";
+import type { MouseEvent } from "./terminal/mouse.ts";
 import { escapeForTerminal } from "./text.ts";
 
 const TEXT_LENGTH_MAX = 100_000;

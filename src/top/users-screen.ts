@@ -3,13 +3,13 @@
 import { type Permission, Permission_Type } from "../api/gen/authpb.ts";
 import { AuthService } from "../api/gen/etcdserverpb.ts";
 import { equalBytes } from "../base/bytes.ts";
-import { failureText } from "../cli/failure-text.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
 import { prefixEnd } from "../cli/key-range.ts";
 import { type Access, callOptions } from "./access.ts";
-import { BACK, type Key, OPEN } from "./keys.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, emptyRow, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
+import { BACK, type Key, OPEN } from "./terminal/keys.ts";
 import { escapeForTerminal, fitLeft } from "./text.ts";
 
 interface Entry {

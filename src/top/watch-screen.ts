@@ -1,17 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Event, Event_EventType } from "../api/gen/mvccpb.ts";
-import { failureText } from "../cli/failure-text.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
 import { prefixEnd } from "../cli/key-range.ts";
 import { type Client, statusDetails, WatchStream } from "../client/index.ts";
 import { type Access, ALL_KEYS } from "./access.ts";
-import { BACK, type Key, OPEN } from "./keys.ts";
+import { formsOf, valueRows } from "./keys/value-text.ts";
+import { isSecret } from "./keys/value-view.ts";
 import { ListCursor } from "./list-cursor.ts";
 import { BESIDE_COLUMNS, type Row, row, type Size, sideBySide } from "./row.ts";
 import type { Hint, Screen } from "./screen.ts";
+import { BACK, type Key, OPEN } from "./terminal/keys.ts";
 import { bytesText, countText, escapeForTerminal, fitLeft, fitRight, timeText } from "./text.ts";
-import { formsOf, valueRows } from "./value-text.ts";
-import { isSecret } from "./value-view.ts";
 
 /** Number of changes kept; the oldest are dropped first. */
 const CHANGES_MAX = 1000;

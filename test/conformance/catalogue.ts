@@ -54,7 +54,7 @@ export const sections: readonly Section[] = [
 ];
 
 const offline = "held for both programs, in test/golden and src/offline/restore.test.ts";
-const heldInFlight = "held with a proposal in flight, in src/server/grpc/kv.test.ts";
+const heldInFlight = "held with a proposal in flight, in src/server/grpc/kv/kv.test.ts";
 
 /** Behaviours of complete sections that have no case: their titles, and why. */
 export const waiting: Readonly<Record<number, readonly [title: string, reason: string]>> = {

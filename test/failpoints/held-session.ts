@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WatchSession } from "../../src/server/grpc/watch-session.ts";
+import type { WatchSession } from "../../src/server/grpc/watch/watch-session.ts";
 
 type Call = WatchSession["call"];
 

@@ -9,7 +9,7 @@ import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { ClusterService, KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../src/api/rpc-errors.ts";
 import { pickSnapshotSource } from "../../src/cli/ctl/snapshot-source.ts";
-import { diagnose } from "../../src/cli/diagnosis.ts";
+import { diagnose } from "../../src/cli/failures/diagnosis.ts";
 import { inCompatMode, ownProgram } from "../../src/cli/own-program.ts";
 import { runProgram } from "../../src/cli/program.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
@@ -94,7 +94,7 @@ test("values cannot act on the terminal; into a pipe they go as they are", async
 
 test("a spinner turns while an answer is late, and leaves nothing behind", async () => {
   // Load it in advance, as the first import takes long in tests.
-  await import("../../src/cli/spinner.ts");
+  await import("../../src/cli/terminal/spinner.ts");
   server.ignore(KVService.range);
   server.answer(MaintenanceService.status, { leader: 1n });
   const words = ["get", "k", "--endpoints", server.endpoint, "--command-timeout=1200ms"];

@@ -3,7 +3,7 @@
 import { spawn } from "node:child_process";
 import type { Program } from "../../src/cli/command.ts";
 import { runProgram } from "../../src/cli/program.ts";
-import type { Terminal } from "../../src/cli/terminal.ts";
+import type { Terminal } from "../../src/cli/terminal/terminal.ts";
 import { ctlProgram } from "../../src/commands/ctl/index.ts";
 
 /** The result of running a program. Outputs are latin1 text: one character per byte. */

@@ -231,7 +231,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: "renew a lease without asking a quorum",
     edits: [
       {
-        file: "src/server/grpc/lease-renewals.ts",
+        file: "src/server/grpc/lease/lease-renewals.ts",
         find: "    this.#replica.read({",
         replace: "    ((read) => read.serve())({",
       },

@@ -166,8 +166,8 @@ export const importRules: readonly ImportRule[] = [
   rule(
     "top",
     "cli/key-range.ts",
-    "cli/failure-text.ts",
-    "cli/diagnosis.ts",
+    "cli/failures/failure-text.ts",
+    "cli/failures/diagnosis.ts",
     "cli/print/yaml-text.ts",
     "cli/keys",
     "cli/kubernetes",

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import type { ClusterState } from "../../src/top/cluster-state.ts";
+import type { ClusterState } from "../../src/top/cluster/cluster-state.ts";
 import { SIZE_MIN } from "../../src/top/frame.ts";
-import { isAsciiLocale, plainCharacters } from "../../src/top/plain-characters.ts";
 import type { Size } from "../../src/top/row.ts";
 import { furtherScreens } from "../../src/top/screens.ts";
+import { isAsciiLocale, plainCharacters } from "../../src/top/terminal/plain-characters.ts";
 import { Top } from "../../src/top/top.ts";
 import { FakeCluster } from "./fake-cluster.ts";
 import { degradedCluster, idOf, NOW_MS, START_MS, status, wellCluster } from "./sample-cluster.ts";

@@ -6,9 +6,9 @@ import chalk from "chalk";
 import { render } from "ink";
 import { createElement } from "react";
 import { expect } from "vitest";
-import { InkScreen } from "../../src/top/ink-screen.ts";
-import { INK_OPTIONS } from "../../src/top/interactive.ts";
 import type { Size } from "../../src/top/row.ts";
+import { InkScreen } from "../../src/top/terminal/ink-screen.ts";
+import { INK_OPTIONS } from "../../src/top/terminal/interactive.ts";
 import type { Top } from "../../src/top/top.ts";
 import { pictureOf } from "./picture.ts";
 

@@ -3,8 +3,8 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../src/client/index.ts";
-import { ClusterState } from "../../src/top/cluster-state.ts";
-import { Poll } from "../../src/top/poll.ts";
+import { ClusterState } from "../../src/top/cluster/cluster-state.ts";
+import { Poll } from "../../src/top/cluster/poll.ts";
 import { furtherScreens } from "../../src/top/screens.ts";
 import { Top } from "../../src/top/top.ts";
 import { etcdxCommand } from "../harness/server-command.ts";

@@ -11,9 +11,9 @@ import { escapeForTerminal } from "../../base/terminal-text.ts";
 import type { CallOptions, Client, Repeatable } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
-import { badArguments, ExitCode } from "../exit-code.ts";
-import { isInteractive } from "../interactive.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { alarmName } from "../print/alarm-name.ts";
+import { isInteractive } from "../terminal/interactive.ts";
 
 type Ask = (client: Client, options: CallOptions & Repeatable) => Promise<AlarmResponse>;
 

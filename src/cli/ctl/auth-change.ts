@@ -4,7 +4,7 @@ import type { ResponseHeader } from "../../api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
 import type { Call } from "../command.ts";
 import { openSession, printAnswer, withClient } from "../connect.ts";
-import { badArguments, ExitCode } from "../exit-code.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 
 /** Changes users or roles, and prints the result. These calls have no timeout. */
 export async function changeAuth<Request>(

@@ -12,10 +12,10 @@ import { encodeText } from "../../base/byte-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { Client } from "../../client/index.ts";
 import { attemptReporter, type Session, withClient } from "../connect.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { prefixRange } from "../key-range.ts";
 import type { LoadReport } from "../put-load.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 // The unique part at the start of each key.
 const RANDOM_BYTES = 9;

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Call, Program } from "../command.ts";
-import { type Completion, CompletionDirective, complete } from "../complete.ts";
-import { ExitCode } from "../exit-code.ts";
-import type { Terminal } from "../terminal.ts";
+import { type Completion, CompletionDirective, complete } from "../completion/complete.ts";
+import { ExitCode } from "../failures/exit-code.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 interface AnswerOptions {
   readonly terminal: Terminal;

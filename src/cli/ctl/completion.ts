@@ -2,9 +2,9 @@
 
 import { goQuote } from "../../base/go-quote.ts";
 import type { Call } from "../command.ts";
-import { completionScripts } from "../completion-scripts.ts";
-import { ExitCode } from "../exit-code.ts";
-import { UsageFailure } from "../usage-failure.ts";
+import { completionScripts } from "../completion/completion-scripts.ts";
+import { ExitCode } from "../failures/exit-code.ts";
+import { UsageFailure } from "../failures/usage-failure.ts";
 
 export async function completion({ positional, program, terminal }: Call): Promise<number> {
   const [shell = ""] = positional;

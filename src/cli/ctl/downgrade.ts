@@ -6,7 +6,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
-import { badArguments, ExitCode } from "../exit-code.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 
 export function target({ positional: [version, ...more] }: Call): string {
   const refusal =

@@ -3,7 +3,7 @@
 import { ClusterService } from "../../api/gen/etcdserverpb.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, type Session, withClient } from "../connect.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** A session with the endpoints for a command that contacts each of them. */
 export interface EndpointSession extends Session {

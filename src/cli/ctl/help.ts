@@ -2,8 +2,8 @@
 
 import type { Call } from "../command.ts";
 import { findCommand } from "../command-tree.ts";
-import { ExitCode } from "../exit-code.ts";
-import { helpOf, usageText } from "../help.ts";
+import { ExitCode } from "../failures/exit-code.ts";
+import { helpOf, usageText } from "../help/help.ts";
 
 export async function help({ positional, program, terminal }: Call): Promise<number> {
   const { command, rest } = findCommand(program, positional);

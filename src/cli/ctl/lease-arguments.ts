@@ -4,7 +4,7 @@ import { parseGoInt64 } from "../../base/go-number.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
-import { badArguments, CommandFailure } from "../exit-code.ts";
+import { badArguments, CommandFailure } from "../failures/exit-code.ts";
 
 /**
  * The only argument of a command about a lease.

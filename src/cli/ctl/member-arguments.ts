@@ -3,7 +3,7 @@
 import { parseGoInteger, strconvError } from "../../base/go-number.ts";
 import { parseMemberUrls } from "../../cluster-urls/index.ts";
 import type { Call } from "../command.ts";
-import { badArguments, CommandFailure, ExitCode } from "../exit-code.ts";
+import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /**
  * The only argument of a command about an existing member.

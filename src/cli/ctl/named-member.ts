@@ -7,7 +7,7 @@ import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Client, RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../connect.ts";
-import { badArguments, ExitCode } from "../exit-code.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import type { MemberChanged, Print, Printer } from "../print/printable.ts";
 import { memberArgument, parseMemberId } from "./member-arguments.ts";
 

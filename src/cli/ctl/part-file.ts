@@ -3,7 +3,7 @@
 import fs from "node:fs";
 import { dirname } from "node:path";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 const FILE_MODE = 0o600;
 /** A snapshot is a database, whose size is a multiple of this, and a hash. */

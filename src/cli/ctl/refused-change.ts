@@ -4,8 +4,8 @@ import { ClusterService, type Member } from "../../api/gen/etcdserverpb.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Client, RpcError } from "../../client/index.ts";
 import type { Call } from "../command.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { isPersonHelped } from "../interactive.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { isPersonHelped } from "../terminal/interactive.ts";
 
 /** How a member refuses a change that could cost the cluster its majority. */
 const REFUSED = /unhealthy cluster|not enough started members/;

@@ -2,8 +2,8 @@
 
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { failureAdvice } from "../failure-text.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { failureAdvice } from "../failures/failure-text.ts";
 
 const WAIT_MS = 2000;
 

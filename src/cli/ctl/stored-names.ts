@@ -8,7 +8,7 @@ import type { CallOptions, Client } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { openSession, withClient } from "../connect.ts";
 import { behind, prefixEnd, prefixRange } from "../key-range.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /** A shell waits, and offers nothing if the cluster is slower. */
 const ANSWER_MS = 1000;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Call } from "../command.ts";
-import { askNewPassword } from "../password.ts";
+import { askNewPassword } from "../terminal/password.ts";
 
 export const NEEDS_NAME = "requires user name as its argument";
 

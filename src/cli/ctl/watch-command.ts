@@ -3,9 +3,9 @@
 import type { Event } from "../../api/gen/mvccpb.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { runCommand } from "../run-command.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /**
  * Runs the user's command for one event, with our output, and waits for its end.

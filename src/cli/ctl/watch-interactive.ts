@@ -5,19 +5,19 @@ import { type Client, WatchSession } from "../../client/index.ts";
 import type { Call } from "../command.ts";
 import { helpFlag } from "../command-tree.ts";
 import { type Session, withClient } from "../connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../exit-code.ts";
-import type { FlagValues } from "../flag.ts";
-import { parseFlags } from "../flag-parser.ts";
-import { inputLines } from "../line-reader.ts";
-import type { Terminal } from "../terminal.ts";
+import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import type { FlagValues } from "../flags/flag.ts";
+import { parseFlags } from "../flags/flag-parser.ts";
 import {
   type EnvironmentRange,
   interactiveWatchWords,
   WATCH_WITHOUT_COMMAND,
   WATCH_WITHOUT_KEY,
   type WatchWords,
-} from "../watch-words.ts";
-import { splitWords } from "../words.ts";
+} from "../flags/watch-words.ts";
+import { splitWords } from "../flags/words.ts";
+import { inputLines } from "../terminal/line-reader.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 import { WatchOutput } from "./watch-output.ts";
 import { WANTS_LEADER, watchRequest } from "./watch-request.ts";
 

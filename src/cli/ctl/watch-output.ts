@@ -5,7 +5,7 @@ import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { RpcError, WatchRefusedError } from "../../client/index.ts";
 import { printAnswer, type Session } from "../connect.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 import { runForEvent } from "./watch-command.ts";
 
 /** Prints the answers of a watch and runs the command for each event. */

@@ -8,7 +8,7 @@ import {
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { oldestRevision } from "./past.ts";
 import { keyVersions } from "./versions.ts";
 

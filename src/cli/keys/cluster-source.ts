@@ -4,7 +4,7 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import { type Client, type ClientOptions, RpcError, rangePieces } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { behind, type KeyRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
 import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";

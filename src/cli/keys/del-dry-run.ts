@@ -3,7 +3,7 @@
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
 import { counted } from "../counted.ts";
-import { ExitCode } from "../exit-code.ts";
+import { ExitCode } from "../failures/exit-code.ts";
 import type { KeyRange } from "../key-range.ts";
 import { withKeys } from "./open-keys.ts";
 import { Records } from "./records.ts";

@@ -4,8 +4,8 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, encodeText } from "../../base/byte-text.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { inputLines } from "../line-reader.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { inputLines } from "../terminal/line-reader.ts";
 
 export type DumpedKey = Pick<KeyValue, "key" | "value" | "lease">;
 

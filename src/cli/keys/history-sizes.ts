@@ -2,7 +2,7 @@
 
 import { binaryString } from "../../base/binary-string.ts";
 import { folderCut } from "../../base/folder-sizes.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { KeyRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
 

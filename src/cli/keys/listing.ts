@@ -3,7 +3,7 @@
 import { encodeText } from "../../base/byte-text.ts";
 import type { Call } from "../command.ts";
 import { openSession } from "../connect.ts";
-import { badArguments, ExitCode } from "../exit-code.ts";
+import { badArguments, ExitCode } from "../failures/exit-code.ts";
 import { type KeyRange, prefixRange } from "../key-range.ts";
 import type { KeySource } from "./key-source.ts";
 import { withKeys } from "./open-keys.ts";

@@ -15,7 +15,7 @@ import {
   WatchRefusedError,
   WatchSession,
 } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** A member ignores the request while the watch is behind, so it is repeated. */
 const PROGRESS_MS = 50;

@@ -5,10 +5,10 @@ import { exactJson } from "../../base/exact-json.ts";
 import { printable, printableLines } from "../../base/terminal-text.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { textOrBytes } from "../print/answer-tree.ts";
 import { hexText } from "../print/hex-text.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /** Output is buffered up to about this size. */
 const OUTPUT_BYTES = 64 * 1024;

@@ -5,7 +5,7 @@ import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { localTime } from "../../base/local-time.ts";
 import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** A member that does not answer soon is left out. */
 const WAIT_MS = 2000;

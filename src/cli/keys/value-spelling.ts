@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { FlagValues } from "../flag.ts";
+import type { FlagValues } from "../flags/flag.ts";
 
 /** A value as text for people, and as a field of a record. */
 export interface SpelledValue {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { WatchResponse } from "../../api/gen/etcdserverpb.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { Printer } from "./printable.ts";
 import type { Format } from "./printer.ts";
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { formatSize } from "../print/columns.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 /** Redraw interval of the line; shorter work shows none. */
 const REDRAW_MS = 200;

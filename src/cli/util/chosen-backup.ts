@@ -2,9 +2,9 @@
 
 import { newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { badArguments } from "../exit-code.ts";
-import type { FlagValues } from "../flag.ts";
-import { pointInTime } from "../point-in-time.ts";
+import { badArguments } from "../failures/exit-code.ts";
+import type { FlagValues } from "../flags/flag.ts";
+import { pointInTime } from "../flags/point-in-time.ts";
 import { offlineNow } from "./database.ts";
 
 /** The regular backup that `--from` and `--at` mean; undefined without them. */

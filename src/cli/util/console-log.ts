@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { localTime } from "../../base/local-time.ts";
-import type { Terminal } from "../terminal.ts";
+import type { Terminal } from "../terminal/terminal.ts";
 
 export type ConsoleValue = string | number | boolean | readonly string[];
 /** Names and values in output order. */

@@ -4,8 +4,8 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { nanosecondsToMs } from "../../base/go-duration.ts";
 import { OfflineError, type OpenDatabase } from "../../offline/index.ts";
 import type { Call } from "../command.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
-import { UsageFailure } from "../usage-failure.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { UsageFailure } from "../failures/usage-failure.ts";
 
 /** How the command opens the given file. */
 export function databaseOptions({ values }: Call, path: string, disk: Disk): OpenDatabase {

@@ -3,7 +3,7 @@
 import { type BucketsFile, findBuckets } from "../../offline/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
-import { ExitCode } from "../exit-code.ts";
+import { ExitCode } from "../failures/exit-code.ts";
 import { databaseOptions } from "./database.ts";
 import { reading } from "./reading.ts";
 

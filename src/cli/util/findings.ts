@@ -3,7 +3,7 @@
 import { type Findings, findingPosition } from "../../offline/index.ts";
 import type { Call } from "../command.ts";
 import { counted } from "../counted.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
 /** Exit codes of checks; 1 is for checks that could not run. */
 export const FindingsExit = { clean: 0, warnings: 2, errors: 3 } as const;

@@ -2,7 +2,7 @@
 
 import { parseExactJson } from "../../base/exact-json.ts";
 import type { Call } from "../command.ts";
-import { CommandFailure, ExitCode } from "../exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { type Format, isFormat } from "../print/printer.ts";
 import { drawTable } from "../print/table.ts";
 

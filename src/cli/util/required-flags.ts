@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Call } from "../command.ts";
-import { UsageFailure } from "../usage-failure.ts";
+import { UsageFailure } from "../failures/usage-failure.ts";
 
 /** Ends the command unless all of these flags were given, even with empty values. */
 export function requireFlags({ values }: Call, ...names: readonly string[]): void {

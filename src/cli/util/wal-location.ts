@@ -4,7 +4,7 @@ import { join } from "node:path";
 import type { WalLocation } from "../../offline/index.ts";
 import type { Passes } from "../../offline/metered-disk.ts";
 import type { Call } from "../command.ts";
-import { type Flags, textFlag } from "../flag.ts";
+import { type Flags, textFlag } from "../flags/flag.ts";
 import { reading } from "./reading.ts";
 
 /** The flags that select the log. */

@@ -3,10 +3,10 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { parseGoInt64 } from "../../base/go-number.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, toCounter } from "../../cli/flag.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, toCounter } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import type { Client } from "../../client/index.ts";
 
 export const compaction = command({

@@ -3,11 +3,11 @@
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { formatGoDuration } from "../../base/go-duration.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, withClient } from "../../cli/connect.ts";
 import { openEndpointSession } from "../../cli/ctl/endpoints.ts";
-import { ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag } from "../../cli/flag.ts";
+import { ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { RpcError } from "../../client/index.ts";
 
 export const defrag = command({

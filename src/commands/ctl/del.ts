@@ -3,11 +3,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { deletion, RANGE_WARNING_MS } from "../../cli/ctl/kv-requests.ts";
-import { ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag } from "../../cli/flag.ts";
+import { ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 
 export const del = command({
   words: ["del"],

@@ -2,14 +2,13 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
-import { inColour } from "../../cli/colour.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, type Session, withClient } from "../../cli/connect.ts";
-import { badArguments, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, int64Flag, textFlag } from "../../cli/flag.ts";
-import { isInteractive } from "../../cli/interactive.ts";
-import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/key-flags.ts";
+import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
+import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
+import { pointInTime } from "../../cli/flags/point-in-time.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { eachPair, type KeySource } from "../../cli/keys/key-source.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
@@ -17,7 +16,8 @@ import { type Wanted, withKeys } from "../../cli/keys/open-keys.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { type SpelledValue, valueSpelling } from "../../cli/keys/value-spelling.ts";
-import { pointInTime } from "../../cli/point-in-time.ts";
+import { inColour } from "../../cli/terminal/colour.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
 
 /** The earliest time that an error suggests is rounded up to a second. */
 const ROUNDING_MS = 1000;

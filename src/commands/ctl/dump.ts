@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession } from "../../cli/connect.ts";
 import { counted } from "../../cli/counted.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { keyFlags } from "../../cli/key-flags.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { keyFlags } from "../../cli/flags/key-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { prefixRange } from "../../cli/key-range.ts";
 import { onePrefix } from "../../cli/keys/listing.ts";
 import { withKeys } from "../../cli/keys/open-keys.ts";

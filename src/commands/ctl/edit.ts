@@ -7,9 +7,9 @@ import { errorText } from "../../base/error-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { isReadable } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { type Editing, editValue } from "../../cli/keys/value-editor.ts";
 

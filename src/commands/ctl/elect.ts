@@ -3,13 +3,13 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, printAnswer, type Session, withClient } from "../../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag } from "../../cli/flag.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { campaign, observe, resign } from "../../cli/recipes/election.ts";
 import { type LeaseSession, openLeaseSession } from "../../cli/recipes/lease-session.ts";
-import { catchStopSignals, type StopSignals } from "../../cli/stop-signals.ts";
+import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
 
 export const elect = command({

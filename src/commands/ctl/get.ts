@@ -2,12 +2,12 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { rangeRequest } from "../../cli/ctl/kv-requests.ts";
-import { badArguments, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, int64Flag, textFlag } from "../../cli/flag.ts";
-import { decodeFlag, snapshotFlag } from "../../cli/key-flags.ts";
+import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
+import { decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { rangeStream } from "../../client/index.ts";
 
 export const get = command({

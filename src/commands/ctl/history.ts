@@ -3,16 +3,16 @@
 import { encodeText } from "../../base/byte-text.ts";
 import { localTime } from "../../base/local-time.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { isInteractive } from "../../cli/interactive.ts";
-import { decodeFlag } from "../../cli/key-flags.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { decodeFlag } from "../../cli/flags/key-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { oldestRevision } from "../../cli/keys/past.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { valueSpelling } from "../../cli/keys/value-spelling.ts";
 import { keyVersions } from "../../cli/keys/versions.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
 import type { Client } from "../../client/index.ts";
 
 export const history = command({

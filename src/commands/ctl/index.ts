@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Command, Program } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
-import { globalFlags } from "../../cli/global-flags.ts";
+import { globalFlags } from "../../cli/flags/global-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { top } from "../top.ts";
 import { alarmDisarm } from "./alarm/disarm.ts";
 import { alarm } from "./alarm/index.ts";

@@ -3,11 +3,10 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, printAnswer, type Session, withClient } from "../../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { int64Flag } from "../../cli/flag.ts";
-import { type LogFields, logLine } from "../../cli/log-line.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { int64Flag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { openLeaseSession } from "../../cli/recipes/lease-session.ts";
 import {
   acquireLock,
@@ -16,7 +15,8 @@ import {
   releaseLock,
 } from "../../cli/recipes/lock.ts";
 import { runCommand } from "../../cli/run-command.ts";
-import { catchStopSignals, type StopSignals } from "../../cli/stop-signals.ts";
+import { type LogFields, logLine } from "../../cli/terminal/log-line.ts";
+import { catchStopSignals, type StopSignals } from "../../cli/terminal/stop-signals.ts";
 import type { Client } from "../../client/index.ts";
 
 export const lock = command({

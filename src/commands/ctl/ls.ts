@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
-import { keyFlags } from "../../cli/key-flags.ts";
+import { keyFlags } from "../../cli/flags/key-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { entries } from "../../cli/keys/entries.ts";
 import { readPrefix } from "../../cli/keys/listing.ts";
 

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, readTls, type Session, withClient } from "../../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import type { FlagValues } from "../../cli/flag.ts";
-import { boolFlag, int64Flag, textFlag, uintFlag } from "../../cli/flag.ts";
-import { askPassword, passwordLogin } from "../../cli/password.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import type { FlagValues } from "../../cli/flags/flag.ts";
+import { boolFlag, int64Flag, textFlag, uintFlag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { Mirror } from "../../cli/recipes/mirror.ts";
-import type { Terminal } from "../../cli/terminal.ts";
+import { askPassword, passwordLogin } from "../../cli/terminal/password.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import type { ClientOptions } from "../../client/index.ts";
 
 export const makeMirror = command({

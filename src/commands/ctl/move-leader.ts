@@ -3,10 +3,10 @@
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { parseGoInteger, strconvError } from "../../base/go-number.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { type MemberWord, memberWord, withMember } from "../../cli/ctl/named-member.ts";
-import { badArguments, ExitCode } from "../../cli/exit-code.ts";
+import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import type { LeaderMoved } from "../../cli/print/printable.ts";
 import type { Client } from "../../client/index.ts";
 

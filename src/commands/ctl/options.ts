@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
-import { ExitCode } from "../../cli/exit-code.ts";
-import { flagLines, hasOclifHelp, helpOf } from "../../cli/help.ts";
+import { ExitCode } from "../../cli/failures/exit-code.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { flagLines, hasOclifHelp, helpOf } from "../../cli/help/help.ts";
 
 export const options = command({
   words: ["options"],

@@ -2,13 +2,13 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { putRequest } from "../../cli/ctl/kv-requests.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, textFlag } from "../../cli/flag.ts";
-import { isPersonHelped } from "../../cli/interactive.ts";
-import { readRest } from "../../cli/line-reader.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { isPersonHelped } from "../../cli/terminal/interactive.ts";
+import { readRest } from "../../cli/terminal/line-reader.ts";
 
 export const put = command({
   words: ["put"],

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { counted } from "../../cli/counted.ts";
-import { int64Flag } from "../../cli/flag.ts";
-import { keyFlags } from "../../cli/key-flags.ts";
+import { int64Flag } from "../../cli/flags/flag.ts";
+import { keyFlags } from "../../cli/flags/key-flags.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { entries, LastEntries } from "../../cli/keys/entries.ts";
 import { readPrefix } from "../../cli/keys/listing.ts";
 

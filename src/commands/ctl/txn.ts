@@ -6,18 +6,18 @@ import type { Init } from "../../api/message-codec.ts";
 import type { ByteText } from "../../base/byte-text.ts";
 import type { Call, Command, Program } from "../../cli/command.ts";
 import { command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { allFlags, findCommand } from "../../cli/command-tree.ts";
 import { openSession, printAnswer, withClient } from "../../cli/connect.ts";
 import { deletion, putRequest, RANGE_WARNING_MS, rangeRequest } from "../../cli/ctl/kv-requests.ts";
-import { badArguments, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag } from "../../cli/flag.ts";
-import { parseFlags } from "../../cli/flag-parser.ts";
-import { helpText, usageText } from "../../cli/help.ts";
-import { LineReader, readRest } from "../../cli/line-reader.ts";
-import type { Terminal } from "../../cli/terminal.ts";
-import { invalidInput, parseCompare } from "../../cli/txn-syntax.ts";
-import { splitWords } from "../../cli/words.ts";
+import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../cli/flags/flag.ts";
+import { parseFlags } from "../../cli/flags/flag-parser.ts";
+import { invalidInput, parseCompare } from "../../cli/flags/txn-syntax.ts";
+import { splitWords } from "../../cli/flags/words.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { helpText, usageText } from "../../cli/help/help.ts";
+import { LineReader, readRest } from "../../cli/terminal/line-reader.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 
 export const txn = command({
   words: ["txn"],

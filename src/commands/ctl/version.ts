@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { version as run } from "../../cli/ctl/version.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 
 export const version = command({
   words: ["version"],

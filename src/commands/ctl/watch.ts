@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { CtlGroup } from "../../cli/command-groups.ts";
 import { openSession, withClient } from "../../cli/connect.ts";
 import { watchInteractively } from "../../cli/ctl/watch-interactive.ts";
 import { WatchOutput } from "../../cli/ctl/watch-output.ts";
 import { WANTS_LEADER, watchRequest } from "../../cli/ctl/watch-request.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, int64Flag } from "../../cli/flag.ts";
-import { decodeFlag } from "../../cli/key-flags.ts";
-import { environmentRange, watchWords } from "../../cli/watch-words.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, int64Flag } from "../../cli/flags/flag.ts";
+import { decodeFlag } from "../../cli/flags/key-flags.ts";
+import { environmentRange, watchWords } from "../../cli/flags/watch-words.ts";
+import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { WatchStream } from "../../client/index.ts";
 
 export const watch = command({

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type CommandHelp, manifestFlag } from "../../cli/manifest.ts";
+import { type CommandHelp, manifestFlag } from "../../cli/help/manifest.ts";
 
 const PORT = "clients use the ports 1PORT, 2PORT and 3PORT, and each peer port is one higher";
 

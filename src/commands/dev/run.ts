@@ -8,8 +8,8 @@ import { parseArgs } from "node:util";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { errorText } from "../../base/error-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { catchStopSignals } from "../../cli/stop-signals.ts";
-import { processTerminal } from "../../cli/terminal.ts";
+import { catchStopSignals } from "../../cli/terminal/stop-signals.ts";
+import { processTerminal } from "../../cli/terminal/terminal.ts";
 import { Client } from "../../client/index.ts";
 import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
@@ -23,7 +23,7 @@ export async function runDev(words: readonly string[]): Promise<number> {
   const terminal = processTerminal();
   try {
     const { help, port, folder } = parse(words);
-    if (help) terminal.out(await (await import("../../cli/oclif.ts")).oclifHelp(["dev"]));
+    if (help) terminal.out(await (await import("../../cli/help/oclif.ts")).oclifHelp(["dev"]));
     else if (folder === undefined) await inTemporaryFolder((path) => runCluster(path, port));
     else await runCluster(resolve(folder), port);
     return 0;

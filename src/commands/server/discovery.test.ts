@@ -8,7 +8,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../../../test/harness/certificates.ts";
 import { useSrvRecords } from "../../../test/harness/srv-records.ts";
 import { tempDir } from "../../../test/harness/temp-dir.ts";
-import { boolFlag, FlagValues, textFlag } from "../../cli/flag.ts";
+import { boolFlag, FlagValues, textFlag } from "../../cli/flags/flag.ts";
 import { discoveredServers } from "./discovery.ts";
 
 const record = useSrvRecords();

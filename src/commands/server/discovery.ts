@@ -2,8 +2,8 @@
 
 import { readFileSync } from "node:fs";
 import { connect } from "node:tls";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, type Flags, type FlagValues, textFlag } from "../../cli/flag.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, type Flags, type FlagValues, textFlag } from "../../cli/flags/flag.ts";
 import { type SrvEndpoint, srvEndpoints } from "../../client/index.ts";
 import { hostAndPort } from "../../server/gateway/index.ts";
 

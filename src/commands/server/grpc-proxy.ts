@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs, readTls } from "../../cli/connect.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import {
   boolFlag,
   durationFlag,
@@ -13,7 +13,7 @@ import {
   listFlag,
   textFlag,
   uintFlag,
-} from "../../cli/flag.ts";
+} from "../../cli/flags/flag.ts";
 import type { TlsOptions } from "../../client/index.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";

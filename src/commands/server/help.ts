@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type CommandHelp, manifestFlag } from "../../cli/manifest.ts";
+import { type CommandHelp, manifestFlag } from "../../cli/help/manifest.ts";
 import { helpSections } from "../../server/config/index.ts";
 
 const VALUE_WORDS: Readonly<Record<string, string>> = {

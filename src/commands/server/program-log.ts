@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { LogLevel } from "../../base/contracts/logger.ts";
-import type { Terminal } from "../../cli/terminal.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { openLogOutputs, ServerLogger } from "../../server/observe/index.ts";
 

@@ -3,9 +3,9 @@
 // The server program's other commands.
 
 import type { Program } from "../../cli/command.ts";
+import { rawArguments } from "../../cli/flags/raw-arguments.ts";
 import { runProgram } from "../../cli/program.ts";
-import { rawArguments } from "../../cli/raw-arguments.ts";
-import { processTerminal } from "../../cli/terminal.ts";
+import { processTerminal } from "../../cli/terminal/terminal.ts";
 
 /**
  * Runs `gateway` or `grpc-proxy`, of which only the one is loaded, and returns its exit code.

@@ -122,7 +122,7 @@ export async function runServer(
   dependencies: Partial<RunServerDependencies> = {},
 ): Promise<number> {
   if (io.programName !== "etcd" && isHelpRequest(argv)) {
-    const { oclifHelp } = await import("../../cli/oclif.ts");
+    const { oclifHelp } = await import("../../cli/help/oclif.ts");
     io.stdout.write(await oclifHelp(["server"]));
     return ExitCode.ok;
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
 import { counted } from "../../cli/counted.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { inCompatMode } from "../../cli/util/database.ts";
 import {
   findingCount,

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { completionDescription } from "../../cli/completion-description.ts";
+import { completionDescription } from "../../cli/completion/completion-description.ts";
 import { completion as run } from "../../cli/ctl/completion.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 
 export const completion = command({
   words: ["completion"],

@@ -2,9 +2,9 @@
 
 import { formatGoDuration, nanosecondsToMs } from "../../base/go-duration.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { textFlag } from "../../cli/flag.ts";
+import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { textFlag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { formatSize } from "../../cli/print/columns.ts";
 import { logToConsole } from "../../cli/util/console-log.ts";
 import { longWork } from "../../cli/util/long-work.ts";

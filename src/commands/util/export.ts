@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { badArguments, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, textFlag } from "../../cli/flag.ts";
+import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { logRescued, logToConsole } from "../../cli/util/console-log.ts";
 import { inCompatMode } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";

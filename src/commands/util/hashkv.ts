@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { ExitCode } from "../../cli/exit-code.ts";
-import { int64Flag } from "../../cli/flag.ts";
+import { ExitCode } from "../../cli/failures/exit-code.ts";
+import { int64Flag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { databaseOptions, inCompatMode } from "../../cli/util/database.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { printReport, reportFormat } from "../../cli/util/report.ts";

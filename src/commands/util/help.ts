@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
 import { help as run } from "../../cli/ctl/help.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 
 export const help = command({
   words: ["help"],

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Command, Program } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { durationFlag, type Flags, textFlag } from "../../cli/flag.ts";
+import { durationFlag, type Flags, textFlag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { check } from "./check.ts";
 import { completion } from "./completion.ts";
 import { dbGetHash } from "./db/get-hash.ts";

@@ -3,9 +3,9 @@
 import { nanosecondsToMs } from "../../base/go-duration.ts";
 import { parseGoInt64 } from "../../base/go-number.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
-import { badArguments, type CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, textFlag } from "../../cli/flag.ts";
+import { badArguments, type CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { type ConsoleFields, type ConsoleLevel, logToConsole } from "../../cli/util/console-log.ts";
 import { offline } from "../../cli/util/database.ts";
 import { requireFlags } from "../../cli/util/required-flags.ts";

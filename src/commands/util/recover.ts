@@ -2,10 +2,10 @@
 
 import { majorityOf } from "../../base/majority.ts";
 import { type Call, command } from "../../cli/command.ts";
-import { UtilGroup } from "../../cli/command-groups.ts";
 import { counted } from "../../cli/counted.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../cli/exit-code.ts";
-import { boolFlag, textFlag } from "../../cli/flag.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
+import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
+import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { offlineNow } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { probePeer } from "../../cli/util/peer-probe.ts";

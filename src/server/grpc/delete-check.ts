@@ -11,7 +11,7 @@ import { type Request, SlicedRange } from "../../core/apply/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { Slices } from "../replica/index.ts";
-import type { Access } from "./access.ts";
+import type { Access } from "./auth/access.ts";
 import { refuse } from "./service.ts";
 
 /** Measured memory per deleted key until its entry is committed: this, and copies of the key. */

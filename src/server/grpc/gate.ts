@@ -16,8 +16,8 @@ import type {
   UnaryCall,
   UnaryHandler,
 } from "../h2/index.ts";
-import type { Access, CallIdentity } from "./access.ts";
-import { needOf } from "./auth-requirement.ts";
+import type { Access, CallIdentity } from "./auth/access.ts";
+import { needOf } from "./auth/auth-requirement.ts";
 import { failing } from "./failed-work.ts";
 import { HeldStream } from "./held-stream.ts";
 import { malformedRequest } from "./malformed.ts";

@@ -12,31 +12,32 @@
  * Not here: HTTP/2 (`server/h2`), effects of requests (`core/apply`), users and roles
  * (`core/auth`).
  */
-export { Access } from "./access.ts";
+
 export { ActivityService } from "./activity/activity-service.ts";
-export { AuthService } from "./auth.ts";
-export { ClusterService } from "./cluster.ts";
-export { alarmTypeName } from "./describe-alarm.ts";
-export { electionMethods, electionStreams } from "./election.ts";
+export { Access } from "./auth/access.ts";
+export { AuthService } from "./auth/auth.ts";
+export { ClusterService } from "./cluster/cluster.ts";
+export { MemberChanges, type MembersOutcome } from "./cluster/member-changes.ts";
+export { electionMethods, electionStreams } from "./concurrency/election.ts";
+export { lockMethods } from "./concurrency/lock.ts";
 export { callTypes, collectEndpointMetrics } from "./endpoint-metrics.ts";
 export { refusalStatus } from "./error-status.ts";
 export { Gate } from "./gate.ts";
-export { HashJobs } from "./hash-jobs.ts";
 export { healthMethods, healthStreams } from "./health-service.ts";
 export { timed } from "./interceptors.ts";
-export { KvService } from "./kv.ts";
-export type { LeaderLeases, LeaseAnswer } from "./leader-leases.ts";
-export { LeaseService, leaseTimeToLive } from "./lease.ts";
-export { LeaseKeepAliveService } from "./lease-keep-alive.ts";
-export { LeaseRenewals } from "./lease-renewals.ts";
-export { lockMethods } from "./lock.ts";
-export { MaintenanceService } from "./maintenance.ts";
-export { MemberChanges, type MembersOutcome } from "./member-changes.ts";
-export { RangeStreamService } from "./range-stream-service.ts";
-export { RangeWorker } from "./range-worker.ts";
+export { KvService } from "./kv/kv.ts";
+export { RangeStreamService } from "./kv/range-stream-service.ts";
+export { RangeWorker } from "./kv/range-worker.ts";
+export { SpaceCheck } from "./kv/space-check.ts";
+export type { LeaderLeases, LeaseAnswer } from "./lease/leader-leases.ts";
+export { LeaseService, leaseTimeToLive } from "./lease/lease.ts";
+export { LeaseKeepAliveService } from "./lease/lease-keep-alive.ts";
+export { LeaseRenewals } from "./lease/lease-renewals.ts";
+export { alarmTypeName } from "./maintenance/describe-alarm.ts";
+export { HashJobs } from "./maintenance/hash-jobs.ts";
+export { MaintenanceService } from "./maintenance/maintenance.ts";
+export { type DatabaseStream, SnapshotService } from "./maintenance/snapshot.ts";
+export type { MaintenanceTimes, Storage } from "./maintenance/storage.ts";
 export { type Methods, unary } from "./service.ts";
 export { type ReadType, SlowRequests } from "./slow-requests.ts";
-export { type DatabaseStream, SnapshotService } from "./snapshot.ts";
-export { SpaceCheck } from "./space-check.ts";
-export type { MaintenanceTimes, Storage } from "./storage.ts";
-export { type StreamObserver, WatchService } from "./watch.ts";
+export { type StreamObserver, WatchService } from "./watch/watch.ts";

@@ -6,7 +6,7 @@ import { WireWriter } from "../../base/wire-writer.ts";
 import { heldBytesOf, type OperationResult } from "../../core/apply/index.ts";
 import type { KvView } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
-import { AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
+import { AnswerPages, PAGE_BYTES } from "./kv/answer-pages.ts";
 import {
   framedResponse,
   sizeOf,
@@ -14,7 +14,7 @@ import {
   writeRangeEnd,
   writeResultBody,
   writeSucceeded,
-} from "./kv-encoding.ts";
+} from "./kv/kv-encoding.ts";
 import { writeInnerHeader } from "./response-header.ts";
 
 /** Pairs encoded in one step. */

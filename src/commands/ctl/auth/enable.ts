@@ -5,7 +5,7 @@ import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
 import { refuseArguments } from "../../../cli/ctl/auth.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { type Client, RpcError } from "../../../client/index.ts";
 
 export const authEnable = command({

@@ -4,7 +4,7 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { refuseArguments } from "../../../cli/ctl/auth.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
 
 export const authStatus = command({
   words: ["auth", "status"],

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { checkFlags } from "../../../cli/check-flags.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, type Session } from "../../../cli/connect.ts";
 import {
@@ -15,10 +14,11 @@ import {
   withClients,
 } from "../../../cli/ctl/check-load.ts";
 import { RESIDENT_MEMORY, residentMemory } from "../../../cli/ctl/resident-memory.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { checkFlags } from "../../../cli/flags/check-flags.ts";
 import { CountedPace, PutLoad } from "../../../cli/put-load.ts";
-import type { Terminal } from "../../../cli/terminal.ts";
+import { ProgressBar } from "../../../cli/terminal/progress-bar.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import type { Client } from "../../../client/index.ts";
 
 export const checkDatascale = command({

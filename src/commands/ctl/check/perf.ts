@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { checkFlags } from "../../../cli/check-flags.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession } from "../../../cli/connect.ts";
 import {
@@ -15,10 +14,11 @@ import {
   withClients,
 } from "../../../cli/ctl/check-load.ts";
 import { perfVerdict } from "../../../cli/ctl/check-perf.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
-import { ProgressBar } from "../../../cli/progress-bar.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import { checkFlags } from "../../../cli/flags/check-flags.ts";
 import { type LoadReport, PutLoad, SteadyPace } from "../../../cli/put-load.ts";
-import type { Terminal } from "../../../cli/terminal.ts";
+import { ProgressBar } from "../../../cli/terminal/progress-bar.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type Client, RpcError } from "../../../client/index.ts";
 
 export const checkPerf = command({

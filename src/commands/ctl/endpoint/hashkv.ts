@@ -4,8 +4,8 @@ import { MaintenanceService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, printAnswer, withClient } from "../../../cli/connect.ts";
 import { openEndpointSession } from "../../../cli/ctl/endpoints.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
-import { int64Flag } from "../../../cli/flag.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { int64Flag } from "../../../cli/flags/flag.ts";
 import type { EndpointHashKv } from "../../../cli/print/printable.ts";
 import { RpcError } from "../../../client/index.ts";
 

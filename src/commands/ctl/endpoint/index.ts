@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { command } from "../../../cli/command.ts";
-import { CtlGroup } from "../../../cli/command-groups.ts";
-import { boolFlag } from "../../../cli/flag.ts";
+import { boolFlag } from "../../../cli/flags/flag.ts";
+import { CtlGroup } from "../../../cli/help/command-groups.ts";
 
 export const endpoint = command({
   words: ["endpoint"],

@@ -6,11 +6,11 @@ import { escapeForTerminal } from "../../../base/terminal-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, printAnswer, withClient } from "../../../cli/connect.ts";
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
-import { failureText } from "../../../cli/failure-text.ts";
-import { isPersonHelped } from "../../../cli/interactive.ts";
-import { knowsNoLeader } from "../../../cli/plain-page.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { failureText } from "../../../cli/failures/failure-text.ts";
+import { knowsNoLeader } from "../../../cli/help/plain-page.ts";
 import type { EndpointStatus } from "../../../cli/print/printable.ts";
+import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type Client, type ClientOptions, RpcError } from "../../../client/index.ts";
 
 export const endpointStatus = command({

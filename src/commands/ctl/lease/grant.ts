@@ -5,7 +5,7 @@ import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { orFail } from "../../../cli/ctl/lease-arguments.ts";
-import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
+import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 
 export const leaseGrant = command({
   words: ["lease", "grant"],

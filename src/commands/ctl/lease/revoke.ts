@@ -4,7 +4,7 @@ import { LeaseService, type ResponseHeader } from "../../../api/gen/etcdserverpb
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { leaseArgument, orFail } from "../../../cli/ctl/lease-arguments.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 
 export const leaseRevoke = command({
   words: ["lease", "revoke"],

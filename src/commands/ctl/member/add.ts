@@ -6,9 +6,9 @@ import { commandDeadline, openSession, printAnswer, withClient } from "../../../
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
 import { changeMembers } from "../../../cli/ctl/refused-change.ts";
 import { startCommand, startSettings } from "../../../cli/ctl/start-command.ts";
-import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
-import { boolFlag, textFlag } from "../../../cli/flag.ts";
-import { isInteractive } from "../../../cli/interactive.ts";
+import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { boolFlag, textFlag } from "../../../cli/flags/flag.ts";
+import { isInteractive } from "../../../cli/terminal/interactive.ts";
 
 export const memberAdd = command({
   words: ["member", "add"],

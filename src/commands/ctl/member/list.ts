@@ -3,8 +3,8 @@
 import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, printAnswer, withClient } from "../../../cli/connect.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
-import { textFlag } from "../../../cli/flag.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { textFlag } from "../../../cli/flags/flag.ts";
 
 export const memberList = command({
   words: ["member", "list"],

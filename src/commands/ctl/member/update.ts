@@ -4,7 +4,7 @@ import { ClusterService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { checkedUrls, givenUrls } from "../../../cli/ctl/member-arguments.ts";
 import { changeMember, memberWord } from "../../../cli/ctl/named-member.ts";
-import { textFlag } from "../../../cli/flag.ts";
+import { textFlag } from "../../../cli/flags/flag.ts";
 
 export const memberUpdate = command({
   words: ["member", "update"],

@@ -5,7 +5,7 @@ import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { exactWords } from "../../../cli/ctl/auth-change.ts";
 import { NEEDS_NAME } from "../../../cli/ctl/role.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
 
 export const roleGet = command({
   words: ["role", "get"],

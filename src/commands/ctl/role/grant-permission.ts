@@ -5,8 +5,8 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { changeAuth } from "../../../cli/ctl/auth-change.ts";
 import { permittedKeys } from "../../../cli/ctl/role.ts";
-import { badArguments } from "../../../cli/exit-code.ts";
-import { boolFlag } from "../../../cli/flag.ts";
+import { badArguments } from "../../../cli/failures/exit-code.ts";
+import { boolFlag } from "../../../cli/flags/flag.ts";
 
 export const roleGrantPermission = command({
   words: ["role", "grant-permission"],

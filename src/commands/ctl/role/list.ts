@@ -4,7 +4,7 @@ import { AuthService } from "../../../api/gen/etcdserverpb.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { openSession, printAnswer, withClient } from "../../../cli/connect.ts";
 import { exactWords } from "../../../cli/ctl/auth-change.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
 
 export const roleList = command({
   words: ["role", "list"],

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { command } from "../../../cli/command.ts";
-import { CtlGroup } from "../../../cli/command-groups.ts";
+import { CtlGroup } from "../../../cli/help/command-groups.ts";
 
 export const snapshot = command({
   words: ["snapshot"],

@@ -5,12 +5,12 @@ import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
 import { PartFile } from "../../../cli/ctl/part-file.ts";
 import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
-import { isPersonHelped } from "../../../cli/interactive.ts";
-import { type LogFields, logLine } from "../../../cli/log-line.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { formatSize } from "../../../cli/print/columns.ts";
-import { catchStopSignals } from "../../../cli/stop-signals.ts";
-import type { Terminal } from "../../../cli/terminal.ts";
+import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
+import { type LogFields, logLine } from "../../../cli/terminal/log-line.ts";
+import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { ByteProgress } from "../../../cli/util/byte-progress.ts";
 import {
   type CallOptions,

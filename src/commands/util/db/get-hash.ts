@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
 import { withBuckets } from "../../../cli/util/db.ts";
 import { wholeHash } from "../../../offline/index.ts";

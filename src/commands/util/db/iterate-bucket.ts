@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { boolFlag, int64Flag } from "../../../cli/flag.ts";
-import { UsageFailure } from "../../../cli/usage-failure.ts";
+import { UsageFailure } from "../../../cli/failures/usage-failure.ts";
+import { boolFlag, int64Flag } from "../../../cli/flags/flag.ts";
 import { decodedRow, plainRow } from "../../../cli/util/bucket-texts.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
 import { printLines } from "../../../cli/util/db.ts";

@@ -2,7 +2,7 @@
 
 import { parseGoInt64 } from "../../../base/go-number.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
+import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { decodedRow } from "../../../cli/util/bucket-texts.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
 import { printLines } from "../../../cli/util/db.ts";

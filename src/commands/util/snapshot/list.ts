@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { badArguments, CommandFailure, ExitCode } from "../../../cli/exit-code.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { formatSize } from "../../../cli/print/columns.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";

@@ -3,12 +3,12 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, command } from "../../../cli/command.ts";
-import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
-import type { FlagValues } from "../../../cli/flag.ts";
-import { boolFlag, textFlag, uintFlag } from "../../../cli/flag.ts";
-import { isPersonHelped } from "../../../cli/interactive.ts";
-import { backupTimeFlag } from "../../../cli/key-flags.ts";
-import type { Terminal } from "../../../cli/terminal.ts";
+import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import type { FlagValues } from "../../../cli/flags/flag.ts";
+import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
+import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
+import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
+import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { sourceText } from "../../../cli/util/backup-text.ts";
 import { chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";

@@ -2,7 +2,7 @@
 
 import { goJsonString } from "../../../base/go-json.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { badArguments, ExitCode } from "../../../cli/exit-code.ts";
+import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { formatSize } from "../../../cli/print/columns.ts";
 import { databaseOptions } from "../../../cli/util/database.ts";
 import { reading } from "../../../cli/util/reading.ts";

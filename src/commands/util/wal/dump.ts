@@ -2,9 +2,9 @@
 
 import { encodeText } from "../../../base/byte-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
-import { ExitCode } from "../../../cli/exit-code.ts";
-import { int64Flag, listFlag, textFlag } from "../../../cli/flag.ts";
-import { UsageFailure } from "../../../cli/usage-failure.ts";
+import { ExitCode } from "../../../cli/failures/exit-code.ts";
+import { UsageFailure } from "../../../cli/failures/usage-failure.ts";
+import { int64Flag, listFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
 import { findingsFormat } from "../../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../../cli/util/wal-location.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type Call, command } from "../../../cli/command.ts";
-import { boolFlag } from "../../../cli/flag.ts";
+import { boolFlag } from "../../../cli/flags/flag.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
 import {
   FindingsExit,

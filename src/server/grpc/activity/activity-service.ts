@@ -15,7 +15,7 @@ import type { Timers } from "../../../base/contracts/timers.ts";
 import type { HeavyHitters } from "../../../base/heavy-hitters.ts";
 import type { CallInfo, Observe, UnaryCall } from "../../h2/index.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
-import type { Access } from "../access.ts";
+import type { Access } from "../auth/access.ts";
 import type { UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
 import { LoadMeter, type Tally } from "./load-meter.ts";

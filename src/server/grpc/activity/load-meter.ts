@@ -7,7 +7,7 @@ import type { Cancel, Timers } from "../../../base/contracts/timers.ts";
 import { folderLength } from "../../../base/folder-sizes.ts";
 import { HeavyHitters } from "../../../base/heavy-hitters.ts";
 import type { CallInfo, CallObserver, Observe } from "../../h2/index.ts";
-import type { Access } from "../access.ts";
+import type { Access } from "../auth/access.ts";
 import { workOf } from "./request-work.ts";
 
 const PERIOD_MS = 5000;

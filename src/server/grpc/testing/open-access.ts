@@ -4,7 +4,7 @@ import { Permissions } from "../../../core/apply/index.ts";
 import { AuthStore } from "../../../core/auth/index.ts";
 import { openMemoryBackend } from "../../../core/backend/index.ts";
 import { type AppliedLog, SimpleTokenProvider } from "../../auth/index.ts";
-import { Access } from "../access.ts";
+import { Access } from "../auth/access.ts";
 
 const ALL_APPLIED: AppliedLog = {
   appliedIndex: () => Number.POSITIVE_INFINITY,

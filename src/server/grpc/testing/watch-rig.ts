@@ -13,7 +13,7 @@ import {
   WatchService,
   type WatchServiceOptions,
   type WatchStreamHandler,
-} from "../watch.ts";
+} from "../watch/watch.ts";
 
 export const CLUSTER_ID = 0xcdf818194e3a8c32n;
 export const MEMBER_ID = 0x8e9e05c52164694dn;

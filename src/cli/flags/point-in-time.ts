@@ -1,0 +1,48 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { nanosecondsToMs, parseGoDuration } from "../../base/go-duration.ts";
+import { localTime } from "../../base/local-time.ts";
+import { badArguments } from "../failures/exit-code.ts";
+
+/** RFC 3339 with optional parts; without colons, the time is as in the names of backups. */
+const TIME =
+  /^(\d{4}-\d\d-\d\d)(?:[T ](\d\d):?(\d\d)(?::?(\d\d)(\.\d+)?)? ?(Z|UTC|[+-]\d\d:?\d\d)?)?$/i;
+const HOUR_MS = 3_600_000;
+
+/**
+ * The point in time that a flag names, in milliseconds since 1970: a local time, one with its zone,
+ * or how long ago it was.
+ * @throws {CommandFailure} for anything else, since other forms mean different days to different people
+ */
+export function pointInTime(flag: string, text: string, nowMs = Date.now()): number {
+  const ago = parseGoDuration(text);
+  if (ago.ok && ago.value >= 0n) return Math.round(nowMs - nanosecondsToMs(ago.value));
+  const [, date, hours = "00", minutes = "00", seconds = "00", fraction = "", zone = ""] =
+    TIME.exec(text) ?? [];
+  const clock = `${date}T${hours}:${minutes}:${seconds}`;
+  const unixMs = Date.parse(`${clock}${fraction}${zone.toUpperCase().replace("UTC", "Z")}`);
+  // `Date.parse` turns 30 February into 2 March.
+  if (
+    date === undefined ||
+    Number.isNaN(unixMs) ||
+    !new Date(`${clock}Z`).toISOString().startsWith(clock)
+  ) {
+    const forms = "2027-01-31T23:59 (local time), with Z for UTC, or as 10m for ten minutes ago";
+    throw badArguments(`--${flag} ${text} is no time; write it as ${forms}`);
+  }
+  if (
+    zone === "" &&
+    hasTime(text) &&
+    (localTime(unixMs) !== clock || localTime(unixMs + HOUR_MS) === clock)
+  ) {
+    throw badArguments(
+      `--${flag} ${text} is skipped or repeated by a change of daylight saving time; add Z for ` +
+        "UTC, or an offset such as +01:00",
+    );
+  }
+  return unixMs;
+}
+
+function hasTime(text: string): boolean {
+  return /[T ]/i.test(text);
+}

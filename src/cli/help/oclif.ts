@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// oclif renders all help under the name `etcdx`, from `oclif.manifest.json` and the settings in
+// `package.json`. Commands do not come here to run: loading oclif takes longer than most of them.
+
+import { existsSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
+import { type Command, Config, Errors, Help, run } from "@oclif/core";
+import { ETCDX_COMMIT } from "../../api/versions.ts";
+import { errorText } from "../../base/error-text.ts";
+
+/** The width of help that does not go to a terminal. */
+const COLUMNS_DEFAULT = 100;
+
+/** Passes a command line to oclif: for `--version`, and its spelling `ctl:get`. */
+export async function runOclif(words: readonly string[]): Promise<number> {
+  try {
+    const config = await Config.load(packageRoot());
+    if (words[0] === "--version")
+      process.stdout.write(`${config.userAgent} commit/${ETCDX_COMMIT}\n`);
+    else await run([...words], config);
+    return 0;
+  } catch (error) {
+    if (error instanceof Errors.ExitError) return error.oclif.exit ?? 1;
+    process.stderr.write(`Error: ${errorText(error)}\n`);
+    return 1;
+  }
+}
+
+/** The help of a topic or command, such as `["ctl", "get"]`; without words, that of `etcdx`. */
+export async function oclifHelp(words: readonly string[]): Promise<string> {
+  const { isTTY, columns } = process.stdout;
+  const maxWidth = isTTY && columns > 0 ? Math.max(columns, 40) : COLUMNS_DEFAULT;
+  const help = new GroupedHelp(await Config.load(packageRoot()), { maxWidth, stripAnsi: !isTTY });
+  return help.text(words.join(":"));
+}
+
+/** Returns the text instead of printing it, and lists commands by their `group`. */
+class GroupedHelp extends Help {
+  #text = "";
+
+  async text(id: string): Promise<string> {
+    const command = this.config.findCommand(id);
+    const topic = this.config.findTopic(id);
+    if (command !== undefined) {
+      // With the summary, the description would repeat it.
+      this.log(`${command.summary}\n\n${this.formatCommand({ ...command, summary: "" })}\n`);
+    } else if (topic !== undefined) this.log(this.formatTopic(topic));
+    else await this.showRootHelp();
+    if (id !== "") this.#listCommands(id);
+    return `${this.#text.trimEnd()}\n`;
+  }
+
+  protected override log(...lines: string[]): void {
+    this.#text += `${lines.join(" ")}\n`;
+  }
+
+  #listCommands(parent: string): void {
+    const groups = new Map<string, Command.Loadable[]>();
+    const rank = (command: Command.Loadable): number => Number(command["groupRank"] ?? 0);
+    for (const command of this.sortedCommands.sort((one, other) => rank(one) - rank(other))) {
+      if (command.id.replace(/:[^:]*$/, "") !== parent || command.id === parent) continue;
+      const group = String(command["group"] ?? "commands").toUpperCase();
+      groups.set(group, [...(groups.get(group) ?? []), { ...command }]);
+    }
+    for (const [group, commands] of groups) {
+      this.log(`${this.formatCommands(commands).replace("COMMANDS", group)}\n`);
+    }
+  }
+}
+
+/** The directory with package.json, relative to the sources or to the bundle. */
+function packageRoot(): string {
+  let directory = dirname(fileURLToPath(import.meta.url));
+  while (!existsSync(join(directory, "package.json"))) directory = dirname(directory);
+  return directory;
+}

@@ -1,0 +1,418 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { RangeRequest, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../../api/rpc-errors.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { WireWriter } from "../../../base/wire-writer.ts";
+import {
+  type ApplyResult,
+  executeRange,
+  executeReadTxn,
+  isWholeRange,
+  type OperationResult,
+  type RangeResult,
+  type Request,
+  readsManyKeys,
+} from "../../../core/apply/index.ts";
+import type { UnaryCall } from "../../h2/index.ts";
+import type {
+  ProposalWaiter,
+  ReadWaiter,
+  Refusal,
+  ReplicaHandle,
+  Slices,
+  Turn,
+} from "../../replica/index.ts";
+import type { Access } from "../auth/access.ts";
+import { applyErrorStatus, refusalStatus } from "../error-status.ts";
+import {
+  APPLIED,
+  failApplied,
+  heldBytesIn,
+  isLargeResult,
+  respondInSteps,
+} from "../large-response.ts";
+import { HeaderWriter } from "../response-header.ts";
+import { refuse } from "../service.ts";
+import type { ReadType, SlowRequests } from "../slow-requests.ts";
+import type { RequestTimes } from "../time-spent.ts";
+import { AnswerPages } from "./answer-pages.ts";
+import { writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
+import type { ListPages } from "./list-thread.ts";
+import { LongRange } from "./long-range.ts";
+import type { RangeWorker } from "./range-worker.ts";
+import { ReadTxnWork } from "./read-txn-work.ts";
+import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
+
+/** The parts of the member needed for answers. */
+export type KvReplica = Omit<ReplicaHandle, "leases">;
+
+const ANSWER_BUFFER_BYTES = 64 * 1024;
+/** A buffer that has grown beyond this for a large answer is not kept. */
+const ANSWER_BUFFER_BYTES_KEPT = 1024 * 1024;
+
+const EMPTY_RANGE: RangeResult = {
+  ...{ kind: "range", kvs: [], pairs: 0, projection: "full", more: false, count: 0, revision: 0 },
+};
+
+export interface KvAnswersDependencies {
+  readonly replica: KvReplica;
+  readonly slowRequests: SlowRequests;
+  readonly slices: Slices;
+  readonly access: Access;
+  /** Reads long lists beside this thread; without it they take turns with everything else. */
+  readonly lists?: RangeWorker | undefined;
+}
+
+/** Encodes results as answers and warns about slow ones. */
+export class KvAnswers {
+  readonly #replica: KvReplica;
+  readonly #slow: SlowRequests;
+  readonly #slices: Slices;
+  readonly #access: Access;
+  readonly #lists: RangeWorker | undefined;
+  readonly #headers: HeaderWriter;
+  #writer = new WireWriter(ANSWER_BUFFER_BYTES);
+
+  constructor({ replica, slowRequests, slices, access, lists }: KvAnswersDependencies) {
+    this.#replica = replica;
+    this.#slow = slowRequests;
+    this.#slices = slices;
+    this.#access = access;
+    this.#lists = lists;
+    this.#headers = new HeaderWriter(replica.clusterId, replica.memberId);
+  }
+
+  now(): number {
+    return this.#slow.now();
+  }
+
+  /** The times of a request that is served at once. */
+  atOnce(): RequestTimes {
+    return { startedMs: this.now(), turn: undefined, reachedMs: Number.NaN };
+  }
+
+  /** The turn that will handle newly arrived requests. */
+  get upcomingTurn(): Turn {
+    return this.#slow.turns.upcoming;
+  }
+
+  /** When the current turn began to answer. */
+  get turnAnswersMs(): number {
+    return this.#slow.turns.answersMs;
+  }
+
+  /** Reads the state and answers: one key at once, a range in as many turns as needed. */
+  range(call: UnaryCall, request: RangeRequest, times: RequestTimes, requestBytes: number): void {
+    const refusal =
+      this.#access.range(call, request) ?? skippedInRange(this.#replica.store, request);
+    if (refusal !== undefined) return refuse(call, refusal);
+    if (request.rangeEnd.length > 0) {
+      const lists = isWholeRange(request) ? this.#lists : undefined;
+      return this.#manyKeys(call, request, times, requestBytes, lists);
+    }
+    const beganMs = this.now();
+    const result = executeRange(this.#replica.store, request);
+    this.#slow.rangeDone(result.kind === "range", beganMs);
+    if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
+    else if (isLargeResult(result) && !call.making(heldBytesIn(result))) return call.release();
+    else this.#operation(call, result, this.#replica.store.currentRevision);
+    const finished: Request = { kind: "range", range: request };
+    this.#finished("Range", call, times, finished, requestBytes, result);
+  }
+
+  #manyKeys(
+    call: UnaryCall,
+    range: RangeRequest,
+    times: RequestTimes,
+    requestBytes: number,
+    lists?: RangeWorker,
+  ): void {
+    const request: Request = { kind: "range", range };
+    const pages = this.#pages();
+    const beganMs = this.now();
+    const work = new LongRange({
+      call,
+      store: this.#replica.store,
+      request: range,
+      pages,
+      writeHeader: (writer, revision) =>
+        this.#headers.write(writer, revision, this.#replica.status().term),
+      handOver: lists && (() => this.#beside(lists, call, range, times, requestBytes)),
+      refuse: ({ error }) => {
+        this.#slow.rangeDone(false, beganMs);
+        refuse(call, applyErrorStatus[error]);
+      },
+      respond: (result) => {
+        this.#slow.rangeDone(true, beganMs);
+        pages.respond(call);
+        const { length } = pages;
+        this.#finished("Range", call, times, request, requestBytes, result, length);
+      },
+    });
+    if (this.#slices.run(work.step, call.peerAddress)) return;
+    work.close();
+    refuse(call, rpcErrors.requestTooManyRequests);
+  }
+
+  /** Lets another thread read a long list; if it cannot, this one does. */
+  #beside(
+    lists: RangeWorker,
+    call: UnaryCall,
+    range: RangeRequest,
+    times: RequestTimes,
+    requestBytes: number,
+  ): void {
+    const beganMs = this.now();
+    const answer = (list: ListPages | number | undefined): void => {
+      if (call.ended) return call.release();
+      if (typeof list === "number") {
+        // Unless memory has become free meanwhile, this fails the call.
+        if (!call.making(list)) return call.release();
+        call.making(-list);
+      }
+      if (typeof list !== "object") return this.#manyKeys(call, range, times, requestBytes);
+      const { revision, count, pages } = list;
+      const { term } = this.#replica.status();
+      const [head, end] = [new WireWriter(), new WireWriter()];
+      this.#headers.write(head, revision, term);
+      const result = { ...EMPTY_RANGE, revision, count, pairs: count };
+      writeRangeEnd(end, result);
+      const parts = [head.copy(), ...pages, end.copy()];
+      const bytes = parts.reduce((sum, { length }) => sum + length, 0);
+      if (!call.making(bytes)) return call.release();
+      call.respondPages(parts);
+      this.#slow.rangeDone(true, beganMs);
+      const request: Request = { kind: "range", range };
+      this.#finished("Range", call, times, request, requestBytes, result, bytes);
+    };
+    lists.read({ from: range.key, end: range.rangeEnd }, call, answer);
+  }
+
+  /** Runs a read-only transaction on the state and answers. */
+  readTxn(call: UnaryCall, request: TxnRequest, times: RequestTimes, requestBytes: number): void {
+    const refusal = this.#access.txn(call, request) ?? skippedInTxn(this.#replica.store, request);
+    if (refusal !== undefined) return refuse(call, refusal);
+    if (readsManyKeys(request)) {
+      return this.#manyReads(call, request, times, requestBytes);
+    }
+    const result = executeReadTxn(this.#replica.store, request);
+    if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
+    else if (isLargeResult(result)) {
+      const txn: Request = { kind: "txn", txn: request };
+      return this.#largeResult(call, result, undefined, (bytes) =>
+        this.#finished("ReadonlyTxn", call, times, txn, requestBytes, result, bytes),
+      );
+    } else this.#operation(call, result, result.revision);
+    const finished: Request = { kind: "txn", txn: request };
+    this.#finished("ReadonlyTxn", call, times, finished, requestBytes, result);
+  }
+
+  #manyReads(call: UnaryCall, txn: TxnRequest, times: RequestTimes, requestBytes: number): void {
+    const request: Request = { kind: "txn", txn };
+    const work = new ReadTxnWork({
+      call,
+      store: this.#replica.store,
+      request: txn,
+      writeHeader: (writer, revision) =>
+        this.#headers.write(writer, revision, this.#replica.status().term),
+      refuse: (result) => {
+        refuse(call, applyErrorStatus[result.error]);
+        this.#finished("ReadonlyTxn", call, times, request, requestBytes, result);
+      },
+      responded: (revision, succeeded, bytes) => {
+        const result: ApplyResult = { kind: "txn", revision, succeeded, responses: [] };
+        this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
+      },
+    });
+    if (this.#slices.run(work.step, call.peerAddress)) return;
+    work.close();
+    refuse(call, rpcErrors.requestTooManyRequests);
+  }
+
+  /** Answers a proposal. */
+  result(
+    call: UnaryCall,
+    result: ApplyResult,
+    times: RequestTimes,
+    request: Request,
+    requestBytes: number,
+  ): void {
+    if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
+    else if (result.kind === "compaction") this.#compaction(call, result.revision);
+    else if (result.kind === "responseTooLarge") {
+      const limit = `${Math.floor(result.bytesMax / 2 ** 20)} MiB`;
+      failApplied(
+        call,
+        `it needs more than the limit of ${limit} for the response to a write (see --memory-limit); ` +
+          `read the keys at revision ${result.storeRevision} or before in separate requests`,
+      );
+    } else {
+      const { kind } = result;
+      invariant("revision" in result, `a client request was answered with ${kind}`);
+      if (isLargeResult(result)) {
+        return this.#largeResult(call, result, APPLIED, (bytes) =>
+          this.#finished(undefined, call, times, request, requestBytes, result, bytes),
+        );
+      }
+      this.#operation(call, result, result.revision);
+    }
+    this.#finished(undefined, call, times, request, requestBytes, result);
+  }
+
+  #largeResult(
+    call: UnaryCall,
+    result: OperationResult,
+    consequence: string | undefined,
+    sent: (bytes: number) => void,
+  ): void {
+    const header = new WireWriter();
+    this.#headers.write(header, result.revision, this.#replica.status().term);
+    const steps = respondInSteps({ call, consequence }, result, header.view());
+    const step = (): boolean => {
+      const next = steps.next();
+      if (next.done === true) sent(next.value);
+      return next.done === true;
+    };
+    // The first step counts the result's memory, also if the others have to wait.
+    if (step() || this.#slices.run(step, call.peerAddress)) return;
+    if (consequence === undefined) refuse(call, rpcErrors.requestTooManyRequests);
+    else failApplied(call, "too many requests");
+  }
+
+  /** Lends the writer, or a new one while it is borrowed for longer. */
+  #pages(): AnswerPages {
+    const keep = (): void => {
+      this.#writer = new WireWriter(ANSWER_BUFFER_BYTES);
+    };
+    return new AnswerPages(() => this.#emptyWriter(), keep);
+  }
+
+  #emptyWriter(): WireWriter {
+    if (this.#writer.length > ANSWER_BUFFER_BYTES_KEPT) {
+      this.#writer = new WireWriter(ANSWER_BUFFER_BYTES);
+    }
+    this.#writer.reset();
+    return this.#writer;
+  }
+
+  #operation(call: UnaryCall, result: OperationResult, revision: number): void {
+    const writer = this.#emptyWriter();
+    this.#headers.write(writer, revision, this.#replica.status().term);
+    writeResultBody(writer, result);
+    call.respond(writer.view());
+  }
+
+  #compaction(call: UnaryCall, revision: number): void {
+    this.#writer.reset();
+    this.#headers.write(this.#writer, revision, this.#replica.status().term);
+    call.respond(this.#writer.view());
+  }
+
+  #finished(
+    type: ReadType | undefined,
+    call: UnaryCall,
+    times: RequestTimes,
+    request: Request,
+    requestBytes: number,
+    result: ApplyResult,
+    responseBytes = this.#writer.length,
+  ): void {
+    if (!this.#slow.isSlow(type, result.kind !== "error", times.startedMs)) return;
+    const { path, peerAddress } = call;
+    this.#slow.warn({ path, peerAddress, times, request, requestBytes, result, responseBytes });
+  }
+}
+
+/** A call whose answer is being prepared. If its client has left, it gets none. */
+abstract class WaitingCall implements RequestTimes {
+  protected readonly answers: KvAnswers;
+  protected readonly call: UnaryCall;
+  readonly startedMs: number;
+  readonly turn: Turn;
+  reachedMs = Number.NaN;
+  protected readonly requestBytes: number;
+
+  constructor(answers: KvAnswers, call: UnaryCall, requestBytes: number) {
+    this.answers = answers;
+    this.call = call;
+    this.requestBytes = requestBytes;
+    this.startedMs = answers.now();
+    this.turn = answers.upcomingTurn;
+  }
+
+  get isGone(): boolean {
+    return this.call.ended;
+  }
+
+  unserved(reason: Refusal): void {
+    refuse(this.call, refusalStatus[reason]);
+  }
+}
+
+/** A linearizable range that waits for its read index. */
+export class RangeWaiter extends WaitingCall implements ReadWaiter {
+  readonly #request: RangeRequest;
+
+  constructor(answers: KvAnswers, call: UnaryCall, request: RangeRequest, requestBytes: number) {
+    super(answers, call, requestBytes);
+    this.#request = request;
+  }
+
+  serve(): void {
+    if (this.call.ended) return this.call.release();
+    this.reachedMs = this.answers.turnAnswersMs;
+    this.answers.range(this.call, this.#request, this, this.requestBytes);
+  }
+}
+
+/** A linearizable read-only transaction that waits for its read index. */
+export class ReadTxnWaiter extends WaitingCall implements ReadWaiter {
+  readonly #request: TxnRequest;
+
+  constructor(answers: KvAnswers, call: UnaryCall, request: TxnRequest, requestBytes: number) {
+    super(answers, call, requestBytes);
+    this.#request = request;
+  }
+
+  serve(): void {
+    if (this.call.ended) return this.call.release();
+    this.reachedMs = this.answers.turnAnswersMs;
+    this.answers.readTxn(this.call, this.#request, this, this.requestBytes);
+  }
+}
+
+/** A write that is being proposed. */
+export class WriteWaiter extends WaitingCall implements ProposalWaiter {
+  readonly #replica: KvReplica;
+  readonly #request: Request;
+
+  constructor(
+    answers: KvAnswers,
+    call: UnaryCall,
+    replica: KvReplica,
+    request: Request,
+    requestBytes: number,
+  ) {
+    super(answers, call, requestBytes);
+    this.#replica = replica;
+    this.#request = request;
+  }
+
+  applied(result: ApplyResult): void {
+    const request = this.#request;
+    if (
+      result.kind === "compaction" &&
+      request.kind === "compaction" &&
+      request.compaction.physical
+    ) {
+      this.reachedMs = this.answers.turnAnswersMs;
+      this.#replica.whenCompacted(() => this.#answer(result));
+    } else this.#answer(result);
+  }
+
+  #answer(result: ApplyResult): void {
+    if (this.call.ended) return this.call.release();
+    this.answers.result(this.call, result, this, this.#request, this.requestBytes);
+  }
+}

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { KVService, RangeRequest } from "../../../api/gen/etcdserverpb.ts";
+import type { RpcError } from "../../../api/rpc-errors.ts";
+import {
+  isReadOnly,
+  isSerializable,
+  type Request,
+  type RequestKind,
+} from "../../../core/apply/index.ts";
+import type { UnaryCall } from "../../h2/index.ts";
+import type { PreparedRequest, ReplicaHandle, Slices } from "../../replica/index.ts";
+import type { Access } from "../auth/access.ts";
+import { DeleteCheck } from "../delete-check.ts";
+import { refuse, type UnaryMethods } from "../service.ts";
+import type { SlowRequests } from "../slow-requests.ts";
+import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
+import type { RangeWorker } from "./range-worker.ts";
+import type { SpaceCheck } from "./space-check.ts";
+import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./validate.ts";
+
+export interface KvOptions {
+  readonly replica: Omit<ReplicaHandle, "leases">;
+  /** `--max-txn-ops`, which may change at runtime. */
+  readonly txnOperationsMax: () => number;
+  readonly slowRequests: SlowRequests;
+  readonly space: SpaceCheck;
+  readonly slices: Slices;
+  readonly access: Access;
+  readonly lists?: RangeWorker | undefined;
+  /** Memory for the changes of one request; unlimited by default. */
+  readonly entryBytesMax?: number;
+}
+
+/** `etcdserverpb.KV`: validates requests, then proposes writes and serves reads. */
+export class KvService {
+  readonly #replica: KvOptions["replica"];
+  readonly #txnOperationsMax: () => number;
+  readonly #answers: KvAnswers;
+  readonly #space: SpaceCheck;
+  readonly #access: Access;
+  readonly #deletes: DeleteCheck;
+
+  constructor(options: KvOptions) {
+    this.#replica = options.replica;
+    this.#txnOperationsMax = options.txnOperationsMax;
+    this.#space = options.space;
+    this.#access = options.access;
+    const { replica, slices, access, entryBytesMax: bytesMax = Number.POSITIVE_INFINITY } = options;
+    this.#deletes = new DeleteCheck({ store: replica.store, slices, access, bytesMax });
+    this.#answers = new KvAnswers(options);
+  }
+
+  methods(): UnaryMethods {
+    return new Map([
+      [KVService.range.path, this.#range],
+      [KVService.put.path, this.#put],
+      [KVService.deleteRange.path, this.#deleteRange],
+      [KVService.txn.path, this.#txn],
+      [KVService.compact.path, this.#compact],
+    ]);
+  }
+
+  readonly #range = (call: UnaryCall, message: Uint8Array): void => {
+    const request = RangeRequest.decode(message);
+    const error = checkRange(request);
+    if (error !== undefined) return refuse(call, error);
+    // The message's memory is reused after this call, and the read may continue later.
+    request.key = Buffer.from(request.key);
+    if (request.rangeEnd.length > 0) request.rangeEnd = Buffer.from(request.rangeEnd);
+    if (request.serializable) {
+      return this.#answers.range(call, request, this.#answers.atOnce(), message.length);
+    }
+    this.#replica.read(new RangeWaiter(this.#answers, call, request, message.length));
+  };
+
+  readonly #put = (call: UnaryCall, message: Uint8Array): void => {
+    const prepared = this.#prepare("put", call, message);
+    this.#propose(call, prepared, message.length);
+  };
+
+  readonly #deleteRange = (call: UnaryCall, message: Uint8Array): void => {
+    const prepared = this.#prepare("deleteRange", call, message);
+    this.#propose(call, prepared, message.length);
+  };
+
+  readonly #txn = (call: UnaryCall, message: Uint8Array): void => {
+    const prepared = this.#prepare("txn", call, message);
+    const { request } = prepared;
+    if (request.kind !== "txn" || !isReadOnly(request.txn)) {
+      return this.#propose(call, prepared, message.length);
+    }
+    const { txn } = request;
+    const error = checkTxn(txn, this.#txnOperationsMax());
+    if (error !== undefined) refuse(call, error);
+    else if (isSerializable(txn))
+      this.#answers.readTxn(call, txn, this.#answers.atOnce(), message.length);
+    else this.#replica.read(new ReadTxnWaiter(this.#answers, call, txn, message.length));
+  };
+
+  readonly #compact = (call: UnaryCall, message: Uint8Array): void => {
+    const prepared = this.#prepare("compaction", call, message);
+    this.#propose(call, prepared, message.length);
+  };
+
+  #prepare(kind: RequestKind, call: UnaryCall, message: Uint8Array): PreparedRequest {
+    return this.#replica.prepare(kind, message, this.#access.caller(call));
+  }
+
+  /** As in etcd, the space is checked before the request. */
+  #propose(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
+    const { request } = prepared;
+    if (!this.#space.admits(call, request)) return;
+    const error = checkWrite(request, this.#txnOperationsMax());
+    if (error !== undefined) return refuse(call, error);
+    const waiter = new WriteWaiter(this.#answers, call, this.#replica, request, messageBytes);
+    if (!this.#deletes.concerns(request)) return this.#replica.propose(prepared, waiter);
+    this.#deletes.check(call, request, () => this.#replica.propose(prepared, waiter));
+  }
+}
+
+function checkWrite(request: Request, txnOperationsMax: number): RpcError | undefined {
+  switch (request.kind) {
+    case "put":
+      return checkPut(request.put);
+    case "deleteRange":
+      return checkDeleteRange(request.deleteRange);
+    case "txn":
+      return checkTxn(request.txn, txnOperationsMax);
+    default:
+      return undefined;
+  }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { rpcErrors } from "../../../api/rpc-errors.ts";
+import type { Random } from "../../../base/contracts/random.ts";
+import { heldWatch } from "../../../base/failpoint.ts";
+import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
+import { wantsLeader } from "../gate.ts";
+import { WatchEncoder } from "./watch-encoding.ts";
+import {
+  type SessionContext,
+  type StartTimer,
+  type StreamObserver,
+  type WatchAccess,
+  type WatchCall,
+  WatchSession,
+} from "./watch-session.ts";
+
+export type {
+  StartTimer,
+  StreamObserver,
+  WatchAccess,
+  WatchCall,
+} from "./watch-session.ts";
+
+/** The endpoint's calls for one stream. */
+export interface WatchStreamHandler {
+  onMessage(message: Uint8Array): void;
+  onHalfClose(): void;
+  onCancel(): void;
+  onDrain(): void;
+}
+
+export interface WatchServiceOptions {
+  readonly hub: WatchHub;
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly raftTerm: () => number;
+  /** `--max-request-bytes`. */
+  readonly requestBytesMax: number;
+  /** `--watch-progress-notify-interval` in milliseconds; 0 for the default. */
+  readonly progressIntervalMs: number;
+  readonly random: Random;
+  readonly startTimer: StartTimer;
+  readonly access: WatchAccess;
+  readonly observer: StreamObserver;
+  /** Called when the hub may have new work; the fan-out's `wake`. */
+  readonly wake: () => void;
+}
+
+/** etcd adds this to `--max-request-bytes` when it compares the sizes of whole messages. */
+const REQUEST_OVERHEAD_BYTES = 512 * 1024;
+const PROGRESS_INTERVAL_MS_DEFAULT = 600_000;
+const PROGRESS_INTERVAL_MS_MIN = 100;
+/** A random extra of at most this fraction of the interval. */
+const PROGRESS_JITTER_PARTS = 10;
+
+/** `etcdserverpb.Watch/Watch`: turns streams of requests into watchers of the hub. */
+export class WatchService {
+  readonly #context: SessionContext;
+  readonly #sessions = new Set<WatchSession>();
+  #stopped = false;
+  /** The auth revision at the last permission check; 0 while authentication is disabled. */
+  #rightsRevision = 0;
+
+  constructor(options: WatchServiceOptions) {
+    const { hub, access, startTimer, observer, wake, random } = options;
+    const intervalMs = progressIntervalMs(options.progressIntervalMs);
+    this.#context = {
+      hub,
+      access,
+      startTimer,
+      observer,
+      wake,
+      encoder: new WatchEncoder(options.clusterId, options.memberId, options.raftTerm),
+      progressIntervalMs: () =>
+        intervalMs + random.intBelow(Math.ceil(intervalMs / PROGRESS_JITTER_PARTS)),
+      fragmentBytes: options.requestBytesMax + REQUEST_OVERHEAD_BYTES,
+      onClosed: (session) => this.#sessions.delete(session),
+    };
+  }
+
+  /** Opens a stream: the handler of the service's only method. */
+  readonly watch = (call: WatchCall): WatchStreamHandler => {
+    const session = heldWatch(new WatchSession(call, this.#context));
+    this.#sessions.add(session);
+    if (this.#stopped) session.fail(rpcErrors.stopped);
+    return session;
+  };
+
+  /** The member lost its leader: streams that require one end, others stay. */
+  onLeaderLost(): void {
+    for (const session of [...this.#sessions]) {
+      if (wantsLeader(session.call)) session.fail(rpcErrors.noLeader);
+    }
+  }
+
+  /** Users or roles may have changed: watchers without read permission are cancelled. */
+  checkRights(): void {
+    const { access } = this.#context;
+    const revision = access.isEnabled ? access.revision : 0;
+    if (revision === this.#rightsRevision) return;
+    this.#rightsRevision = revision;
+    for (const session of [...this.#sessions]) session.checkRights();
+  }
+
+  /** The member stops: all streams end, and new ones are refused. */
+  stop(): void {
+    this.#stopped = true;
+    for (const session of [...this.#sessions]) session.fail(rpcErrors.stopped);
+  }
+}
+
+function progressIntervalMs(configuredMs: number): number {
+  if (configuredMs <= 0) return PROGRESS_INTERVAL_MS_DEFAULT;
+  return Math.max(configuredMs, PROGRESS_INTERVAL_MS_MIN);
+}

@@ -1,0 +1,177 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import {
+  alarm,
+  idleMetrics,
+  idOf,
+  members,
+  START_MS,
+  status,
+} from "../../../test/top/sample-cluster.ts";
+import { Member } from "../../api/gen/etcdserverpb.ts";
+import { ClusterState } from "./cluster-state.ts";
+import { verdictOf } from "./verdict.ts";
+
+function stateOf(count = 3): ClusterState {
+  const state = new ClusterState(START_MS);
+  state.list(members(count), START_MS);
+  return state;
+}
+
+/** A round in which only the given members answer and see the leader. */
+function round(state: ClusterState, answering: readonly number[], leader: number, atMs = START_MS) {
+  for (let member = 1; member <= state.members.length; member++) {
+    if (answering.includes(member)) {
+      state.answered(idOf(member), status(member, leader), 1, atMs);
+    } else state.failed(idOf(member), "connection refused", atMs);
+  }
+  state.settle(atMs);
+  return verdictOf(state);
+}
+
+function eventsOf(state: ClusterState): string[] {
+  return state.events.last(100).map(({ text }) => text);
+}
+
+test("a cluster is well, degraded, or without a quorum", () => {
+  const state = stateOf();
+  expect(verdictOf(state).word).toBe("ASKING");
+  expect(round(state, [1, 2, 3], 1)).toEqual({
+    word: "WELL",
+    text: "3 of 3 members answer, 1 more may fail",
+  });
+  expect(round(state, [2, 3], 3)).toEqual({
+    word: "DEGRADED",
+    text: "2 of 3 members answer, no more may fail",
+  });
+  expect(round(state, [3], 0)).toEqual({
+    word: "NO QUORUM",
+    text: "1 of 3 members answer, 2 are needed",
+  });
+  expect(round(state, [1, 2, 3], 2).word).toBe("WELL");
+  expect(eventsOf(state)).toEqual([
+    "n1 is the leader",
+    "n1 does not respond: connection refused (? for help)",
+    "n3 is the leader, was n1",
+    "n2 does not respond: connection refused (? for help)",
+    "no leader",
+    "n1 answers again",
+    "n2 answers again",
+    "n2 is the leader, was n3",
+  ]);
+});
+
+test("an alarm is told of the member that has it, and when it is over", () => {
+  const state = stateOf();
+  round(state, [1, 2, 3], 1);
+  state.answered(idOf(1), status(1, 1, { errors: [alarm(2, "NOSPACE")] }), 1, START_MS);
+  state.settle(START_MS);
+  expect(verdictOf(state)).toMatchObject({ word: "DEGRADED", text: /alarm NOSPACE/ });
+  expect(state.alarmsOf(idOf(2))).toEqual(["NOSPACE"]);
+  expect(state.alarmsOf(idOf(1))).toEqual([]);
+  round(state, [1, 2, 3], 1);
+  expect(eventsOf(state).slice(1)).toEqual([
+    "n2 alarm NOSPACE: free space (? for help)",
+    "n2 alarm NOSPACE is over",
+  ]);
+});
+
+test("a quota and a disk that fill up are told while there is time, once", () => {
+  const state = stateOf();
+  const disk = { usedBytes: 96, limitBytes: 100 };
+  for (let reading = 0; reading < 2; reading++) {
+    state.answered(idOf(1), status(1, 1, { dbSize: 83, dbSizeQuota: 100 }), 1, START_MS);
+    state.measured(idOf(1), { ...idleMetrics([]), disk }, START_MS);
+    state.settle(START_MS);
+  }
+  expect(eventsOf(state).slice(1)).toEqual([
+    "n1 uses 83 % of its quota (? for help)",
+    "n1 uses 96 % of its disk (? for help)",
+  ]);
+});
+
+test("a member that was added and not started is told as such, and costs a spare one", () => {
+  const state = stateOf();
+  round(state, [1, 2, 3], 1);
+  const added = Member.create({ ID: 4n, peerURLs: ["http://10.0.0.4:2380"] });
+  state.list([...members(), added], START_MS);
+  expect(round(state, [1, 2, 3], 1)).toEqual({
+    word: "DEGRADED",
+    text: "10.0.0.4:2380 has not started, no more may fail",
+  });
+  state.list(members(4), START_MS);
+  expect(round(state, [1, 2, 3, 4], 1).word).toBe("WELL");
+});
+
+test("members that answer only users are not down", () => {
+  const state = stateOf();
+  round(state, [1, 2, 3], 1);
+  const text = "authentication is enabled: log in";
+  state.refused(text);
+  state.settle(START_MS);
+  expect(verdictOf(state)).toEqual({ word: "UNKNOWN", text });
+  // One that cannot judge the login does not hide what the others tell.
+  state.refused(text);
+  expect(round(state, [1, 2, 3], 1).word).toBe("WELL");
+  state.refused(text);
+  state.settle(START_MS);
+  expect(round(state, [], 1).word).toBe("NO QUORUM");
+  expect(round(state, [1, 2, 3], 1).word).toBe("WELL");
+});
+
+test("clocks that differ are told once", () => {
+  const state = stateOf();
+  const aheadMs = [0, -400, 300_000];
+  const measure = (): void => {
+    for (const [at, clockAheadMs] of aheadMs.entries()) {
+      state.measured(idOf(at + 1), { ...idleMetrics([]), clockAheadMs }, START_MS);
+    }
+    round(state, [1, 2, 3], 1);
+  };
+  measure();
+  measure();
+  aheadMs[2] = 500;
+  measure();
+  expect(eventsOf(state).slice(1)).toEqual([
+    "the clock of n3 is 5 min ahead of n2: synchronize them",
+    "the clocks agree again",
+  ]);
+});
+
+test("a member that only the others reach is not down", () => {
+  const state = stateOf();
+  state.answered(idOf(1), status(1, 1), 1, START_MS);
+  state.measured(idOf(1), idleMetrics([2]), START_MS);
+  expect(round(state, [1], 1)).toEqual({
+    word: "DEGRADED",
+    text: "1 of 3 members answer here, 1 elsewhere, no more may fail",
+  });
+  expect(state.members.map(({ presence }) => presence)).toEqual(["answers", "remote", "silent"]);
+});
+
+test("where nobody tells of the others, those that never answered are not down", () => {
+  expect(round(stateOf(), [1], 1).word).toBe("WELL");
+  expect(round(stateOf(), [1], 0).word).toBe("NO QUORUM");
+});
+
+test("members come, change and go", () => {
+  const state = stateOf(2);
+  const [first, second, third] = members(3);
+  if (first === undefined || second === undefined || third === undefined) throw new Error("three");
+  state.list([first, second, { ...third, isLearner: true }], START_MS);
+  state.list([first, third], START_MS);
+  expect(eventsOf(state)).toEqual([
+    "n3 is a new member",
+    "n3 votes now, was a learner",
+    "n2 is no longer a member",
+  ]);
+});
+
+test("what a server tells stays text", () => {
+  const state = new ClusterState(START_MS);
+  const [member] = members(1);
+  if (member === undefined) throw new Error("one");
+  state.list([{ ...member, name: "a\x1b[31m\u202eb\n" }], START_MS);
+  expect(state.members[0]?.name).toBe("a\\x1b[31m\\u202eb\\n");
+});

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { alarm, idOf, START_MS, status, wellCluster } from "../../../test/top/sample-cluster.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import { adviceFor } from "./member-advice.ts";
+import { parseMetrics } from "./metrics.ts";
+
+function adviceAfter(change: (state: ClusterState) => void): string | undefined {
+  const state = wellCluster();
+  change(state);
+  state.settle(START_MS + 130_000);
+  const [member] = state.members;
+  const advice = member && adviceFor(member, state);
+  return advice && `${advice.text} ${advice.command}`;
+}
+
+test("a member that is well needs nothing", () => {
+  expect(adviceAfter(() => {})).toBeUndefined();
+});
+
+test("a member that is down is started or replaced, whatever its name is", () => {
+  const advice = adviceAfter((state) => {
+    for (const member of state.members) if (member.name === "n1") member.name = "a $(b)";
+    state.failed(idOf(1), "connection refused", START_MS + 120_000);
+  });
+  expect(advice).toMatch(
+    /^It is down: start it\..* member replace 'a \$\(b\)' 'a \$\(b\)' --peer-urls=/,
+  );
+});
+
+test.each([
+  ["errors", { errors: [alarm(1, "NOSPACE")] }, "quota is used up"],
+  ["errors", { errors: [alarm(1, "CORRUPT")] }, "hashkv"],
+  ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "nearly used up"],
+  ["index", { raftAppliedIndex: 12_990_000 }, "It is 10,000 entries behind"],
+])("%s: %o", (_, more, expected) => {
+  const advice = adviceAfter((state) => state.answered(idOf(1), status(1, 2, more), 1, START_MS));
+  expect(advice).toContain(expected);
+});
+
+test("a clock that differs from the others' is set", () => {
+  const advice = adviceAfter((state) => {
+    for (const [at, id] of [1, 2, 3].entries()) {
+      const metrics = { ...parseMetrics(""), clockAheadMs: at === 0 ? 9000 : 0 };
+      state.measured(idOf(id), metrics, START_MS);
+    }
+  });
+  expect(advice).toContain("Its clock is 9 s ahead of the others'. On its machine: timedatectl");
+});

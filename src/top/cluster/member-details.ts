@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { type Row, row } from "../row.ts";
+import {
+  bytesText,
+  countText,
+  escapeForTerminal,
+  fitLeft,
+  millisecondsText,
+  spanText,
+} from "../text.ts";
+import type { ClusterState } from "./cluster-state.ts";
+import { errorsIn, type MemberState, quotaOf, roleOf } from "./member-state.ts";
+
+const LABEL_WIDTH = 16;
+
+/** Everything known about one member, one fact per row. */
+export function memberDetails(member: MemberState, state: ClusterState, nowMs: number): Row[] {
+  const { status } = member;
+  const { disk, lastBackupMs } = member.measured?.metrics ?? {};
+  const isUseCounted = member.measured?.metrics.isEtcdx === true;
+  const quota = quotaOf(member);
+  const ofQuota = quota === undefined ? "" : ` of ${bytesText(quota)}`;
+  const errors = status === undefined ? [] : errorsIn(status);
+  const facts: readonly (readonly [string, string | undefined])[] = [
+    ["Status", presenceText(member, nowMs)],
+    ["Role", roleOf(member)],
+    ["ID", member.id.toString(16)],
+    ["Client URLs", escapeForTerminal(member.urls.join(" "))],
+    ["Peer URLs", escapeForTerminal(member.peerUrls.join(" "))],
+    ["Version", status && escapeForTerminal(status.version)],
+    [
+      "Storage version",
+      status?.storageVersion ? escapeForTerminal(status.storageVersion) : undefined,
+    ],
+    ["Term", status && countText(status.raftTerm)],
+    ["Committed index", status && countText(status.raftIndex)],
+    ["Applied index", status && countText(status.raftAppliedIndex)],
+    ["Database in use", status && bytesText(status.dbSizeInUse) + (isUseCounted ? ofQuota : "")],
+    ["Database size", status && bytesText(status.dbSize) + (isUseCounted ? "" : ofQuota)],
+    ["Disk", disk && `${bytesText(disk.usedBytes)} of ${bytesText(disk.limitBytes)} in use`],
+    [
+      "Last backup",
+      lastBackupMs === undefined ? undefined : `${spanText(nowMs - lastBackupMs)} ago`,
+    ],
+    ["Alarms", state.alarmsOf(member.id).join(" ") || "none"],
+    ["Errors", errors.length === 0 ? undefined : escapeForTerminal(errors.join("; "))],
+  ];
+  return [
+    row(` MEMBER ${member.name}`, { bold: true }),
+    ...facts.flatMap(([label, text]) =>
+      text === undefined
+        ? []
+        : [[{ text: ` ${fitLeft(label, LABEL_WIDTH)}`, dimColor: true }, { text }]],
+    ),
+  ];
+}
+
+function presenceText(
+  { presence, answerMs, problem, lostAtMs }: MemberState,
+  nowMs: number,
+): string {
+  switch (presence) {
+    case "answers":
+      return `responds in ${millisecondsText(answerMs)}`;
+    case "new":
+      return "was added, and has not started yet";
+    case "asked":
+      return "connecting";
+    case "remote":
+      return `unreachable from here (${problem}), but connected to the other members`;
+    case "silent":
+      return `unreachable for ${spanText(nowMs - lostAtMs)}: ${problem}`;
+  }
+}

@@ -1,0 +1,102 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Member, StatusResponse } from "../../api/gen/etcdserverpb.ts";
+import { escapeForTerminal } from "../text.ts";
+import type { Metrics } from "./metrics.ts";
+
+/**
+ * `new`: added, but not started yet. `asked`: still unknown. `remote`: unreachable from here, but connected to the cluster. `silent`:
+ * does not answer.
+ */
+export type Presence = "new" | "asked" | "answers" | "remote" | "silent";
+
+/** From this difference on, clocks disagree: members tell the time in whole seconds. */
+export const CLOCKS_APART_MS = 3000;
+
+export interface Measurement {
+  readonly atMs: number;
+  readonly metrics: Metrics;
+}
+
+/** The last known state of a member. */
+export interface MemberState {
+  readonly id: bigint;
+  name: string;
+  isLearner: boolean;
+  urls: readonly string[];
+  peerUrls: readonly string[];
+  presence: Presence;
+  /** Whether the last request was answered; undefined before the first. */
+  hasAnswered: boolean | undefined;
+  /** The last answer, of any age. */
+  status: StatusResponse | undefined;
+  answerMs: number;
+  /** Since when it has not answered. */
+  lostAtMs: number;
+  problem: string;
+  measured: Measurement | undefined;
+  measuredBefore: Measurement | undefined;
+}
+
+export function newMember(member: Member): MemberState {
+  return {
+    id: member.ID,
+    name: nameOf(member),
+    isLearner: member.isLearner,
+    urls: member.clientURLs,
+    peerUrls: member.peerURLs,
+    presence: member.name === "" ? "new" : "asked",
+    hasAnswered: undefined,
+    status: undefined,
+    answerMs: 0,
+    lostAtMs: 0,
+    problem: "",
+    measured: undefined,
+    measuredBefore: undefined,
+  };
+}
+
+/** A member that was added and has not started yet has no name, but it has an address. */
+export function nameOf({ ID, name, peerURLs }: Member): string {
+  const address = peerURLs[0]?.replace(/^\w+:\/\//, "") ?? ID.toString(16);
+  return escapeForTerminal(name || address);
+}
+
+export type Role = "leader" | "follower" | "learner" | "no leader";
+
+/** The member's role at its last answer. */
+export function roleOf({ id, status }: MemberState): Role | undefined {
+  if (status === undefined) return undefined;
+  if (status.leader === 0n) return "no leader";
+  if (status.leader === id) return "leader";
+  return status.isLearner ? "learner" : "follower";
+}
+
+/** The member's quota in bytes; undefined if neither its status nor its metrics include it. */
+export function quotaOf({ status, measured }: MemberState): number | undefined {
+  return status?.dbSizeQuota || measured?.metrics.quotaBytes || undefined;
+}
+
+/**
+ * What a member holds against its quota: etcdx what is in use, Go etcd the whole file. Until its
+ * metrics say which it is, the smaller one.
+ */
+export function countedBytes({ status, measured }: MemberState): number {
+  const isGoEtcd = measured?.metrics.isEtcdx === false;
+  return (isGoEtcd ? status?.dbSize : status?.dbSizeInUse) ?? 0;
+}
+
+const ALARM = /^memberID:(\d+)\s+alarm:(\w+)/;
+
+/** What a status complains about besides alarms. */
+export function errorsIn(status: StatusResponse): readonly string[] {
+  return status.errors.filter((text) => !ALARM.test(text));
+}
+
+/** The alarms in a status, of all members. */
+export function alarmsIn(status: StatusResponse): { readonly id: bigint; readonly name: string }[] {
+  return status.errors.flatMap((text) => {
+    const [, id, name] = ALARM.exec(text) ?? [];
+    return id === undefined || name === undefined ? [] : [{ id: BigInt(id), name }];
+  });
+}

@@ -1,0 +1,96 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Space } from "../../base/space.ts";
+
+/** Upper bounds in seconds with the number of observations up to them, ascending. */
+export type Buckets = readonly (readonly [bound: number, count: number])[];
+
+/** The metrics that `top` uses; undefined if the member lacks them. */
+export interface Metrics {
+  readonly writes: number | undefined;
+  readonly reads: number | undefined;
+  readonly quotaBytes: number | undefined;
+  /** That of the data directory's disk. */
+  readonly disk: Space | undefined;
+  /** When the last backup was begun that the member knows of; undefined for none. */
+  readonly lastBackupMs: number | undefined;
+  /** Whether the member fails to save or upload backups. */
+  readonly isBackupFailing?: boolean;
+  /** Whether the member is one of etcdx. */
+  readonly isEtcdx: boolean;
+  /** How far the member's clock is ahead of ours; undefined if its answer took too long to tell. */
+  readonly clockAheadMs?: number;
+  readonly puts: Buckets;
+  readonly diskSyncs: Buckets;
+  /** IDs of the connected members; undefined if it reports none. */
+  readonly peers: ReadonlySet<bigint> | undefined;
+}
+
+const PUTS = 'etcd_server_request_duration_seconds_bucket{success="true",type="Put",';
+const PEER = /^etcd_network_active_peers\{.*Remote="([0-9a-f]+)"/;
+
+/** Parses Prometheus' text format. */
+export function parseMetrics(text: string): Metrics {
+  const lines = text.split("\n").filter((line) => /^etcdx?_/.test(line));
+  const value = (name: string): number | undefined => {
+    const line = lines.find((candidate) => candidate.startsWith(`${name} `));
+    return line === undefined ? undefined : numberIn(line);
+  };
+  const [usedBytes, limitBytes] = [value("etcdx_disk_used_bytes"), value("etcdx_disk_limit_bytes")];
+  const puts = value("etcd_mvcc_put_total");
+  const peers = lines.flatMap((line) => {
+    const id = PEER.exec(line)?.[1];
+    return id === undefined ? [] : [{ id: BigInt(`0x${id}`), isActive: numberIn(line) > 0 }];
+  });
+  return {
+    writes: puts === undefined ? undefined : puts + (value("etcd_mvcc_delete_total") ?? 0),
+    reads: value("etcd_mvcc_range_total"),
+    disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
+    lastBackupMs: (value("etcdx_last_backup_seconds") ?? 0) * 1000 || undefined,
+    isBackupFailing: value("etcdx_backup_failing") === 1,
+    isEtcdx: /^etcdx_/m.test(text),
+    quotaBytes: value("etcd_server_quota_backend_bytes"),
+    puts: bucketsOf(lines, PUTS),
+    diskSyncs: bucketsOf(lines, "etcd_disk_wal_fsync_duration_seconds_bucket{"),
+    peers:
+      peers.length === 0
+        ? undefined
+        : new Set(peers.filter(({ isActive }) => isActive).map(({ id }) => id)),
+  };
+}
+
+function numberIn(line: string): number {
+  return Number(line.slice(line.lastIndexOf(" ") + 1));
+}
+
+function bucketsOf(lines: readonly string[], start: string): Buckets {
+  return lines.flatMap((line) => {
+    const bound = line.startsWith(start) ? /le="([^"]+)"/.exec(line)?.[1] : undefined;
+    if (bound === undefined) return [];
+    return [[bound === "+Inf" ? Number.POSITIVE_INFINITY : Number(bound), numberIn(line)] as const];
+  });
+}
+
+/** The increase of a counter; its whole value after a restart. */
+export function growth(now: number | undefined, before: number | undefined): number | undefined {
+  if (now === undefined || before === undefined) return undefined;
+  return now >= before ? now - before : now;
+}
+
+const SLOWEST = 0.01;
+
+/**
+ * The bound in milliseconds for the 99th percentile of the observations between two readings; 0 if
+ * there were none.
+ */
+export function slowestWithin(now: Buckets, before: Buckets): number | undefined {
+  if (now.length === 0 || before.length === 0) return undefined;
+  const isRestarted = (now.at(-1)?.[1] ?? 0) < (before.at(-1)?.[1] ?? 0);
+  const earlier = new Map(isRestarted ? [] : before);
+  const counts = now.map(([bound, count]) => [bound, count - (earlier.get(bound) ?? 0)] as const);
+  const all = counts.at(-1)?.[1] ?? 0;
+  if (all === 0) return 0;
+  const bound = counts.find(([, count]) => count >= all * (1 - SLOWEST))?.[0] ?? 0;
+  const largest = counts.findLast(([candidate]) => Number.isFinite(candidate))?.[0] ?? 0;
+  return Math.min(bound, largest) * 1000;
+}

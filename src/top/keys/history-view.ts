@@ -1,0 +1,259 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { KVService } from "../../api/gen/etcdserverpb.ts";
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { localTime } from "../../base/local-time.ts";
+import { failureText } from "../../cli/failures/failure-text.ts";
+import { bringBack } from "../../cli/keys/bring-back.ts";
+import { oldestRevision } from "../../cli/keys/past.ts";
+import { RevisionTimes } from "../../cli/keys/revision-times.ts";
+import { changesAfter, type KeyVersion, keyVersions } from "../../cli/keys/versions.ts";
+import type { Client } from "../../client/index.ts";
+import { type Access, callOptions, type KeyRange } from "../access.ts";
+import type { Change } from "../changes.ts";
+import { ListCursor } from "../list-cursor.ts";
+import { type Row, row, type Size, type Span, sideBySide } from "../row.ts";
+import type { Hint } from "../screen.ts";
+import type { Key } from "../terminal/keys.ts";
+import { bytesText, countText, escapeForTerminal, fitLeft, fitRight } from "../text.ts";
+import { differenceRows } from "./value-difference.ts";
+import { isSecret } from "./value-view.ts";
+
+/** Further versions are the oldest ones, and left out. */
+const VERSIONS_MAX = 1000;
+/** A folder's changes are looked for among so many revisions, then among ten times as many. */
+const REVISIONS_AT_FIRST = 1000;
+/** So many changes of a folder are enough. */
+const CHANGES_ENOUGH = 100;
+const LIST_WIDTH = 34;
+/** What the time of a version needs more. */
+const TIME_WIDTH = 13;
+const REVISION_WIDTH = 11;
+
+/** A version without its value, which is read when it is chosen. */
+interface Version extends Omit<KeyVersion, "value"> {
+  /** Undefined for a deletion. */
+  readonly bytes: number | undefined;
+}
+
+/** The values before and after a version. */
+interface Values {
+  readonly of: Version;
+  readonly before: Uint8Array | undefined;
+  readonly after: Uint8Array | undefined;
+  readonly problem?: string;
+}
+
+/** The versions of a key or the changes in a folder, the newest first, and what each has changed. */
+export class HistoryView {
+  readonly #range: KeyRange;
+  readonly #access: Access;
+  readonly #cursor = new ListCursor();
+  #versions: readonly Version[] = [];
+  #oldest = 0;
+  #note = "reading";
+  #isRevealed = false;
+  #reading: Version | undefined;
+  #values: Values | undefined;
+  #drawn: { readonly of: Values; readonly width: number; readonly rows: Row[] } | undefined;
+
+  /** @param range a key without an end, or a folder */
+  constructor(access: Access, range: KeyRange) {
+    this.#range = range;
+    this.#access = access;
+    void this.read();
+  }
+
+  get #isFolder(): boolean {
+    return this.#range.rangeEnd.length > 0;
+  }
+
+  async read(): Promise<void> {
+    const client = this.#access.connect();
+    try {
+      this.#oldest = await oldestRevision(client, this.#range.key, callOptions());
+      const found = this.#isFolder ? await this.#changes(client) : await this.#versionsOf(client);
+      this.#versions = found.reverse();
+      this.#note = "";
+    } catch (error) {
+      this.#note = failureText(error);
+    } finally {
+      client.close();
+    }
+    this.#access.changed();
+  }
+
+  #versionsOf(client: Client): Promise<Version[]> {
+    const times = new RevisionTimes(this.#access.members());
+    return newest(keyVersions(client, this.#range.key, this.#oldest, callOptions(), times));
+  }
+
+  /** The latest changes: a folder may have had any number of them. */
+  async #changes(client: Client): Promise<Version[]> {
+    const times = new RevisionTimes(this.#access.members());
+    const request = { ...this.#range, limit: 1, keysOnly: true };
+    const { header } = await client.call(KVService.range, request, callOptions());
+    const latest = header?.revision ?? this.#oldest;
+    for (let revisions = REVISIONS_AT_FIRST; ; revisions *= 10) {
+      const start = Math.max(latest - revisions, this.#oldest);
+      const found = await newest(changesAfter(client, this.#range, start, callOptions(), times));
+      if (found.length >= CHANGES_ENOUGH || start === this.#oldest) return found;
+    }
+  }
+
+  get #chosen(): Version | undefined {
+    return this.#versions[this.#cursor.at];
+  }
+
+  press(key: Key): void {
+    if (key === "x") this.#isRevealed = !this.#isRevealed;
+    else this.#cursor.press(key, this.#versions.length);
+  }
+
+  hints(): readonly Hint[] {
+    const chosen = this.#chosen;
+    if (chosen === undefined || !isSecret(chosen.key)) return [];
+    return [["x", this.#isRevealed ? "hide" : "show"]];
+  }
+
+  changeHints(): readonly Hint[] {
+    const chosen = this.#chosen;
+    const isCurrent = chosen?.bytes !== undefined && this.#newestOf(chosen) === chosen;
+    return chosen === undefined || isCurrent ? [] : [["r", "bring back"]];
+  }
+
+  #newestOf({ key }: Version): Version | undefined {
+    return this.#versions.find((version) => equalBytes(version.key, key));
+  }
+
+  /** Gives the key of the chosen version that value again. */
+  change(): Change | undefined {
+    const chosen = this.#chosen;
+    const latest = chosen && this.#newestOf(chosen);
+    if (chosen === undefined || latest === undefined) return undefined;
+    // If the key is still deleted, the row of the deletion stands for the value that it removed.
+    const isUndelete = chosen === latest && chosen.bytes === undefined;
+    const { key } = chosen;
+    const revision = isUndelete ? chosen.revision - 1 : chosen.revision;
+    const name = escapeForTerminal(key);
+    const question =
+      chosen.bytes === undefined && !isUndelete
+        ? `Delete ${name}?`
+        : `Give ${name} its value of revision ${revision} back?`;
+    const run = async (): Promise<string> => {
+      const now = latest.bytes === undefined ? undefined : { modRevision: latest.revision };
+      const earlier = await this.#versionAt(key, revision);
+      const outcome = await bringBack(this.#access, key, now, earlier, callOptions());
+      await this.read();
+      this.#cursor.at = 0;
+      return {
+        done: `${name} is as of revision ${revision}`,
+        changed: `${name} was changed meanwhile`,
+        leaseExpired: `not changed: the lease of ${name} has expired (see etcdx ctl undo --help)`,
+      }[outcome];
+    };
+    return { question, run };
+  }
+
+  rows({ columns, rows }: Size): Row[] {
+    const what = this.#isFolder ? "its latest changes" : "its versions";
+    const title = row(` ${escapeForTerminal(this.#range.key)}, ${what}`, { bold: true });
+    const chosen = this.#chosen;
+    if (chosen === undefined) return [title, row(` ${this.#note || "there are none"}`)];
+    const height = rows - 2;
+    const hasTimes = this.#versions.some(({ timeMs }) => timeMs !== 0);
+    const least = LIST_WIDTH + (hasTimes ? TIME_WIDTH : 0);
+    const width = this.#isFolder ? Math.max(Math.floor(columns / 2), least) : least;
+    const left = this.#cursor.rows(this.#versions, height, (version) => {
+      const time = hasTimes ? fitLeft(whenText(version.timeMs), TIME_WIDTH) : "";
+      const facts = this.#isFolder ? this.#changeSpans(version) : [{ text: factsOf(version) }];
+      return [{ text: time }, ...facts];
+    });
+    const right = this.#difference(chosen, columns - width - 2).slice(0, height);
+    const compacted = `; revisions before ${countText(this.#oldest)} were compacted`;
+    return [
+      title,
+      row(`   what each changed${this.#oldest > 1 ? compacted : ""}`, { dimColor: true }),
+      ...sideBySide(
+        left,
+        right.map((spans) => [{ text: " " }, ...spans]),
+        width,
+      ),
+    ];
+  }
+
+  #changeSpans({ key, revision, version, bytes }: Version): Span[] {
+    const [mark, color] =
+      bytes === undefined
+        ? (["-", "red"] as const)
+        : version === 1
+          ? (["+", "green"] as const)
+          : (["~", "yellow"] as const);
+    return [
+      { text: `${fitRight(countText(revision), REVISION_WIDTH)}  ` },
+      { text: mark, color },
+      { text: ` ${escapeForTerminal(key.subarray(this.#range.key.length))}` },
+    ];
+  }
+
+  #difference(version: Version, width: number): readonly Row[] {
+    if (isSecret(version.key) && !this.#isRevealed) return [row("hidden, press x to show it")];
+    if (this.#values?.of !== version) {
+      if (this.#reading !== version) void this.#readValues(version);
+      return [row("reading", { dimColor: true })];
+    }
+    const { before, after, problem } = this.#values;
+    if (problem !== undefined) return [row(problem)];
+    if (this.#drawn?.of !== this.#values || this.#drawn.width !== width) {
+      this.#drawn = { of: this.#values, width, rows: differenceRows(before, after, width) };
+    }
+    return this.#drawn.rows;
+  }
+
+  async #readValues(of: Version): Promise<void> {
+    this.#reading = of;
+    let values: Values;
+    try {
+      const { key, revision } = of;
+      const isFirst = revision <= this.#oldest;
+      const before = isFirst ? undefined : (await this.#versionAt(key, revision - 1))?.value;
+      values = { of, before, after: (await this.#versionAt(key, revision))?.value };
+    } catch (error) {
+      values = { of, before: undefined, after: undefined, problem: failureText(error) };
+    }
+    if (this.#reading !== of) return;
+    this.#values = values;
+    this.#access.changed();
+  }
+
+  async #versionAt(key: Uint8Array, revision: number): Promise<KeyValue | undefined> {
+    // What was the latest version at the compaction is still there, under its revision.
+    const request = { key, revision: Math.max(revision, this.#oldest) };
+    const options = { ...callOptions(), repeatable: true };
+    return (await this.#access.call(KVService.range, request, options)).kvs[0];
+  }
+}
+
+/** The last ones of some versions, without their values. */
+async function newest(versions: AsyncIterable<KeyVersion>): Promise<Version[]> {
+  const found: Version[] = [];
+  for await (const { value, ...facts } of versions) {
+    found.push({ ...facts, bytes: value?.length });
+    if (found.length > VERSIONS_MAX) found.shift();
+  }
+  return found;
+}
+
+/** The time of day, and without seconds the date if that is not today; empty if it is not known. */
+function whenText(unixMs: number): string {
+  if (unixMs === 0) return "";
+  const [date = "", time = ""] = localTime(unixMs).split("T");
+  return localTime(Date.now()).startsWith(date) ? time : `${date.slice(5)} ${time.slice(0, 5)}`;
+}
+
+function factsOf({ revision, version, bytes }: Version): string {
+  const what =
+    bytes === undefined ? "deleted" : `version ${countText(version)}, ${bytesText(bytes)}`;
+  return `${countText(revision)}  ${what}`;
+}
