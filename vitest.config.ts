@@ -1,11 +1,11 @@
 import { join } from "node:path";
 import { defineConfig } from "vitest/config";
-import { LeftOutReporter } from "./test/harness/left-out-reporter.ts";
-import { isThorough } from "./test/harness/thorough.ts";
+import { LeftOutReporter } from "./test/support/harness/left-out-reporter.ts";
+import { isThorough } from "./test/support/harness/thorough.ts";
 
 /** Tests next to their source that start servers or other processes. */
 const WITH_PROCESSES = [
-  "src/cli/{completion-scripts,key-pair}.test.ts",
+  "src/cli/{completion/completion-scripts,key-pair}.test.ts",
   "src/core/backend/{crash,defragment,lmdb-opening}.test.ts",
   "src/platform/{file,foreign}-lock.test.ts",
   "src/server/bootstrap/discovery/discovery.test.ts",
@@ -13,9 +13,9 @@ const WITH_PROCESSES = [
   "src/server/embed/reconfigure.test.ts",
   "src/server/grpc/kv/range-worker.test.ts",
 ];
-const FRESH_BUILD = "test/harness/fresh-build.ts";
+const FRESH_BUILD = "test/support/harness/fresh-build.ts";
 
-const testsIn = (folders: string): string => `test/${folders}/**/*.test.ts`;
+const testsIn = (folder: string): string => `test/${folder}/**/*.test.ts`;
 const project = (name: string, test: object) => ({
   extends: true as const,
   test: { name, ...test },
@@ -35,30 +35,25 @@ export default defineConfig({
     alias: [
       {
         find: /^.*\/base\/thread-url\.ts$/,
-        replacement: join(import.meta.dirname, "test/harness/built-thread-url.ts"),
+        replacement: join(import.meta.dirname, "test/support/harness/built-thread-url.ts"),
       },
     ],
   },
   test: {
     // In order of cost.
     projects: [
-      project("lint", { include: [testsIn("tidy")] }),
+      project("lint", { include: [testsIn("lint")] }),
       project("unit", {
-        include: ["src/**/*.test.ts", testsIn("harness")],
+        include: ["src/**/*.test.ts", testsIn("support")],
         exclude: WITH_PROCESSES,
       }),
-      project("sim", { include: [testsIn("{sim,replica,datadriven,recovery}")] }),
+      project("sim", { include: [testsIn("sim")] }),
       project("integration", {
-        include: [
-          testsIn(
-            "!(tidy|harness|sim|replica|datadriven|recovery|interop|chaos|ledger|soak|flood|fuzz|robustness|failpoints)",
-          ),
-          ...WITH_PROCESSES,
-        ],
+        include: [testsIn("integration"), ...WITH_PROCESSES],
         globalSetup: [FRESH_BUILD],
       }),
       project("stress", {
-        include: [testsIn("{chaos,ledger,soak,flood,fuzz,robustness,failpoints}")],
+        include: [testsIn("stress")],
         globalSetup: [FRESH_BUILD],
       }),
       project("interop", {
@@ -67,8 +62,8 @@ export default defineConfig({
         env: { THOROUGH: "1" },
       }),
     ],
-    globalSetup: ["test/harness/build-threads.ts"],
-    setupFiles: ["test/harness/alternate-threads.ts"],
+    globalSetup: ["test/support/harness/build-threads.ts"],
+    setupFiles: ["test/support/harness/alternate-threads.ts"],
     // What hangs fails; what is slow on a busy machine does not.
     testTimeout: 120_000,
     hookTimeout: 120_000,

@@ -8,8 +8,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Etcd3 } from "etcd3";
 import { Etcd } from "../src/package/client.ts";
-import { etcdxCommand } from "../test/harness/server-command.ts";
-import { ServerProcess } from "../test/harness/server-process.ts";
+import { etcdxCommand } from "../test/support/harness/server-command.ts";
+import { ServerProcess } from "../test/support/harness/server-process.ts";
 
 const CALLS = 2000;
 const rounds = Number(process.argv[2] ?? 5);

@@ -11,7 +11,7 @@ import {
   genuineCommand,
   resolveServer,
   type ServerCommand,
-} from "../test/harness/server-command.ts";
+} from "../test/support/harness/server-command.ts";
 import { h2loadGenerator, hasH2load } from "./h2load.ts";
 import type { LoadGenerator } from "./load.ts";
 import type { Plan } from "./measure.ts";

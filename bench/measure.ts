@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../test/harness/grpc-client.ts";
-import type { ServerProcess } from "../test/harness/server-process.ts";
+import { GrpcClient } from "../test/support/harness/grpc-client.ts";
+import type { ServerProcess } from "../test/support/harness/server-process.ts";
 import type { LoadGenerator, LoadOrder } from "./load.ts";
 import { processCpuMicros } from "./process-cpu.ts";
 import { keyAt, preload, type Row } from "./rows.ts";

@@ -4,7 +4,7 @@ import {
   type CallSource,
   type UnaryCall,
   UnaryConnection,
-} from "../test/harness/unary-connection.ts";
+} from "../test/support/harness/unary-connection.ts";
 import { summarize } from "./latency.ts";
 import { type LoadGenerator, type LoadOrder, type LoadResult, tooShort } from "./load.ts";
 

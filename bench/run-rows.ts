@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerCommand } from "../test/harness/server-command.ts";
-import { ServerProcess } from "../test/harness/server-process.ts";
+import type { ServerCommand } from "../test/support/harness/server-command.ts";
+import { ServerProcess } from "../test/support/harness/server-process.ts";
 import { calibrate, measure, type Plan, preloadKeys, type Sample } from "./measure.ts";
 import { nodeGenerator } from "./node-generator.ts";
 import type { Row } from "./rows.ts";

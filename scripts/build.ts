@@ -34,7 +34,7 @@ import { threads } from "./threads.ts";
 const root = join(import.meta.dirname, "..");
 const hasFailpoints = process.argv.includes("--failpoints");
 /** Where `bin` and `dist` stand side by side. */
-const output = hasFailpoints ? join(root, "test/failpoints/build") : root;
+const output = hasFailpoints ? join(root, "test/stress/failpoints/build") : root;
 const dist = join(output, "dist");
 /** The code that reads this file expects it in its own folder. */
 const KUBERNETES_FIELDS = "fields.json.br";
@@ -105,7 +105,7 @@ const oclif = elsewhere(/\/oclif\.ts$/, "./oclif.cjs");
 const failpoints: Plugin = {
   name: "failpoints",
   setup: (hooks) => {
-    const folder = join(root, hasFailpoints ? "test/failpoints" : "src/base");
+    const folder = join(root, hasFailpoints ? "test/stress/failpoints" : "src/base");
     const found = { path: join(folder, "failpoint.ts"), sideEffects: false };
     hooks.onResolve({ filter: /\/base\/failpoint\.ts$/ }, () => found);
   },
@@ -209,7 +209,7 @@ async function buildModules(): Promise<Metafile> {
       "fitted-table": "src/cli/print/fitted-table.ts",
       // Their parents look for them in their own folder, so chunks must be in the same one.
       ...threads,
-      ...(hasFailpoints && { "gofail-thread": "test/failpoints/gofail-thread.ts" }),
+      ...(hasFailpoints && { "gofail-thread": "test/stress/failpoints/gofail-thread.ts" }),
       "oclif-commands": "src/oclif-commands.ts",
     },
     format: "esm",

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes the table of numbered behaviours to test/conformance/behaviours.md, between its markers. With --check
+// Writes the table of numbered behaviours to test/integration/conformance/behaviours.md, between its markers. With --check
 // it only compares, and fails if there is a difference.
 
 import { existsSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { type Section, sections, waiting } from "../test/conformance/catalogue.ts";
+import { type Section, sections, waiting } from "../test/integration/conformance/catalogue.ts";
 
 const root = join(import.meta.dirname, "..");
-const casesDir = join(root, "test/conformance/cases");
-const document = join(root, "test/conformance/behaviours.md");
+const casesDir = join(root, "test/integration/conformance/cases");
+const document = join(root, "test/integration/conformance/behaviours.md");
 const openMark = "<!-- conformance: written by scripts/conformance-coverage.ts -->";
 const closeMark = "<!-- /conformance -->";
 
@@ -18,8 +18,8 @@ Every behaviour below has a number, which also begins the name of its test. The 
 our server and, unchanged, against genuine etcd 3.7.4: exact codes, exact texts.
 
 \`\`\`
-npx vitest run test/conformance/cases                             # our server
-CONFORMANCE_SUBJECT=etcd npx vitest run test/conformance/cases    # genuine etcd 3.7.4
+npx vitest run test/integration/conformance/cases                             # our server
+CONFORMANCE_SUBJECT=etcd npx vitest run test/integration/conformance/cases    # genuine etcd 3.7.4
 \`\`\`
 
 ${openMark}
@@ -123,7 +123,7 @@ function main(): void {
   }
   if (after === before && existsSync(document)) return;
   console.error(
-    "test/conformance/behaviours.md is out of date: run node scripts/conformance-coverage.ts",
+    "test/integration/conformance/behaviours.md is out of date: run node scripts/conformance-coverage.ts",
   );
   process.exitCode = 1;
 }

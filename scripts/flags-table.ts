@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { featureGates, gatesWithoutMeaning } from "../src/server/config/feature-gates.ts";
 import type { FlagRow } from "../src/server/config/flag-row.ts";
 import { flagTable } from "../src/server/config/flag-table.ts";
-import { proofs } from "../test/flags/proofs.ts";
+import { proofs } from "../test/integration/flags/proofs.ts";
 
 const root = join(import.meta.dirname, "..");
 const document = join(root, "docs/flags.md");
@@ -36,7 +36,7 @@ function checkTested(row: FlagRow): void {
   const hasEffect = row.type !== "ignored" && row.support === "full";
   if (hasEffect !== (proof !== undefined)) {
     const problem = hasEffect ? "has no test" : "has a test and no effect";
-    throw new Error(`--${row.name} ${problem}: see test/flags/proofs.ts`);
+    throw new Error(`--${row.name} ${problem}: see test/integration/flags/proofs.ts`);
   }
   if (proof === undefined) return;
   const [file, title] = proof;

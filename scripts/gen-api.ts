@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// Writes src/api/gen, test/gen and openapi/ from proto/. With --check it only compares, and fails
+// Writes src/api/gen, test/support/gen and openapi/ from proto/. With --check it only compares, and fails
 // if there is a difference.
 // Rules (docs/adr/0002): 64-bit fields are bigint, or number with [jstype = JS_NUMBER]; absent
 // proto3 scalars are zero, absent oneof members and proto2 scalars are undefined.
@@ -381,8 +381,8 @@ function settle(folder: string, files: ReadonlyMap<string, string>): void {
 
 const tree = load();
 settle("src/api/gen", generate(tree));
-const raftpb = emitPackage(tree.lookup("raftpb") as protobuf.Namespace, "../../src/api");
-settle("test/gen", new Map([["raftpb.ts", raftpb]]));
+const raftpb = emitPackage(tree.lookup("raftpb") as protobuf.Namespace, "../../../src/api");
+settle("test/support/gen", new Map([["raftpb.ts", raftpb]]));
 // The routes import the files that were just written.
 const { openApiFiles } = await import("./openapi.ts");
 const { ETCD_VERSION } = await import("../src/api/versions.ts");

@@ -12,7 +12,7 @@ import {
   MessageType,
   RawNode,
 } from "../../src/core/raft/index.ts";
-import { SeededRandom } from "../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
 
 /** The size of an entry: a put of 16 and 256 bytes with its request header. */
 export const PAYLOAD_BYTES = 300;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerProcess } from "../../test/harness/server-process.ts";
+import type { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { h2loadGenerator, hasH2load } from "../h2load.ts";
 import { calibrate, measure, type Plan, type Sample } from "../measure.ts";
 import { nodeGenerator } from "../node-generator.ts";

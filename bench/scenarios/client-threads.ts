@@ -2,7 +2,7 @@
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { h2loadGenerator } from "../h2load.ts";
 import { measure, type Plan } from "../measure.ts";
 import { mainThreadCpuMicros } from "../process-cpu.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../src/client/index.ts";
-import { TestCluster } from "../../test/harness/cluster.ts";
+import { TestCluster } from "../../test/support/harness/cluster.ts";
 import type { Figure, Scenario } from "./scenario.ts";
 
 const MEMBERS = 3;

@@ -3,8 +3,8 @@
 import { cpSync, mkdtempSync, rmSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import type { LatencySummary } from "../latency.ts";
 import { runProgram } from "../run-program.ts";
 import { writeSnapshot } from "../snapshot-file.ts";

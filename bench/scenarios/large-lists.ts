@@ -6,9 +6,9 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { keyAt, type Operation } from "../rows.ts";
 import { callMany, currentRevision, messageOf, putKeys } from "./preload.ts";
 import type { Bout, Figure, Scenario, Size } from "./scenario.ts";

@@ -2,9 +2,9 @@
 
 import { once } from "node:events";
 import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { residentMegabytes } from "../process-memory.ts";
 import { localReadsUntil } from "./local-reads.ts";
 import { putKeys } from "./preload.ts";

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService, LeaseKeepAliveResponse, LeaseService } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
-import { StreamConnection } from "../../test/harness/stream-connection.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
+import { StreamConnection } from "../../test/support/harness/stream-connection.ts";
 import { keyAt, type Row } from "../rows.ts";
 import { burst, burstPlan } from "./burst.ts";
 import { callMany, messageOf } from "./preload.ts";

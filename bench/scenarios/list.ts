@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { keyAt, type Row } from "../rows.ts";
 import { burst, burstPlan } from "./burst.ts";
 import { messageOf, putKeys } from "./preload.ts";

@@ -10,7 +10,7 @@ import { join } from "node:path";
 import { PerformanceObserver } from "node:perf_hooks";
 import { text } from "node:stream/consumers";
 import { isMainThread } from "node:worker_threads";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 
 /** The longest delays, in milliseconds. */
 export interface Standstills {

@@ -4,7 +4,7 @@
 
 import { tmpdir } from "node:os";
 import { parseArgs } from "node:util";
-import { resolveServer, type ServerCommand } from "../../test/harness/server-command.ts";
+import { resolveServer, type ServerCommand } from "../../test/support/harness/server-command.ts";
 import { smokeNotice } from "../table.ts";
 import { clientThreads } from "./client-threads.ts";
 import { compaction } from "./compaction.ts";

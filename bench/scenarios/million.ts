@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { residentMegabytes } from "../process-memory.ts";
 import { preload, type Row } from "../rows.ts";
 import { burst, burstPlan, scatteredPlan } from "./burst.ts";

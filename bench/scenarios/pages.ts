@@ -2,9 +2,9 @@
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { invariant } from "../../src/base/invariant.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { keyAt } from "../rows.ts";
 import { putKeys } from "./preload.ts";
 import type { Bout, Scenario, Size } from "./scenario.ts";

@@ -2,8 +2,8 @@
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import type { MethodDescriptor } from "../../src/api/message-codec.ts";
-import { GrpcClient } from "../../test/harness/grpc-client.ts";
-import type { ServerProcess } from "../../test/harness/server-process.ts";
+import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
+import type { ServerProcess } from "../../test/support/harness/server-process.ts";
 import type { Shape } from "../load.ts";
 import { nodeGenerator } from "../node-generator.ts";
 import { grpcFrame, keyAt, preload } from "../rows.ts";

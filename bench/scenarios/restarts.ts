@@ -2,7 +2,7 @@
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { TestCluster } from "../../test/harness/cluster.ts";
+import { TestCluster } from "../../test/support/harness/cluster.ts";
 import { preload } from "../rows.ts";
 import type { Figure, Scenario } from "./scenario.ts";
 import { requestsUntil } from "./steady-load.ts";

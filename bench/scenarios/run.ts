@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerCommand } from "../../test/harness/server-command.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { Bout, Figure, Scenario, Size } from "./scenario.ts";
 import type { Line } from "./table.ts";
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ServerProcess } from "../../test/harness/server-process.ts";
+import type { ServerProcess } from "../../test/support/harness/server-process.ts";
 import {
   type CallSource,
   type UnaryCall,
   UnaryConnection,
-} from "../../test/harness/unary-connection.ts";
+} from "../../test/support/harness/unary-connection.ts";
 import { type LatencySummary, summarize } from "../latency.ts";
 import { type Shape, tooShort } from "../load.ts";
 import { keyAt, type Operation, preload } from "../rows.ts";

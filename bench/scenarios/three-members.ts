@@ -3,10 +3,10 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { TestAuthority } from "../../test/harness/certificates.ts";
-import { type ClusterMember, TestCluster } from "../../test/harness/cluster.ts";
-import { freePort } from "../../test/harness/free-port.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
+import { TestAuthority } from "../../test/support/harness/certificates.ts";
+import { type ClusterMember, TestCluster } from "../../test/support/harness/cluster.ts";
+import { freePort } from "../../test/support/harness/free-port.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { h2loadGenerator } from "../h2load.ts";
 import type { Shape } from "../load.ts";
 import { processCpuMicros } from "../process-cpu.ts";

@@ -2,10 +2,10 @@
 
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
-import { TestAuthority } from "../../test/harness/certificates.ts";
-import { freePort } from "../../test/harness/free-port.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
+import { TestAuthority } from "../../test/support/harness/certificates.ts";
+import { freePort } from "../../test/support/harness/free-port.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { h2loadGenerator, hasH2load } from "../h2load.ts";
 import { measure, type Plan } from "../measure.ts";
 import { selectRows } from "../rows.ts";

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { WatchService } from "../../src/api/gen/etcdserverpb.ts";
-import type { ServerCommand } from "../../test/harness/server-command.ts";
-import { ServerProcess } from "../../test/harness/server-process.ts";
-import { StreamConnection } from "../../test/harness/stream-connection.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { ServerProcess } from "../../test/support/harness/server-process.ts";
+import { StreamConnection } from "../../test/support/harness/stream-connection.ts";
 import { processCpuMicros } from "../process-cpu.ts";
 import { keyAt, preload, type Row } from "../rows.ts";
 import { burst, burstPlan } from "./burst.ts";

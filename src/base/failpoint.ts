@@ -2,7 +2,7 @@
 //
 // Nothing happens at a failpoint. The bundler inlines functions that are empty or return their
 // argument, so what is published has no trace of them; a test proves it. The build for tests
-// (`scripts/build.ts --failpoints`) has `test/failpoints/failpoint.ts` in the place of this module.
+// (`scripts/build.ts --failpoints`) has `test/stress/failpoints/failpoint.ts` in the place of this module.
 
 import type { Failpoint } from "./failpoint-names.ts";
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, describe, expect, test } from "vitest";
-import { FakeServer } from "../../test/golden/fake-server.ts";
-import { transports } from "../../test/harness/transports.ts";
+import { FakeServer } from "../../test/integration/golden/fake-server.ts";
+import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, LeaseService } from "../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
 import { Client } from "./client.ts";

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { type Backend, openLmdbBackend } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { ImageExport } from "./image-export.ts";

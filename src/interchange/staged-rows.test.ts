@@ -3,11 +3,11 @@
 import { closeSync, openSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test } from "vitest";
-import { SeededRandom } from "../../test/harness/seeded-random.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
-import { isThorough } from "../../test/harness/thorough.ts";
-import { withThreadFault } from "../../test/harness/thread-faults.ts";
-import { THREAD_FAULTS } from "../../test/harness/unreliable-atomics.ts";
+import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../test/support/harness/thorough.ts";
+import { withThreadFault } from "../../test/support/harness/thread-faults.ts";
+import { THREAD_FAULTS } from "../../test/support/harness/unreliable-atomics.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { HEADER_BYTES } from "./run-records.ts";
 import { SortWorker } from "./sort-worker.ts";

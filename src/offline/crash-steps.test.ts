@@ -7,9 +7,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { crashEverywhere } from "../../test/harness/every-crash.ts";
-import { HalfRealDisk } from "../../test/harness/half-real-disk.ts";
-import { isThorough } from "../../test/harness/thorough.ts";
+import { crashEverywhere } from "../../test/support/harness/every-crash.ts";
+import { HalfRealDisk } from "../../test/support/harness/half-real-disk.ts";
+import { isThorough } from "../../test/support/harness/thorough.ts";
 import { LmdbFile } from "../core/backend/index.ts";
 import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { databaseStatus } from "../core/etcd-db/index.ts";
@@ -22,7 +22,7 @@ import { defragmentMember } from "./defragment.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
 
 const snapshot = readFileSync(
-  new URL("../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
+  new URL("../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
 );
 const outside = { report: () => {}, note: () => {}, signal: new AbortController().signal };
 const DATABASE_BYTES = 57_344;

@@ -12,7 +12,7 @@ import {
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type Fault, FaultyDisk } from "../../test/harness/faulty-disk.ts";
+import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { StoppedError } from "./build/build-beside.ts";
@@ -87,7 +87,8 @@ test("how far it has come is told in bytes, while the store is read and while it
 });
 
 test("a full disk ends a defragmentation with one error, and leaves the database", () => {
-  const fixture = new URL("../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url).pathname;
+  const fixture = new URL("../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url)
+    .pathname;
   const [from, to] = [join(dataDir, "db"), join(dataDir, "db.compacting")];
   copyFileSync(fixture, from);
   for (const operation of ["write", "datasync"] as const) {

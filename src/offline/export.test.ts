@@ -3,9 +3,9 @@
 import { mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Fault, FaultyDisk } from "../../test/harness/faulty-disk.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
-import { sampleOf } from "../../test/harness/thorough.ts";
+import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { sampleOf } from "../../test/support/harness/thorough.ts";
 import { dataPaths } from "../member/index.ts";
 import { FileLock } from "../platform/file-lock.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
@@ -17,7 +17,7 @@ import { restoredMembers, restoreSnapshot } from "./restore.ts";
 
 const disk = new NodeDisk();
 const outside = { report: () => {}, note: () => {}, signal: new AbortController().signal };
-const snapshot = join(import.meta.dirname, "../../test/fixtures/etcd-3.7.1/snapshot.db");
+const snapshot = join(import.meta.dirname, "../../test/support/fixtures/etcd-3.7.1/snapshot.db");
 
 async function restored(dataDir: string, format: "etcdx" | "go"): Promise<void> {
   const request = {

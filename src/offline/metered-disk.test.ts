@@ -3,7 +3,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 

@@ -4,7 +4,7 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { Role, User } from "../api/gen/authpb.ts";
 import { LmdbFile } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
@@ -17,7 +17,8 @@ import { checkDirectory } from "./check/check-directory.ts";
 import { type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
 
 /** It has users. */
-const fixture = new URL("../../test/fixtures/etcd-3.4.23/snapshot.db", import.meta.url).pathname;
+const fixture = new URL("../../test/support/fixtures/etcd-3.4.23/snapshot.db", import.meta.url)
+  .pathname;
 const ROOT = Buffer.from("root");
 const AUTH_ENABLED = { key: new TextEncoder().encode("authEnabled"), value: Uint8Array.of(1) };
 const disk = new NodeDisk();

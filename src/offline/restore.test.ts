@@ -3,9 +3,9 @@
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Fault, FaultyDisk } from "../../test/harness/faulty-disk.ts";
-import { SeededRandom } from "../../test/harness/seeded-random.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
+import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
@@ -17,7 +17,7 @@ import { OfflineError } from "./errors.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
 
 const fixture = readFileSync(
-  new URL("../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
+  new URL("../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
 );
 const DATABASE_BYTES = 57_344;
 const disk = new NodeDisk();

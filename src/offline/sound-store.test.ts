@@ -7,10 +7,10 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "nod
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, describe, expect, test } from "vitest";
-import { SeededRandom } from "../../test/harness/seeded-random.ts";
-import { SimDisk } from "../../test/harness/sim-disk.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
-import { isThorough } from "../../test/harness/thorough.ts";
+import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
+import { SimDisk } from "../../test/support/harness/sim-disk.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../test/support/harness/thorough.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { MvccStore } from "../core/mvcc/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";

@@ -3,7 +3,7 @@
 import { lstatSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { OfflineError } from "./errors.ts";
 import { isEmptyOrAbsent } from "./restore.ts";

@@ -14,8 +14,8 @@ import {
 } from "node:fs";
 import { createServer } from "node:net";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { orLeftOut } from "../../test/harness/left-out.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { orLeftOut } from "../../test/support/harness/left-out.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { lockMemberDirectory } from "./data-directory-lock.ts";
 import { FileLock, findLockHolder, LockHeldError } from "./file-lock.ts";
 import { findForeignLock } from "./foreign-lock.ts";

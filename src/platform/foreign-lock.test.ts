@@ -3,8 +3,8 @@
 import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync } from "node:fs";
 import { expect, test } from "vitest";
-import { orLeftOut } from "../../test/harness/left-out.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { orLeftOut } from "../../test/support/harness/left-out.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { mountedDevice } from "./foreign-lock.ts";
 
 /** As on a machine with btrfs, where `stat` says 00:2a for the files of this mount. */

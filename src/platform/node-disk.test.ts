@@ -3,9 +3,9 @@
 // The contract of a Disk, checked on the real one and on its simulated twin.
 
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../test/harness/sim-disk.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
-import { sampleEntries } from "../../test/harness/wal-builder.ts";
+import { SimDisk } from "../../test/support/harness/sim-disk.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { sampleEntries } from "../../test/support/harness/wal-builder.ts";
 import type { Disk } from "../base/contracts/disk.ts";
 import { listSegments, readLog, Wal } from "../core/wal/index.ts";
 import { NodeDisk } from "./node-disk.ts";

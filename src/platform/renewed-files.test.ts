@@ -3,7 +3,7 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { RenewedFiles } from "./renewed-files.ts";
 
 test("files that are out of reach for a moment keep their content, and are read again", () => {

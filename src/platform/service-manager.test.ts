@@ -3,8 +3,8 @@
 import { chmodSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { DatagramSocket } from "../../test/harness/datagram-socket.ts";
-import { tempDir } from "../../test/harness/temp-dir.ts";
+import { DatagramSocket } from "../../test/support/harness/datagram-socket.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { notifyServiceManager } from "./service-manager.ts";
 
 test.each(["path", "abstract"])(

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { getPriority } from "node:os";
 import { Worker } from "node:worker_threads";
 import { expect, test } from "vitest";
-import { orLeftOut } from "../../test/harness/left-out.ts";
+import { orLeftOut } from "../../test/support/harness/left-out.ts";
 import { letOthersIn } from "./thread-priority.ts";
 
 test.runIf(orLeftOut(process.platform === "linux", "only Linux has it"))(

@@ -3,9 +3,9 @@
 import { closeSync, openSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { tempDir } from "../../test/harness/temp-dir.ts";
-import { withThreadFault } from "../../test/harness/thread-faults.ts";
-import { THREAD_FAULTS } from "../../test/harness/unreliable-atomics.ts";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { withThreadFault } from "../../test/support/harness/thread-faults.ts";
+import { THREAD_FAULTS } from "../../test/support/harness/unreliable-atomics.ts";
 import { WriteThread } from "./write-thread.ts";
 
 const LONG_MS = 60_000;

@@ -9,10 +9,10 @@ import { AuthService } from "../../src/api/gen/etcdserverpb.ts";
 import { openLmdbBackend } from "../../src/core/backend/index.ts";
 import { BoltReader } from "../../src/core/bolt/index.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { etcdxCommand, genuineCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { expectSameRows } from "../replica/replayed-log.ts";
+import { expectSameRows } from "../sim/replica/replayed-log.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { writeAuthHistory } from "./auth-history.ts";
 
 const genuine = genuineCommand();

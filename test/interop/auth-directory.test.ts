@@ -4,11 +4,20 @@
 
 import { join } from "node:path";
 import { test } from "vitest";
-import { expectRefusal } from "../conformance/subjects/refusal.ts";
-import { Store } from "../conformance/subjects/store.ts";
-import { cheapHashes, READWRITE, refusedAuth, Users } from "../conformance/subjects/users.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { expectRefusal } from "../integration/conformance/subjects/refusal.ts";
+import { Store } from "../integration/conformance/subjects/store.ts";
+import {
+  cheapHashes,
+  READWRITE,
+  refusedAuth,
+  Users,
+} from "../integration/conformance/subjects/users.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 
 const genuine = genuineCommand();

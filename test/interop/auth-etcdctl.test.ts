@@ -2,8 +2,8 @@
 // Foreign etcdctl programs against our server, as users with and without permissions.
 
 import { expect, test } from "vitest";
-import { describeCases } from "../conformance/subjects/subject.ts";
-import { withUsers } from "../conformance/subjects/users.ts";
+import { describeCases } from "../integration/conformance/subjects/subject.ts";
+import { withUsers } from "../integration/conformance/subjects/users.ts";
 import { Etcdctl, foreignEtcdctls, type Outcome } from "./etcdctl-process.ts";
 
 const programs = foreignEtcdctls();

@@ -8,10 +8,10 @@ import {
   type RequestOp,
 } from "../../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../src/api/message-codec.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
-import type { ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
+import type { ServerCommand } from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 

@@ -4,10 +4,10 @@
 // resulting buckets must equal those of etcd's database, row by row.
 
 import { expect, test } from "vitest";
-import { genuineCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
-import { hashOfReplay } from "../replica/replayed-log.ts";
+import { hashOfReplay } from "../sim/replica/replayed-log.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { recordAuthHistory } from "./auth-history.ts";
 
 const genuine = genuineCommand();

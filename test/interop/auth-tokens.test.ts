@@ -5,9 +5,9 @@
 import { expect, test } from "vitest";
 import { AuthService, KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { SIGN_METHODS, writeJwtKeys } from "../../src/server/auth/testing/jwt-key-files.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { etcdxCommand, genuineCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const genuine = genuineCommand();
 const ours = etcdxCommand();

@@ -7,11 +7,11 @@ import { readFileSync } from "node:fs";
 import { credentials } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { RenewableFiles, TestAuthority } from "../harness/certificates.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { etcdxCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { RenewableFiles, TestAuthority } from "../support/harness/certificates.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { etcdxCommand, type ServerCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const MEMBERS = 3;
 const CLIENTS = 20;

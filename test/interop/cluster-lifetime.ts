@@ -4,9 +4,9 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { TestCluster } from "../harness/cluster.ts";
-import type { ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import type { ServerCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { Etcdctl, type EtcdctlProgram } from "./etcdctl-process.ts";
 
 export interface LogLine {

@@ -4,10 +4,14 @@
 
 import { afterEach, expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { type ClusterOptions, TestCluster } from "../harness/cluster.ts";
-import { ClusterLoad, type LoadResult } from "../harness/cluster-load.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
+import { ClusterLoad, type LoadResult } from "../support/harness/cluster-load.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { problemsOf, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();

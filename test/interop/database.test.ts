@@ -25,11 +25,11 @@ import {
 import { KeyHistory } from "../../src/core/etcd-db/testing/key-history.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
 import { createSha256 } from "../../src/platform/sha256.ts";
-import { Store } from "../conformance/subjects/store.ts";
-import { freePort } from "../harness/free-port.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
-import { genuineCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { Store } from "../integration/conformance/subjects/store.ts";
+import { freePort } from "../support/harness/free-port.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 
 const etcdutl = genuineEtcdutl() ?? "";
@@ -198,7 +198,7 @@ test.runIf(isHere).each([0, 500])(
   "what we restore has the content that etcdutl restores (bumped by %i)",
   (bumpRevision) => {
     const dir = tempDir();
-    const snapshot = join(import.meta.dirname, "../fixtures/etcd-3.7.1/snapshot.db");
+    const snapshot = join(import.meta.dirname, "../support/fixtures/etcd-3.7.1/snapshot.db");
     const words = ["snapshot", "restore", snapshot, `--data-dir=${dir}/m1`];
     if (bumpRevision > 0) words.push(`--bump-revision=${bumpRevision}`, "--mark-compacted");
     const restored = runEtcdutl(etcdutl, words);

@@ -8,10 +8,14 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { utilProgram } from "../../src/commands/util/index.ts";
-import { Store } from "../conformance/subjects/store.ts";
-import { runOwn } from "../golden/run-ctl.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { Store } from "../integration/conformance/subjects/store.ts";
+import { runOwn } from "../integration/golden/run-ctl.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const subjects = [
   { command: genuineCommand(), file: "member/snap/db" },

@@ -8,13 +8,17 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
-import { WatchStream } from "../conformance/subjects/watch-stream.ts";
-import { freePort } from "../harness/free-port.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { type Ports, ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
+import { WatchStream } from "../integration/conformance/subjects/watch-stream.ts";
+import { freePort } from "../support/harness/free-port.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { type Ports, ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
@@ -157,7 +161,7 @@ test.runIf(isHere)(
   "a raised revision behaves as after genuine etcdutl",
   async () => {
     const dir = tempDir();
-    const snapshot = join(import.meta.dirname, "../fixtures/etcd-3.7.1/snapshot.db");
+    const snapshot = join(import.meta.dirname, "../support/fixtures/etcd-3.7.1/snapshot.db");
     const ports = await freePorts();
     const raise = ["--bump-revision=1000000", "--mark-compacted"];
     const [theirs, go, own] = [join(dir, "theirs"), join(dir, "go"), join(dir, "own")];
@@ -204,7 +208,7 @@ test.runIf(isHere)(
   "clients that had seen later revisions start again; after etcdutl's restore they miss changes",
   async () => {
     const dir = tempDir();
-    const snapshot = join(import.meta.dirname, "../fixtures/etcd-3.7.1/snapshot.db");
+    const snapshot = join(import.meta.dirname, "../support/fixtures/etcd-3.7.1/snapshot.db");
     const ports = await freePorts();
     const [theirs, own] = [join(dir, "theirs"), join(dir, "own")];
     const { status, stderr } = runEtcdutl(etcdutl, restoreWords(snapshot, theirs, ports));

@@ -10,11 +10,11 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { utilProgram } from "../../src/commands/util/index.ts";
 import { FileLock } from "../../src/platform/file-lock.ts";
-import { runOwn } from "../golden/run-ctl.ts";
-import { genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
+import { runOwn } from "../integration/golden/run-ctl.ts";
+import { genuineCommand, type ServerCommand } from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { genuineProgram } from "./etcdutl-process.ts";
 import { fillRich } from "./rich-state.ts";
 
@@ -62,7 +62,7 @@ async function ours(command: string, path: string): Promise<string> {
 }
 
 const fixture = (version: string) =>
-  join(import.meta.dirname, `../fixtures/etcd-${version}/snapshot.db`);
+  join(import.meta.dirname, `../support/fixtures/etcd-${version}/snapshot.db`);
 
 async function expectSame(path: string): Promise<void> {
   for (const command of COMMANDS) {

@@ -2,9 +2,9 @@
 // Foreign etcdctl programs against our server (CONFORMANCE_SUBJECT=etcd: against genuine etcd).
 
 import { describe, expect, test } from "vitest";
-import { sharedStore } from "../conformance/subjects/store.ts";
-import { describeCases } from "../conformance/subjects/subject.ts";
-import { sampleOf } from "../harness/thorough.ts";
+import { sharedStore } from "../integration/conformance/subjects/store.ts";
+import { describeCases } from "../integration/conformance/subjects/subject.ts";
+import { sampleOf } from "../support/harness/thorough.ts";
 import { Etcdctl, type EtcdctlProgram, foreignEtcdctls, type Outcome } from "./etcdctl-process.ts";
 
 const programs = foreignEtcdctls();

@@ -3,11 +3,11 @@
 // etcd's).
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
-import { sharedStore } from "../conformance/subjects/store.ts";
-import { describeCases, subjectCommand } from "../conformance/subjects/subject.ts";
-import { ProxyProcess } from "../harness/proxy-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { sampleOf } from "../harness/thorough.ts";
+import { sharedStore } from "../integration/conformance/subjects/store.ts";
+import { describeCases, subjectCommand } from "../integration/conformance/subjects/subject.ts";
+import { ProxyProcess } from "../support/harness/proxy-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { sampleOf } from "../support/harness/thorough.ts";
 import { Etcdctl, type EtcdctlProgram, foreignEtcdctls, type Outcome } from "./etcdctl-process.ts";
 
 const ok = (stdout: string | RegExp): Partial<Outcome> => ({

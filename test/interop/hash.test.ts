@@ -3,10 +3,10 @@
 
 import { expect, test } from "vitest";
 import { MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
-import { grant, keysOfLease, revoke } from "../conformance/subjects/leases.ts";
-import { everything, op } from "../conformance/subjects/requests.ts";
-import { Store } from "../conformance/subjects/store.ts";
-import { etcdxCommand, genuineCommand } from "../harness/server-command.ts";
+import { grant, keysOfLease, revoke } from "../integration/conformance/subjects/leases.ts";
+import { everything, op } from "../integration/conformance/subjects/requests.ts";
+import { Store } from "../integration/conformance/subjects/store.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
 
 const genuine = genuineCommand();
 const own = etcdxCommand();

@@ -13,9 +13,13 @@ import { parseArgs } from "node:util";
 import { summarize } from "../../bench/latency.ts";
 import { processCpuMicros } from "../../bench/process-cpu.ts";
 import { ClusterService, KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { JOINING, TestCluster } from "../harness/cluster.ts";
-import { ClusterLoad, fill } from "../harness/cluster-load.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
+import { JOINING, TestCluster } from "../support/harness/cluster.ts";
+import { ClusterLoad, fill } from "../support/harness/cluster-load.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
 import { problemsOf, writeSome } from "./member-swap.ts";
 
 const usage = `node test/interop/join-runs.ts [options]

@@ -5,9 +5,13 @@ import { request } from "node:http";
 import { text } from "node:stream/consumers";
 import { isDeepStrictEqual } from "node:util";
 import { expect, test } from "vitest";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
 import { type JsonRequest, requests } from "./json-requests.ts";
 
 const genuine = genuineCommand();

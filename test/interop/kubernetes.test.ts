@@ -3,16 +3,20 @@
 // A real kube-apiserver goes on working while its etcd members are replaced by ours.
 
 import { expect, test } from "vitest";
-import { TestCluster } from "../harness/cluster.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
 import {
   hasKubeApiserver,
   KubeApiserver,
   type KubeList,
   type KubeObject,
-} from "../harness/kube-apiserver.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+} from "../support/harness/kube-apiserver.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { replaceInPlace } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();

@@ -3,13 +3,13 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { putRequest } from "../conformance/subjects/requests.ts";
-import { MemberCalls, Store } from "../conformance/subjects/store.ts";
-import { describeCases } from "../conformance/subjects/subject.ts";
-import { ownServer } from "../e2e/members.ts";
-import { ProxyProcess } from "../harness/proxy-process.ts";
-import { genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { loadSharedKeys } from "../harness/shared-keys-load.ts";
+import { putRequest } from "../integration/conformance/subjects/requests.ts";
+import { MemberCalls, Store } from "../integration/conformance/subjects/store.ts";
+import { describeCases } from "../integration/conformance/subjects/subject.ts";
+import { ownServer } from "../integration/e2e/members.ts";
+import { ProxyProcess } from "../support/harness/proxy-process.ts";
+import { genuineCommand, type ServerCommand } from "../support/harness/server-command.ts";
+import { loadSharedKeys } from "../support/harness/shared-keys-load.ts";
 
 /** A proxy's lease lives for a minute; the call needs more. */
 const EXPIRY_MS_MAX = 100_000;

@@ -4,8 +4,8 @@
 // except for the messages and fields listed here.
 
 import { expect, test } from "vitest";
-import { orLeftOut } from "../harness/left-out.ts";
-import { calledEtcd, etcdxCommand, genuineCommand } from "../harness/server-command.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { calledEtcd, etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
 import { type LogLine, lifetimeLog } from "./cluster-lifetime.ts";
 import { foreignEtcdctls } from "./etcdctl-process.ts";
 

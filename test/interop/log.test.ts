@@ -8,11 +8,11 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { listRecords } from "../../src/core/wal/index.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
-import { smallLogServer } from "../e2e/members.ts";
-import { genuineCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
+import { smallLogServer } from "../integration/e2e/members.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
 
 const genuine = genuineCommand();

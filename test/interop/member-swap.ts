@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // Replaces members of a running cluster by another program, and checks the guarantees for clients.
 
-import type { TestCluster } from "../harness/cluster.ts";
-import { type ClusterLoad, type LoadResult, missingKeys } from "../harness/cluster-load.ts";
-import type { ServerCommand } from "../harness/server-command.ts";
+import type { TestCluster } from "../support/harness/cluster.ts";
+import { type ClusterLoad, type LoadResult, missingKeys } from "../support/harness/cluster-load.ts";
+import type { ServerCommand } from "../support/harness/server-command.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 
 /** The longest time without any write: an election, plus a margin for a busy machine. */

@@ -4,11 +4,15 @@
 
 import { afterEach, expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { type ClusterOptions, JOINING, TestCluster } from "../harness/cluster.ts";
-import { ClusterLoad, fill, type LoadResult } from "../harness/cluster-load.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { type ClusterOptions, JOINING, TestCluster } from "../support/harness/cluster.ts";
+import { ClusterLoad, fill, type LoadResult } from "../support/harness/cluster-load.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import type { Outcome } from "./etcdctl-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { problemsOf, writeSome } from "./member-swap.ts";

@@ -4,15 +4,15 @@
 
 import { afterEach, expect, test } from "vitest";
 import { ClusterService, KVService, type Member } from "../../src/api/gen/etcdserverpb.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { freePort } from "../harness/free-port.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { freePort } from "../support/harness/free-port.ts";
 import {
   calledEtcd,
   etcdxCommand,
   genuineCommand,
   type ServerCommand,
-} from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();

@@ -5,14 +5,14 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
-import { TestCluster } from "../harness/cluster.ts";
-import { orLeftOut } from "../harness/left-out.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   distributionCommand,
   etcdxCommand,
   type ServerCommand,
-} from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const old = distributionCommand() as ServerCommand;

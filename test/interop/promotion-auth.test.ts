@@ -6,12 +6,16 @@ import { readFileSync } from "node:fs";
 import { credentials } from "@grpc/grpc-js";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { AuthService, ClusterService } from "../../src/api/gen/etcdserverpb.ts";
-import { TestAuthority } from "../harness/certificates.ts";
-import { type ClusterOptions, TestCluster } from "../harness/cluster.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { TestAuthority } from "../support/harness/certificates.ts";
+import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const programs = {
   etcdx: etcdxCommand(),

@@ -3,11 +3,11 @@
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { AuthService } from "../../src/api/gen/etcdserverpb.ts";
-import { Store } from "../conformance/subjects/store.ts";
-import { describeCases, subjectCommand } from "../conformance/subjects/subject.ts";
-import { WatchStream } from "../conformance/subjects/watch-stream.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
-import { genuineCommand } from "../harness/server-command.ts";
+import { Store } from "../integration/conformance/subjects/store.ts";
+import { describeCases, subjectCommand } from "../integration/conformance/subjects/subject.ts";
+import { WatchStream } from "../integration/conformance/subjects/watch-stream.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
 import { call, type RandomCall, RandomRequests } from "./random-requests.ts";
 
 const ROUNDS = 25;

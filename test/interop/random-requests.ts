@@ -9,7 +9,7 @@ import {
 } from "../../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../src/api/message-codec.ts";
 import { EMPTY_BYTES } from "../../src/base/bytes.ts";
-import type { SeededRandom } from "../harness/seeded-random.ts";
+import type { SeededRandom } from "../support/harness/seeded-random.ts";
 
 export interface RandomCall {
   readonly method: MethodDescriptor<object, object>;

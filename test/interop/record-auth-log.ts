@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Records test/fixtures/etcd-3.7.4-users again: node test/interop/record-auth-log.ts
+// Records test/support/fixtures/etcd-3.7.4-users again: node test/interop/record-auth-log.ts
 
 import {
   cpSync,
@@ -14,7 +14,7 @@ import {
 import { join } from "node:path";
 import { listRecords } from "../../src/core/wal/index.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
-import { genuineCommand } from "../harness/server-command.ts";
+import { genuineCommand } from "../support/harness/server-command.ts";
 import { recordAuthHistory } from "./auth-history.ts";
 
 const SEED = 2;
@@ -28,7 +28,7 @@ const PAGE_BYTES = 4096;
 const genuine = genuineCommand();
 if (genuine === undefined) throw new Error("npm run interop:build first");
 
-const target = join(import.meta.dirname, "../fixtures/etcd-3.7.4-users");
+const target = join(import.meta.dirname, "../support/fixtures/etcd-3.7.4-users");
 rmSync(target, { recursive: true, force: true });
 mkdirSync(target);
 const dataDir = join(target, "whole");

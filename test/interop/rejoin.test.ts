@@ -10,9 +10,13 @@ import {
   KVService,
   type Member,
 } from "../../src/api/gen/etcdserverpb.ts";
-import { JOINING, TestCluster } from "../harness/cluster.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { JOINING, TestCluster } from "../support/harness/cluster.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();

@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { distributionCommand, genuineCommand, olderCommands } from "../harness/server-command.ts";
+import {
+  distributionCommand,
+  genuineCommand,
+  olderCommands,
+} from "../support/harness/server-command.ts";
 
 /** For Vitest's `globalSetup`: these tests prove nothing without the programs that they compare with. */
 export function setup(): void {

@@ -6,8 +6,8 @@ import {
   LeaseService,
   MaintenanceService,
 } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import type { ServerProcess } from "../harness/server-process.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import type { ServerProcess } from "../support/harness/server-process.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text, "latin1");
 

@@ -5,10 +5,10 @@
 
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { AuthService } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
-import { genuineCommand, resolveServer } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
+import { genuineCommand, resolveServer } from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
 
 const genuine = genuineCommand();
 if (genuine === undefined) console.log("role-permissions: no genuine etcd here, left out");

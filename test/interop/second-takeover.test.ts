@@ -7,12 +7,16 @@ import { cpSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { AuthService, KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { freePort } from "../harness/free-port.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { type Ports, ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { freePort } from "../support/harness/free-port.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { type Ports, ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 
 const etcdx = etcdxCommand();

@@ -7,11 +7,11 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService, LeaseService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
-import { freePort } from "../harness/free-port.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { etcdxCommand, genuineCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { freePort } from "../support/harness/free-port.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { foreignEtcdctls } from "./etcdctl-process.ts";
 import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 

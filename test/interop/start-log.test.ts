@@ -5,12 +5,16 @@
 
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { TestAuthority } from "../harness/certificates.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+import { TestAuthority } from "../support/harness/certificates.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 
 const ours = etcdxCommand();
 const genuine = genuineCommand();

@@ -7,12 +7,16 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl } from "./etcdutl-process.ts";
 
 const own = join(import.meta.dirname, "../../bin/etcdutl");

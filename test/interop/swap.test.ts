@@ -4,15 +4,15 @@
 // through exports, while clients write.
 
 import { expect, test } from "vitest";
-import { TestCluster } from "../harness/cluster.ts";
-import { ClusterLoad } from "../harness/cluster-load.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { ClusterLoad } from "../support/harness/cluster-load.ts";
 import {
   asShipped,
   etcdxCommand,
   genuineCommand,
   type ServerCommand,
-} from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { giveBack, problemsOf, replaceInPlace, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();

@@ -11,10 +11,10 @@ import {
   genuineCommand,
   olderCommands,
   type ServerCommand,
-} from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { tempDir } from "../harness/temp-dir.ts";
-import { isThorough } from "../harness/thorough.ts";
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+import { isThorough } from "../support/harness/thorough.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
 
 const etcdx = etcdxCommand();

@@ -3,16 +3,16 @@
 // A cluster of our members and a genuine one, secured on all ports, used by foreign clients.
 
 import { expect, onTestFinished, test } from "vitest";
-import { TestAuthority } from "../harness/certificates.ts";
-import { TestCluster } from "../harness/cluster.ts";
-import { orLeftOut } from "../harness/left-out.ts";
+import { TestAuthority } from "../support/harness/certificates.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   calledEtcd,
   etcdxCommand,
   genuineCommand,
   type ServerCommand,
-} from "../harness/server-command.ts";
-import { tempDir } from "../harness/temp-dir.ts";
+} from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
 import { Etcdctl, foreignEtcdctls } from "./etcdctl-process.ts";
 
 const ours = etcdxCommand();

@@ -5,11 +5,15 @@ import { once } from "node:events";
 import { expect, test } from "vitest";
 import * as api from "../../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../src/api/message-codec.ts";
-import { GrpcClient } from "../harness/grpc-client.ts";
-import { orLeftOut } from "../harness/left-out.ts";
-import { etcdxCommand, genuineCommand, type ServerCommand } from "../harness/server-command.ts";
-import { ServerProcess } from "../harness/server-process.ts";
-import { type CollectedSpan, TraceCollector } from "../harness/trace-collector.ts";
+import { GrpcClient } from "../support/harness/grpc-client.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
+import { ServerProcess } from "../support/harness/server-process.ts";
+import { type CollectedSpan, TraceCollector } from "../support/harness/trace-collector.ts";
 
 const genuine = genuineCommand();
 const own = etcdxCommand();

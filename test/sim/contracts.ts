@@ -20,8 +20,8 @@ import type {
   WaitingProposal,
 } from "../../src/server/replica/replica-handle.ts";
 import type { WatchFanout } from "../../src/server/replica/watch-fanout.ts";
-import type { SeededRandom } from "../harness/seeded-random.ts";
-import type { SimDisk } from "../harness/sim-disk.ts";
+import type { SeededRandom } from "../support/harness/seeded-random.ts";
+import type { SimDisk } from "../support/harness/sim-disk.ts";
 import type { FoundLog } from "./checkers/durability.ts";
 import type { KeyHistory } from "./checkers/history.ts";
 import type { LeaseLedger } from "./checkers/leases.ts";

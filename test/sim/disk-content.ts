@@ -4,7 +4,7 @@
 
 import { MemoryDisk } from "../../src/core/backend/index.ts";
 import { listSegments } from "../../src/core/wal/index.ts";
-import { SimDisk } from "../harness/sim-disk.ts";
+import { SimDisk } from "../support/harness/sim-disk.ts";
 import { PATHS, type SimMachine } from "./contracts.ts";
 
 /** Less than a record has. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { SeededRandom } from "../harness/seeded-random.ts";
+import type { SeededRandom } from "../support/harness/seeded-random.ts";
 
 /**
  * A fault with its time. `target` selects a machine: -1 means the current leader, others are

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { MemoryDisk } from "../../src/core/backend/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
-import { SimDisk } from "../harness/sim-disk.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
+import { SimDisk } from "../support/harness/sim-disk.ts";
 import type { SimMachine, SimWorld } from "./contracts.ts";
 import { copyDisks, flipBit, replaceDisks } from "./disk-content.ts";
 import type { Fault } from "./faults.ts";

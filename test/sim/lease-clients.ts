@@ -6,7 +6,7 @@ import {
   PutRequest,
 } from "../../src/api/gen/etcdserverpb.ts";
 import type { RequestKind } from "../../src/core/apply/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
 import type { Outcome, SimMember, SimWorld } from "./contracts.ts";
 import { expectThat } from "./failure.ts";
 

@@ -8,7 +8,7 @@ import {
   type Message,
   MessageType,
 } from "../../src/core/raft/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
 import type { MessageFilter, SimMachine, SimMember, SimNetwork, SimWorld } from "./contracts.ts";
 import { isWhole } from "./state-copy.ts";
 import type { NetworkTuning } from "./tuning.ts";

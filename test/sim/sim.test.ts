@@ -5,7 +5,7 @@
 import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { sampleOf } from "../harness/thorough.ts";
+import { sampleOf } from "../support/harness/thorough.ts";
 import { runBatch } from "./batch.ts";
 import { judgeHistory, type Operation } from "./checkers/linearizability.ts";
 import type { Fault } from "./faults.ts";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { SeededRandom } from "../harness/seeded-random.ts";
+import type { SeededRandom } from "../support/harness/seeded-random.ts";
 
 /** The behaviour of a network. Times are in milliseconds, chances in percent. */
 export interface NetworkTuning {

@@ -3,7 +3,7 @@
 import { Event } from "../../src/api/gen/mvccpb.ts";
 import { WireReader } from "../../src/base/wire-reader.ts";
 import type { WatchDelivery, WatchSink, WatchStream } from "../../src/core/mvcc/watch/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
 import type { SimMember, SimWorld } from "./contracts.ts";
 import { expectThat } from "./failure.ts";
 

@@ -11,7 +11,7 @@ import {
 } from "../../src/api/gen/etcdserverpb.ts";
 import { executeRange, type RangeResult, type RequestKind } from "../../src/core/apply/index.ts";
 import type { KvView } from "../../src/core/mvcc/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { KeyOperations, type Operation } from "./checkers/linearizability.ts";
 import type { Outcome, SimMember, SimWorld } from "./contracts.ts";
 import { expectThat } from "./failure.ts";

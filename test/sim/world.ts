@@ -3,7 +3,7 @@
 import { createHash } from "node:crypto";
 import { futureVoterId, initialMemberId, isFutureVoter } from "../../src/core/membership/index.ts";
 import type { InitialMember } from "../../src/member/index.ts";
-import { SeededRandom } from "../harness/seeded-random.ts";
+import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { LeaseLedger } from "./checkers/leases.ts";
 import type { SimMember, SimWorld } from "./contracts.ts";
 import { Coverage } from "./coverage.ts";

@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { orLeftOut } from "../../../test/harness/left-out.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { orLeftOut } from "../../../test/support/harness/left-out.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { completionScripts } from "./completion-scripts.ts";
 
 const program = join(import.meta.dirname, "../../../bin/etcdctl");

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { PersonsTerminal } from "../../../test/golden/persons-terminal.ts";
-import { MemoryTerminal } from "../../../test/golden/run-ctl.ts";
+import { PersonsTerminal } from "../../../test/integration/golden/persons-terminal.ts";
+import { MemoryTerminal } from "../../../test/integration/golden/run-ctl.ts";
 import { ctlProgram } from "../../commands/ctl/index.ts";
 import { FlagValues } from "../flags/flag.ts";
 import { isInteractive } from "./interactive.ts";

@@ -3,8 +3,8 @@
 import { existsSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { TestAuthority } from "../../../test/harness/certificates.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { TestAuthority } from "../../../test/support/harness/certificates.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { runServer } from "./run.ts";
 
 interface Answer {

@@ -5,9 +5,9 @@ import { readFileSync } from "node:fs";
 import type { AddressInfo } from "node:net";
 import { createServer } from "node:tls";
 import { expect, onTestFinished, test } from "vitest";
-import { TestAuthority } from "../../../test/harness/certificates.ts";
-import { useSrvRecords } from "../../../test/harness/srv-records.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { TestAuthority } from "../../../test/support/harness/certificates.ts";
+import { useSrvRecords } from "../../../test/support/harness/srv-records.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { boolFlag, FlagValues, textFlag } from "../../cli/flags/flag.ts";
 import { discoveredServers } from "./discovery.ts";
 

@@ -4,7 +4,7 @@ import { EventEmitter } from "node:events";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import type { SignalTarget, StopSignal } from "../../platform/signals.ts";
 import { type RunServerDependencies, runServer, type ServerIo, type StartServer } from "./run.ts";
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { type Span, SpanTree } from "./span-tree.ts";
 
 const KEYS = [..."abcdefghij"];

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { isThorough } from "../../../test/harness/thorough.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import {
   type Backend,
   DefragmentError,

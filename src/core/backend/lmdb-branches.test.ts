@@ -4,7 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { LmdbFile, openLmdbBackend } from "./index.ts";
 import { LmdbDamage, type StoreBytes } from "./lmdb-page.ts";
 

@@ -2,8 +2,8 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import type { Backend } from "./backend.ts";

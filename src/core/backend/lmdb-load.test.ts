@@ -2,9 +2,9 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
-import { isThorough } from "../../../test/harness/thorough.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { type Backend, KEY_BYTES_MAX } from "./backend.ts";
 import { LmdbLoad } from "./index.ts";

@@ -4,7 +4,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { open } from "lmdb";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { type Backend, LmdbDamage, markStore, openLmdbBackend } from "./index.ts";
 import { META_FLAGS, META_NOT_FLUSHED, META_TRANSACTION } from "./lmdb-format.ts";

@@ -3,7 +3,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { createLmdbStore, openLmdbBackend, StoreSpaceError } from "./index.ts";
 import { writeFailure } from "./lmdb-space.ts";
 

@@ -5,7 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { type BoltBucket, type BoltCursor, BoltError, BoltReader, checkBolt } from "./index.ts";
 import { encodeMeta } from "./meta.ts";
@@ -13,7 +13,7 @@ import { buildFile, bytesOf, numbered } from "./testing/bucket-model.ts";
 import { MemoryFile } from "./testing/memory-file.ts";
 
 const snapshot = readFileSync(
-  new URL("../../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
+  new URL("../../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
 );
 const tree = buildFile(
   numbered(400, (index) => "v".repeat(index % 50 === 0 ? 3000 : 40)),

@@ -3,7 +3,7 @@
 import { readFileSync } from "node:fs";
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   BoltReader,
   type BucketContent,
@@ -100,7 +100,7 @@ test("a power failure leaves the content of before or the new one", () => {
 });
 
 test("a snapshot of etcd keeps all other pages", () => {
-  const url = new URL("../../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url);
+  const url = new URL("../../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url);
   const bytes = new Uint8Array(readFileSync(url)).subarray(0, 57_344);
   const file = new MemoryFile(new Uint8Array(bytes));
   replaceBuckets(new BoltReader(file), file, contentsOf(new Map([["members", new Map()]])));

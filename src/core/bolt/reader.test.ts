@@ -9,7 +9,10 @@ import { MemoryFile } from "./testing/memory-file.ts";
 const BUCKETS = "alarm auth authRoles authUsers cluster key lease members members_removed meta";
 
 function fixture(version: string): MemoryFile {
-  const url = new URL(`../../../test/fixtures/etcd-${version}/snapshot.db`, import.meta.url);
+  const url = new URL(
+    `../../../test/support/fixtures/etcd-${version}/snapshot.db`,
+    import.meta.url,
+  );
   return new MemoryFile(readFileSync(url));
 }
 

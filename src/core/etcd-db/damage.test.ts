@@ -5,7 +5,7 @@
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { BoltError, BoltReader, checkBolt } from "../bolt/index.ts";
 import { MemoryFile } from "../bolt/testing/memory-file.ts";
 import { databaseHash, databaseStatus, EtcdDbError, hashKv } from "./index.ts";
@@ -13,7 +13,7 @@ import { databaseHash, databaseStatus, EtcdDbError, hashKv } from "./index.ts";
 const PLACES = 1000;
 const PAGE_BYTES = 4096;
 const snapshot = readFileSync(
-  new URL("../../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
+  new URL("../../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
 );
 const database = snapshot.subarray(0, snapshot.length - 32);
 

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { ETCD_BUCKETS, META_KEYS } from "../../api/storage-schema.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { BoltError, BoltReader, checkBolt } from "../bolt/index.ts";
@@ -22,7 +22,10 @@ import {
 } from "./index.ts";
 
 function fixture(version: string): MemoryFile {
-  const url = new URL(`../../../test/fixtures/etcd-${version}/snapshot.db`, import.meta.url);
+  const url = new URL(
+    `../../../test/support/fixtures/etcd-${version}/snapshot.db`,
+    import.meta.url,
+  );
   return new MemoryFile(readFileSync(url));
 }
 

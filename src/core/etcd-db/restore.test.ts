@@ -9,7 +9,7 @@ import { MemoryFile } from "../bolt/testing/memory-file.ts";
 import { databaseStatus, hashKv, type RestoreOptions, restoreDatabase } from "./index.ts";
 
 const bytes = readFileSync(
-  new URL("../../../test/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
+  new URL("../../../test/support/fixtures/etcd-3.7.1/snapshot.db", import.meta.url),
 );
 
 const options: RestoreOptions = {

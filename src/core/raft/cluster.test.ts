@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { ChaosCluster, type ChaosOptions } from "../../../test/harness/chaos-cluster.ts";
+import { ChaosCluster, type ChaosOptions } from "../../../test/support/harness/chaos-cluster.ts";
 
 const STEPS = 3000;
 const SETTLE_ROUNDS = 100;

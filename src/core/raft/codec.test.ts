@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import * as gen from "../../../test/gen/raftpb.ts";
+import * as gen from "../../../test/support/gen/raftpb.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import type { WireWriter } from "../../base/wire-writer.ts";
 import {

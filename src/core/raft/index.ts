@@ -7,7 +7,7 @@
  * The protocol is that of etcd's raft library (etcd 3.7), message by message: etcd and etcdx
  * members can form one group. It has pre-votes, quorum checks and leases, confirmed and lease-based
  * reads, leadership transfer, learners, and joint configurations. The scripted scenarios in
- * `test/datadriven/raft`, and the library's own, verify that, including log lines.
+ * `test/sim/datadriven/raft`, and the library's own, verify that, including log lines.
  *
  * Files: `raw-node` is the interface; `step` compares terms and passes messages to `step-follower`,
  * `step-candidate` or `step-leader`; `election`, `replication`, `follow`, `proposals`,

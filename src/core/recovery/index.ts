@@ -3,7 +3,7 @@
  * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, which
  * restored members belong together, who saves a backup, and which backups are deleted.
  *
- * Invariants: ADR 27 and ADR 28. `test/recovery` explores these functions exhaustively.
+ * Invariants: ADR 27 and ADR 28. `test/sim/recovery` explores these functions exhaustively.
  *
  * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
  * files (`server/bootstrap/rejoin`, `server/backups`), promotion (`core/membership/future-voter`).

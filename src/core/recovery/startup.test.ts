@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The cases that the model in test/recovery does not have: learners, the time limit, old markers.
+// The cases that the model in test/sim/recovery does not have: learners, the time limit, old markers.
 
 import { expect, test } from "vitest";
 import type { Member } from "../membership/index.ts";

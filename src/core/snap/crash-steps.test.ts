@@ -3,8 +3,8 @@
 // Simulates a power failure before every single disk operation on snapshot files.
 
 import { expect, test } from "vitest";
-import { crashEverywhere } from "../../../test/harness/every-crash.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../raft/index.ts";
 import { encodeSnapFile, Snapshotter, snapFileName } from "./index.ts";
 

@@ -4,7 +4,7 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { decodeSnapFile, SnapError, snapFileName } from "./index.ts";
 
 const PLACES = 2000;
@@ -12,7 +12,7 @@ const BLOCK_BYTES = 512;
 
 function fixture(version: string): Uint8Array {
   const path = `etcd-${version}/member/snap/${snapFileName(2, 21)}`;
-  return readFileSync(new URL(`../../../test/fixtures/${path}`, import.meta.url));
+  return readFileSync(new URL(`../../../test/support/fixtures/${path}`, import.meta.url));
 }
 
 /** The error; undefined if the bytes were accepted as a snapshot. */

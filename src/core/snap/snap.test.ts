@@ -3,8 +3,8 @@
 import { readFileSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../raft/index.ts";
 import {
@@ -27,7 +27,7 @@ function snapshot(term: number, index: number, data = "{}"): Snapshot {
 
 function fixture(version: string): Uint8Array {
   const path = `etcd-${version}/member/snap/${snapFileName(2, 21)}`;
-  return readFileSync(new URL(`../../../test/fixtures/${path}`, import.meta.url));
+  return readFileSync(new URL(`../../../test/support/fixtures/${path}`, import.meta.url));
 }
 
 function fresh(): { disk: SimDisk; snapshotter: Snapshotter } {

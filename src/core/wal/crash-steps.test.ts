@@ -4,8 +4,8 @@
 // loss of any subset of the unsynced data.
 
 import { describe, expect, test } from "vitest";
-import { crashEverywhere } from "../../../test/harness/every-crash.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   buildWal,
   lastRecord,
@@ -13,7 +13,7 @@ import {
   sampleEntry,
   WAL_DIRECTORY,
   withFile,
-} from "../../../test/harness/wal-builder.ts";
+} from "../../../test/support/harness/wal-builder.ts";
 import { EMPTY_CONF_STATE, type Entry } from "../raft/index.ts";
 import { lastValidSnapshot, listSegments, Wal } from "./index.ts";
 

@@ -3,16 +3,20 @@
 // Power failures at any moment: synced entries survive, and a prefix of the others.
 
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   buildWal,
   lastRecord,
   sampleEntry,
   WAL_DIRECTORY,
   withFile,
-} from "../../../test/harness/wal-builder.ts";
-import { foldRecords, type ModelRecord, prefixShown } from "../../../test/harness/wal-model.ts";
+} from "../../../test/support/harness/wal-builder.ts";
+import {
+  foldRecords,
+  type ModelRecord,
+  prefixShown,
+} from "../../../test/support/harness/wal-model.ts";
 import { EMPTY_CONF_STATE, type Entry, type HardState } from "../raft/index.ts";
 import { lastValidSnapshot, Wal } from "./index.ts";
 

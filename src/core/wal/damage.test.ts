@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, test } from "vitest";
-import type { SimDisk } from "../../../test/harness/sim-disk.ts";
+import type { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   buildWal,
   lastRecord,
   sampleEntry,
   WAL_DIRECTORY,
   withFile,
-} from "../../../test/harness/wal-builder.ts";
+} from "../../../test/support/harness/wal-builder.ts";
 import { listRecords, type OpenedWal, readLog, Wal, WalError } from "./index.ts";
 
 const START = { index: 0, term: 0 };

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { Metadata } from "../../api/gen/etcdserverpb.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { decodeEntry, decodeHardState, type Entry } from "../raft/index.ts";
@@ -16,7 +16,7 @@ import {
   Wal,
 } from "./index.ts";
 
-const FIXTURES = new URL("../../../test/fixtures/", import.meta.url);
+const FIXTURES = new URL("../../../test/support/fixtures/", import.meta.url);
 const NAME = "0000000000000000-0000000000000000.wal";
 const MEMBER_ID = 0x4f8256cd80bf41can;
 const CLUSTER_ID = 0xcae4ef2a93f29d1fn;

@@ -3,7 +3,7 @@
 // Properties of etcd's log files that are not visible in its small fixtures.
 
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   buildWal,
   lastRecord,
@@ -11,7 +11,7 @@ import {
   sampleEntry,
   WAL_DIRECTORY,
   withFile,
-} from "../../../test/harness/wal-builder.ts";
+} from "../../../test/support/harness/wal-builder.ts";
 import { EMPTY_CONF_STATE } from "../raft/index.ts";
 import { RecordEncoder } from "./encoder.ts";
 import {

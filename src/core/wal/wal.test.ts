@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import {
   buildWal,
   sampleEntries,
   sampleEntry,
   WAL_DIRECTORY,
-} from "../../../test/harness/wal-builder.ts";
+} from "../../../test/support/harness/wal-builder.ts";
 import { EMPTY_CONF_STATE, type Entry, encoded, encodeEntry } from "../raft/index.ts";
 import {
   lastValidSnapshot,

@@ -3,7 +3,7 @@
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { openLmdbBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { Metadata, PutRequest } from "../../api/gen/etcdserverpb.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { writeRequest } from "../../core/apply/index.ts";

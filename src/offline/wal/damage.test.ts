@@ -5,9 +5,9 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
-import { isThorough } from "../../../test/harness/thorough.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
 import { listRecords } from "../../core/wal/index.ts";
 import { OfflineError } from "../errors.ts";
 import { dumpWal } from "./dump.ts";
@@ -33,7 +33,7 @@ interface Fixture {
 }
 
 async function fixture(version: string): Promise<Fixture> {
-  const folder = new URL(`../../../test/fixtures/etcd-${version}/member/`, import.meta.url);
+  const folder = new URL(`../../../test/support/fixtures/etcd-${version}/member/`, import.meta.url);
   const bytes = readFileSync(new URL(`wal/${NAME}`, folder));
   const snaps = new Map(
     readdirSync(new URL("snap/", folder))

@@ -2,7 +2,7 @@
 
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { type JwtOptions, JwtTokenProvider } from "./jwt-tokens.ts";
 import { SIGN_METHODS, writeJwtKeys } from "./testing/jwt-key-files.ts";

@@ -3,8 +3,8 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { backupName } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -15,7 +15,7 @@ import { BackupDirectory, BackupStatus, Backups, Uploads } from "./index.ts";
 
 /** At revision 35. */
 const SNAPSHOT = readFileSync(
-  join(import.meta.dirname, "../../../test/fixtures/etcd-3.7.1/snapshot.db"),
+  join(import.meta.dirname, "../../../test/support/fixtures/etcd-3.7.1/snapshot.db"),
 );
 const HOUR_MS = 3_600_000;
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { encodeSnapFile, snapFileName } from "../../core/snap/index.ts";

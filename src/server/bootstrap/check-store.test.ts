@@ -5,7 +5,7 @@
 import { readFileSync, statSync, truncateSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { checkStore } from "./check-store.ts";

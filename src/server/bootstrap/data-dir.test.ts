@@ -3,7 +3,7 @@
 import { existsSync, mkdirSync, readdirSync, statSync, symlinkSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import type { LogFields, Logger } from "../../base/contracts/logger.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";

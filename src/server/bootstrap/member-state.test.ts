@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { type Backend, MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE, type Entry } from "../../core/raft/index.ts";

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { openLmdbBackend, StoreImage } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { freePort } from "../../../test/harness/free-port.ts";
-import { orLeftOut } from "../../../test/harness/left-out.ts";
+import { freePort } from "../../../test/support/harness/free-port.ts";
+import { orLeftOut } from "../../../test/support/harness/left-out.ts";
 import { type MemberUrl, parseMemberUrls } from "../config/index.ts";
 import { listen } from "../net/index.ts";
 import type { ClientUrls } from "./client-ports.ts";

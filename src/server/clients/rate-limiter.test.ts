@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { parseRateRule, type RateLimitConfig } from "../config/index.ts";
 import { LocalCalls, Metadata, type Method } from "../h2/index.ts";

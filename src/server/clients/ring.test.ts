@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { betweenAtomics } from "../../../test/harness/unreliable-atomics.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { betweenAtomics } from "../../../test/support/harness/unreliable-atomics.ts";
 import { newRing, RING_BYTES, RingReader, RingWriter } from "./ring.ts";
 
 interface Record {

@@ -4,8 +4,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { describe, expect, test } from "vitest";
-import { orLeftOut } from "../../../test/harness/left-out.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { orLeftOut } from "../../../test/support/harness/left-out.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { loadServerConfig } from "./load.ts";
 
 /** A configuration that etcd 3.7.4 refuses: what is given, the exit code and the reason. */

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
-import { sampleEntry, WAL_DIRECTORY } from "../../../test/harness/wal-builder.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { sampleEntry, WAL_DIRECTORY } from "../../../test/support/harness/wal-builder.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";

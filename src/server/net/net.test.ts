@@ -5,7 +5,7 @@ import { createServer, get } from "node:http";
 import { connect, type Socket } from "node:net";
 import { join } from "node:path";
 import { afterEach, describe, expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { ListenError, type Listener, listen, ProtocolMux } from "./index.ts";
 
 const closers: (() => unknown)[] = [];

@@ -4,7 +4,7 @@ import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { LogOutputError } from "./log-outputs.ts";
 import { openServerLog } from "./server-log.ts";

@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import type { LogFields } from "../../base/contracts/logger.ts";
 import { LogOutputError, openLogOutputs } from "./log-outputs.ts";
 import { ServerLogger, type ServerLoggerOptions } from "./logger.ts";

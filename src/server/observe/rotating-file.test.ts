@@ -4,7 +4,7 @@ import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { gunzipSync } from "node:zlib";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { RotatingFile } from "./rotating-file.ts";
 
 const rotation = { maxSizeMib: 1, maxAgeDays: 0, maxBackups: 0, localTime: false, compress: false };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { useSrvRecords } from "../../../test/harness/srv-records.ts";
+import { useSrvRecords } from "../../../test/support/harness/srv-records.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { loadServerConfig, type ServerConfig } from "../config/index.ts";
 import { bootstrapMode, foundingMembers, joinedCluster } from "./bootstrap-mode.ts";

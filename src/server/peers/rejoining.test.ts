@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/harness/seeded-random.ts";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import type { StartPlan } from "../bootstrap/index.ts";

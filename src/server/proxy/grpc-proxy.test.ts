@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { freePort } from "../../../test/harness/free-port.ts";
-import { GrpcClient } from "../../../test/harness/grpc-client.ts";
+import { freePort } from "../../../test/support/harness/free-port.ts";
+import { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
 import {
   AuthService,
   ClusterService,

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { LeaseTerm } from "./lease-term.ts";
 import { type OwnedKey, OwnedKeys } from "./owned-keys.ts";
 

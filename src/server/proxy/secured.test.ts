@@ -4,9 +4,12 @@ import { readFileSync } from "node:fs";
 import { get } from "node:https";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { type CertificateFiles, TestAuthority } from "../../../test/harness/certificates.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
-import { tlsConfigOf } from "../../../test/harness/tls-config.ts";
+import {
+  type CertificateFiles,
+  TestAuthority,
+} from "../../../test/support/harness/certificates.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { Client } from "../../client/index.ts";
 import { serve } from "../h2/testing/served-endpoint.ts";

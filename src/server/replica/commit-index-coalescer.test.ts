@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
 import { createMessage, type Message, MessageType } from "../../core/raft/index.ts";
 import { CommitIndexCoalescer } from "./commit-index-coalescer.ts";

@@ -4,10 +4,14 @@
 // snapshots, releases the log and deletes old files.
 
 import { expect, test } from "vitest";
-import { crashEverywhere } from "../../../test/harness/every-crash.ts";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
-import { sampleEntries, sampleEntry, WAL_DIRECTORY } from "../../../test/harness/wal-builder.ts";
+import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import {
+  sampleEntries,
+  sampleEntry,
+  WAL_DIRECTORY,
+} from "../../../test/support/harness/wal-builder.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE, MemoryStorage } from "../../core/raft/index.ts";

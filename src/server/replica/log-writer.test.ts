@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import type { AppendEffect } from "../../core/replica/index.ts";
 import { Wal } from "../../core/wal/index.ts";

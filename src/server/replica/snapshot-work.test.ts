@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
-import { SimDisk } from "../../../test/harness/sim-disk.ts";
-import { sampleEntries, WAL_DIRECTORY } from "../../../test/harness/wal-builder.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { sampleEntries, WAL_DIRECTORY } from "../../../test/support/harness/wal-builder.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { type Backend, MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE, MemoryStorage } from "../../core/raft/index.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
-import { SimClock } from "../../../test/harness/sim-clock.ts";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import {
   type Backend,
   COMMIT_INTERVAL_MS,

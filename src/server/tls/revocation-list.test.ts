@@ -3,8 +3,8 @@
 import { readFileSync } from "node:fs";
 import type { AsnType } from "asn1js";
 import { expect, test } from "vitest";
-import { TestAuthority } from "../../../test/harness/certificates.ts";
-import { tempDir } from "../../../test/harness/temp-dir.ts";
+import { TestAuthority } from "../../../test/support/harness/certificates.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { asn1Library } from "../../platform/x509-library.ts";
 import { revokedSerials } from "./revocation-list.ts";
 

@@ -8,8 +8,11 @@ import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { connect as connectSecurely, TLSSocket } from "node:tls";
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type CertificateFiles, TestAuthority } from "../../../test/harness/certificates.ts";
-import { tlsConfigOf } from "../../../test/harness/tls-config.ts";
+import {
+  type CertificateFiles,
+  TestAuthority,
+} from "../../../test/support/harness/certificates.ts";
+import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { secureOptions } from "../../platform/secure-options.ts";
 import type { TlsConfig } from "../config/index.ts";

@@ -8,7 +8,7 @@ import {
   members,
   START_MS,
   status,
-} from "../../../test/top/sample-cluster.ts";
+} from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
 import { ClusterState } from "./cluster-state.ts";
 import { verdictOf } from "./verdict.ts";

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { alarm, idOf, START_MS, status, wellCluster } from "../../../test/top/sample-cluster.ts";
+import {
+  alarm,
+  idOf,
+  START_MS,
+  status,
+  wellCluster,
+} from "../../../test/integration/top/sample-cluster.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { adviceFor } from "./member-advice.ts";
 import { parseMetrics } from "./metrics.ts";

@@ -16,8 +16,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { type Fault, FaultyDisk } from "../../../../test/harness/faulty-disk.ts";
-import { tempDir } from "../../../../test/harness/temp-dir.ts";
+import { type Fault, FaultyDisk } from "../../../../test/support/harness/faulty-disk.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import { BoltReader } from "../../../core/bolt/index.ts";
@@ -29,7 +29,8 @@ import { type DataPaths, dataPaths } from "../data-dir.ts";
 import { takeOverGoDirectory } from "./index.ts";
 
 const disk = new NodeDisk();
-const fixtures = new URL("../../../../test/fixtures/etcd-3.4.23/", import.meta.url).pathname;
+const fixtures = new URL("../../../../test/support/fixtures/etcd-3.4.23/", import.meta.url)
+  .pathname;
 const outside = { clock: systemClock, logger: silentLogger };
 const SEGMENT = "0000000000000000-0000000000000000.wal";
 const SNAP = "0000000000000002-0000000000000015.snap";

@@ -10,7 +10,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { expect, test, vi } from "vitest";
-import { tempDir } from "../../../../test/harness/temp-dir.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
@@ -26,7 +26,8 @@ import { type DataPaths, dataPaths } from "../data-dir.ts";
 import { isGoDataDirectory, takeOverGoDirectory } from "./index.ts";
 
 const disk = new NodeDisk();
-const fixtures = new URL("../../../../test/fixtures/etcd-3.4.23/", import.meta.url).pathname;
+const fixtures = new URL("../../../../test/support/fixtures/etcd-3.4.23/", import.meta.url)
+  .pathname;
 const outside = { clock: systemClock, logger: silentLogger };
 const utf8 = new TextEncoder();
 

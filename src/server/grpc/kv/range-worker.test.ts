@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import { startMember } from "../../../../test/flags/started-member.ts";
+import { startMember } from "../../../../test/integration/flags/started-member.ts";
 import { KVService, type RangeResponse } from "../../../api/gen/etcdserverpb.ts";
 import { Client } from "../../../client/index.ts";
 

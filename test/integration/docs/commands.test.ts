@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Runs the commands in the manual, those of a page one after the other in an empty folder. The mark
+// of a block says what it needs: `sh` a new member, `sh stopped` the directory of a stopped one,
+// `sh alone` nothing, since it starts its own. Blocks for several machines, `sh on=…`, run in
+// `procedures.test.ts`; those that no test can run are marked `sh example`.
+
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { cpSync, openSync, readdirSync, readFileSync } from "node:fs";
+import { delimiter, join } from "node:path";
+import { expect, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { freePort, isFree } from "../../support/harness/free-port.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { resolveServer } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { sampleOf } from "../../support/harness/thorough.ts";
+import { blocksOf, root } from "./pages.ts";
+
+const docs = join(root, "docs");
+const bin = join(root, "bin");
+const TIMEOUT_MS = 120_000;
+/** Addresses that the manual uses for a member. */
+const MEMBER = /(?<=\b)(?:10\.0\.0\.\d|localhost):2379\b/g;
+
+type Mark = "" | " stopped" | " alone";
+
+function pagesWith(mark: Mark): { readonly name: string; readonly script: string }[] {
+  return readdirSync(docs)
+    .filter((name) => name.endsWith(".md"))
+    .map((name) => ({ name, script: scriptOf(name, mark) }))
+    .filter(({ script }) => script !== "");
+}
+
+function scriptOf(page: string, mark: Mark): string {
+  const blocks = blocksOf(page).filter((block) => block.mark === `sh${mark}`);
+  return blocks.map(({ text }) => text).join("");
+}
+
+const command = resolveServer("etcdx");
+if (command === undefined) throw new Error("the program is not built: node scripts/build.ts");
+
+async function writeKeys(server: ServerProcess): Promise<void> {
+  const client = new GrpcClient(server.endpoint);
+  for (const name of ["db", "web", "greeting", "host", "port"]) {
+    const request = { key: Buffer.from(`/app/${name}`), value: Buffer.from("v") };
+    await client.unary(KVService.put, request);
+  }
+  client.close();
+}
+
+interface Run {
+  readonly shell: readonly string[];
+  readonly environment?: Readonly<Record<string, string>>;
+  /** The data directory of a stopped member, which the manual calls `/var/lib/etcd`. */
+  readonly stopped?: string;
+}
+
+/** Runs a script, and ends whatever it has left in the background. */
+async function run(script: string, { shell, environment = {}, stopped }: Run): Promise<void> {
+  const [file = "", ...words] = shell;
+  const cwd = tempDir();
+  if (stopped !== undefined) cpSync(stopped, join(cwd, "etcd"), { recursive: true });
+  const errors = join(tempDir(), "errors");
+  const child = spawn(file, [...words, "-e", "-x", "-c", script.replaceAll("/var/lib/", "")], {
+    cwd,
+    env: { ...process.env, PATH: [bin, process.env["PATH"]].join(delimiter), ...environment },
+    // A file, since servers in the background would keep a pipe open.
+    stdio: ["ignore", "ignore", openSync(errors, "w")],
+    detached: true,
+  });
+  const [status] = await once(child, "exit");
+  try {
+    process.kill(-(child.pid ?? 0), "SIGKILL");
+  } catch {
+    // Nothing was left.
+  }
+  const stderr = status === 0 ? "" : readFileSync(errors, "utf8");
+  expect({ status, stderr }).toEqual({ status: 0, stderr: "" });
+}
+
+const BASH = ["bash", "-o", "pipefail"];
+
+test.each(sampleOf(pagesWith(""), 2))(
+  "the commands of $name work",
+  async ({ script }) => {
+    const server = await ServerProcess.start(command, {});
+    try {
+      await writeKeys(server);
+      const address = `127.0.0.1:${server.ports.client}`;
+      const environment = { ETCDCTL_ENDPOINTS: address };
+      await run(script.replaceAll(MEMBER, address), { shell: BASH, environment });
+    } finally {
+      await server.dispose();
+    }
+  },
+  TIMEOUT_MS,
+);
+
+test.each(sampleOf(pagesWith(" stopped"), 2))(
+  "the commands of $name work on the files of a stopped member",
+  async ({ script }) => {
+    const server = await ServerProcess.start(command, {});
+    try {
+      await writeKeys(server);
+      await server.kill("SIGTERM");
+      await run(script, { shell: BASH, stopped: server.dataDir });
+    } finally {
+      await server.dispose();
+    }
+  },
+  TIMEOUT_MS,
+);
+
+/** Ports end in the same digits as in the manual: 2379, 12379 and so on belong together. */
+async function ownPorts(script: string): Promise<string> {
+  const ends = [await freeEnd(), await freeEnd()] as const;
+  return script.replace(/2379\b/g, ends[0]).replace(/2380\b/g, ends[1]);
+}
+
+async function freeEnd(): Promise<string> {
+  for (;;) {
+    const end = String(await freePort()).slice(-4);
+    if (end.startsWith("0")) continue;
+    const free = await Promise.all(["", "1", "2", "3"].map((start) => isFree(Number(start + end))));
+    if (free.every(Boolean)) return end;
+  }
+}
+
+test.each(sampleOf(pagesWith(" alone"), 2))(
+  "the servers of $name start in any shell",
+  async ({ script }) => run(await ownPorts(script), { shell: ["sh"] }),
+  TIMEOUT_MS,
+);

@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Follows the manual's procedures for several machines, as written. Between them, each test causes
+// the failure that the next one is for, and checks which keys have survived.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { metricTable } from "../../../src/server/observe/metric-table.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { genuineCommand, olderCommands } from "../../support/harness/server-command.ts";
+import { isThorough } from "../../support/harness/thorough.ts";
+import { blocksOf, root } from "./pages.ts";
+import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+
+const options = { timeout: SCRIPT_MS_MAX + 10_000 };
+const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
+const example = blocksOf("configuration.md", "The configuration file")[0]?.text ?? "";
+
+/** The example configuration for a machine, changed as the manual says. */
+function configOf(machine: number): string {
+  return example.replace(/^(?!initial-cluster:).*$/gm, (line) =>
+    line.replace("n1", `n${machine}`).replace("10.0.0.1", `10.0.0.${machine}`),
+  );
+}
+
+/** Commands that fail unless each of these members has exactly these keys. */
+function expectKeys(scheme: string, keys: string, machines = [1, 2, 3]): string {
+  const get = "etcdx ctl get --prefix '' --keys-only";
+  return machines
+    .map((machine) => `ETCDCTL_ENDPOINTS=${scheme}://10.0.0.${machine}:2379 ${get} | xargs`)
+    .map((command) => `found=$(${command}); echo "keys: $found"; [ "$found" = "${keys}" ]`)
+    .join("\n");
+}
+
+function install(book: Runbook, machine: number, config: string): void {
+  const unit = readFileSync(join(root, "deploy/etcdx.service"), "utf8");
+  book.write(machine, "/etc/systemd/system/etcdx.service", unit);
+  book.write(machine, "/etc/etcdx.yml", config);
+  book.add("mkdir -p /etc/etcdx /var/lib/etcdx", machine);
+}
+
+async function tlsCluster(): Promise<Runbook> {
+  const book = await Runbook.create();
+  for (const machine of [1, 2, 3]) install(book, machine, configOf(machine));
+  book.follow("tls.md", "Create certificates");
+  book.follow("clusters.md", "Set up a three-member cluster with TLS");
+  book.add("etcdx ctl put a 1");
+  return book;
+}
+
+function loseDisk(book: Runbook, machine: number): void {
+  book.add("systemctl stop etcdx; rm -r /var/lib/etcdx/data", machine);
+}
+
+test("a cluster with TLS is set up and restarted", options, async () => {
+  const book = await tlsCluster();
+  if (isThorough) book.follow("clusters.md", "Rolling restart and rolling upgrade");
+  book.add(expectKeys("https", "a"));
+  await book.run();
+});
+
+test.runIf(runsAll)("a lost member is replaced", options, async () => {
+  const book = await tlsCluster();
+  loseDisk(book, 3);
+  const config = configOf(4).replace("n3=https://10.0.0.3", "n4=https://10.0.0.4");
+  install(book, 4, `${config}initial-cluster-state: existing\n`);
+  const certificates = blocksOf("tls.md", "Create certificates")[0]?.text ?? "";
+  book.add(/^for i in .*?^done$/ms.exec(certificates)?.[0].replace("1 2 3", "4") ?? "false");
+  book.add("scp ca.pem n4.pem n4.key root@10.0.0.4:/etc/etcdx/");
+  book.follow("members.md", "Replace a member");
+  book.add(expectKeys("https", "a", [1, 2, 4]));
+  book.add(`[ "$(etcdx ctl member list | cut -d, -f3 | sort | xargs)" = "n1 n2 n4" ]`);
+  await book.run();
+});
+
+test.runIf(runsAll)("a cluster recovers from quorum loss", options, async () => {
+  const book = await tlsCluster();
+  book.add(expectKeys("https", "a"));
+  for (const machine of [2, 3]) loseDisk(book, machine);
+  book.follow("disaster-recovery.md", "Recover from quorum loss");
+  book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
+  await book.run();
+});
+
+test.runIf(runsAll)("a backup is restored", options, async () => {
+  const book = await tlsCluster();
+  book.add(`${expectKeys("https", "a")}\netcdx ctl snapshot save backup.db; etcdx ctl put lost 1`);
+  loseDisk(book, 2);
+  book.follow("backup.md", "Restore a cluster");
+  book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
+  await book.run();
+});
+
+/** From 3.5, the way back is open only while one of its members remains. */
+const migrations = [
+  { release: "3.7", members: [1, 2, 3], storage: "3.7" },
+  { release: "3.6", members: [1, 2, 3], storage: "3.6" },
+  { release: "3.5", members: [1, 2], storage: "3.6" },
+];
+
+for (const { release, members, storage } of migrations) {
+  const etcd = [genuineCommand(), ...olderCommands()].find((one) => one?.name.includes(release));
+  const canRun = runsAll && orLeftOut(etcd !== undefined, `etcd ${release} is not built`);
+  test.runIf(canRun)(`etcd ${release} is migrated and rolled back`, options, async () => {
+    const book = await Runbook.create();
+    for (const machine of [1, 2, 3]) {
+      const plain = configOf(machine).replace(/^client-transport.*/ms, "");
+      const config = plain.replaceAll("https", "http").replace("etcdx/data", "etcd");
+      book.write(machine, "/etc/etcd.yml", config);
+      const unit = `ExecStart=${etcd?.words[0]} --config-file=/etc/etcd.yml\n`;
+      book.write(machine, "/etc/systemd/system/etcd.service", unit);
+      book.add("systemctl start --no-block etcd", machine);
+    }
+    book.add(`export ETCDCTL_ENDPOINTS=http://10.0.0.1:2379 VERSION=${storage}`);
+    book.add("until etcdx ctl endpoint health --cluster; do sleep 1; done; etcdx ctl put a 1");
+    book.follow("migration.md", "Migrate a cluster", 1, [0, 1]);
+    for (const member of members) {
+      book.follow("migration.md", "Migrate a cluster", member, [1]);
+      book.add("test -d /var/lib/etcd/member/snap/store.lmdb", member);
+    }
+    book.add("etcdx ctl put b 1");
+    if (release === "3.6") book.follow("migration.md", "Lower the cluster version");
+    for (const member of members) {
+      book.follow("migration.md", "Roll back to etcd", member);
+      book.add("test ! -e /var/lib/etcd/member/snap/store.lmdb", member);
+    }
+    book.add(`etcdx ctl put c 1\n${expectKeys("http", "a b c")}`);
+    await book.run();
+  });
+}
+
+test("the monitoring page and the alert rules name metrics that exist, and all of our own", () => {
+  const namesIn = (path: string): string[] =>
+    [...readFileSync(join(root, path), "utf8").matchAll(/\betcdx?_[a-z_]+/g)].map(([name]) =>
+      name.replace(/_bucket$/, ""),
+    );
+  // Client threads serve the last one themselves, while the main thread is blocked.
+  const known = [...Object.keys(metricTable), "etcdx_member_silent_seconds"];
+  const page = namesIn("docs/monitoring.md");
+  const named = [...page, ...namesIn("deploy/prometheus-alerts.yml")];
+  expect(named.filter((name) => !known.includes(name))).toEqual([]);
+  expect(known.filter((name) => name.startsWith("etcdx_") && !page.includes(name))).toEqual([]);
+});

@@ -1,0 +1,107 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { spawn } from "node:child_process";
+import { randomInt } from "node:crypto";
+import { once } from "node:events";
+import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { expect } from "vitest";
+import { freePort } from "../../support/harness/free-port.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { blocksOf, root } from "./pages.ts";
+
+/** Ends a script whose `until` loop never succeeds. */
+export const SCRIPT_MS_MAX = 150_000;
+const MACHINES = [1, 2, 3, 4];
+
+/**
+ * One script made of procedures of the manual. A block marked `sh on=n2` runs on that machine,
+ * `on=each` on the first three, `on=member` on the one given, and others on the workstation. A `text`
+ * block is expected output. Each machine is a directory and a loopback address.
+ */
+export class Runbook {
+  readonly #directory = tempDir();
+  readonly #network = `127.${randomInt(1, 255)}.${randomInt(1, 255)}.`;
+  readonly #ports: readonly number[];
+  readonly #lines = [`. ${join(import.meta.dirname, "machine.sh")}`];
+  readonly #expected: string[] = [];
+
+  private constructor(ports: readonly number[]) {
+    this.#ports = ports;
+  }
+
+  static async create(): Promise<Runbook> {
+    return new Runbook([await freePort(), await freePort(), await freePort()]);
+  }
+
+  /** Writes a file that the manual lists as a precondition. */
+  write(machine: number, path: string, text: string): void {
+    const file = join(this.#rootOf(machine), path);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, this.#localized(text, machine));
+  }
+
+  /** Adds commands, for the workstation unless a machine is given. */
+  add(text: string, machine?: number): void {
+    const script = this.#localized(text, machine);
+    if (machine === undefined) this.#lines.push(script);
+    else {
+      const variables = `ROOT=${this.#rootOf(machine)} NAME=n${machine} IP=${this.#network}${machine}`;
+      this.#lines.push(`(\n${variables}\n${script}\n)`);
+    }
+  }
+
+  /** Adds the blocks of a section; `range` selects some of them, as `slice` does. */
+  follow(page: string, heading: string, member = 1, range: readonly number[] = []): void {
+    for (const { mark, text } of blocksOf(page, heading).slice(...range)) {
+      const place = /^sh on=(\w+)$/.exec(mark)?.[1] ?? "workstation";
+      if (mark === "text") this.#expected.push(this.#localized(text).trim());
+      else if (place === "workstation") this.add(text);
+      else if (place === "each") for (const machine of [1, 2, 3]) this.add(text, machine);
+      else this.add(text, place === "member" ? member : Number(place.slice(1)));
+    }
+  }
+
+  async run(): Promise<void> {
+    const [cwd, output] = [tempDir(), join(this.#directory, "output")];
+    const PATH = [join(root, "bin"), process.env["PATH"]].join(delimiter);
+    const file = openSync(output, "w");
+    const child = spawn("bash", ["-e", "-o", "pipefail", "-c", this.#lines.join("\n")], {
+      cwd,
+      env: { ...process.env, PATH, MACHINES: this.#directory },
+      stdio: ["ignore", file, file],
+      detached: true,
+      timeout: SCRIPT_MS_MAX,
+    });
+    const [status] = await once(child, "exit");
+    try {
+      if (child.pid !== undefined) process.kill(-child.pid, "SIGKILL");
+    } catch {
+      // No member was left.
+    }
+    const printed = readFileSync(output, "utf8");
+    expect(status, `${printed.slice(-4000)}\n${this.#serverLogs()}`).toBe(0);
+    for (const text of this.#expected) expect(printed).toContain(text.replace(/….*/s, ""));
+  }
+
+  #serverLogs(): string {
+    return MACHINES.map((machine) => join(this.#rootOf(machine), "log"))
+      .filter((path) => existsSync(path))
+      .map((path) => `${path}:\n${readFileSync(path, "utf8").slice(-1500)}`)
+      .join("\n");
+  }
+
+  #rootOf(machine: number): string {
+    return join(this.#directory, `n${machine}`);
+  }
+
+  #localized(text: string, machine?: number): string {
+    const base = machine === undefined ? "" : this.#rootOf(machine);
+    return text
+      .replace(/:23(79|80|81)\b/g, (_, end) => `:${this.#ports[Number(end) - 79]}`)
+      .replaceAll("10.0.0.", this.#network)
+      .replace(/\/(?:etc|var\/lib)\/|\/opt\/etcdx\//g, (path) =>
+        path === "/opt/etcdx/" ? `${root}/` : base + path,
+      );
+  }
+}

@@ -1,0 +1,47 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What `etcdx dev` does when it cannot start. The manual's page about clusters starts it.
+
+import { spawnSync } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { createServer } from "node:net";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { freePort } from "../../support/harness/free-port.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+function dev(...words: string[]) {
+  const program = join(import.meta.dirname, "../../../bin/etcdx");
+  // A member that saw this variable would refuse to start, since it has the flag too.
+  const env = { ...process.env, ETCD_NAME: "real" };
+  const run = spawnSync(process.execPath, [program, "dev", ...words], { encoding: "utf8", env });
+  return [run.status, run.stdout, run.stderr] as const;
+}
+
+test("it names the member whose port is taken, and where its log is", async () => {
+  const taken = await freePort();
+  const blocker = createServer().listen(taken, "127.0.0.1");
+  await once(blocker, "listening");
+  onTestFinished(() => void blocker.close());
+  const folder = tempDir();
+  const [status, , stderr] = dev(folder, `--port=${taken % 10_000}`);
+  expect(status).toBe(1);
+  const name = `n${Math.floor(taken / 10_000)}`;
+  expect(stderr).toMatch(new RegExp(`^Error: ${name} does not run: .*${taken}.*in use`));
+  expect(stderr).toContain(join(folder, `${name}.log`));
+}, 60_000);
+
+test("it refuses what it does not understand", () => {
+  expect(dev("--port=x")).toEqual([1, "", "Error: --port=x: name a number from 1 to 9998\n"]);
+  expect(dev("a", "b")).toEqual([1, "", "Error: name one folder at most\n"]);
+  expect(dev("--prot=1")[2]).toContain("--prot");
+});
+
+test.each(["ca.pem", "env", "n2.log"])("it leaves a file %s of another origin alone", (name) => {
+  const folder = tempDir();
+  writeFileSync(join(folder, name), "mine");
+  expect(dev(folder)[2]).toContain(`${name} was not created by etcdx dev`);
+  expect(readdirSync(folder)).toEqual([name]);
+  expect(readFileSync(join(folder, name), "utf8")).toBe("mine");
+});

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, onTestFinished, test } from "vitest";
+import { ClusterService } from "../../../src/api/gen/etcdserverpb.ts";
+import { ProxyProcess } from "../../support/harness/proxy-process.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { everything, text } from "../conformance/subjects/requests.ts";
+import { MemberCalls, Store } from "../conformance/subjects/store.ts";
+import { WatchStream } from "../conformance/subjects/watch-stream.ts";
+import { ownServer } from "./members.ts";
+
+async function proxyTo(member: string, ...args: readonly string[]): Promise<MemberCalls> {
+  const proxy = await ProxyProcess.start(ownServer(), member, args);
+  const calls = new MemberCalls(proxy.endpoint);
+  onTestFinished(async () => {
+    calls.client.close();
+    await proxy.close();
+  });
+  return calls;
+}
+
+test("a watch goes on when the cluster is back", async () => {
+  const command = ownServer();
+  const first = await Store.open({ command });
+  const calls = await proxyTo(first.server.endpoint);
+  const watch = new WatchStream(calls.client);
+  await watch.create("\0", everything);
+  await calls.put("a", "1");
+  expect(await watch.events(1)).toHaveLength(1);
+  await first.server.kill("SIGKILL");
+  const { dataDir, ports } = first.server;
+  const again = await ServerProcess.start(command, { dataDir, ports, ownsDataDir: true });
+  const direct = new MemberCalls(again.endpoint);
+  onTestFinished(async () => {
+    direct.client.close();
+    first.client.close();
+    await again.dispose();
+  });
+  await direct.putAll("b", "c");
+  const events = await watch.events(2);
+  expect(events.map((event) => event.split("@")[0])).toEqual(["PUT b=b", "PUT c=c"]);
+});
+
+test("proxies find each other by their keys", async () => {
+  const store = await Store.open({ command: ownServer() });
+  onTestFinished(() => store.close());
+  const flags = ["--resolver-prefix=proxies", "--resolver-ttl=60", "--namespace=n/"];
+  const one = await proxyTo(store.server.endpoint, ...flags);
+  await proxyTo(store.server.endpoint, ...flags);
+  const urls = async (): Promise<string[]> => {
+    const { members } = await one.client.unary(ClusterService.memberList, {});
+    return members.flatMap(({ clientURLs }) => clientURLs);
+  };
+  await expect.poll(urls, { timeout: 20_000 }).toHaveLength(2);
+  const { kvs } = await store.range("\0", everything);
+  expect(kvs.map(({ key }) => text(key))).toEqual(
+    (await urls()).map((url) => `n/proxies/${url}`).sort(),
+  );
+});

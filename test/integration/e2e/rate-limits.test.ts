@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
+import { ActivityService } from "../../../src/api/gen/etcdx.ts";
+import { GrpcCode } from "../../../src/api/rpc-errors.ts";
+import { checkConfig } from "../../../src/server/config/index.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { type StartedMember, startMember } from "../flags/started-member.ts";
+
+/** One request, and the next in 1,000 s. */
+const RULE = "address=127.0.0.0/8 requests=0.001";
+const KEY = { key: Buffer.from("a") };
+
+async function metric({ clientUrl }: StartedMember): Promise<string[]> {
+  const text = await (await fetch(`${clientUrl}/metrics`)).text();
+  return text.split("\n").filter((line) => line.startsWith("etcdx_rate_limited_requests_total"));
+}
+
+test.each([0, 2])("--rate-limits rejects before proposing, with %i threads", async (threads) => {
+  const member = await startMember(`--rate-limits=${RULE}`, `--client-threads=${threads}`);
+  const { client, clientUrl } = member;
+  await client.unary(ActivityService.load, {});
+  const { ID } = await client.unary(LeaseService.leaseGrant, { TTL: 60 });
+  await expect(client.unary(KVService.put, KEY)).rejects.toMatchObject({
+    code: GrpcCode.resourceExhausted,
+    details: expect.stringContaining(RULE),
+  });
+  const json = await fetch(`${clientUrl}/v3/kv/put`, { method: "POST", body: '{"key":"YQ=="}' });
+  expect(json.status).toBe(429);
+  const renewals = client.bidi(LeaseService.leaseKeepAlive);
+  renewals.end({ ID });
+  expect(await renewals.toArray()).toMatchObject([{ TTL: 60, header: { revision: 1 } }]);
+  await client.unary(LeaseService.leaseRevoke, { ID });
+  expect(await metric(member)).toEqual([
+    expect.stringMatching(/(?=.*rule="address=127.0.0.0\/8")(?=.*action="rejected").* 2$/),
+  ]);
+});
+
+test("--rate-limit-mode=log serves, counts and logs once", async () => {
+  const member = await startMember(`--rate-limits=${RULE}`, "--rate-limit-mode=log");
+  await member.client.unary(ActivityService.load, {});
+  for (let at = 0; at < 4; at++) await member.client.unary(KVService.put, KEY);
+  const { clients } = await member.client.unary(ActivityService.load, {});
+  expect(clients).toMatchObject([{ overLimit: 3 }]);
+  expect(await metric(member)).toEqual([expect.stringMatching(/action="logged".* 3$/)]);
+  expect(member.lines.filter(({ message }) => message.includes("rate limit"))).toMatchObject([
+    { fields: { address: "127.0.0.1", rule: RULE, mode: "log" } },
+  ]);
+});
+
+test("the configuration file has a list of rules, and an invalid one is named", () => {
+  const path = join(tempDir(), "etcdx.yml");
+  const check = (rules: string) => {
+    writeFileSync(path, `rate-limits:\n${rules}`);
+    return checkConfig([`--config-file=${path}`], {}, readFileSync, { programName: "etcdx" });
+  };
+  expect(
+    check("  - user=a bytes=1MiB\n  - address=* requests=9\n").config?.rateLimits.rules,
+  ).toMatchObject([
+    { by: "user", match: "a", bytes: 2 ** 20 },
+    { by: "address", match: "*", requests: 9 },
+  ]);
+  expect(JSON.stringify(check("  - user=a speed=9\n").problems)).toContain("unknown limit speed=9");
+});

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the model in test/sim/recovery takes for granted, with real members in this process.
+
+import { copyFileSync, mkdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test, vi } from "vitest";
+import {
+  AlarmRequest_AlarmAction,
+  AlarmType,
+  KVService,
+  MaintenanceService,
+} from "../../../src/api/gen/etcdserverpb.ts";
+import { utilProgram } from "../../../src/commands/util/index.ts";
+import { readMetadata } from "../../../src/core/wal/index.ts";
+import { decodeMetadata } from "../../../src/member/index.ts";
+import { CompactedError, Etcd } from "../../../src/package/client.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { freePort } from "../../support/harness/free-port.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { startMember } from "../flags/started-member.ts";
+import { runCtl, runOwn } from "../golden/run-ctl.ts";
+
+/** At revision 35. */
+const SNAPSHOT = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1/snapshot.db");
+const BUMP = 1_000_000_000;
+const PATIENCE = { timeout: 60_000, interval: 20 };
+
+const util = (...words: readonly string[]) => runOwn(utilProgram, ["snapshot", ...words]);
+
+async function restore(...words: readonly string[]): Promise<string> {
+  const dataDir = join(tempDir(), "restored");
+  const { code, stderr } = await util("restore", ...words, "--data-dir", dataDir);
+  expect(code, stderr).toBe(0);
+  return dataDir;
+}
+
+/** A snapshot at revision 3, where `k` was `one` and is `two`. */
+async function ownSnapshot(path = join(tempDir(), "own.db")): Promise<string> {
+  const { client, clientUrl, stop } = await startMember();
+  for (const value of ["one", "two"])
+    await client.unary(KVService.put, { key: Buffer.from("k"), value: Buffer.from(value) });
+  expect((await runCtl(["snapshot", "save", path, `--endpoints=${clientUrl}`])).code).toBe(0);
+  await stop();
+  return path;
+}
+
+test("after a restore the history is readable, and the skipped revisions are compacted", async () => {
+  const { clientUrl, client } = await startMember(
+    `--data-dir=${await restore(await ownSnapshot())}`,
+  );
+  const etcd = new Etcd(clientUrl);
+  onTestFinished(() => etcd.close());
+  expect(await etcd.put("k", "three")).toBe(BUMP + 4);
+  const at = async (revision: number) => (await etcd.get("k", { revision }))?.text;
+  expect([await at(2), await at(3), await at(BUMP + 3)]).toEqual(["one", "two", "two"]);
+  for (const revision of [4, BUMP + 2]) await expect(at(revision)).rejects.toThrow(CompactedError);
+  const requestRange = { key: Buffer.from("k"), revision: 4 };
+  await expect(client.unary(KVService.txn, { success: [{ requestRange }] })).rejects.toThrow(
+    "compacted",
+  );
+  // A log entry is applied as etcd applies it.
+  await client.unary(KVService.txn, {
+    success: [{ requestRange }, { requestDeleteRange: { key: Buffer.from("x") } }],
+  });
+  const watch = (revision: number) =>
+    runCtl(["watch", "--prefix", "", `--rev=${revision}`, `--endpoints=${clientUrl}`]);
+  expect((await watch(10)).stderr).toContain("required revision has been compacted");
+  const values: (string | undefined)[] = [];
+  for await (const change of etcd.watch({ prefix: "" }, { after: 1 })) {
+    if (values.push(change.type === "put" ? change.text : undefined) === 3) break;
+  }
+  expect(values).toEqual(["one", "two", "three"]);
+});
+
+test("the cluster ID of a restore depends on the snapshot and the bump, except with etcd's flags", async () => {
+  const other = await ownSnapshot();
+  const idOf = async (...words: readonly string[]): Promise<bigint> => {
+    const wal = join(await restore(...words), "member", "wal");
+    return decodeMetadata(readMetadata(new NodeDisk(), wal) ?? new Uint8Array()).clusterId;
+  };
+  const ids = [
+    await idOf(other),
+    await idOf(other),
+    await idOf(SNAPSHOT),
+    await idOf(other, "--bump-revision=7"),
+  ];
+  expect([ids[0] === ids[1], new Set(ids).size]).toEqual([true, 3]);
+  expect(await idOf(other, "--mark-compacted=false")).toBe(0xcdf818194e3a8c32n);
+});
+
+test("members with etcd's IDs reject a peer that was restored from another snapshot", async () => {
+  const members = [];
+  for (const file of [SNAPSHOT, await ownSnapshot()]) {
+    const dataDir = await restore(file, "--bump-revision=0");
+    const member = await startMember(`--data-dir=${dataDir}`);
+    const [cluster = "", , origin = ""] = readFileSync(join(dataDir, "member/origin"), "utf8")
+      .trim()
+      .split(" ");
+    members.push({ ...member, cluster, origin });
+  }
+  const [one, other] = members as [(typeof members)[0], (typeof members)[0]];
+  const ask = async (origin: Record<string, string>): Promise<string> => {
+    const headers = { "X-Etcd-Cluster-ID": other.cluster, "X-Server-Version": "3.7.0", ...origin };
+    return (await fetch(`${one.peerUrl}/raft/stream/message/7`, { headers })).text();
+  };
+  expect(await ask({ "X-Etcdx-Origin": other.origin })).toContain(
+    "not restored from the same snapshot",
+  );
+  for (const origin of [{ "X-Etcdx-Origin": one.origin }, {}])
+    expect(await ask(origin)).toContain("sender not found");
+});
+
+test.each(["0", "1"])(
+  "a waiting member says why on /readyz, with %s client threads",
+  async (threads) => {
+    const [a, b, client] = [await freePort(), await freePort(), await freePort()].map(
+      (port) => `http://127.0.0.1:${port}`,
+    );
+    const start = (name: string, url = "", ...flags: readonly string[]) =>
+      startMember(
+        `--name=${name}`,
+        `--listen-peer-urls=${url}`,
+        `--initial-advertise-peer-urls=${url}`,
+        `--initial-cluster=a=${a},b=${b}`,
+        "--rejoin",
+        "--heartbeat-interval=20",
+        "--election-timeout=200",
+        ...flags,
+      );
+    const first = start("a", a, `--listen-client-urls=${client}`, `--client-threads=${threads}`);
+    await vi.waitFor(async () => {
+      const response = await fetch(`${client}/readyz`);
+      expect([response.status, await response.text()]).toEqual([
+        503,
+        expect.stringContaining("no response from b"),
+      ]);
+    }, PATIENCE);
+    expect((await fetch(`${client}/livez`)).status).toBe(200);
+    // Other requests wait, and lose none of their bytes.
+    const version = fetch(`${client}/version`);
+    await Promise.all([first, start("b", b)]);
+    expect(await (await version).json()).toHaveProperty("etcdserver");
+  },
+);
+
+test("snapshot list describes each file, and --from refuses a newest backup with less data", async () => {
+  const directory = join(tempDir(), "backups");
+  mkdirSync(directory);
+  const old = join(directory, "etcd-2020-01-01T000000Z.db");
+  copyFileSync(SNAPSHOT, old);
+  const { clientUrl } = await startMember(`--backup-dir=${directory}`, "--backup-command=exit 3");
+  await vi.waitFor(async () => {
+    expect(await (await fetch(`${clientUrl}/metrics`)).text()).toContain(
+      "\netcdx_backup_failing 1\n",
+    );
+  }, PATIENCE);
+  const top = await runCtl(["top", "--once", `--endpoints=${clientUrl}`]);
+  expect([top.code, top.stdout]).toEqual([
+    1,
+    expect.stringMatching(/DEGRADED .*backups fail on default/),
+  ]);
+  const sha256 = readFileSync(SNAPSHOT).subarray(-32).toString("hex");
+  expect(JSON.parse((await util("list", directory, "-w", "json")).stdout)).toMatchObject([
+    { revision: 1, clusterId: "cdf818194e3a8c32", state: "upload pending" },
+    {
+      path: old,
+      saved: "2020-01-01T00:00:00Z",
+      revision: 35,
+      clusterId: null,
+      sha256,
+      state: "no record",
+    },
+  ]);
+  const target = ["--data-dir", join(tempDir(), "restored")];
+  expect((await util("restore", "--from", directory, ...target)).stderr).toContain(
+    `${old} has revision 35`,
+  );
+  const { stderr } = await util("restore", "--from", directory, "--at", "2021-01-01", ...target);
+  expect(stderr).toMatch(
+    /^Snapshot \S+2020-01-01T000000Z\.db, saved 2020-01-01T00:00:00Z \(\d+d ago\), revision 35\n/,
+  );
+});
+
+test("the NOSPACE alarm of a former member is disarmed", async () => {
+  const { client } = await startMember();
+  const raise = {
+    action: AlarmRequest_AlarmAction.ACTIVATE,
+    memberID: 7n,
+    alarm: AlarmType.NOSPACE,
+  };
+  expect((await client.unary(MaintenanceService.alarm, raise)).alarms).toHaveLength(1);
+  await vi.waitFor(() => client.unary(KVService.put, { key: Buffer.from("k") }), PATIENCE);
+});

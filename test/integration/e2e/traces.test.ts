@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { TraceCollector } from "../../support/harness/trace-collector.ts";
+
+const key = Buffer.from("<k>");
+let collector: TraceCollector;
+let server: ServerProcess;
+let client: GrpcClient;
+
+beforeAll(async () => {
+  const command = etcdxCommand();
+  collector = await TraceCollector.start();
+  const tracing = ["--enable-distributed-tracing", "--distributed-tracing-address"];
+  server = await ServerProcess.start(command, {
+    args: [
+      ...[...tracing, collector.address, "--log-level=debug"],
+      ...["--distributed-tracing-service-name=s1", "--distributed-tracing-instance-id=i1"],
+    ],
+  });
+  client = new GrpcClient(server.endpoint);
+});
+afterAll(async () => {
+  client.close();
+  await server.dispose();
+  collector.close();
+});
+
+test("a call is traced when its client wants it, and all spans are sent before the end", async () => {
+  const trace = "0af7651916cd43dd8448eb211c80319c";
+  const parent = "b7ad6b7169203331";
+  await client.unary(KVService.put, { key });
+  for (const sampled of ["01", "00"]) {
+    const metadata = { traceparent: `00-${trace}-${parent}-${sampled}` };
+    await client.unary(KVService.put, { key }, { metadata });
+  }
+  const pages = await Promise.all(
+    ["requests?fam=grpc.Recv.etcdserverpb.KV&exp=1", "events?fam=embed"].map(async (path) => {
+      const answer = await fetch(`${server.url}/debug/${path}`);
+      return answer.text();
+    }),
+  );
+  expect(pages[0]).toContain(`recv: {&#34;key&#34;:&#34;${key.toString("base64")}&#34;}`);
+  expect(pages[1]).toContain("ready to serve client requests");
+
+  await server.kill("SIGTERM");
+  const bytes = (hex: string): string => Buffer.from(hex, "hex").toString("base64");
+  const [inner, outer, ...others] = collector.spans;
+  expect(others).toEqual([]);
+  expect(inner).toMatchObject({ name: "put", parentSpanId: outer?.spanId });
+  expect(outer).toMatchObject({ traceId: bytes(trace), parentSpanId: bytes(parent) });
+  expect(outer?.resource).toEqual({ "service.name": "s1", "service.instance.id": "i1" });
+});
+
+test("a collector that is away costs the traces, and is told once", async () => {
+  const command = etcdxCommand();
+  collector.close();
+  const alone = await ServerProcess.start(command, {
+    args: [
+      ...["--enable-distributed-tracing", "--distributed-tracing-sampling-rate=1000000"],
+      ...["--distributed-tracing-address", collector.address],
+    ],
+  });
+  const begunMs = performance.now();
+  await alone.kill("SIGTERM");
+  expect(performance.now() - begunMs).toBeLessThan(8000);
+  expect(alone.log.match(/cannot send traces to the collector/g)).toHaveLength(1);
+  await alone.dispose();
+});

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// npm run flags:mutants                       every flag
+// npm run flags:mutants -- pre-vote max-wals  these
+//
+// Ignores one flag at a time, in a copy of this checkout, and runs the test that should detect it.
+// Exits with 1 if one did not.
+
+import { spawnSync } from "node:child_process";
+import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { proofs } from "./proofs.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const copied = ["bin", "deploy", "proto", "scripts", "src", "test", "oclif.manifest.json"];
+copied.push("package.json", "tsconfig.json", "vitest.config.ts");
+/** The file that looks up all flags, environment variables and keys of the configuration file. */
+const settings = "src/server/config/settings.ts";
+const before = "    const given = this.#values.get(name);\n";
+const after = `    const isIgnored = name === process.env["IGNORED_FLAG"];
+    const given = isIgnored ? undefined : this.#values.get(name);\n`;
+
+function makeCopy(): string {
+  const copy = mkdtempSync(join(tmpdir(), "etcdx-ignored-"));
+  const isWanted = (path: string): boolean => !path.includes("test/interop/bin/");
+  for (const name of copied) {
+    cpSync(join(root, name), join(copy, name), { recursive: true, filter: isWanted });
+  }
+  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
+  const text = readFileSync(join(copy, settings), "utf8");
+  if (!text.includes(before))
+    throw new Error(`${settings} has changed: see ${import.meta.filename}`);
+  writeFileSync(join(copy, settings), text.replace(before, after));
+  return copy;
+}
+
+/** Whether a test has run and passed. */
+function passes(copy: string, words: readonly string[], ignored: string): boolean {
+  const mode = { IGNORED_FLAG: ignored, THOROUGH: "1", CONFORMANCE_SUBJECT: "etcdx" };
+  const options = { cwd: copy, env: { ...process.env, NO_COLOR: "1", ...mode } };
+  const { status, stdout } = spawnSync(process.execPath, words, options);
+  return status === 0 && / Tests .*\d passed/.test(String(stdout));
+}
+
+function main(): void {
+  const wanted = process.argv.slice(2);
+  const names = wanted.length === 0 ? Object.keys(proofs) : wanted;
+  const copy = makeCopy();
+  const good = new Map<string, boolean>();
+  let unnoticed = 0;
+  try {
+    spawnSync(process.execPath, ["scripts/build.ts"], { cwd: copy, stdio: "inherit" });
+    for (const name of names) {
+      const [file, title] = proofs[name] ?? [];
+      if (file === undefined || title === undefined) throw new Error(`--${name} has no test`);
+      const pattern = title.replace(/[^\w\s]/g, "\\$&");
+      const words = ["node_modules/vitest/vitest.mjs", "run", file, "-t", pattern];
+      words.push("--testTimeout=40000");
+      // A test that never passes would seem to detect everything.
+      const key = words.join(" ");
+      if (!good.has(key)) good.set(key, passes(copy, words, ""));
+      const isGood = good.get(key) === true;
+      const isNoticed = isGood && !passes(copy, words, name);
+      if (!isNoticed) unnoticed++;
+      const outcome = isGood ? "not noticed" : "the test does not pass by itself";
+      console.log(`--${name}: ${isNoticed ? "noticed" : outcome}`);
+    }
+  } finally {
+    rmSync(copy, { recursive: true, force: true });
+  }
+  console.log(`${names.length - unnoticed} noticed, ${unnoticed} not noticed`);
+  if (unnoticed > 0) process.exitCode = 1;
+}
+
+main();

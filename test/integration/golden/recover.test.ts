@@ -1,0 +1,212 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `etcdx util recover` on directories that no server has written: members of one restored cluster,
+// with more entries in some logs than in others. test/integration/e2e/recover.test.ts has killed servers.
+
+import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { createServer, type Server } from "node:net";
+import { join } from "node:path";
+import { beforeEach, expect, onTestFinished, test } from "vitest";
+import { PutRequest } from "../../../src/api/gen/etcdserverpb.ts";
+import { WireWriter } from "../../../src/base/wire-writer.ts";
+import { utilProgram } from "../../../src/commands/util/index.ts";
+import { writeRequest } from "../../../src/core/apply/index.ts";
+import { EntryType } from "../../../src/core/raft/index.ts";
+import { lastValidSnapshot, Wal } from "../../../src/core/wal/index.ts";
+import { buildRestored } from "../../../src/offline/build/restore-build.ts";
+import { type RestoreRequest, restoreSnapshot } from "../../../src/offline/restore.ts";
+import { FileLock } from "../../../src/platform/file-lock.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { freePort } from "../../support/harness/free-port.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { goDirectory } from "./member-directory.ts";
+import { type Outcome, runOwn } from "./run-ctl.ts";
+
+const fixture = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1/snapshot.db");
+const disk = new NodeDisk();
+
+let folder = "";
+let ports: number[] = [];
+
+beforeEach(async () => {
+  folder = tempDir();
+  ports = await Promise.all(Array.from({ length: 5 }, () => freePort()));
+});
+
+function run(line: string): Promise<Outcome> {
+  return runOwn(utilProgram, line.replaceAll("D/", `${folder}/`).split(" "));
+}
+
+async function succeed(line: string): Promise<string> {
+  const { code, stdout, stderr } = await run(line);
+  expect(code, stderr).toBe(0);
+  return stdout.replaceAll(`${folder}/`, "D/");
+}
+
+const url = (at: number): string => `http://127.0.0.1:${ports[at]}`;
+
+/** A member of a cluster of `size` that has not applied its last entries, a put of each key. */
+async function makeMember(at: number, size: number, keys: readonly string[]): Promise<void> {
+  const members = ports
+    .slice(0, size)
+    .map((_, each) => ({ name: `n${each}`, peerUrls: [url(each)] }));
+  const request: RestoreRequest = {
+    ...{ snapshot: fixture, dataDir: join(folder, `n${at}`), walDir: "", format: "etcdx" },
+    ...{ name: `n${at}`, initialCluster: "", token: "old", advertisePeerUrls: url(at) },
+    ...{ skipsHashCheck: true, bumpRevision: 0 },
+  };
+  // A thread would take longer to load than to build.
+  const hooks = { report: () => {}, note: () => {}, signal: new AbortController().signal };
+  await restoreSnapshot(disk, request, members, hooks, async (order) => {
+    if (order.kind !== "restore") return;
+    await buildRestored(disk, order, { progress: () => {}, note: () => {} });
+  });
+  const directory = join(folder, `n${at}/member/wal`);
+  const start = lastValidSnapshot(disk, directory) ?? { index: 0, term: 0 };
+  const { wal } = Wal.open(disk, directory, start);
+  const entries = keys.map((key, position) => {
+    const put = PutRequest.encode({ key: Buffer.from(key), value: Buffer.from("v") });
+    const writer = new WireWriter();
+    writeRequest(writer, "put", put, { low: position + 1, high: 0 });
+    const index = start.index + position + 1;
+    return { type: EntryType.normal, term: 2, index, data: writer.copy() };
+  });
+  wal.append({ term: 2, vote: 0n, commit: start.index }, entries);
+  wal.syncNow();
+  wal.close();
+}
+
+/** Accepts connections at a member's peer URL, until the test has finished. */
+async function answerAt(at: number): Promise<Server> {
+  const server = createServer((socket) => socket.destroy());
+  onTestFinished(() => void server.close());
+  await new Promise<void>((resolve) => {
+    server.listen(ports[at], "127.0.0.1", resolve);
+  });
+  return server;
+}
+
+/** The keys of this test, newest last. */
+async function newKeysIn(directory: string): Promise<string[]> {
+  const rows = await succeed(`db iterate-bucket ${directory} key`);
+  return [...rows.matchAll(/new\d/g)].map(([key]) => key).reverse();
+}
+
+test("of two directories of five members, the one that knows most is recovered", async () => {
+  await makeMember(0, 5, ["new1"]);
+  await makeMember(1, 5, ["new1", "new2", "new3"]);
+  const said = await succeed("recover D/n0 D/n1 --data-dir D/made");
+  expect(said.replace(/:\d{4,5}\b/g, ":<port>")).toMatchInlineSnapshot(`
+    "D/n0 (n0) goes up to entry 6 of term 2
+    D/n1 (n1) goes up to entry 8 of term 2
+
+    Recovered D/n1 to D/made, at revision 1000000038.
+    Acknowledged writes may be missing: those after entry 8.
+    The last 3 entries may never have been acknowledged, and will be kept, as by a new leader.
+
+    Start the new member, and from then on none on an old directory:
+
+    etcdx server --name n1 --data-dir D/made \\
+      --listen-peer-urls http://127.0.0.1:<port> \\
+      --advertise-client-urls http://127.0.0.1:<port> \\
+      --listen-client-urls http://127.0.0.1:<port>
+
+    Then add the others. Each command prints how to start the new member; wait ten seconds after that,
+    before you add the next one:
+
+    etcdx ctl --endpoints http://127.0.0.1:<port> member add n0 --peer-urls http://127.0.0.1:<port>
+    etcdx ctl --endpoints http://127.0.0.1:<port> member add n2 --peer-urls http://127.0.0.1:<port>
+    etcdx ctl --endpoints http://127.0.0.1:<port> member add n3 --peer-urls http://127.0.0.1:<port>
+    etcdx ctl --endpoints http://127.0.0.1:<port> member add n4 --peer-urls http://127.0.0.1:<port>
+    "
+  `);
+  expect(await newKeysIn("D/made")).toEqual(["new1", "new2", "new3"]);
+  await succeed("check --data-dir D/made");
+});
+
+test("with a majority of the directories, nothing is missing", async () => {
+  for (const at of [0, 2]) await makeMember(at, 3, ["new1"]);
+  const said = await succeed("recover D/n0 D/n2 --data-dir D/made");
+  expect(said).toContain("\nNo acknowledged write is missing.\n");
+  expect(said).toContain("\nThese directories are a quorum: ");
+});
+
+test("nothing is recovered while a majority answers, unless forced", async () => {
+  await makeMember(0, 3, []);
+  await answerAt(1);
+  await succeed("recover D/n0 --data-dir D/one");
+  await answerAt(2);
+  const refused = await run("recover D/n0 --data-dir D/two");
+  expect(refused.code).toBe(1);
+  expect(refused.stderr).toContain(`a quorum still responds: n1 at ${url(1)}, n2 at ${url(2)}; `);
+  expect(readdirSync(folder).sort()).toEqual(["n0", "one"]);
+  await succeed("recover D/n0 --data-dir D/two --force");
+});
+
+test("a directory in use is refused", async () => {
+  await makeMember(0, 3, []);
+  const lock = await FileLock.acquire(join(folder, "n0/member"));
+  const { code, stderr } = await run("recover D/n0 --data-dir D/made");
+  await lock.release();
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/n0\/member is in use by process \d+, .*; stop that process first/);
+});
+
+test("directories of different clusters are refused", async () => {
+  await makeMember(0, 3, []);
+  await makeMember(1, 5, []);
+  const { code, stderr } = await run("recover D/n0 D/n1 --data-dir D/made");
+  expect(code).toBe(1);
+  expect(stderr).toMatch(
+    /n0 \(\w+\) and \S+n1 \(\w+\) are of different clusters; name those of one/,
+  );
+});
+
+function damage(path: string, offset: number): void {
+  const bytes = readFileSync(path);
+  bytes.fill(0xff, offset, offset + 64);
+  writeFileSync(path, bytes);
+}
+
+test("of a damaged log the store is used, of a damaged store nothing", async () => {
+  await makeMember(0, 3, ["new1"]);
+  await makeMember(1, 3, ["new1", "new2"]);
+  const wal = join(folder, "n1/member/wal");
+  damage(join(wal, readdirSync(wal).find((name) => name.endsWith(".wal")) ?? ""), 200);
+  const said = await succeed("recover D/n1 --name n1 --data-dir D/made");
+  expect(said).toMatch(/^D\/n1 .*goes up to entry 3 of term 1\n {2}D\/n1\/member\/wal\S+: /);
+  expect(await newKeysIn("D/made")).toEqual([]);
+  expect(await succeed("recover D/n1 D/n0 --data-dir D/other")).toContain("Recovered D/n0 to");
+  damage(join(folder, "n1/member/snap/store.lmdb/data.mdb"), 0);
+  damage(join(folder, "n1/member/snap/store.lmdb/data.mdb"), 4096);
+  const { code, stderr } = await run("recover D/n1 --data-dir D/third");
+  expect(code).toBe(1);
+  expect(stderr).toMatch(/none of the directories can be recovered: .*; use a copy of one/);
+});
+
+test("logs outside the data directories are named in the same order", async () => {
+  for (const at of [0, 1]) await makeMember(at, 3, at === 0 ? [] : ["new1"]);
+  renameSync(join(folder, "n1/member/wal"), join(folder, "log"));
+  await succeed(`recover D/n0 D/n1 --wal-dir ,${folder}/log --data-dir D/made`);
+  expect(await newKeysIn("D/made")).toEqual(["new1"]);
+  const { stderr } = await run("recover D/n0 --wal-dir a,b");
+  expect(stderr).toContain("--wal-dir names 2 directories for 1 member");
+});
+
+test.each(["3.4.23", "3.7.1"])("a directory of Go etcd %s is recovered", async (version) => {
+  const directory = goDirectory(version);
+  const keys = (await succeed(`db iterate-bucket ${directory} key`)).trim();
+  // The fixture's member has addresses that are not of this test.
+  await succeed(`recover ${directory} --force --data-dir D/made`);
+  expect(await succeed("db iterate-bucket D/made key")).toContain(keys);
+  await succeed("check --data-dir D/made");
+  damage(join(directory, "member/wal", readdirSync(join(directory, "member/wal"))[0] ?? ""), 200);
+  const without = await succeed(`recover ${directory} --force --data-dir D/without`);
+  expect(without).toMatch(/member\/wal\S+: /);
+  expect(await succeed("db iterate-bucket D/without key")).toContain(keys);
+});
+
+test("it exists under our own name only", async () => {
+  const outcome = await runOwn({ ...utilProgram, isExact: true }, ["recover", folder]);
+  expect(outcome.stderr).toContain('unknown command "recover" for "etcdutl"');
+});

@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, onTestFinished, test } from "vitest";
+import { ctlProgram } from "../../../src/commands/ctl/index.ts";
+import { startEtcd } from "../../../src/package/embed.ts";
+import { runOwn } from "./run-ctl.ts";
+
+test("undo takes back a change, a deletion and a new key, and itself", async () => {
+  const server = await startEtcd();
+  onTestFinished(() => server.stop());
+  const run = async (...words: readonly string[]): Promise<string> => {
+    const line = ["--endpoints", server.clientUrls[0] ?? "", ...words];
+    const { code, stdout, stderr } = await runOwn(ctlProgram, line);
+    return code === 0 ? stdout : stderr;
+  };
+  const value = () => run("get", "a", "--print-value-only");
+  await run("put", "a", "1");
+  await run("put", "a", "2");
+  expect(await run("undo", "a")).toBe("as of revision 2\n");
+  expect(await value()).toBe("1\n");
+  await run("undo", "a");
+  expect(await value()).toBe("2\n");
+  await run("del", "a");
+  expect(await run("undo", "a")).toBe("as of revision 5\n");
+  expect(await value()).toBe("2\n");
+  expect(await run("undo", "a", "--rev", "2")).toBe("as of revision 2\n");
+  expect(await value()).toBe("1\n");
+  await run("put", "new", "1");
+  expect(await run("undo", "new")).toBe("deleted: it was new\n");
+  expect(await run("get", "new")).toBe("");
+  expect(await run("undo", "never")).toContain("the key does not exist");
+});

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { runNpm } from "../../../scripts/run-npm.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const outside = [
+  "CHANGELOG.md",
+  "LICENSE",
+  "README.md",
+  "SECURITY.md",
+  "bin/compile-cache.js",
+  "bin/etcd",
+  "bin/etcdctl",
+  "bin/etcdutl",
+  "bin/etcdx",
+  "bin/launch.js",
+  "bin/package.json",
+  "oclif.manifest.json",
+  "openapi/rpc.swagger.json",
+  "openapi/v3election.swagger.json",
+  "openapi/v3lock.swagger.json",
+  "package.json",
+];
+/**
+ * Programs, their threads and shared parts, with source maps; declarations; licences; the field tables of Kubernetes.
+ */
+const built =
+  /^dist\/(?:[\w-]+\.c?js(?:\.map)?|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|fields\.json\.br)$/;
+
+test("the package holds what runs, its declarations, and nothing else", () => {
+  const text = runNpm(["pack", "--dry-run", "--json", "--ignore-scripts"]);
+  const paths = [...text.matchAll(/"path": "([^"]+)"/g)].map(([, path = ""]) => path);
+  expect(() => JSON.parse(text)).not.toThrow();
+  expect(paths.filter((path) => !path.startsWith("dist/")).sort()).toEqual(outside);
+  expect(paths.filter((path) => path.startsWith("dist/") && !built.test(path))).toEqual([]);
+  expect(paths).toEqual(
+    expect.arrayContaining(
+      [
+        "main.cjs",
+        "server.js",
+        "client.js",
+        "client.cjs",
+        "embed.js",
+        "embed.cjs",
+        "server.js.map",
+      ].map((n) => `dist/${n}`),
+    ),
+  );
+});
+
+test("what is bundled is not installed a second time", () => {
+  const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
+  const bundled = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8").split("\n");
+  const twice = Object.keys(dependencies).filter((name) =>
+    bundled.some((line) => line.startsWith(`${name} `)),
+  );
+  expect(twice, "these belong to devDependencies").toEqual([]);
+});

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { once } from "node:events";
+import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
+import { Etcd, LeaseLostError, LostError, TimeoutError } from "../../../src/package/client.ts";
+import { type RunningEtcd, startEtcd } from "../../../src/package/embed.ts";
+import { transports } from "../../support/harness/transports.ts";
+
+describe.each(transports)("on $transport", ({ transport }) => {
+  let server: RunningEtcd;
+  let etcd: Etcd;
+
+  beforeAll(async () => {
+    server = await startEtcd();
+    etcd = new Etcd(server, { transport, timeoutMs: 30_000 });
+  });
+  afterAll(async () => {
+    etcd.close();
+    await server.stop();
+  });
+  afterEach(() => void vi.restoreAllMocks());
+
+  /** Runs `read` as if synchronous work had taken this long: no timer has fired. */
+  function afterBlocking<T>(ms: number, read: () => T): T {
+    const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now() + ms);
+    try {
+      return read();
+    } finally {
+      clock.mockRestore();
+    }
+  }
+
+  test("work that blocks the event loop beyond the TTL sees the loss, and so does its caller", async () => {
+    const seen: boolean[] = [];
+    const locked = etcd.lock("blocked", ({ signal }) => {
+      seen.push(afterBlocking(1000, () => signal.aborted));
+      seen.push(afterBlocking(10_000, () => signal.aborted));
+    });
+    await expect(locked).rejects.toThrow(LeaseLostError);
+    expect(seen).toEqual([false, true]);
+    await using lease = await etcd.lease(10);
+    expect(() => afterBlocking(10_000, () => lease.signal.throwIfAborted())).toThrow(LostError);
+  });
+
+  test("a step of the wall clock does not end a lock", async () => {
+    await using lock = await etcd.lock("stepped");
+    const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + 3_600_000);
+    const { aborted } = lock.signal;
+    clock.mockRestore();
+    expect(aborted).toBe(false);
+  });
+
+  test("a deleted key is reported without a read", async () => {
+    await using holder = new Etcd(server, { transport });
+    const lock = await holder.lock("deleted");
+    vi.spyOn(holder.client, "call").mockReturnValue(new Promise(() => {}));
+    const aborted = once(lock.signal, "abort");
+    await etcd.deleteAll({ prefix: "deleted/" });
+    await aborted;
+    expect(lock.signal.reason).toBeInstanceOf(LostError);
+  });
+
+  test("a deleted key is reported at the end of the work, even if its event is late", async () => {
+    await using holder = new Etcd(server, { transport });
+    const open = holder.client.resumableStream.bind(holder.client);
+    vi.spyOn(holder.client, "resumableStream").mockImplementation((path, options) =>
+      path.endsWith("/Watch") ? new Promise(() => {}) : open(path, options),
+    );
+    const locked = holder.lock("late", () => etcd.deleteAll({ prefix: "late/" }));
+    await expect(locked).rejects.toThrow(LostError);
+  });
+
+  test("a timeout of 0 takes a free lock, and leaves the queue of a held one", async () => {
+    for (let count = 0; count < 10; count++) await etcd.lock("try", () => {}, { timeoutMs: 0 });
+    await using _ = await etcd.lock("try", { timeoutMs: 0 });
+    await expect(etcd.lock("try", { timeoutMs: 0 })).rejects.toThrow(TimeoutError);
+    expect(await etcd.count({ prefix: "try/" })).toBe(1);
+  });
+});

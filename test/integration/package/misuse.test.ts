@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { afterAll, beforeAll, expect, test } from "vitest";
+import { type Attempt, Etcd, FullError, QuotaExceededError } from "../../../src/package/client.ts";
+import { type RunningEtcd, startCluster, startEtcd } from "../../../src/package/embed.ts";
+
+let server: RunningEtcd;
+let etcd: Etcd;
+
+beforeAll(async () => {
+  server = await startEtcd({ flags: ["--max-request-bytes=10000000"] });
+  etcd = new Etcd(server, { timeoutMs: 30_000 });
+});
+afterAll(async () => {
+  etcd.close();
+  await server.stop();
+});
+
+/** What a JavaScript program can pass. */
+const js = (value: unknown): never => value as never;
+const PEM = "-----BEGIN CERTIFICATE-----";
+
+test.each<[string, () => unknown]>([
+  ["not a string", () => etcd.getAll(js("app/"))],
+  ["not a string", () => etcd.count(js("app/"))],
+  ["not Array", () => etcd.watch(js(["a", "b"]))],
+  ["not Buffer", () => etcd.entries(js(Buffer.from("a"))).next()],
+  ["`prefx`", () => etcd.getAll(js({ prefx: "a" }))],
+  ["`revision`", () => etcd.getAll(js({ prefix: "a", revision: 1 }))],
+  ["`limit`", () => etcd.deleteAll(js({ prefix: "a", limit: 1 }))],
+  ["`limit` must be", () => etcd.getAll({ limit: -1 })],
+  ["`prefix`", () => etcd.get("a", js({ prefix: true }))],
+  ["`prefix`", () => etcd.delete("a", js({ prefix: true }))],
+  ["`revision`", () => etcd.watch("a", js({ revision: 1 }))],
+  ["`after` must be", () => etcd.watch("a", js({ after: "5" }))],
+  ["`ttl`", () => etcd.put("a", 1, js({ ttl: 5 }))],
+  ["`await` is missing", () => etcd.put("a", 1, js({ lease: Promise.resolve() }))],
+  ["bigint ID, not 5", () => etcd.put("a", 1, js({ lease: 5 }))],
+  ["`timeoutMs` must be", () => etcd.put("a", 1, js({ timeoutMs: "5" }))],
+  ["an AbortSignal", () => etcd.put("a", 1, js({ signal: new AbortController() }))],
+  ["not NaN", () => etcd.put("a", Number.NaN)],
+  ["not Uint16Array", () => etcd.put("a", new Uint16Array(1))],
+  ["not Set", () => etcd.put("a", { tags: new Set([1]) })],
+  ["`if`", () => etcd.transaction(js({ if: [], do: [{ put: "a", value: 1 }] }))],
+  ["`when` must be", () => etcd.transaction(js({ when: { key: "a", is: 1 } }))],
+  ["`version`", () => etcd.transaction(js({ when: [{ key: "a", exists: true, version: 1 }] }))],
+  ["`ttl`", () => etcd.transaction(js({ do: [{ put: "a", value: 1, ttl: 5 }] }))],
+  ["`value`", () => etcd.transaction(js({ do: [{ delete: "a", value: 1 }] }))],
+  ["not a string", () => etcd.transaction(js({ do: [{ getAll: "a" }] }))],
+  ["`ttl`", () => etcd.transact((tx) => tx.put("a", 1, js({ ttl: 5 })))],
+  [
+    "before the options",
+    () =>
+      etcd.lock(
+        "a",
+        js({ ttl: 5 }),
+        js(() => {}),
+      ),
+  ],
+  ["`await` is missing", () => etcd.lock("a", js(Promise.resolve()))],
+  ["`timeout`", () => etcd.election("a").campaign("me", js({ timeout: 5 }))],
+  ["the TTL must be", () => etcd.lease(js(undefined))],
+  ["the access must be", () => etcd.auth.allow("r", js("rw"), "a")],
+  ["not a string", () => etcd.auth.addUser("ann", js("password"))],
+  ["the revision must be", () => etcd.maintenance.compact(js(undefined))],
+  ["endpoints must be", () => new Etcd(js({ hosts: "a:1" }))],
+  ["`await` is missing", () => new Etcd(js(Promise.resolve(server)))],
+  ["`username`", () => new Etcd(server, js({ username: "ann" }))],
+  ["needs a `user`", () => new Etcd(server, { password: "secret" })],
+  ["`ca`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
+  ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
+  ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
+  ["not encrypted", () => new Etcd("http://a:1", { tls: { authorities: PEM } })],
+  ["`transport` must be", () => new Etcd(server, js({ transport: "grpc" }))],
+  ["need the transport", () => new Etcd(server, { transport: "builtin", grpc: {} })],
+  ["`dataDir`", () => startEtcd(js({ dataDir: "data" }))],
+  ["positive integer", () => startCluster(js({ size: 3 }))],
+])("is a TypeError and writes nothing (%#): %s", async (text, misuse) => {
+  const { revision } = await etcd.getAll();
+  const error = await Promise.resolve()
+    .then(misuse)
+    .catch((thrown: unknown) => thrown);
+  expect(error).toBeInstanceOf(TypeError);
+  expect(String(error)).toContain(text);
+  expect((await etcd.getAll()).revision).toBe(revision);
+});
+
+test("a lease can be given by its ID", async () => {
+  await using lease = await etcd.lease(30);
+  await etcd.put("leased", 1, { lease: lease.id });
+  expect((await etcd.get("leased"))?.lease).toBe(lease.id);
+});
+
+test("a transaction stores values as they were at the call, and rejects late writes", async () => {
+  const [order, bytes] = [{ state: "open" }, Buffer.from("old")];
+  const kept = await etcd.transact((tx): Attempt => {
+    tx.put("history", order);
+    tx.put("bytes", bytes);
+    order.state = "paid";
+    bytes.write("new");
+    return tx;
+  });
+  expect((await etcd.get("history"))?.json()).toEqual({ state: "open" });
+  expect((await etcd.get("bytes"))?.text).toBe("old");
+  expect(() => kept.put("late", 1)).toThrow("an `await` is missing");
+});
+
+test("a watch delivers nothing after its signal has aborted", async () => {
+  const stop = new AbortController();
+  const { revision } = await etcd.transaction({
+    do: ["w/1", "w/2", "w/3"].map((put) => ({ put, value: "" })),
+  });
+  const seen: string[] = [];
+  const reading = async (): Promise<void> => {
+    const options = { after: revision - 1, signal: stop.signal };
+    for await (const { key } of etcd.watch({ prefix: "w/" }, options)) {
+      seen.push(key);
+      stop.abort(new Error("enough"));
+    }
+  };
+  await expect(reading()).rejects.toThrow("enough");
+  expect(seen).toEqual(["w/1"]);
+});
+
+test("an entry converts to JSON without losing bytes, and is not stored as a value", async () => {
+  const revision = await etcd.put("text", "é");
+  await etcd.put("binary", Uint8Array.of(255));
+  const [text, binary] = [await etcd.get("text"), await etcd.get("binary")];
+  expect(JSON.parse(JSON.stringify([text, binary]))).toMatchObject([
+    { key: "text", text: "é", revision, created: revision, version: 1, lease: "0" },
+    { key: "binary", base64: "/w==" },
+  ]);
+  await expect(etcd.put("copy", js(text))).rejects.toThrow(TypeError);
+});
+
+test("requests may be as large as the server allows", async () => {
+  const value = Buffer.alloc(3_000_000);
+  await expect(etcd.put("large", value)).rejects.toThrow("larger than max");
+  await using large = new Etcd(server, { sendBytesMax: 10_000_000, timeoutMs: 30_000 });
+  await large.put("large", value);
+  expect(await large.delete("large")).toBe(true);
+});
+
+test("the two names of an error are one class", () => {
+  expect(QuotaExceededError).toBe(FullError);
+});

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { execFile } from "node:child_process";
+import { mkdirSync, symlinkSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  type ServerCommand,
+} from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { blocks, pageProgram } from "./node-page.ts";
+
+const root = join(import.meta.dirname, "../../..");
+
+/** Runs a program in a folder that has the package. */
+async function run(text: string) {
+  const folder = tempDir();
+  mkdirSync(join(folder, "node_modules"));
+  symlinkSync(root, join(folder, "node_modules/etcdx"));
+  writeFileSync(join(folder, "page.mjs"), text);
+  return promisify(execFile)(process.execPath, ["page.mjs"], { cwd: folder });
+}
+
+/** Runs all examples of the page, one after the other, on a new member. */
+async function runPage(command: ServerCommand | undefined): Promise<void> {
+  if (command === undefined) throw new Error("not built: node scripts/build.ts");
+  const server = await ServerProcess.start(command, {});
+  try {
+    const { text, prints } = pageProgram(`127.0.0.1:${server.ports.client}`, "ts");
+    expect(await run(text)).toEqual({ stdout: prints, stderr: "" });
+  } finally {
+    await server.dispose();
+  }
+}
+
+const TIMEOUT_MS = 60_000;
+
+test("the examples for Node do what they say", () => runPage(etcdxCommand()), TIMEOUT_MS);
+
+const genuine = genuineCommand();
+test.runIf(orLeftOut(genuine !== undefined, "genuine etcd is not built"))(
+  "they do the same with genuine etcd",
+  () => runPage(genuine),
+  TIMEOUT_MS,
+);
+
+test("the README's example runs as it is", async () => {
+  const text = `${blocks("README.md", "js")}console.log(name?.text);`;
+  expect(await run(text)).toEqual({ stdout: "shop\n", stderr: "" });
+});
+
+const LOAD_MS_MAX = 100;
+
+test("the client alone loads at once", async () => {
+  // Of the processor's time: a busy machine takes longer.
+  const text = `const before = process.cpuUsage();
+    await import("etcdx/client");
+    const { user, system } = process.cpuUsage(before);
+    console.log((user + system) / 1000);`;
+  const times = [await run(text), await run(text), await run(text)];
+  expect(Math.min(...times.map(({ stdout }) => Number(stdout)))).toBeLessThan(LOAD_MS_MAX);
+});

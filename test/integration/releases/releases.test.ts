@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Each directory here has scripts and programs that worked with the release of that commit. They must
+// keep working, and are not edited. `RELEASE=DIR` runs them against another built checkout.
+
+import { execFile } from "node:child_process";
+import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
+import { delimiter, dirname, join } from "node:path";
+import { promisify } from "node:util";
+import { expect, test } from "vitest";
+import { freePort } from "../../support/harness/free-port.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { isThorough } from "../../support/harness/thorough.ts";
+
+const HERE = import.meta.dirname;
+const ROOT = process.env["RELEASE"] ?? join(HERE, "../..");
+const TIMEOUT_MS = 110_000;
+
+function filesOf(extension: string): string[] {
+  const all = readdirSync(HERE, { recursive: true, encoding: "utf8" });
+  return all.filter((path) => dirname(path) !== "." && path.endsWith(extension));
+}
+
+async function run(program: string, words: readonly string[], cwd: string): Promise<void> {
+  const PATH = [join(ROOT, "bin"), dirname(process.execPath), process.env["PATH"]].join(delimiter);
+  const env: NodeJS.ProcessEnv = { ...process.env, PATH };
+  for (const name of ["CLIENT_1", "CLIENT_2", "CLIENT_3", "PEER_1", "PEER_2", "PEER_3"]) {
+    env[name] = `http://127.0.0.1:${await freePort()}`;
+  }
+  await promisify(execFile)(program, words, { cwd, env, timeout: TIMEOUT_MS });
+}
+
+test("every release has its scripts", () => {
+  expect(new Set(filesOf(".sh").map(dirname))).toEqual(new Set(["b85ac51", "090c88b", "9ad1287e"]));
+});
+
+test.each(filesOf(".mjs"))("the program %s works", async (file) => {
+  const directory = tempDir();
+  mkdirSync(join(directory, "node_modules"));
+  symlinkSync(ROOT, join(directory, "node_modules", "etcdx"));
+  copyFileSync(join(HERE, file), join(directory, "program.mjs"));
+  await run(process.execPath, ["program.mjs"], directory);
+});
+
+test
+  .runIf(orLeftOut(isThorough, "THOROUGH=1 runs the scripts of earlier releases"))
+  .each(filesOf(".sh"))("the script %s works", (file) =>
+  run("bash", ["-c", '. "$1"; . "$2"', "-", join(HERE, "common.sh"), join(HERE, file)], tempDir()),
+);

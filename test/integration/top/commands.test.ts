@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, onTestFinished, test } from "vitest";
+import { furtherScreens } from "../../../src/top/screens.ts";
+import { MOUSE_OFF, MOUSE_ON } from "../../../src/top/terminal/mouse.ts";
+import { Top } from "../../../src/top/top.ts";
+import { FakeCluster } from "./fake-cluster.ts";
+import { wellCluster } from "./sample-cluster.ts";
+import { TerminalScreen } from "./terminal-screen.ts";
+
+function start(allowsChanges = false) {
+  const cluster = new FakeCluster({ greeting: "hello", other: "world" });
+  const screens = (changed: () => void) => furtherScreens(cluster.access(changed));
+  const round = () => Promise.resolve();
+  const top = new Top({ state: wellCluster(), round, screens, allowsChanges });
+  const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
+  onTestFinished(() => screen.close());
+  const seen = (awaited: string): Promise<string> => screen.play("", awaited);
+  return { cluster, screen, seen };
+}
+
+test("every command is found by what it does, and runs", async () => {
+  const { screen, seen } = start();
+  await seen("HEALTHY");
+  screen.type(":");
+  expect(await seen("COMMANDS")).toContain("> Enter   details");
+  screen.type("show lea");
+  expect(await seen("> 3       show Leases")).not.toContain("show Keys");
+  screen.type("\r");
+  await seen("LEASES");
+  screen.type(":nothing like it");
+  await seen("none does that");
+  screen.type("\x1b");
+  await seen("LEASES");
+  screen.type(":quit\r");
+  await screen.ended();
+});
+
+test("a command that changes the cluster is offered where that is allowed, and asks", async () => {
+  const { cluster, screen, seen } = start(true);
+  screen.type("2");
+  await seen("> greeting");
+  screen.type(":dele\r");
+  await seen("Delete greeting?");
+  await screen.click("any other key: no");
+  await seen("q quit");
+  expect(cluster.changes).toEqual([]);
+  screen.type("d");
+  await seen("Delete greeting?");
+  await screen.click("y: yes");
+  await seen("deleted greeting");
+  expect(cluster.changes).toHaveLength(1);
+});
+
+test("a click presses a key or chooses a row, a further one opens it, and the wheel moves", async () => {
+  const { screen, seen } = start();
+  await seen("HEALTHY");
+  await screen.click("n3 ");
+  await seen(" > n3");
+  await screen.click("n3 ");
+  await seen("MEMBER n3");
+  await screen.click("Esc back");
+  await seen(" > n3");
+  screen.type("\x1b[<64;1;1M");
+  await seen(" > n1");
+  await screen.click("5 Users");
+  await seen("USERS AND ROLES");
+  await screen.click("q quit");
+  await screen.ended();
+  expect(screen.raw.indexOf(MOUSE_ON)).toBeGreaterThan(-1);
+  expect(screen.raw.lastIndexOf(MOUSE_OFF)).toBeGreaterThan(screen.raw.lastIndexOf(MOUSE_ON));
+});

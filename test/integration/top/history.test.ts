@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, onTestFinished, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { Client } from "../../../src/package/client.ts";
+import { startEtcd } from "../../../src/package/embed.ts";
+import { furtherScreens } from "../../../src/top/screens.ts";
+import { Top } from "../../../src/top/top.ts";
+import { wellCluster } from "./sample-cluster.ts";
+import { TerminalScreen } from "./terminal-screen.ts";
+
+async function start() {
+  const server = await startEtcd();
+  const connect = () => new Client({ endpoints: [...server.clientUrls] });
+  const client = connect();
+  const call = client.call.bind(client);
+  const access = { call, members: () => [{ name: "n1", call }], connect, username: undefined };
+  const top = new Top({
+    state: wellCluster(),
+    round: () => Promise.resolve(),
+    screens: (changed) => furtherScreens({ ...access, changed }),
+    allowsChanges: true,
+  });
+  const screen = new TerminalScreen(top, { columns: 80, rows: 24 });
+  onTestFinished(async () => {
+    screen.close();
+    client.close();
+    await server.stop();
+  });
+  const play = screen.play.bind(screen);
+  const put = (key: string, value: string) =>
+    call(KVService.put, { key: Buffer.from(key), value: Buffer.from(value) });
+  const remove = (key: string) => call(KVService.deleteRange, { key: Buffer.from(key) });
+  const get = async (key: string) => {
+    const { kvs } = await call(KVService.range, { key: Buffer.from(key) });
+    return kvs[0] && Buffer.from(kvs[0].value).toString();
+  };
+  return { call, play, put, remove, get };
+}
+
+test("the versions of a key show what each changed, and one comes back", async () => {
+  const { play, put, remove, get } = await start();
+  for (const level of ["info", "debug"]) await put("config", `{"log":"${level}","port":1}`);
+  await remove("config");
+  await put("config", "off");
+  await play("2", "> config");
+  expect(await play("h", "+ off")).toMatch(/> \d\d:\d\d:\d\d +5 {2}version 1, 3 B +│ \+ off/);
+  await play("j", " 4  deleted");
+  const third = await play("j", '+   "log": "debug",');
+  expect(third).toContain('-   "log": "info",');
+  await play("r", "Give config its value of revision 3 back?");
+  await play("y", "config is as of revision 3");
+  expect(await get("config")).toBe('{"log":"debug","port":1}');
+});
+
+test("a folder shows its latest changes, also where the history was compacted", async () => {
+  const { call, play, put, remove, get } = await start();
+  await put("app/old", "1");
+  await put("app/level", "info");
+  await call(KVService.compact, { revision: 3 });
+  await put("app/level", "debug");
+  await put("other", "2");
+  await remove("app/old");
+  await play("2", "> app/");
+  const text = await play("h", "- 1");
+  expect(text).toMatch(/> \d\d:\d\d:\d\d +6 {2}- old +│ - 1\n.* 4 {2}~ level +│\n/);
+  expect(text).toContain("revisions before 3 were compacted");
+  expect(await play("j", "+ debug")).toContain("- info");
+  await play("k", "- 1");
+  await play("r", "Give app/old its value of revision 5 back?");
+  await play("n", "app/");
+  await put("app/old", "3");
+  await play("\x1b", "> app/");
+  await play("h", "+ 3");
+  await play("jr", "Delete app/old?");
+  await play("y", "app/old is as of revision 6");
+  expect(await get("app/old")).toBeUndefined();
+});
+
+test("a search selects a key that is newer than the list", async () => {
+  const { play, put } = await start();
+  await put("alpha", "1");
+  await play("2", "> alpha");
+  await put("omega", "2");
+  await play("/omega\r", "> omega");
+  await play("d", "Delete omega?");
+});

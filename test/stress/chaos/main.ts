@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--only "a fault"]
+
+import { parseArgs } from "node:util";
+import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
+import { type FaultKind, faultKinds } from "./plan.ts";
+import { runChaos } from "./run.ts";
+
+const { values } = parseArgs({
+  options: {
+    minutes: { type: "string", default: "10" },
+    seed: { type: "string", default: String(Date.now() % 1_000_000) },
+    members: { type: "string", default: "3" },
+    mixed: { type: "boolean", default: false },
+    shipped: { type: "boolean", default: false },
+    only: { type: "string", multiple: true, default: [...faultKinds] },
+  },
+});
+const [minutes, seed, count] = [values.minutes, values.seed, values.members].map(Number);
+if (!(Number(minutes) > 0 && Number(seed) >= 0 && Number(count) >= 3)) {
+  throw new Error("--minutes, --seed and --members (3 or more) want numbers");
+}
+const kinds = values.only as FaultKind[];
+const unknown = kinds.find((kind) => !faultKinds.includes(kind));
+if (unknown !== undefined)
+  throw new Error(`no fault "${unknown}"; there are: ${faultKinds.join(", ")}`);
+const ours = etcdxCommand();
+const other = values.mixed ? genuineCommand() : ours;
+if (ours === undefined || other === undefined) throw new Error("npm run interop:build first");
+const commands = Array.from({ length: Number(count) }, (_, at) => (at % 2 === 0 ? ours : other));
+
+const interrupt = new AbortController();
+process.once("SIGINT", () => interrupt.abort());
+process.once("SIGTERM", () => interrupt.abort());
+const story: string[] = [];
+console.log(`chaos: seed ${seed}, ${minutes} min, ${commands.map(({ name }) => name).join(", ")}`);
+try {
+  const tally = await runChaos({
+    seed: Number(seed),
+    minutes: Number(minutes),
+    commands,
+    kinds,
+    isShipped: values.shipped,
+    signal: interrupt.signal,
+    say: (line) => {
+      story.push(line);
+      console.log(line);
+    },
+  });
+  console.log(`${tally}\nchaos: ${tally.operations} operations, no violations`);
+} catch (error) {
+  console.error(error);
+  console.error(`chaos: a violation with seed ${seed}, after these faults:\n${story.join("\n")}`);
+  process.exitCode = 1;
+}

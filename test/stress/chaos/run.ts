@@ -1,0 +1,180 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import type { Etcd } from "../../../src/package/client.ts";
+import { SeededRandom } from "../../support/harness/seeded-random.ts";
+import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { EventLog } from "./event-log.ts";
+import { inflict } from "./faults.ts";
+import { Host } from "./host.ts";
+import { pulse, shareKeys } from "./keys.ts";
+import { holdLeases, LeaseBook } from "./leases.ts";
+import { takeLocks } from "./locks.ts";
+import { Members } from "./members.ts";
+import { type FaultKind, type PlannedFault, planRounds } from "./plan.ts";
+import { tryDoors } from "./rights.ts";
+import type { Stage } from "./stage.ts";
+import { Tally } from "./tally.ts";
+import { Violation } from "./violation.ts";
+import { watchAll } from "./watchers.ts";
+
+export interface ChaosOptions {
+  readonly seed: number;
+  readonly minutes: number;
+  /** One for each member. */
+  readonly commands: readonly ServerCommand[];
+  readonly kinds: readonly FaultKind[];
+  /** Runs our members with the settings of `deploy/etcdx.yml`, and with client threads. */
+  readonly isShipped?: boolean;
+  /** Ends the run early. */
+  readonly signal: AbortSignal;
+  readonly say: (line: string) => void;
+}
+
+const SETTLE_MS_MAX = 30_000;
+const LOOK_PAUSE_MS = 50;
+/** A compaction keeps this many revisions for watchers that connect anew. */
+const KEPT_REVISIONS = 200;
+
+/** Clients use a cluster while its members have faults, and check what they were promised. */
+export async function runChaos(options: ChaosOptions): Promise<Tally> {
+  const directory = mkdtempSync(join(tmpdir(), "etcdx-chaos-"));
+  const hosts: Host[] = [];
+  let isKept = false;
+  try {
+    for (const at of options.commands.keys()) {
+      hosts.push(await Host.open(directory, `n${at + 1}`, options.kinds));
+    }
+    const impossible = new Map(hosts.flatMap((host) => [...host.impossible]));
+    for (const [kind, reason] of impossible) options.say(`left out: ${kind}: ${reason}`);
+    const kinds = options.kinds.filter((kind) => !impossible.has(kind));
+    const members = await Members.start(
+      directory,
+      hosts,
+      options.commands,
+      options.isShipped === true,
+    );
+    try {
+      return await new Run(members, { ...options, kinds }).run();
+    } catch (error) {
+      isKept = true;
+      for (const host of hosts) await host.keep();
+      options.say(`logs and data are in ${directory}`);
+      throw error;
+    } finally {
+      await members.close();
+    }
+  } finally {
+    for (const host of hosts) await host.close();
+    if (!isKept) rmSync(directory, { recursive: true });
+  }
+}
+
+class Run {
+  readonly #members: Members;
+  readonly #options: ChaosOptions;
+  readonly #end = new AbortController();
+  readonly #leases = new LeaseBook();
+  readonly #log = new EventLog(({ type, key }) => {
+    if (type === "delete") this.#leases.ended(key, performance.now());
+  });
+  readonly #tally = new Tally();
+  readonly #startMs = performance.now();
+  readonly #clients: Etcd[] = [];
+
+  constructor(members: Members, options: ChaosOptions) {
+    this.#members = members;
+    this.#options = options;
+  }
+
+  async run(): Promise<Tally> {
+    const members = this.#members;
+    const stage: Stage = {
+      signal: this.#end.signal,
+      log: this.#log,
+      tally: this.#tally,
+      random: new SeededRandom(this.#options.seed),
+      members: members.hosts.length,
+      connect: (to, user) => {
+        const etcd = members.connect(to, user);
+        this.#clients.push(etcd);
+        return etcd;
+      },
+    };
+    // One watcher at each member, and one that goes wherever there is an answer.
+    const clients = [...members.hosts.map((_, at) => stage.connect(at)), stage.connect()];
+    const watching = watchAll(this.#log, clients);
+    const loads = [shareKeys, pulse, takeLocks, tryDoors].map((load) => load(stage));
+    const load = Promise.all([...loads, holdLeases(stage, this.#leases)]);
+    const faults = this.#inflictAll();
+    try {
+      await Promise.race([faults, load, watching]);
+      this.#end.abort();
+      await Promise.race([load, watching]);
+      await Promise.race([this.#settle(), watching]);
+      return this.#tally;
+    } finally {
+      this.#end.abort();
+      // A fault under way has to end, or the member could not.
+      await Promise.allSettled([faults, load]);
+      for (const etcd of this.#clients) etcd.close();
+    }
+  }
+
+  async #inflictAll(): Promise<void> {
+    const { seed, minutes, kinds, signal, say } = this.#options;
+    const members = this.#members;
+    for (const round of planRounds(seed, members.hosts.length, kinds)) {
+      const isOver = performance.now() - this.#startMs > minutes * 60_000;
+      if (isOver || signal.aborted || this.#end.signal.aborted) return;
+      const leader = await members.leader();
+      for (const fault of round) this.#tell(fault, leader);
+      this.#tally.begin();
+      const ends = await Promise.allSettled(round.map((fault) => inflict(members, fault, leader)));
+      for (const end of ends) if (end.status === "rejected") throw end.reason;
+      await members.checkAll();
+      const happened = round.filter((_, at) => ends[at]?.status === "fulfilled" && ends[at].value);
+      const gapMs = this.#tally.end(happened.map(({ kind }) => kind));
+      const seconds = ((performance.now() - this.#startMs) / 1000).toFixed(1).padStart(7);
+      const what = happened.length === 0 ? "that could not happen yet" : "all is well";
+      say(`${seconds} s  ${what}; ${Math.round(gapMs)} ms without a write`);
+      this.#log.checkAnswered();
+      await members.compact(this.#log.seenByAll - KEPT_REVISIONS);
+    }
+  }
+
+  #tell({ kind, targets, afterMs, forMs, strength }: PlannedFault, leader: number): void {
+    const { hosts } = this.#members;
+    const names = targets.map((target) => {
+      const name = hosts[(leader + target) % hosts.length]?.name;
+      return target === 0 ? `${name}, the leader` : name;
+    });
+    const seconds = (performance.now() - this.#startMs + afterMs) / 1000;
+    const where = names.length === 0 ? "" : ` (${names.join("; ")})`;
+    this.#options.say(
+      `${seconds.toFixed(1).padStart(7)} s  ${kind}${where}, ${forMs} ms, strength ${strength}`,
+    );
+  }
+
+  /** Without load and faults: all watchers see the end, and all leases end. */
+  async #settle(): Promise<void> {
+    const etcd = this.#members.connect();
+    const last = await etcd.put("last", "", { timeoutMs: SETTLE_MS_MAX });
+    await this.#until("watcher sees the last change", async () => this.#log.seenByAll >= last);
+    this.#log.checkAnswered();
+    await this.#until("lease ends", async () => (await etcd.count({ prefix: "lease/" })) === 0);
+    await this.#members.checkAll();
+    etcd.close();
+  }
+
+  async #until(what: string, look: () => Promise<boolean>): Promise<void> {
+    const endMs = performance.now() + SETTLE_MS_MAX;
+    while (!(await look())) {
+      if (performance.now() > endMs) throw new Violation(`not every ${what}`);
+      await delay(LOOK_PAUSE_MS);
+    }
+  }
+}

@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { accessSync, constants } from "node:fs";
+import { delimiter, join } from "node:path";
+import { requireFreshBuild } from "./fresh-build.ts";
+
+/** The command that starts a server under test, without flags. */
+export interface ServerCommand {
+  readonly name: string;
+  readonly words: readonly string[];
+  readonly isShipped?: boolean;
+}
+
+const root = join(import.meta.dirname, "../../..");
+
+function isExecutable(path: string): boolean {
+  try {
+    accessSync(path, constants.X_OK);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+function findInPath(program: string): string | undefined {
+  const folders = (process.env["PATH"] ?? "").split(delimiter);
+  return folders.map((folder) => join(folder, program)).find(isExecutable);
+}
+
+/** Our own server, built from the current sources of this checkout. */
+export function etcdxCommand(): ServerCommand {
+  requireFreshBuild();
+  return { name: "etcdx", words: [process.execPath, join(root, "bin/etcdx"), "server"] };
+}
+
+/** Our own server with the settings that we ship, see `shippedFlags`; others stay as they are. */
+export function asShipped(command: ServerCommand): ServerCommand {
+  return { ...command, isShipped: command.name === "etcdx" };
+}
+
+/** Our own server under etcd's name, which makes it exactly that program; others stay as they are. */
+export function calledEtcd({ name, words }: ServerCommand): ServerCommand {
+  const own = words.map((word) => word.replace(/\bbin\/etcdx$/, "bin/etcd"));
+  return { name, words: own.filter((word) => word !== "server") };
+}
+
+/** Genuine etcd 3.7.4, if `npm run interop:build` has built it. */
+export function genuineCommand(): ServerCommand | undefined {
+  const program = join(root, "test/interop/bin/etcd");
+  return isExecutable(program) ? { name: "etcd 3.7.4", words: [program] } : undefined;
+}
+
+/** Genuine etcd 3.5 and 3.6, if `npm run interop:build -- --older` has built them. */
+export function olderCommands(): readonly ServerCommand[] {
+  return ["3.5", "3.6"].flatMap((version) => {
+    const program = join(root, `test/interop/bin/etcd-${version}`);
+    return isExecutable(program) ? [{ name: `etcd ${version}`, words: [program] }] : [];
+  });
+}
+
+/** The distribution's own etcd (3.4 on Debian 12), if it is installed. */
+export function distributionCommand(): ServerCommand | undefined {
+  const program = findInPath("etcd");
+  return program === undefined ? undefined : { name: "etcd (distribution)", words: [program] };
+}
+
+/**
+ * Resolves `etcdx`, `etcd`, `distribution` or a whole command line. Undefined if a named server is
+ * not on this machine.
+ */
+export function resolveServer(text: string): ServerCommand | undefined {
+  if (text === "etcdx") return etcdxCommand();
+  if (text === "etcd") return genuineCommand();
+  if (text === "distribution") return distributionCommand();
+  const words = text.split(" ").filter((word) => word !== "");
+  return { name: words[0] ?? text, words };
+}
