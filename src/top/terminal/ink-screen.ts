@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { setImmediate } from "node:timers/promises";
 import { Box, Text, useApp, useInput, usePaste, useStdin, useStdout, useWindowSize } from "ink";
 import { createElement, type ReactNode, useEffect, useReducer } from "react";
 import type { Row, Span } from "../row.ts";
@@ -49,7 +50,10 @@ export function InkScreen({
     };
     top.lend = async (work) => {
       setMouse(false);
-      await suspendTerminal(work);
+      await suspendTerminal(async () => {
+        await stopReading(stdin);
+        await work();
+      });
       setMouse(true);
     };
     setMouse(true);
@@ -76,6 +80,16 @@ export function InkScreen({
     .map((spans) => (isAscii === true ? spans.map(inAscii) : spans))
     .map(textOf);
   return createElement(Box, { flexDirection: "column", width, height, overflow: "hidden" }, rows);
+}
+
+/**
+ * Ink only removes its listener. The read that is pending would take the first input meant for the
+ * editor. A stream notices the removal, and then the pause, on a later tick.
+ */
+async function stopReading(stdin: NodeJS.ReadableStream): Promise<void> {
+  await setImmediate();
+  stdin.pause();
+  await setImmediate();
 }
 
 /** Text with a background must stand out without colours too. */

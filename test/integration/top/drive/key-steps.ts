@@ -8,8 +8,10 @@ import { ended, type Step, start } from "./session.ts";
 import type { Tmux } from "./tmux.ts";
 
 /** An editor that shows the text, and asks for another one. */
+/** It reads late, so the input is lost if `top` still reads from the terminal. */
 const EDITOR = `#!/bin/sh
 printf 'instead of %s: ' "$(cat "$1")"
+until [ -e "$0.typed" ]; do sleep 0.1; done
 read -r text
 printf %s "$text" > "$1"
 `;
@@ -76,6 +78,8 @@ export const editedKey: Step = async (stage) => {
   await tmux.until("instead of hello:");
   tmux.type("bye");
   tmux.press("Enter");
+  await tmux.until("instead of hello: bye");
+  writeFileSync(`${editor}.typed`, "");
   await tmux.until("updated greeting");
   tmux.type("h");
   await tmux.until(/^ > .*version 2, 3 B .*│ - hello$/m);
