@@ -42,3 +42,12 @@ test("`require` and `import` give the same classes", async () => {
   const same = `import("etcdx/client").then((m) => console.log(m.Etcd === require("etcdx").Etcd));`;
   expect((await runNode(userProject({ "a.cjs": same }), "a.cjs")).stdout).toBe("true\n");
 });
+
+test("a server starts in a program that is given on the command line", async () => {
+  const program = `import { startEtcd } from "etcdx/embed"; import { Etcd } from "etcdx/client";
+    const server = await startEtcd();
+    console.log(await new Etcd(server, { timeoutMs: 30000 }).put("k", "v"));
+    await server.stop();`;
+  const { stdout } = await runNode(userProject({}), "--input-type=module", "-e", program);
+  expect(stdout).toBe("2\n");
+});
