@@ -77,6 +77,11 @@ export async function refusalOfCaller(
   if (revoked.has(serialText(certificate.serialNumber))) {
     return "the client's certificate is revoked";
   }
+  // As in etcd, the list applies to every certificate that the client has sent.
+  for (let ca = certificate.issuerCertificate; ca !== undefined; ca = ca.issuerCertificate) {
+    if (!revoked.has(serialText(ca.serialNumber))) continue;
+    return `a CA certificate in the client's chain is revoked (serial ${ca.serialNumber})`;
+  }
   return (
     refusalOfNames(certificate, rules, "the client's") ??
     (await refusalOfAddress(socket, certificate, rules))

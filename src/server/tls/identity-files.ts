@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createPrivateKey, X509Certificate } from "node:crypto";
+import { constants, createPrivateKey, X509Certificate } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { errorText } from "../../base/error-text.ts";
@@ -78,6 +78,8 @@ export function readIdentity(files: TlsFiles): Identity {
       // Without it, OpenSSL refuses sessions that go on where client certificates are demanded. The
       // keys of sessions belong to the context: with new files, every handshake is a whole one.
       sessionIdContext: SESSIONS,
+      // A resumed session has no certificate chain to check against the revocation list.
+      ...(crlFile === "" ? {} : { secureOptions: constants.SSL_OP_NO_TICKET }),
     }),
     notAfterMs: own?.notAfterMs ?? Number.POSITIVE_INFINITY,
     revoked: crlFile === "" ? new Set() : readRevoked(crlFile),

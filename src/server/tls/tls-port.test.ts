@@ -6,8 +6,8 @@ import { type AddressInfo, connect, createServer, type Server, Socket } from "no
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
-import { connect as connectSecurely, TLSSocket } from "node:tls";
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { type ConnectionOptions, connect as connectSecurely, TLSSocket } from "node:tls";
+import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import {
   type CertificateFiles,
   TestAuthority,
@@ -18,6 +18,7 @@ import { secureOptions } from "../../platform/secure-options.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { handshakeProblem, isAmongHosts } from "./caller-check.ts";
 import { outgoingTls } from "./outgoing.ts";
+import { REJECTION_NOTICE } from "./remote-alert.ts";
 import { RenewedIdentity } from "./renewed-identity.ts";
 import { certificateNameOf, TlsPort } from "./tls-port.ts";
 
@@ -57,9 +58,10 @@ async function open(
   tls: TlsConfig,
   takesPlainText = false,
   identity = new RenewedIdentity(tls, logger),
+  name: "client" | "peer" = "client",
 ): Promise<number> {
   const port = new TlsPort({
-    name: "client",
+    name,
     tls,
     identity,
     takesPlainText,
@@ -143,37 +145,55 @@ test("a name whose lookup never ends does not delay another name of the certific
   );
 });
 
-test.each(["TLSv1.2", "TLSv1.3"] as const)(
-  "a client may go on with its session, until its certificate is revoked (%s)",
-  async (version) => {
-    const client = await authority.issue(`again-${version}`);
-    const crlFile = join(directory, `${version}.crl`);
-    copyFileSync(await authority.revoke(["77"]), crlFile);
-    let nowMs = 0;
-    const tls = configOf({ crlFile });
-    const port = await open(tls, false, new RenewedIdentity(tls, logger, () => nowMs));
+/** Connects with the latest session ticket, if any; gives the greeting and whether it was resumed. */
+function resumingClient(port: number, own: ConnectionOptions) {
+  const options = { port, host: "127.0.0.1", ca: readFileSync(authority.caFile), ...own };
+  let session: Buffer | undefined;
+  return async (): Promise<readonly [string, boolean]> => {
+    const socket = connectSecurely({ ...options, ...(session && { session }) });
+    socket.on("session", (next) => {
+      session = next;
+    });
+    let isReused = false;
+    socket.on("secureConnect", () => {
+      isReused = socket.isSessionReused();
+    });
+    return [(await socket.toArray().catch(() => [])).join(""), isReused];
+  };
+}
+
+describe.each(["TLSv1.2", "TLSv1.3"] as const)("%s", (maxVersion) => {
+  test("a client may resume its session", async () => {
+    const client = await authority.issue("again");
     const files = { cert: readFileSync(client.certFile), key: readFileSync(client.keyFile) };
-    const options = { port, host: "127.0.0.1", ca: readFileSync(authority.caFile), ...files };
-    let session: Buffer | undefined;
-    const come = async (): Promise<readonly [string, boolean]> => {
-      const known = session === undefined ? {} : { session };
-      const socket = connectSecurely({ ...options, ...known, maxVersion: version });
-      socket.on("session", (next) => {
-        session = next;
-      });
-      let isReused = false;
-      socket.on("secureConnect", () => {
-        isReused = socket.isSessionReused();
-      });
-      return [(await socket.toArray().catch(() => [])).join(""), isReused];
-    };
-    expect(await come()).toEqual([`hello again-${version}`, false]);
-    expect(await come()).toEqual([`hello again-${version}`, true]);
-    copyFileSync(await authority.revoke([client.serialNumber]), crlFile);
-    nowMs += 2000;
-    expect(await come()).toEqual(["", false]);
-  },
-);
+    const connectAgain = resumingClient(await open(configOf()), { ...files, maxVersion });
+    expect(await connectAgain()).toEqual(["hello again", false]);
+    expect(await connectAgain()).toEqual(["hello again", true]);
+  });
+
+  test.each(["certificate", "intermediate CA"])(
+    "a client is rejected once its %s is revoked, with any session ticket",
+    async (revoked) => {
+      const intermediate = await authority.intermediate("middle", "1234");
+      const client = await intermediate.issue("below");
+      const crlFile = join(directory, "renewed.crl");
+      copyFileSync(await authority.revoke(["77"]), crlFile);
+      let nowMs = 0;
+      const tls = configOf({ crlFile });
+      const port = await open(tls, false, new RenewedIdentity(tls, logger, () => nowMs), "peer");
+      const cert = `${readFileSync(client.certFile)}\n${readFileSync(intermediate.caFile)}`;
+      const key = readFileSync(client.keyFile);
+      const connectAgain = resumingClient(port, { cert, key, maxVersion });
+      expect(await connectAgain()).toEqual(["hello below", false]);
+      const serial = revoked === "certificate" ? client.serialNumber : "1234";
+      copyFileSync(await authority.revoke(["77", serial]), crlFile);
+      nowMs += 2000;
+      expect(await connectAgain()).toEqual([String(REJECTION_NOTICE), false]);
+      // A rejected peer has completed the handshake, so it has any ticket that was issued.
+      expect(await connectAgain()).toEqual([String(REJECTION_NOTICE), false]);
+    },
+  );
+});
 
 test("certificates of old clusters pass, with RSA keys of 1024 bits", async () => {
   const old = await authority.issue("old-rsa", { rsaBits: 1024 });

@@ -86,6 +86,24 @@ export class TestAuthority {
     return authority;
   }
 
+  /** An intermediate CA that this one has signed. */
+  async intermediate(name: string, serialNumber: string): Promise<TestAuthority> {
+    const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
+    const authority = new TestAuthority(name, this.#directory, keys);
+    const certificate = await x509.X509CertificateGenerator.create({
+      serialNumber,
+      subject: `CN=${name}`,
+      issuer: `CN=${this.#name}`,
+      ...life(DAY_MS),
+      publicKey: keys.publicKey,
+      signingKey: this.#keys.privateKey,
+      signingAlgorithm: ALGORITHM,
+      extensions: [new x509.BasicConstraintsExtension(true, undefined, true)],
+    });
+    writeFileSync(authority.caFile, certificate.toString("pem"));
+    return authority;
+  }
+
   /** Creates a certificate and its key as files with this name. */
   async issue(commonName: string, options: CertificateOptions = {}): Promise<CertificateFiles> {
     const { hosts = ["localhost", "127.0.0.1"], lifeMs = HOUR_MS, rsaBits } = options;
