@@ -34,9 +34,11 @@ export const aTtl = rule(
   "a whole number of seconds",
   (value) => Number.isSafeInteger(value) && Number(value) >= 0,
 );
+/** Null means none, as for `fetch`. */
 export const aSignal = rule(
   "an AbortSignal",
-  (value) => isObject(value) && "aborted" in value && "addEventListener" in value,
+  (value) =>
+    value === null || (isObject(value) && "aborted" in value && "addEventListener" in value),
 );
 
 export const LIMITS: Rules = { timeoutMs: aDuration, signal: aSignal };

@@ -85,6 +85,14 @@ test.each<[string, () => unknown]>([
   expect((await etcd.getAll()).revision).toBe(revision);
 });
 
+test("a signal of null is no signal", async () => {
+  const options = { signal: js(null) };
+  await using watch = etcd.watch("unsignaled", options);
+  await watch.started;
+  await etcd.transact((tx) => tx.put("unsignaled", 1), options);
+  expect((await etcd.lock("l", () => etcd.get("unsignaled", options), options))?.text).toBe("1");
+});
+
 test("a lease can be given by its ID", async () => {
   await using lease = await etcd.lease(30);
   await etcd.put("leased", 1, { lease: lease.id });
