@@ -66,7 +66,9 @@ function fill(folder: string, packed: string, machine: string, stage: string): v
     writeFileSync(join(folder, "bin", program), launcher);
     chmodSync(join(folder, "bin", program), 0o755);
   }
-  for (const text of ["LICENSE", "README.md"]) copyFileSync(join(root, text), join(folder, text));
+  for (const text of ["LICENSE", "NOTICE", "README.md"]) {
+    copyFileSync(join(root, text), join(folder, text));
+  }
 }
 
 function main(): void {

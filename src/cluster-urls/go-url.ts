@@ -1,4 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Follows the order of checks and the error texts of Go's `net/url`; see NOTICE.
 
 import { goQuote } from "../base/go-quote.ts";
 

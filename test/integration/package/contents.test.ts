@@ -9,6 +9,7 @@ const root = join(import.meta.dirname, "../../..");
 const outside = [
   "CHANGELOG.md",
   "LICENSE",
+  "NOTICE",
   "README.md",
   "SECURITY.md",
   "bin/compile-cache.js",
