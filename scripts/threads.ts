@@ -4,7 +4,7 @@
 export const threads: Readonly<Record<string, string>> = {
   /** Writes the store. */
   "lmdb-writer": "src/core/backend/lmdb-writer.ts",
-  /** Writes and syncs the log. */
+  /** Writes and syncs the WAL. */
   "write-loop": "src/platform/write-loop.ts",
   /** Exports the store. */
   "export-thread": "src/interchange/export-thread.ts",

@@ -16,8 +16,6 @@ export const ETCD_BUCKETS = [
   "meta",
 ] as const;
 
-export type EtcdBucket = (typeof ETCD_BUCKETS)[number];
-
 /** The keys of `meta` as text. */
 export const META_KEY_NAMES = {
   consistentIndex: "consistent_index",

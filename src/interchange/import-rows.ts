@@ -29,7 +29,7 @@ const ROWS_PER_TURN = 4096;
 /** Size of a segment sorted in memory; there are two of them. */
 const SEGMENT_BYTES = 2 << 20;
 /** From this database size on, a second thread is worth its startup time and memory. */
-const BESIDE_BYTES_MIN = 32 << 20;
+const SORT_WORKER_BYTES_MIN = 32 << 20;
 /** After this many bytes, a background sync starts. */
 const SYNC_AHEAD_BYTES = 32 << 20;
 /** Directory for sorting the rows, beside the store. */
@@ -75,7 +75,7 @@ export async function importRows(
   const ahead = new SyncAhead(file);
   const pace = new Pace(dependencies, ahead);
   const sorter =
-    reader.sizeBytes < BESIDE_BYTES_MIN
+    reader.sizeBytes < SORT_WORKER_BYTES_MIN
       ? new SorterHere(scratch, SEGMENT_BYTES)
       : new SortWorker(scratchPath, SEGMENT_BYTES);
   const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, sorter));

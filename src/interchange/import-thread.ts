@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The thread that builds a store from a database beside a running member.
+// The thread that builds a store from a database while the member runs.
 
 import { parentPort, workerData } from "node:worker_threads";
 import { META_KEYS } from "../api/storage-schema.ts";
@@ -32,8 +32,8 @@ export type ImportAnswer =
 
 const DIRECTORY_MODE = 0o700;
 
-async function importStore(order: ImportJob): Promise<number> {
-  const { database, directory, index, term, membership } = order;
+async function importStore(job: ImportJob): Promise<number> {
+  const { database, directory, index, term, membership } = job;
   const disk = new NodeDisk();
   const file = disk.open(database, "read");
   try {
@@ -76,10 +76,10 @@ function numberOf(reader: BoltReader, key: Uint8Array): number {
   return Number(new DataView(value.buffer, value.byteOffset, 8).getBigUint64(0));
 }
 
-async function serve(order: ImportJob): Promise<ImportAnswer> {
+async function serve(job: ImportJob): Promise<ImportAnswer> {
   try {
     yieldToOtherThreads();
-    return { kind: "imported", rows: await importStore(order) };
+    return { kind: "imported", rows: await importStore(job) };
   } catch (error) {
     return { kind: "failed", message: errorText(error) };
   }

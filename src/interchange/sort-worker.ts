@@ -26,9 +26,9 @@ export class SortWorker implements Sorter {
     this.#failures.port1.unref();
     const failures = this.#failures.port2;
     const memory = this.segments.map((segment) => segment.memory);
-    const order: SorterJob = { path, memory, failures };
+    const job: SorterJob = { path, memory, failures };
     this.#worker = new Worker(threadUrl("sorter-thread", import.meta.url), {
-      workerData: order,
+      workerData: job,
       transferList: [failures],
       name: "row sorter",
       resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },

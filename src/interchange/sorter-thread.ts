@@ -38,8 +38,8 @@ function failureOf(error: unknown): SorterFailure {
   return { kind: "other", message: errorText(error) };
 }
 
-function serve(order: SorterJob, segments: readonly Segment[]): void {
-  const sorter = new RunSorter(new NodeDisk().open(order.path, "write"));
+function serve(job: SorterJob, segments: readonly Segment[]): void {
+  const sorter = new RunSorter(new NodeDisk().open(job.path, "write"));
   for (;;) {
     for (const segment of segments) {
       segment.awaitStager();
@@ -52,11 +52,11 @@ function serve(order: SorterJob, segments: readonly Segment[]): void {
   }
 }
 
-const order: SorterJob = workerData;
-const segments = order.memory.map((memory) => new Segment(memory));
+const job: SorterJob = workerData;
+const segments = job.memory.map((memory) => new Segment(memory));
 try {
-  serve(order, segments);
+  serve(job, segments);
 } catch (error) {
-  order.failures.postMessage(failureOf(error));
+  job.failures.postMessage(failureOf(error));
   for (const segment of segments) segment.abandon();
 }

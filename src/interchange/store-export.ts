@@ -35,9 +35,9 @@ export class StoreExport {
   #given: Uint8Array<ArrayBuffer> | undefined;
   #failure: Error | undefined;
 
-  private constructor(order: ExportJob) {
+  private constructor(job: ExportJob) {
     const url = threadUrl("export-thread", import.meta.url);
-    this.#worker = new Worker(url, { workerData: order, name: "store export" });
+    this.#worker = new Worker(url, { workerData: job, name: "store export" });
     this.#worker.unref();
     this.#worker.on("message", (answer: ExportAnswer) => this.#answered(answer));
     this.#worker.on("error", (error) => {
@@ -51,8 +51,8 @@ export class StoreExport {
    * Starts exporting the committed state. Returns the size of the database in bytes once it is
    * written; from then on the store is no longer needed. Rejects if that fails.
    */
-  static async start(order: ExportJob): Promise<StartedExport> {
-    const started = new StoreExport(order);
+  static async start(job: ExportJob): Promise<StartedExport> {
+    const started = new StoreExport(job);
     try {
       const answer = await started.#expect();
       if (answer.kind !== "written") throw new Error(`unexpected ${answer.kind}`);

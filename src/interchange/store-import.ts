@@ -6,9 +6,9 @@ import { threadUrl } from "../base/thread-url.ts";
 import type { ImportAnswer, ImportJob } from "./import-thread.ts";
 
 /** Builds a store from a database in a separate thread; returns the number of rows. */
-export async function importInWorker(order: ImportJob): Promise<number> {
+export async function importInWorker(job: ImportJob): Promise<number> {
   const worker = new Worker(threadUrl("import-thread", import.meta.url), {
-    workerData: order,
+    workerData: job,
     name: "store import",
   });
   const ended = once(worker, "exit");

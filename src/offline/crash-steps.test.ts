@@ -15,7 +15,7 @@ import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { databaseStatus } from "../core/etcd-db/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
-import type { buildAside } from "./build/build-beside.ts";
+import type { buildInWorker } from "./build/build-in-worker.ts";
 import { buildDefragmented } from "./build/defragment-build.ts";
 import { buildRestored, type DirectoryFormat } from "./build/restore-build.ts";
 import { defragmentMember } from "./defragment.ts";
@@ -58,7 +58,7 @@ class World {
       advertisePeerUrls: "http://localhost:2380",
       ...{ skipsHashCheck: true, bumpRevision: 0 },
     };
-    const build: typeof buildAside = async (order) => {
+    const build: typeof buildInWorker = async (order) => {
       if (order.kind !== "restore") throw new Error("nothing else is ordered");
       await buildRestored(disk, order, { progress: () => {}, note: () => {} });
     };

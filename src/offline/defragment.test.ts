@@ -15,7 +15,7 @@ import { afterEach, beforeEach, expect, test } from "vitest";
 import { type Fault, FaultyDisk } from "../../test/support/harness/faulty-disk.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { StoppedError } from "./build/build-beside.ts";
+import { StoppedError } from "./build/build-in-worker.ts";
 import { buildDefragmented } from "./build/defragment-build.ts";
 import { type DefragmentHooks, defragmentMember } from "./defragment.ts";
 import { describeFailure } from "./describe-failure.ts";

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { lmdbFormat } from "../core/backend/index.ts";
-import { type BuildHooks, buildAside, StoppedError } from "./build/build-beside.ts";
+import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import {
   type MemberRequest,
   openStore,
@@ -34,7 +34,7 @@ export async function defragmentMember(
   disk: Disk,
   request: MemberRequest,
   hooks: DefragmentHooks,
-  build: typeof buildAside = buildAside,
+  build: typeof buildInWorker = buildInWorker,
 ): Promise<void> {
   await withStoppedMember(disk, request, (member) =>
     member.kind === "go"
@@ -47,7 +47,7 @@ async function defragmentDatabase(
   disk: Disk,
   { paths, path, spelling }: StoppedMember,
   hooks: DefragmentHooks,
-  build: typeof buildAside,
+  build: typeof buildInWorker,
 ): Promise<void> {
   const from = paths.goDatabase;
   const to = `${from}${COPY_SUFFIX}`;

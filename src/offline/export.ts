@@ -5,7 +5,7 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { Wal } from "../core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
-import { type BuildHooks, buildAside, StoppedError } from "./build/build-beside.ts";
+import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { membersIn } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
@@ -127,7 +127,7 @@ async function build(
   const beside = await UnfinishedDirectory.open(disk, target);
   try {
     const paths = dataPaths(beside.path, undefined);
-    await buildAside({ kind: "export", spelling, from, paths, storageVersion }, hooks);
+    await buildInWorker({ kind: "export", spelling, from, paths, storageVersion }, hooks);
     beside.place();
   } finally {
     await beside.close();

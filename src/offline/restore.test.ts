@@ -11,7 +11,7 @@ import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { lastValidSnapshot } from "../core/wal/index.ts";
 import { dataPaths } from "../member/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { type buildAside, StoppedError } from "./build/build-beside.ts";
+import { type buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { buildRestored } from "./build/restore-build.ts";
 import { OfflineError } from "./errors.ts";
 import { checkTargets, type RestoreRequest, restoredMembers, restoreSnapshot } from "./restore.ts";
@@ -40,7 +40,7 @@ function requestIn(folder: string, changes: Partial<RestoreRequest> = {}): Resto
 }
 
 /** Builds in this thread, on a disk that may fail. */
-function buildOn(target: NodeDisk | FaultyDisk): typeof buildAside {
+function buildOn(target: NodeDisk | FaultyDisk): typeof buildInWorker {
   return async (order) => {
     if (order.kind === "restore")
       await buildRestored(target, order, { progress: () => {}, note: () => {} });
@@ -165,7 +165,7 @@ test("a log directory of its own is placed with the data directory, or neither i
   writeFileSync(request.snapshot, fixture);
   const members = await restoredMembers(request);
   const build = buildOn(disk);
-  const spoiled: typeof buildAside = async (order, world) => {
+  const spoiled: typeof buildInWorker = async (order, world) => {
     await build(order, world);
     mkdirSync(join(request.dataDir, "came meanwhile"), { recursive: true });
   };

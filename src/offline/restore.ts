@@ -11,7 +11,7 @@ import {
 } from "../cluster-urls/index.ts";
 import { type DataPaths, dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
-import { type BuildHooks, buildAside, StoppedError } from "./build/build-beside.ts";
+import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
@@ -125,7 +125,7 @@ export async function restoreSnapshot(
   request: RestoreRequest,
   members: readonly InitialMember[],
   hooks: BuildHooks,
-  build: typeof buildAside = buildAside,
+  build: typeof buildInWorker = buildInWorker,
 ): Promise<void> {
   const snapshot = resolve(request.snapshot);
   const [data, wal] = [resolve(request.dataDir), resolve(request.walDir)];
@@ -149,12 +149,12 @@ export async function restoreSnapshot(
     const { format, name, token, skipsHashCheck, bumpRevision, storageVersion = "3.7" } = request;
     const isStore = store !== undefined;
     const source = { snapshot: store ?? snapshot, isStore, member, storageVersion };
-    const order = { kind: "restore", spelling, ...source, paths, format } as const;
+    const job = { kind: "restore", spelling, ...source, paths, format } as const;
     const cluster = { members, name, token, skipsHashCheck, bumpRevision };
-    const isHashedBeside = format === "etcdx" && !skipsHashCheck;
+    const isHashedConcurrently = format === "etcdx" && !skipsHashCheck;
     const history = { keepsHistory: request.keepsHistory ?? false, salt: request.salt };
-    const whole = { ...order, ...cluster, ...history };
-    if (isHashedBeside) await buildHashed(disk, build, whole, hooks);
+    const whole = { ...job, ...cluster, ...history };
+    if (isHashedConcurrently) await buildHashed(disk, build, whole, hooks);
     else await build(whole, hooks);
     place(target, log);
   } catch (cause) {
@@ -171,8 +171,8 @@ export async function restoreSnapshot(
  */
 async function buildHashed(
   disk: Disk,
-  build: typeof buildAside,
-  order: Extract<BuildJob, { readonly kind: "restore" }>,
+  build: typeof buildInWorker,
+  job: Extract<BuildJob, { readonly kind: "restore" }>,
   hooks: BuildHooks,
 ): Promise<void> {
   const stop = new AbortController();
@@ -183,8 +183,8 @@ async function buildHashed(
     note: (note: RestoreNote) => notes.push(note),
     signal,
   };
-  const built = build({ ...order, skipsHashCheck: true }, building);
-  const checked = checkHash(disk, order.snapshot, signal);
+  const built = build({ ...job, skipsHashCheck: true }, building);
+  const checked = checkHash(disk, job.snapshot, signal);
   checked.catch(() => stop.abort());
   const [ofBuilding, ofChecking] = await Promise.allSettled([built, checked]);
   for (const outcome of [ofChecking, ofBuilding]) {

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** The words through which `WriteThread` and its thread talk. */
+/** Indexes of the shared words through which `WriteThread` and its worker communicate. */
 export const Word = {
-  /** The number of the last order. */
+  /** The number of the last job. */
   asked: 0,
   /** The number of the last one that is done. */
   done: 1,
-  /** The number of the order whose caller no longer waits on the spot and wants a message. */
+  /** The number of the job whose caller has stopped blocking and needs a message. */
   awaited: 2,
-  /** A larger area lies among the messages. */
+  /** A new area has been posted to the worker. */
   hasNewArea: 3,
   descriptor: 4,
   /** Bytes in the area. */
   length: 5,
-  /** Zeros to write behind them. */
+  /** Zeros to write after them. */
   zeros: 6,
   isDurable: 7,
   /** The length of the error in the area; 0 after a success. */
   errorBytes: 8,
 } as const;
 
-/** The number of the next order: never 0, and never beyond 32 bits. */
-export function after(order: number): number {
-  return (order % 0x3fff_ffff) + 1;
+/** The number of the next job: never 0, and never beyond 32 bits. */
+export function after(job: number): number {
+  return (job % 0x3fff_ffff) + 1;
 }
 
 export type Area = Uint8Array<SharedArrayBuffer>;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The thread that writes and syncs the log.
+// The thread that writes and syncs the WAL.
 
 import fs from "node:fs";
 import { parentPort, receiveMessageOnPort, workerData } from "node:worker_threads";
@@ -12,8 +12,8 @@ import { type Area, after, Word, type WriteControlBlock } from "./write-control-
 
 const port = parentPort;
 invariant(port !== null, "the log is written by a thread of its own");
-const { desk }: { desk: WriteControlBlock } = workerData;
-const { words, numbers } = desk;
+const { control }: { control: WriteControlBlock } = workerData;
+const { words, numbers } = control;
 let area: Area = workerData.area;
 
 function write(): void {
@@ -47,7 +47,7 @@ function fill(descriptor: number, position: number, length: number): void {
 
 for (let before = Atomics.load(words, Word.done); ; ) {
   waitWhile(words, Word.asked, before);
-  const order = after(before);
+  const job = after(before);
   if (Atomics.exchange(words, Word.hasNewArea, 0) === 1) {
     for (;;) {
       const next = receiveMessageOnPort(port);
@@ -64,8 +64,8 @@ for (let before = Atomics.load(words, Word.done); ; ) {
     area.set(text);
     words[Word.errorBytes] = text.length;
   }
-  Atomics.store(words, Word.done, order);
+  Atomics.store(words, Word.done, job);
   Atomics.notify(words, Word.done);
-  if (Atomics.compareExchange(words, Word.awaited, order, 0) === order) port.postMessage(0);
-  before = order;
+  if (Atomics.compareExchange(words, Word.awaited, job, 0) === job) port.postMessage(0);
+  before = job;
 }

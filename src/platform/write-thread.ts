@@ -14,9 +14,9 @@ import {
 } from "./write-control-block.ts";
 
 const AREA_BYTES = 1 << 20;
-/** An area that grew beyond this for a large batch is given up after it. */
+/** An area that grew beyond this for a large batch is released after it. */
 const AREA_KEEP_BYTES = 4 << 20;
-/** A log that begins its next file goes on with the same thread. */
+/** How long an unused thread is kept, so that the next WAL segment reuses it. */
 const REST_MS = 2000;
 
 /** One write. */
@@ -24,7 +24,7 @@ export interface WriteJob {
   readonly descriptor: number;
   readonly bytes: Uint8Array;
   readonly position: number;
-  /** Zeros to write behind the bytes. */
+  /** Zeros to write after the bytes. */
   readonly zeros: number;
   /** Whether everything written to the file has to be on the disk (fdatasync). */
   readonly isDurable: boolean;
@@ -38,12 +38,12 @@ interface Promised {
 }
 
 /**
- * A thread that writes and syncs, so that a disk that stands still stops nobody else. Orders go
- * through shared memory: a caller that waits on the spot loses less than with the thread pool,
- * whose results come one turn of the event loop later.
+ * A thread that writes and syncs, so that a stalled disk does not block the main thread. Jobs pass
+ * through shared memory: blocking briefly for one has less latency than the thread pool, whose
+ * results arrive one event-loop iteration later.
  */
 export class WriteThread {
-  #desk: WriteControlBlock = newControlBlock();
+  #control: WriteControlBlock = newControlBlock();
   #area: Area = newArea(AREA_BYTES);
   #worker: Worker | undefined;
   #promised: Promised | undefined;
@@ -52,12 +52,12 @@ export class WriteThread {
   readonly #users = new Set<object>();
   #rest: NodeJS.Timeout | undefined;
 
-  /** Whether an order is under way: the next one has to wait. */
+  /** Whether a job is in progress: the next one has to wait. */
   get isBusy(): boolean {
     return this.#isBusy;
   }
 
-  /** The thread stays while somebody uses it. */
+  /** The thread is kept while it has a user. */
   use(user: object): void {
     this.#users.add(user);
     clearTimeout(this.#rest);
@@ -69,7 +69,7 @@ export class WriteThread {
   }
 
   /**
-   * Waits on the spot for `patienceMs` at most; then the result is a promise. The result is the time
+   * Blocks for `patienceMs` at most; then the result is a promise. The result is the time
    * that the write took without the sync, in milliseconds.
    */
   run(write: WriteJob, patienceMs: number): number | Promise<number> {
@@ -78,27 +78,27 @@ export class WriteThread {
     this.#worker ??= this.#start();
     this.#put(write);
     this.#synced = write.synced;
-    const { words } = this.#desk;
+    const { words } = this.#control;
     const before = Atomics.load(words, Word.asked);
-    const order = after(before);
-    Atomics.store(words, Word.asked, order);
+    const job = after(before);
+    Atomics.store(words, Word.asked, job);
     Atomics.notify(words, Word.asked);
     if (patienceMs > 0) waitWhile(words, Word.done, before, patienceMs);
-    return this.#isDone(order) ? this.#end() : this.#promise();
+    return this.#isDone(job) ? this.#end() : this.#promise();
   }
 
   /** If not, the thread will send a message when it is. */
-  #isDone(order: number): boolean {
-    const { words } = this.#desk;
-    if (Atomics.load(words, Word.done) === order) return true;
-    Atomics.store(words, Word.awaited, order);
-    // It may have ended meanwhile, before or after it looked whether it is awaited.
-    if (Atomics.load(words, Word.done) !== order) return false;
-    return Atomics.exchange(words, Word.awaited, 0) === order;
+  #isDone(job: number): boolean {
+    const { words } = this.#control;
+    if (Atomics.load(words, Word.done) === job) return true;
+    Atomics.store(words, Word.awaited, job);
+    // The job may have finished meanwhile, before or after the worker read `awaited`.
+    if (Atomics.load(words, Word.done) !== job) return false;
+    return Atomics.exchange(words, Word.awaited, 0) === job;
   }
 
   #put({ descriptor, bytes, position, zeros, isDurable }: WriteJob): void {
-    const { words, numbers } = this.#desk;
+    const { words, numbers } = this.#control;
     const { length } = bytes;
     if (length > this.#area.length || this.#area.length > Math.max(AREA_KEEP_BYTES, length)) {
       this.#area = newArea(Math.max(AREA_BYTES, length));
@@ -114,17 +114,17 @@ export class WriteThread {
   }
 
   #promise(): Promise<number> {
-    // Whoever stops waits for it, also when nothing else keeps the process.
+    // Keeps the process alive until the write completes, also during shutdown.
     this.#worker?.ref();
     return new Promise((resolve, reject) => {
       this.#promised = { resolve, reject };
     });
   }
 
-  /** Returns or throws what the thread has left. */
+  /** Returns or throws the result of the job. */
   #end(): number {
     this.#isBusy = false;
-    const { words, numbers } = this.#desk;
+    const { words, numbers } = this.#control;
     const errorBytes = words[Word.errorBytes] ?? 0;
     if (errorBytes === 0) {
       this.#synced?.(numbers[2] ?? 0);
@@ -137,12 +137,12 @@ export class WriteThread {
   #start(): Worker {
     const url = threadUrl("write-loop", import.meta.url);
     // A previous thread may not have exited yet, and must not see this one's writes.
-    this.#desk = newControlBlock();
-    const workerData = { desk: this.#desk, area: this.#area };
+    this.#control = newControlBlock();
+    const workerData = { control: this.#control, area: this.#area };
     const worker = new Worker(url, { workerData, name: "log" });
     worker.unref();
     worker.on("message", () => {
-      const { words } = this.#desk;
+      const { words } = this.#control;
       // The shared word says that a write is done; the message is only a reason to look.
       if (Atomics.load(words, Word.done) !== Atomics.load(words, Word.asked)) return;
       worker.unref();

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type BuildHooks, StoppedError } from "../../offline/build/build-beside.ts";
+import { type BuildHooks, StoppedError } from "../../offline/build/build-in-worker.ts";
 import { catchStopSignals, type StopSignal } from "../../platform/signals.ts";
 import type { Call } from "../command.ts";
 import { ByteProgress } from "./byte-progress.ts";

@@ -18,8 +18,8 @@ import { checkDirectory, type DirectoryCheck } from "../../offline/index.ts";
 export const check = command({
   words: ["check"],
   group: UtilGroup.files,
-  summary: "Checks the log, snapshots, store and membership of a stopped member",
-  description: `Checks the log, the snapshots, the store and the membership of a stopped member.
+  summary: "Checks the WAL, snapshots, store and membership of a stopped member",
+  description: `Checks the WAL, the snapshots, the store and the membership of a stopped member.
 
 Each is checked on its own and against the others, for members of etcdx and of Go etcd. Nothing is
 changed.

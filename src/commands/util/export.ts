@@ -26,7 +26,7 @@ same member.`,
     "data-dir": textFlag("data directory of the stopped member"),
     "wal-dir": textFlag("WAL directory, if it is outside the data directory"),
     to: textFlag("directory to create; must be empty if it exists"),
-    "without-log": boolFlag("export the store alone and start a new log, if the log is lost"),
+    "without-log": boolFlag("export the store alone and start a new WAL, if the WAL is lost"),
     "storage-version": textFlag("oldest etcd version to support: 3.6 or 3.7", {
       value: "3.7",
       choices: ["3.6", "3.7"],

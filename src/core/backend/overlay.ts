@@ -1,7 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { OperationLog } from "./operation-log.ts";
-
 /** No operation of this key. */
 export const NONE = -1;
 
@@ -30,5 +28,3 @@ export interface Overlay {
    */
   countChange(from: Uint8Array, to: Uint8Array | undefined): number | undefined;
 }
-
-export type OverlayFactory = (log: OperationLog) => Overlay;

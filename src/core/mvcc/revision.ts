@@ -9,16 +9,6 @@ export const REVISION_BYTES = 17;
 export const TOMBSTONE_BYTES = 18;
 
 /**
- * One row of the key space. `main` is the number of the request, `sub` that of the change in it,
- * from 0 in order of execution.
- */
-export interface Revision {
-  readonly main: number;
-  readonly sub: number;
-  readonly tombstone: boolean;
-}
-
-/**
  * Writes a revision's key at the start of `into`, which has `TOMBSTONE_BYTES`; returns its size.
  */
 export function writeRevision(

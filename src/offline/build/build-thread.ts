@@ -27,7 +27,7 @@ export type BuildAnswer =
   | { readonly kind: "refused"; readonly message: string }
   | { readonly kind: "broken"; readonly error: unknown };
 
-async function serve(order: BuildJob): Promise<void> {
+async function serve(job: BuildJob): Promise<void> {
   const port = parentPort;
   invariant(port !== null, "a directory is built in a thread of its own");
   const answer = (message: BuildAnswer): void => port.postMessage(message);
@@ -37,12 +37,12 @@ async function serve(order: BuildJob): Promise<void> {
   const note = (about: RestoreNote): void => answer({ kind: "note", note: about });
   const disk = new NodeDisk();
   try {
-    if (order.kind === "restore") await buildRestored(disk, order, { progress, note });
-    else if (order.kind === "export") await buildExported(disk, order, progress);
-    else buildDefragmented(disk, order, progress);
+    if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
+    else if (job.kind === "export") await buildExported(disk, job, progress);
+    else buildDefragmented(disk, job, progress);
     answer({ kind: "built" });
   } catch (cause) {
-    const failure = describeFailure(cause, order.spelling);
+    const failure = describeFailure(cause, job.spelling);
     const isForUser = failure instanceof OfflineError || failure instanceof BackendError;
     if (isForUser) answer({ kind: "refused", message: failure.message });
     else answer({ kind: "broken", error: failure });

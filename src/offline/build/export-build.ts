@@ -43,10 +43,10 @@ interface StorePosition {
  */
 export async function buildExported(
   disk: Disk,
-  order: ExportJob,
+  job: ExportJob,
   report: ReportProgress,
 ): Promise<void> {
-  const { from, paths, storageVersion } = order;
+  const { from, paths, storageVersion } = job;
   // Reports damage before creating anything, with the names of the member's own files.
   readLog(disk, from.wal, logStart(disk, from.wal));
   const readBytes = disk.stat(from.storeFile)?.size ?? 0;
@@ -77,7 +77,7 @@ export async function buildExported(
       removedIds: membership.removed(),
       version: clusterVersion && atMost(clusterVersion, storageVersion),
     });
-    await recordSnapshot(disk, order, position, data);
+    await recordSnapshot(disk, job, position, data);
   } finally {
     await backend.close();
   }

@@ -89,38 +89,38 @@ export interface RestoreReport {
 /** Builds the directories, durable when this resolves. Sources are only read. */
 export async function buildRestored(
   disk: Disk,
-  order: RestoreJob,
+  job: RestoreJob,
   { progress, note }: RestoreReport,
 ): Promise<void> {
-  const { paths, members, name, token } = order;
+  const { paths, members, name, token } = job;
   let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
-  const store = await storeOf(disk, order);
+  const store = await storeOf(disk, job);
   if (store !== undefined) {
-    const index = writeStoreDatabase(disk, store, written, order.storageVersion);
-    if (order.member === undefined) note({ kind: "rescued", index });
+    const index = writeStoreDatabase(disk, store, written, job.storageVersion);
+    if (job.member === undefined) note({ kind: "rescued", index });
     disk.removeTree(join(paths.data, REPLAYED));
   }
-  const file = disk.open(store === undefined ? order.snapshot : written, "read");
+  const file = disk.open(store === undefined ? job.snapshot : written, "read");
   try {
-    const source = new CountedSource(file, passesOf(order), progress);
-    const options = restoreOptions(order, founding);
-    const build = order.format === "go" ? buildGoDatabase : buildStore;
+    const source = new CountedSource(file, passesOf(job), progress);
+    const options = restoreOptions(job, founding);
+    const build = job.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
-    founding = withClusterId(founding, file, order);
-    tell(file, order, founding, note);
+    founding = withClusterId(founding, file, job);
+    tell(file, job, founding, note);
   } finally {
     file.close();
     disk.removeTree(written);
   }
-  await writeLog(disk, order, founding);
+  await writeLog(disk, job, founding);
   for (const directory of [paths.snap, paths.member]) disk.syncDirectory(directory);
 }
 
 /** Members that were restored from different states get different IDs, and reject each other. */
-function withClusterId(founding: Founding, file: ByteSource, order: RestoreJob): Founding {
-  const { salt, bumpRevision, keepsHistory } = order;
+function withClusterId(founding: Founding, file: ByteSource, job: RestoreJob): Founding {
+  const { salt, bumpRevision, keepsHistory } = job;
   const state = (): string =>
     [salt, storedHash(file), snapshotRevision(file), bumpRevision, keepsHistory].join(" ");
   const { identity } = founding;
@@ -133,8 +133,8 @@ function withClusterId(founding: Founding, file: ByteSource, order: RestoreJob):
 }
 
 /** The file of the store to restore; undefined for a database. */
-async function storeOf(disk: Disk, order: RestoreJob): Promise<string | undefined> {
-  const { snapshot, isStore, member, paths } = order;
+async function storeOf(disk: Disk, job: RestoreJob): Promise<string | undefined> {
+  const { snapshot, isStore, member, paths } = job;
   if (member === undefined) return isStore ? snapshot : undefined;
   // It opens directories as a server does, with much that other builds need not load.
   const { replayMember } = await import("./replay.ts");
@@ -163,8 +163,8 @@ function passesOf({ format, bumpRevision }: RestoreJob): number {
   return format === "go" && bumpRevision > 0 ? 2 : 1;
 }
 
-function restoreOptions(order: RestoreJob, founding: Founding): RestoreOptions {
-  const { skipsHashCheck, bumpRevision, keepsHistory = false } = order;
+function restoreOptions(job: RestoreJob, founding: Founding): RestoreOptions {
+  const { skipsHashCheck, bumpRevision, keepsHistory = false } = job;
   const members = founding.members.map((member) => ({
     id: member.id,
     json: encodeMember(member),
@@ -203,7 +203,7 @@ async function buildStore(
   source: ByteSource,
   options: RestoreOptions,
 ): Promise<RestoreOutcome> {
-  invariant(options.skipsHashCheck, "the hash is checked beside, see `checkHash`");
+  invariant(options.skipsHashCheck, "the hash is checked concurrently, see `checkHash`");
   const reader = new BoltReader(source);
   disk.makeDirectory(paths.store, DIRECTORY_MODE);
   const edits = restoreEdits(reader, options);
@@ -216,8 +216,8 @@ async function buildStore(
 }
 
 /** The common initial log of all restored members, and a snapshot at its end. */
-async function writeLog(disk: Disk, order: RestoreJob, founding: Founding): Promise<void> {
-  const { paths } = order;
+async function writeLog(disk: Disk, job: RestoreJob, founding: Founding): Promise<void> {
+  const { paths } = job;
   const { members, entries, identity } = founding;
   const index = entries.length;
   const voters = members.map((member) => member.id);

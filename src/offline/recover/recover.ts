@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { formatId, type Member } from "../../core/membership/index.ts";
-import type { BuildHooks } from "../build/build-beside.ts";
+import type { BuildHooks } from "../build/build-in-worker.ts";
 import { OfflineError } from "../errors.ts";
 import {
   checkTargets,

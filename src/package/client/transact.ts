@@ -104,7 +104,7 @@ function nameOf(key: Key): string {
 }
 
 /**
- * Runs the work until nobody else has changed what it read.
+ * Runs the work again until no other client has changed what it read.
  * @throws {ConflictError} after many attempts, and what the work throws: then nothing is written
  */
 export async function repeatedly<T>(

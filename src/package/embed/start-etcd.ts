@@ -30,7 +30,7 @@ export interface RunningEtcd extends AsyncDisposable {
 export interface EmbedOptions {
   /** Server flags in addition to the test defaults, such as `--quota-backend-bytes=1048576`. */
   readonly flags?: readonly string[];
-  /** Receives the log; by default it goes where the flags say, or to standard error. */
+  /** Receives the server log; by default it goes where the flags say, or to standard error. */
   readonly logger?: Logger;
 }
 

@@ -4,7 +4,7 @@
  *
  * Invariants:
  * - Passwords are hashed and checked in a thread, one after another; the queue has a limit.
- * - Neither passwords nor tokens reach the log file or an error.
+ * - Neither passwords nor tokens reach the server log or an error.
  *
  * Not here: users, roles and what they allow (`core/auth`), the calls (`server/grpc`).
  */

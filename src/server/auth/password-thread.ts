@@ -16,10 +16,8 @@ export type PasswordAnswer = Uint8Array | boolean | undefined;
 
 const port = parentPort;
 invariant(port !== null, "passwords are hashed in a thread of their own");
-port.on("message", (order: PasswordJob) => {
+port.on("message", (job: PasswordJob) => {
   const answer: PasswordAnswer =
-    order.kind === "hash"
-      ? hashPassword(order.password, order.cost)
-      : isPassword(order.password, order.hash);
+    job.kind === "hash" ? hashPassword(job.password, job.cost) : isPassword(job.password, job.hash);
   port.postMessage(answer);
 });

@@ -16,7 +16,7 @@ const FINGERPRINT_KEY_BYTES = 32;
 type IsOver = () => boolean;
 
 interface Waiting {
-  readonly order: PasswordJob;
+  readonly job: PasswordJob;
   readonly isOver: IsOver;
   readonly resolve: (answer: PasswordAnswer) => void;
   readonly reject: (error: Error) => void;
@@ -64,8 +64,8 @@ export class Passwords {
     const fingerprint = this.#fingerprint(password, hash);
     if (this.#verified.has(fingerprint)) return true;
     // The store's memory cannot be transferred to another thread.
-    const order = { kind: "compare", password, hash: Uint8Array.from(hash) } as const;
-    if ((await this.#ask(order, isOver)) !== true) return false;
+    const job = { kind: "compare", password, hash: Uint8Array.from(hash) } as const;
+    if ((await this.#ask(job, isOver)) !== true) return false;
     this.#verified.add(fingerprint);
     for (const oldest of this.#verified) {
       if (this.#verified.size <= VERIFIED_MAX) break;
@@ -88,9 +88,9 @@ export class Passwords {
       .digest("latin1");
   }
 
-  #ask(order: PasswordJob, isOver: IsOver): Promise<PasswordAnswer> {
+  #ask(job: PasswordJob, isOver: IsOver): Promise<PasswordAnswer> {
     return new Promise((resolve, reject) => {
-      this.#waiting.push({ order, isOver, resolve, reject });
+      this.#waiting.push({ job, isOver, resolve, reject });
       this.#next();
     });
   }
@@ -103,7 +103,7 @@ export class Passwords {
     if (first === undefined) return;
     this.#isAtWork = true;
     this.#worker ??= this.#start();
-    this.#worker.postMessage(first.order);
+    this.#worker.postMessage(first.job);
   }
 
   /** The thread starts with the first password: most members never need it. */

@@ -2,16 +2,16 @@
 /**
  * Opening a data directory: from whatever it contains to a store and a WAL that match.
  *
- * `openMember` founds a cluster, joins one, continues a log, or rejoins under a new ID. Before that, `installReceivedStore`
- * finishes the change to a state that a leader has sent, and `takeOverGoDirectory` converts etcd's
- * files into ours.
+ * `openMember` bootstraps a cluster, joins one, restarts from the WAL, or rejoins under a new ID.
+ * Before that, `installReceivedStore` finishes installing a Raft snapshot from the leader, and
+ * `takeOverGoDirectory` converts etcd's files into ours.
  *
  * Invariants:
- * - The store's last applied entry is in the log; raft delivers what follows it.
+ * - The store's last applied entry is in the WAL; raft delivers what follows it.
  * - Whatever is interrupted is continued or undone by the next start.
- * - Files that do not fit are left as they are: a `DataDirError` names the cause and the way out.
+ * - Files that do not fit are left as they are: a `DataDirError` names the cause and the remedy.
  *
- * Not here: finding the other members (`server/peers/founding`), repairs of damaged files
+ * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";

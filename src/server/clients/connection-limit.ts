@@ -3,7 +3,7 @@
 import type { Logger } from "../../base/contracts/logger.ts";
 import { openFilesMax } from "../observe/index.ts";
 
-const CALLER = "embed/connection-limit.ts";
+const CALLER = "clients/connection-limit.ts";
 /** Kept back for the log, the store and connections between members, as in etcd. */
 const FILES_RESERVED = 150;
 

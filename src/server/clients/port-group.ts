@@ -8,7 +8,7 @@ import { type Listener, listen } from "../net/index.ts";
 import { RenewedIdentity, TlsPort } from "../tls/index.ts";
 import type { ConnectionGate } from "./connection-gate.ts";
 
-const CALLER = "embed/ports.ts";
+const CALLER = "clients/port-group.ts";
 
 type Purpose = "client" | "peer" | "metrics";
 

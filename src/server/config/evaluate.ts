@@ -12,7 +12,7 @@ import type { LoggingConfig, ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
 import { checkLogging, lacksAdvertised, settingsProblems } from "./validate.ts";
 
-const CALLER = "config/load.ts";
+const CALLER = "config/evaluate.ts";
 export const WITHOUT_MEANING =
   "these options have no effect: they tune a part of etcd that etcdx does not have";
 const REPEATED = "set more than once; only one of them takes effect";

@@ -10,7 +10,7 @@
  *   line, then the environment, then the default. A variable for a flag that was also given is
  *   fatal.
  * - A `ServerConfig` is checked, complete and frozen. Its input comes by arguments alone.
- * - Options without an effect here are accepted, and the log names them.
+ * - Options without an effect here are accepted, and the server log names them.
  *
  * Not here: what only a start on this machine shows, such as ports and permissions (`server/embed`), and
  * the options of the proxies (`server/proxy`, `server/gateway`).

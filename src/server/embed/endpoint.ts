@@ -241,7 +241,7 @@ function unaryMethods(
     space,
     slices,
     access,
-    lists: listsBeside(base),
+    lists: rangeWorkerOf(base),
     entryBytesMax: base.memory.entryBytesMax,
   });
   const maintenance = new MaintenanceService({
@@ -273,7 +273,7 @@ function unaryMethods(
 }
 
 /** Reads long lists from the disk, after a commit of all that is applied. */
-function listsBeside({ paths, backend, member, load, cleanup, logger }: MemberBase): RangeWorker {
+function rangeWorkerOf({ paths, backend, member, load, cleanup, logger }: MemberBase): RangeWorker {
   const commit = (): Promise<void> => {
     backend.wantIndex();
     return member.commitStore();

@@ -250,7 +250,7 @@ export function startCompaction({ live, member, clock, timers, logger }: Assembl
 }
 
 /**
- * Files beyond `--max-snapshots` and `--max-wals`. They are deleted one at a time and beside the
+ * Files beyond `--max-snapshots` and `--max-wals`. They are deleted one at a time, outside the
  * loop: segments are large, and after a burst of writes there are a hundred snapshots.
  */
 function limitedFiles({ disk, paths, live, state }: Assembly): LimitedFiles[] {

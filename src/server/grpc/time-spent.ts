@@ -56,7 +56,7 @@ export function timeSpent(
   if (!hadLeader && isAgreement) {
     return {
       stages: text,
-      cause: "there was no leader, or it changed: check the log for elections",
+      cause: "there was no leader, or it changed: check the server log for elections",
     };
   }
   if (longest === "apply") return { stages: text, cause: work };

@@ -16,7 +16,7 @@
  *               4. state/snapshot-post sends the message, then the bytes ──▶ POST /raft/snapshot
  *     follower  5. state/snapshot-route checks the sender and reads the message
  *               6. state/snapshot-receiver has a store built next to the live one, and responds
- *               7. the message goes to raft; server/replica/log-writer records it in the log
+ *               7. the message goes to raft; server/replica/log-writer records it in the WAL
  *               8. server/replica/member puts the new store in the place of the live one
  *               9. core/replica (`restored`) reads it, and follows the log from there
  *     leader    10. raft gets the result, and sends the entries after the state, or tries again

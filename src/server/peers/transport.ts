@@ -133,10 +133,6 @@ export class Transport {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
-  get peerIds(): readonly bigint[] {
-    return [...this.#peers.keys()];
-  }
-
   /** A sender that knows the cluster: it can be sent messages from now on. */
   heardFrom({ id, peerUrls }: Sender): void {
     if (id === undefined || id === this.own.memberId || this.#isStopped) return;

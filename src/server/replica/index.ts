@@ -7,7 +7,7 @@
  * Invariants:
  * - Effects are carried out in their order; a response is sent only after the append before it is
  *   durable.
- * - The store is committed in larger steps than the log, which is released only up to what the
+ * - The store is committed in larger steps than the WAL, which is released only up to what the
  *   store holds safely.
  * - Long work (compactions, long reads, hashes) runs in slices, so that heartbeats go
  *   out.

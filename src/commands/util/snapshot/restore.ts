@@ -161,7 +161,7 @@ function resultOf(
 function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest): void {
   switch (note.kind) {
     case "rescued":
-      return logRescued(terminal, "util/snapshot-restore.ts", note.index);
+      return logRescued(terminal, "util/snapshot/restore.ts", note.index);
     case "reached":
       return;
     case "trimmed": {

@@ -20,8 +20,8 @@ import {
 
 export const walDump = command({
   words: ["wal", "dump"],
-  summary: "Shows the records of a log and their requests",
-  description: `Shows the records of a log and their requests, one per line.
+  summary: "Shows the records of a WAL and their requests",
+  description: `Shows the records of a WAL and their requests, one per line.
 
 The log may be of etcdx or of etcd 3.4 to 3.7. Passwords and tokens are masked. If several filters
 are set, a record must match all of them.`,

@@ -6,6 +6,6 @@ import { UtilGroup } from "../../../cli/help/command-groups.ts";
 export const walTools = command({
   words: ["wal"],
   group: UtilGroup.files,
-  summary: "Inspects, checks and repairs the log of a member",
+  summary: "Inspects, checks and repairs the WAL of a member",
   synopsis: "wal <subcommand>",
 });

@@ -15,10 +15,10 @@ import { repairWal, type WalRepairOutcome } from "../../../offline/index.ts";
 
 export const walRepair = command({
   words: ["wal", "repair"],
-  summary: "Repairs a log whose last record was left incomplete by a crash",
-  description: `Repairs a log whose last record was left incomplete by a crash.
+  summary: "Repairs a WAL whose last record was left incomplete by a crash",
+  description: `Repairs a WAL whose last record was left incomplete by a crash.
 
-The log is truncated before that record, and the original file is saved as .broken. Without --apply,
+The WAL is truncated before that record, and the original file is saved as .broken. Without --apply,
 the command only shows what would be changed. It refuses to repair any other damage.
 
 Exit codes:
@@ -31,7 +31,7 @@ Exit codes:
   synopsis: "repair --data-dir <directory>",
   flags: {
     ...walLocationFlags,
-    apply: boolFlag("repair the log, instead of only showing what would be changed"),
+    apply: boolFlag("repair the WAL, instead of only showing what would be changed"),
   },
   run,
 });

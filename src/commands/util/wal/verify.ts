@@ -15,10 +15,10 @@ import { verifyWal } from "../../../offline/index.ts";
 
 export const walVerify = command({
   words: ["wal", "verify"],
-  summary: "Checks every record of a log and its .snap files",
-  description: `Checks every record of a log and its .snap files.
+  summary: "Checks every record of a WAL and its .snap files",
+  description: `Checks every record of a WAL and its .snap files.
 
-Records are checked against those before them, and .snap files against the log. Nothing is changed.
+Records are checked against those before them, and .snap files against the WAL. Nothing is changed.
 
 Exit codes:
 

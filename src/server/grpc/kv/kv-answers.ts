@@ -60,7 +60,7 @@ export interface KvAnswersDependencies {
   readonly slowRequests: SlowRequests;
   readonly slices: Slices;
   readonly access: Access;
-  /** Reads long lists beside this thread; without it they take turns with everything else. */
+  /** Reads long lists in a worker thread; without it they are read in slices. */
   readonly lists?: RangeWorker | undefined;
 }
 
@@ -138,7 +138,7 @@ export class KvAnswers {
       pages,
       writeHeader: (writer, revision) =>
         this.#headers.write(writer, revision, this.#replica.status().term),
-      handOver: lists && (() => this.#beside(lists, call, range, times, requestBytes)),
+      handOver: lists && (() => this.#readInWorker(lists, call, range, times, requestBytes)),
       refuse: ({ error }) => {
         this.#slow.rangeDone(false, beganMs);
         refuse(call, applyErrorStatus[error]);
@@ -156,7 +156,7 @@ export class KvAnswers {
   }
 
   /** Lets another thread read a long list; if it cannot, this one does. */
-  #beside(
+  #readInWorker(
     lists: RangeWorker,
     call: UnaryCall,
     range: RangeRequest,

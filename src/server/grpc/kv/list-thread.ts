@@ -65,16 +65,16 @@ function read({ from, end, bytesMax }: ListJob): ListAnswer["list"] {
   }
 }
 
-function answer(order: ListJob): ListAnswer {
+function answer(job: ListJob): ListAnswer {
   try {
-    return { list: read(order), error: undefined };
+    return { list: read(job), error: undefined };
   } catch (error) {
     return { list: undefined, error: errorText(error) };
   }
 }
 
-parentPort?.on("message", (order: ListJob) => {
-  const answered = answer(order);
+parentPort?.on("message", (job: ListJob) => {
+  const answered = answer(job);
   const memory =
     typeof answered.list === "object" ? answered.list.pages.map(({ buffer }) => buffer) : [];
   parentPort?.postMessage(answered, memory);

@@ -8,12 +8,12 @@ import { threadUrl } from "../../../base/thread-url.ts";
 import type { ListAnswer, ListJob, ListPages } from "./list-thread.ts";
 
 const CALLER = "grpc/kv/range-worker.ts";
-/** Lists that wait for the thread; further ones are read by the member's own. */
+/** Lists that wait for the thread; further ones are read by the main thread. */
 const WAITING_MAX = 64;
 /** How long a list waits for the store's commit, in milliseconds: the disk may have stalled. */
 const COMMIT_MS_MAX = 500;
 
-export interface ListsBesideOptions {
+export interface RangeWorkerOptions {
   readonly directory: string;
   /** Brings the store on disk up to date, its index included. */
   readonly commit: () => Promise<void>;
@@ -24,20 +24,20 @@ export interface ListsBesideOptions {
 
 /** Reads long lists in a thread of its own, one at a time, from the store as it is on disk. */
 export class RangeWorker {
-  readonly #options: ListsBesideOptions;
+  readonly #options: RangeWorkerOptions;
   #worker: Worker | undefined;
   #waiting = 0;
   /** Resolves when the last list in the queue has been passed to its caller. */
   #last: Promise<unknown> = Promise.resolve();
   #answered: ((answer: ListAnswer | undefined) => void) | undefined;
 
-  constructor(options: ListsBesideOptions) {
+  constructor(options: RangeWorkerOptions) {
     this.#options = options;
   }
 
   /**
    * Passes all current pairs of a range to `take`, at the current revision or a later one. It gets
-   * undefined if the caller has to read them itself, or has left; and a number of bytes if the list
+   * undefined if the caller has to read them itself, or has cancelled; and a number of bytes if the list
    * is larger than that, for which there is no memory.
    */
   read(
@@ -51,7 +51,7 @@ export class RangeWorker {
       this.#waiting--;
       take(list);
     };
-    const failed = (error: unknown): void => this.#tell(errorText(error));
+    const failed = (error: unknown): void => this.#logFailure(errorText(error));
     const queue = (isCommitted: boolean): void => {
       if (!isCommitted) return done(undefined);
       // The next list begins after this one's memory is counted.
@@ -81,14 +81,14 @@ export class RangeWorker {
     try {
       // A view would be cloned with all of its buffer.
       const [from, end] = [copyBytes(range.from), copyBytes(range.end)];
-      const order: ListJob = { from, end, bytesMax: this.#options.freeBytes() };
-      this.#thread().postMessage(order);
+      const job: ListJob = { from, end, bytesMax: this.#options.freeBytes() };
+      this.#thread().postMessage(job);
     } catch (error) {
       answered.resolve({ list: undefined, error: errorText(error) });
     }
     const answer = await answered.promise;
     this.#answered = undefined;
-    if (answer?.error !== undefined) this.#tell(answer.error);
+    if (answer?.error !== undefined) this.#logFailure(answer.error);
     return answer?.list;
   }
 
@@ -98,7 +98,7 @@ export class RangeWorker {
     const worker = new Worker(url, { workerData: this.#options.directory, name: "long lists" });
     worker.unref();
     worker.on("message", (answer: ListAnswer) => this.#answered?.(answer));
-    worker.on("error", (error) => this.#tell(errorText(error)));
+    worker.on("error", (error) => this.#logFailure(errorText(error)));
     worker.on("exit", () => {
       this.#worker = undefined;
       this.#answered?.(undefined);
@@ -107,7 +107,7 @@ export class RangeWorker {
     return worker;
   }
 
-  #tell(error: string): void {
+  #logFailure(error: string): void {
     this.#options.logger.log("warn", CALLER, "failed to read a long list in a worker thread", {
       error,
     });

@@ -24,8 +24,8 @@ export function storeExporter(
     const path = join(paths.snap, `${TEMPORARY_PREFIX}-${exports}`);
     await member.commitStore();
     const chunkBytes = form === "image" ? IMAGE_CHUNK_BYTES : CHUNK_BYTES;
-    const order = { form, store: paths.store, path, chunkBytes };
-    const started = await StoreExport.start(order);
+    const job = { form, store: paths.store, path, chunkBytes };
+    const started = await StoreExport.start(job);
     return {
       isImage: form === "image",
       sizeBytes: started.sizeBytes,

@@ -12,7 +12,7 @@ import { type ArrivingState, receiveStore } from "../../bootstrap/index.ts";
 import { hexId } from "../headers.ts";
 import type { SnapshotObserver } from "../peer-metrics.ts";
 
-const CALLER = "peers/snapshot-receiver.ts";
+const CALLER = "peers/state/snapshot-receiver.ts";
 
 export interface SnapshotReceiverOptions {
   readonly disk: Disk;

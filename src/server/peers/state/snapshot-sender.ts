@@ -15,7 +15,7 @@ import type { Transport } from "../transport.ts";
 import { takesImages } from "./image-form.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
 
-const CALLER = "peers/snapshot-sender.ts";
+const CALLER = "peers/state/snapshot-sender.ts";
 /** Snapshots sent concurrently: each takes its size on the disk, and time of the store. */
 const SENDING_MAX = 2;
 /**

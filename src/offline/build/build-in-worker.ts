@@ -10,7 +10,7 @@ import type { RestoreNote } from "./restore-build.ts";
 
 const NURSERY_MIB = 3;
 
-/** The inputs of long work besides its order. */
+/** Progress reports and cancellation of a build. */
 export interface BuildHooks {
   readonly report: ReportProgress;
   /** Called after each step; an export has none. */
@@ -25,11 +25,11 @@ export class StoppedError extends Error {
 }
 
 /** Runs a build in a thread. Rejects with an `OfflineError` if it fails. */
-export async function buildAside(order: BuildJob, hooks: BuildHooks): Promise<void> {
+export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<void> {
   const { report, note, signal } = hooks;
   if (signal.aborted) throw new StoppedError("stopped");
   const worker = new Worker(threadUrl("build-thread", import.meta.url), {
-    workerData: order,
+    workerData: job,
     name: "directory builder",
     // Rows are short-lived, so a large nursery has no benefit.
     resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },

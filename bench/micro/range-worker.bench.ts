@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What a list of 30,000 objects costs the member's thread, and what it would cost if another thread
-// read it from the store. Run with `node bench/micro/list-beside.bench.ts`.
+// read it from the store. Run with `node bench/micro/range-worker.bench.ts`.
 
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
