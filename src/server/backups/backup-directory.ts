@@ -136,10 +136,13 @@ export class BackupDirectory {
     return fits;
   }
 
-  async removeExpired(): Promise<void> {
+  /** Returns the errors for those that could not be deleted. */
+  async removeExpired(): Promise<unknown[]> {
     const { keep, command } = this.#options.config;
+    const errors: unknown[] = [];
     for (const backup of expiredBackups(this.own(), keep, command !== ""))
-      await this.#remove(backup);
+      await this.#remove(backup).catch((error: unknown) => errors.push(error));
+    return errors;
   }
 
   async #remove({ name }: BackupFile): Promise<void> {

@@ -8,7 +8,7 @@ export class BackupStatus {
   latestMs = 0;
   isSaveFailing = false;
   isUploadFailing = false;
-  /** Failed attempts to save or upload. */
+  /** Failed attempts to save, upload or delete a backup. */
   failures = 0;
 
   get isFailing(): boolean {

@@ -2,7 +2,7 @@
 
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
@@ -38,6 +38,7 @@ class Site {
   readonly clock = new SimClock();
   /** How many backups fit besides the reserve. */
   capacity = 100;
+  readonly disk = new NodeDisk({ neverSyncs: true });
 
   get files(): string[] {
     return readdirSync(this.path)
@@ -54,7 +55,7 @@ class Site {
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       ...{
         digest: createSha256,
-        disk: new NodeDisk({ neverSyncs: true }),
+        disk: this.disk,
         timers: systemTimers,
         logger: silentLogger,
       },
@@ -141,6 +142,22 @@ test("when space is short, old backups go first, and the last one stays", async 
   expect(site.files).toEqual(newest);
   await member.pass(1);
   expect([site.files, member.status.isFailing]).toEqual([newest, true]);
+});
+
+test("a backup that cannot be deleted causes no further backups, and keeps no others", async () => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(2);
+  const [locked = ""] = site.files;
+  const remove = site.disk.removeFileAsync.bind(site.disk);
+  vi.spyOn(site.disk, "removeFileAsync").mockImplementation((path) =>
+    basename(path) === locked ? Promise.reject(new Error("EPERM")) : remove(path),
+  );
+  await member.pass(2);
+  const nowMs = site.clock.unixMs();
+  await member.pass(5, 60_000);
+  expect(site.files).toEqual([locked, backupName(nowMs - HOUR_MS), backupName(nowMs)]);
+  expect(member.status.failures).toBe(2);
 });
 
 test("an unusable directory is a failure that ends when it is repaired", async () => {

@@ -142,7 +142,11 @@ export class Backups {
       bytes,
       revision,
     });
-    await directory.removeExpired();
+    // Not a failure to save, which would be retried with another backup at every check.
+    for (const error of await directory.removeExpired()) {
+      status.failures++;
+      logger.log("error", CALLER, "failed to delete an old backup", { error: errorText(error) });
+    }
   }
 
   #failed(error: unknown): void {

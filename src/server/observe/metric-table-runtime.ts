@@ -11,7 +11,7 @@ const handlingBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
  */
 export const runtimeMetrics = {
   etcdx_backup_failing: gauge("1 while this member fails to save or upload backups, else 0."),
-  etcdx_backup_failures_total: counter("Failed attempts to save or upload a backup."),
+  etcdx_backup_failures_total: counter("Failed attempts to save, upload or delete a backup."),
   etcdx_certificate_not_after_seconds: gauge(
     "Unix time at which the certificate of a port expires; port is client or peer.",
     ["port"],
