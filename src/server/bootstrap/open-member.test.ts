@@ -19,7 +19,7 @@ import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 import { mark, markRejoining, rejoinMarker, unmark } from "./marks.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
-import type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
+import { type LocalDisk, localDisk, type Rejoining, type StartPlan } from "./rejoin.ts";
 
 const TIMEOUT_MS = 300_000;
 const PAGE_BYTES = 4096;
@@ -299,4 +299,22 @@ test("other files in the WAL directory stop a rejoin before it changes the clust
   world.disk.makeDirectory(foreign);
   await expect(world.rejoin(world.others)).rejects.toThrow("not part of a WAL (photos)");
   expect([world.others.place, world.disk.stat(foreign)?.isDirectory]).toEqual(["started", true]);
+});
+
+test("a member rejoins although its WAL directory has only a preallocated segment", async () => {
+  const world = new LostWorld(join(tempDir(), "w"));
+  world.others.place = "removed";
+  world.disk.makeDirectory(world.paths.wal);
+  world.disk.placeFile(join(world.paths.wal, "0.tmp"), Buffer.alloc(8));
+  expect(await world.rejoin(world.others)).toBe(NEW_ID);
+});
+
+test("other files where a separate WAL directory would be moved to stop a rejoin", () => {
+  const world = new World(join(tempDir(), "w"));
+  const { disk } = world;
+  const paths = dataPaths(world.paths.data, `${world.paths.data}-wal`);
+  prepareDataDir(disk, paths, silentLogger);
+  disk.makeDirectory(join(`${paths.wal}.previous`, "photos"));
+  expect(() => localDisk(disk, paths).prepareChange(1n)).toThrow("not part of a WAL (photos)");
+  expect(rejoinMarker(disk, paths)).toBeUndefined();
 });

@@ -2,12 +2,11 @@
 //
 // The changes on disk when a member rejoins under a new ID. Each can be repeated after a crash.
 
-import { dirname, join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
-import { Wal } from "../../core/wal/index.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { localData } from "./local-data.ts";
 import { markRejoining, unmark } from "./marks.ts";
@@ -40,15 +39,23 @@ export function localDisk(disk: Disk, paths: DataPaths, backupDir?: string): Loc
   return {
     inspect: () => localData(disk, paths, backupDir),
     prepareChange: (clusterId) => {
-      checkWalDirectory(disk, paths);
+      // The generation before is deleted, and its name may be in use for something else.
+      for (const path of [paths.wal, externalPreviousWal(paths)]) {
+        if (path !== undefined) checkWalDirectory(disk, path);
+      }
       markRejoining(disk, paths, clusterId);
     },
   };
 }
 
-function checkWalDirectory(disk: Disk, { wal }: DataPaths): void {
-  const hasLog = Wal.exists(disk, wal);
-  const foreign = disk.list(wal).filter((name) => !hasLog || !WAL_FILE.test(name));
+/** Where a WAL outside the member directory is moved to, since it may be on another volume. */
+function externalPreviousWal({ wal, member }: DataPaths): string | undefined {
+  return dirname(wal) === member ? undefined : `${wal}.previous`;
+}
+
+function checkWalDirectory(disk: Disk, wal: string): void {
+  const names = disk.stat(wal)?.isDirectory === false ? [basename(wal)] : disk.list(wal);
+  const foreign = names.filter((name) => !WAL_FILE.test(name));
   if (foreign.length === 0) return;
   throw new DataDirError(
     `cannot rejoin: ${wal} contains files that are not part of a WAL ` +
@@ -58,7 +65,7 @@ function checkWalDirectory(disk: Disk, { wal }: DataPaths): void {
 
 /**
  * Moves the store and the WAL to `member/previous`, which is a data directory itself, in place of the
- * generation before. A WAL outside the member directory may be on another volume, and is renamed there.
+ * generation before.
  */
 export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): void {
   const previous = join(paths.member, "previous");
@@ -69,10 +76,11 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
     disk.rename(from, to);
     for (const path of [to, from]) disk.syncDirectory(dirname(path));
   };
-  if (Wal.exists(disk, paths.wal)) {
+  // Also without a segment: the new WAL needs the directory's name.
+  if (disk.list(paths.wal).length > 0) {
     makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
     // The WAL goes first: without it, no start can use the old ID again.
-    move(paths.wal, dirname(paths.wal) === paths.member ? staging.wal : `${paths.wal}.previous`);
+    move(paths.wal, externalPreviousWal(paths) ?? staging.wal);
   }
   unmark(disk, paths, "lost-entries");
   const isHalfMoved = disk.stat(staging.member) !== undefined && !disk.stat(staging.snap);
