@@ -132,8 +132,10 @@ class ClusterSource implements KeySource {
     const { client, range, patienceMs } = this.#reading;
     const oldest = await oldestRevision(client, range.key, { deadlineMs: Date.now() + patienceMs });
     const text =
-      `revision ${this.revision} has been compacted; the oldest one available is ${oldest}; ` +
-      "to keep a revision, run `snapshot save FILE` and read it with --snapshot FILE";
+      oldest <= this.revision
+        ? `revision ${this.revision} has been compacted: a restore or a recovery skipped it`
+        : `revision ${this.revision} has been compacted; the oldest one available is ${oldest}; ` +
+          "to keep a revision, run `snapshot save FILE` and read it with --snapshot FILE";
     return new CommandFailure(ExitCode.error, text, { cause });
   }
 }

@@ -22,10 +22,30 @@ const PROGRESS_MS = 50;
 
 /**
  * The answers of a watch that starts in the past, up to the current revision. If the history is
- * compacted, it ends earlier with an answer that has the compact revision.
+ * compacted, it ends earlier with an answer that has the compact revision. A start among the
+ * revisions that a restore skipped moves to the next one that exists.
  * @throws {RpcError} if nothing arrives until the deadline, which each response extends
  */
 export async function* watchPast(
+  client: Client,
+  createRequest: Init<WatchCreateRequest>,
+  options: CallOptions,
+): AsyncGenerator<WatchResponse> {
+  const { key = "", startRevision = 0 } = createRequest;
+  let isFirst = true;
+  for await (const response of watchOnce(client, createRequest, options)) {
+    const { compactRevision } = response;
+    const mayBeSkipped = isFirst && compactRevision !== 0;
+    if (mayBeSkipped && (await oldestRevision(client, key, options)) <= startRevision) {
+      yield* watchOnce(client, { ...createRequest, startRevision: compactRevision }, options);
+      return;
+    }
+    isFirst = false;
+    yield response;
+  }
+}
+
+async function* watchOnce(
   client: Client,
   createRequest: Init<WatchCreateRequest>,
   { deadlineMs = Number.POSITIVE_INFINITY, ...options }: CallOptions,
@@ -73,10 +93,10 @@ export async function* watchPast(
 /** The oldest readable revision: etcd returns it only to watches that start earlier. */
 export async function oldestRevision(
   client: Client,
-  key: Uint8Array,
+  key: Uint8Array | string,
   options: CallOptions,
 ): Promise<number> {
-  for await (const { compactRevision } of watchPast(client, { key, startRevision: 1 }, options)) {
+  for await (const { compactRevision } of watchOnce(client, { key, startRevision: 1 }, options)) {
     if (compactRevision !== 0) return compactRevision;
     // The first answer is enough.
     break;

@@ -112,10 +112,7 @@ export class CatchUp {
       this.#states.toSynced(watcher);
       return false;
     }
-    // Only a start at a skipped revision shows that the client has seen another history.
-    const isAtStart = watcher.nextRevision === watcher.options.startRevision;
-    const bumped = isAtStart ? this.#history.bumpAfter?.(watcher.nextRevision) : undefined;
-    const compactRevision = Math.max(this.#history.compactRevision, bumped ?? -1);
+    const compactRevision = this.#oldestFor(watcher);
     if (watcher.nextRevision >= compactRevision) return true;
     this.#states.close(watcher);
     stream.forget(watcher);
@@ -128,6 +125,15 @@ export class CatchUp {
       events: [],
     });
     return false;
+  }
+
+  /** The oldest revision from which a watcher could continue; never one that a restore skipped. */
+  #oldestFor({ nextRevision, options }: Watcher): number {
+    const { compactRevision } = this.#history;
+    // Only a start at a skipped revision shows that the client has seen another history.
+    const mayPass = nextRevision !== options.startRevision && nextRevision >= compactRevision;
+    if (mayPass) return compactRevision;
+    return this.#history.bumpAfter?.(Math.max(nextRevision, compactRevision)) ?? compactRevision;
   }
 
   /** The more watchers share a slice, the shorter it is: the work of a step stays bounded. */
