@@ -2,6 +2,7 @@
 
 import { type IncomingMessage, request } from "node:http";
 import { request as secureRequest } from "node:https";
+import type { SecureContextOptions } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
 
@@ -11,13 +12,17 @@ import { addressOfUrl } from "../../base/url-address.ts";
  */
 export type PeerPresence = "running" | "unknown" | "absent";
 
+/** A peer certificate and its key, in PEM; both are missing if the user named none. */
+export type PeerCredentials = Pick<SecureContextOptions, "cert" | "key">;
+
 /** What is at a member's peer URLs. Without a cluster ID, any running member counts. */
 export async function probePeer(
   urls: readonly string[],
   clusterId: bigint | undefined,
   limitMs: number,
+  credentials: PeerCredentials,
 ): Promise<PeerPresence> {
-  const all = await Promise.all(urls.map((url) => probeUrl(url, clusterId, limitMs)));
+  const all = await Promise.all(urls.map((url) => probeUrl(url, clusterId, limitMs, credentials)));
   return (["running", "unknown"] as const).find((each) => all.includes(each)) ?? "absent";
 }
 
@@ -25,6 +30,7 @@ function probeUrl(
   url: string,
   clusterId: bigint | undefined,
   limitMs: number,
+  credentials: PeerCredentials,
 ): Promise<PeerPresence> {
   const address = addressOfUrl(url);
   if (address === undefined) return Promise.resolve("absent");
@@ -36,7 +42,7 @@ function probeUrl(
   };
   // Nothing secret is sent, and this command has no CA to verify against.
   const sent = isSecureUrl(url)
-    ? secureRequest({ ...options, rejectUnauthorized: false })
+    ? secureRequest({ ...options, ...credentials, rejectUnauthorized: false })
     : request(options);
   return new Promise((resolve) => {
     let isConnected = false;

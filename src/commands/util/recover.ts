@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { readFileSync } from "node:fs";
+import { createSecureContext } from "node:tls";
+import { errorText } from "../../base/error-text.ts";
 import { majorityOf } from "../../base/majority.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { counted } from "../../cli/counted.ts";
@@ -8,7 +11,7 @@ import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { offlineNow } from "../../cli/util/database.ts";
 import { longWork } from "../../cli/util/long-work.ts";
-import { probePeer } from "../../cli/util/peer-probe.ts";
+import { type PeerCredentials, probePeer } from "../../cli/util/peer-probe.ts";
 import { reading } from "../../cli/util/reading.ts";
 import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
@@ -49,6 +52,8 @@ directories are not changed. It reports which writes may be missing, and prints 
     ),
     name: textFlag("name of the new member; that of the old one by default"),
     "initial-advertise-peer-urls": textFlag("its peer URLs; those of the old one by default"),
+    "peer-cert-file": textFlag("peer certificate, to ask old members that use mutual TLS"),
+    "peer-key-file": textFlag("key of that certificate"),
     force: boolFlag("skip the check that no quorum of the old members responds"),
   },
   run,
@@ -56,10 +61,12 @@ directories are not changed. It reports which writes may be missing, and prints 
 
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
+  const credentials = peerCredentials(call);
   const all = await readRemains(call);
   terminal.out(remainsText(all));
   const best = offlineNow(() => mostKnowing(all));
-  if (!values.bool("force")) await refuseMajority(votersOf(best), best.identity?.cluster);
+  if (!values.bool("force"))
+    await refuseMajority(votersOf(best), best.identity?.cluster, credentials);
   const old = oldMember(best, values.text("name"));
   const request = requestFor(call, old);
   let revision = 0;
@@ -94,13 +101,29 @@ async function readRemains(call: Call): Promise<readonly Remains[]> {
   });
 }
 
+function peerCredentials({ values }: Call): PeerCredentials {
+  const [certFile, keyFile] = [values.text("peer-cert-file"), values.text("peer-key-file")];
+  if (certFile === "" && keyFile === "") return {};
+  if (certFile === "" || keyFile === "") {
+    throw badArguments("--peer-cert-file and --peer-key-file must be set together");
+  }
+  try {
+    const credentials = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
+    createSecureContext(credentials);
+    return credentials;
+  } catch (error) {
+    throw badArguments(`cannot use ${certFile} with ${keyFile}: ${errorText(error)}`);
+  }
+}
+
 /** A cluster with a majority goes on, and a second one with the same keys would be a fork. */
 async function refuseMajority(
   voters: readonly Member[],
   clusterId: bigint | undefined,
+  credentials: PeerCredentials,
 ): Promise<void> {
   const answers = await Promise.all(
-    voters.map(({ peerUrls }) => probePeer(peerUrls, clusterId, ANSWER_MS_MAX)),
+    voters.map(({ peerUrls }) => probePeer(peerUrls, clusterId, ANSWER_MS_MAX, credentials)),
   );
   const living = voters.filter((_, at) => answers[at] !== "absent");
   if (living.length === 0 || living.length < majorityOf(voters.length)) return;
@@ -109,7 +132,8 @@ async function refuseMajority(
     answers.filter((each) => each === "running").length >= majorityOf(voters.length);
   const advice = isCertain
     ? "replace the lost members with `etcdx ctl member replace`"
-    : "some of these only accept connections, and may be frozen or waiting: stop them";
+    : "some of these only accept connections, and may be frozen or waiting: stop them, set " +
+      "--peer-cert-file and --peer-key-file if they use mutual TLS,";
   throw new CommandFailure(
     ExitCode.error,
     `a quorum still responds: ${names.sort().join(", ")}; ${advice} or, if these do not belong to the ` +

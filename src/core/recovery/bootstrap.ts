@@ -11,7 +11,7 @@ import type {
 
 const HAS_BACKUPS =
   "the data directory is empty, but --backup-dir has backups of an earlier cluster: start the " +
-  "members that have data, restore a backup, or move the backups away to create an empty cluster";
+  "members that have data, restore a backup, or set --bootstrap-despite-backups to create an empty cluster";
 
 /** The step of an empty member at a first start; undefined if a cluster is already in use. */
 export function bootstrapStep(

@@ -151,6 +151,7 @@ function readClustering(settings: Settings) {
     preVote: settings.bool("pre-vote"),
     forceNewCluster: settings.bool("force-new-cluster"),
     rejoin: settings.bool("rejoin"),
+    bootstrapsDespiteBackups: settings.bool("bootstrap-despite-backups"),
   };
 }
 

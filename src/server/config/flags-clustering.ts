@@ -153,6 +153,14 @@ export const clusteringFlags: readonly FlagRow[] = [
     "If this member has lost its data, remove its old ID from the cluster and join under a new one.",
     { isOwn: true },
   ),
+  row(
+    "bootstrap-despite-backups",
+    "bool",
+    "false",
+    "clustering",
+    "With --rejoin, allow a new, empty cluster although --backup-dir has backups, which are kept.",
+    { isOwn: true },
+  ),
   row("pre-vote", "bool", "true", "clustering", "Use the raft pre-vote phase."),
   row(
     "auto-compaction-retention",

@@ -125,6 +125,8 @@ export interface ServerConfig {
   readonly forceNewCluster: boolean;
   /** Whether a member that has lost its data joins its cluster again under a new identity. */
   readonly rejoin: boolean;
+  /** Whether backups of an earlier cluster do not prevent a bootstrap with `rejoin`. */
+  readonly bootstrapsDespiteBackups: boolean;
 
   /** Whether membership changes that endanger the quorum are refused. */
   readonly strictReconfigCheck: boolean;

@@ -22,7 +22,7 @@ import {
   SpaceWatch,
   StorageVersionMonitor,
 } from "../jobs/index.ts";
-import { fetchVersions } from "../peers/index.ts";
+import { fetchVersions, unnamedVotersLog } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
 import { buildBackups } from "./backups.ts";
@@ -47,8 +47,11 @@ export function startMember(
   cleanup.add(() => clusterVersion.stop());
   const futureVoters = futureVotersOf(assembly);
   cleanup.add(() => futureVoters.stop());
+  const warnOfUnnamed = unnamedVotersLog(config, logger);
+  warnOfUnnamed(state.membership.members());
   const follow = (): void => {
     membershipLog.update();
+    warnOfUnnamed(state.membership.members());
     peers.links.update();
     if (state.membership.isRemoved(state.identity.memberId)) assembly.removed();
   };

@@ -42,3 +42,4 @@ export { fetchHash, fetchLastBackup, fetchVersions, readsLinearizably } from "./
 export { storeExporter } from "./state/export-store.ts";
 export { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 export { SnapshotSender } from "./state/snapshot-sender.ts";
+export { unnamedVotersLog } from "./unnamed-voters-log.ts";

@@ -86,7 +86,8 @@ export class PeerRejoining implements Rejoining {
   }
 
   get backupDir(): string | undefined {
-    return this.#dependencies.config.backups?.directory;
+    const { backups, bootstrapsDespiteBackups } = this.#dependencies.config;
+    return bootstrapsDespiteBackups ? undefined : backups?.directory;
   }
 
   async plan(disk: LocalDisk): Promise<StartPlan> {

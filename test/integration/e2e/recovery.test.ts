@@ -11,6 +11,7 @@ import {
   KVService,
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
+import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { readMetadata } from "../../../src/core/wal/index.ts";
 import { decodeMetadata } from "../../../src/member/index.ts";
@@ -18,7 +19,7 @@ import { CompactedError, Etcd } from "../../../src/package/client.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { startMember } from "../flags/started-member.ts";
+import { type StartedMember, startMember } from "../flags/started-member.ts";
 import { runCtl, runOwn } from "../golden/run-ctl.ts";
 
 /** At revision 35. */
@@ -35,12 +36,14 @@ async function restore(...words: readonly string[]): Promise<string> {
   return dataDir;
 }
 
-/** A snapshot at revision 3, where `k` was `one` and is `two`. */
-async function ownSnapshot(path = join(tempDir(), "own.db")): Promise<string> {
+/** A snapshot at revision 3, where `k` was `one` and is `two`, after these further commands. */
+async function ownSnapshot(...commands: readonly string[]): Promise<string> {
+  const path = join(tempDir(), "own.db");
   const { client, clientUrl, stop } = await startMember();
   for (const value of ["one", "two"])
     await client.unary(KVService.put, { key: Buffer.from("k"), value: Buffer.from(value) });
-  expect((await runCtl(["snapshot", "save", path, `--endpoints=${clientUrl}`])).code).toBe(0);
+  for (const words of [...commands.map((line) => line.split(" ")), ["snapshot", "save", path]])
+    expect((await runCtl([...words, `--endpoints=${clientUrl}`])).code).toBe(0);
   await stop();
   return path;
 }
@@ -71,6 +74,64 @@ test("after a restore the history is readable, and the skipped revisions are com
     if (values.push(change.type === "put" ? change.text : undefined) === 3) break;
   }
   expect(values).toEqual(["one", "two", "three"]);
+});
+
+test("history, undo, du and diff work across the revisions that a restore skipped", async () => {
+  const { clientUrl } = await startMember(
+    `--data-dir=${await restore(await ownSnapshot("compaction 3"))}`,
+  );
+  const ctl = async (line: string): Promise<string> => {
+    const words = [...line.split(" "), `--endpoints=${clientUrl}`];
+    const { stdout, stderr } = await runOwn(ctlProgram, words);
+    return stdout + stderr;
+  };
+  await ctl("del k");
+  expect(await ctl("undo k")).toBe("as of revision 3\n");
+  const versions = `revision 3, version 2\ntwo\nrevision ${BUMP + 4}, deleted\nrevision ${BUMP + 5}, version 1\ntwo\n`;
+  expect(await ctl("history k")).toBe(`${versions}oldest available revision: 3\n`);
+  expect(await ctl("du --history")).toBe("9\t1\t5\t.\n");
+  expect(await ctl("diff --from-rev 3")).toContain("0 added, 0 changed, 0 deleted");
+  expect(await ctl("diff --from-rev 100")).toContain("a restore or a recovery skipped it");
+  // Auto compaction by revision lands among the skipped ones.
+  await ctl(`compaction ${BUMP}`);
+  expect(await ctl("history k")).toBe(`${versions}oldest available revision: ${BUMP + 3}\n`);
+  expect(await ctl("du --history")).toBe("9\t1\t5\t.\n");
+});
+
+test("snapshots that differ only in leases or users have different origins", async () => {
+  const origins = [];
+  for (const command of ["get k", "get k", "lease grant 600", "role add r"]) {
+    const dataDir = await restore(await ownSnapshot(command), "--bump-revision=0");
+    await (await startMember(`--data-dir=${dataDir}`)).stop();
+    origins.push(readFileSync(join(dataDir, "member/origin"), "utf8"));
+  }
+  expect([origins[0] === origins[1], new Set(origins).size]).toEqual([true, 3]);
+});
+
+test("--bootstrap-despite-backups creates an empty cluster next to old backups", async () => {
+  const directory = tempDir();
+  copyFileSync(SNAPSHOT, join(directory, "etcd-2020-01-01T000000Z.db"));
+  const flags = ["--rejoin", `--backup-dir=${directory}`, "--bootstrap-despite-backups"];
+  const { client } = await startMember(...flags);
+  const { header } = await client.unary(KVService.range, { key: Buffer.from("k") });
+  expect(header?.revision).toBe(1);
+});
+
+test("a member with --rejoin warns when its cluster has outgrown --initial-cluster", async () => {
+  const [a, b] = [await freePort(), await freePort()].map((port) => `http://127.0.0.1:${port}`);
+  const start = (name: string, url = "", ...flags: readonly string[]) =>
+    startMember(
+      ...[`--name=${name}`, `--listen-peer-urls=${url}`, `--initial-advertise-peer-urls=${url}`],
+      ...["--rejoin", "--heartbeat-interval=20", "--election-timeout=200", ...flags],
+    );
+  const warnings = ({ lines }: StartedMember) =>
+    lines.flatMap(({ fields }) => fields["unnamed-voters"] ?? []);
+  const first = await start("a", a);
+  await runCtl(["member", "add", "b", `--peer-urls=${b}`, `--endpoints=${first.clientUrl}`]);
+  expect(warnings(first)).toEqual([]);
+  const second = await start("b", b, `--initial-cluster=a=${a},b=${b}`);
+  await vi.waitFor(() => expect(warnings(first)).toEqual(["b"]), PATIENCE);
+  expect(warnings(second)).toEqual([]);
 });
 
 test("the cluster ID of a restore depends on the snapshot and the bump, except with etcd's flags", async () => {

@@ -83,6 +83,10 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "strict-reconfig-check": [`${ownFlags}/clustering.test.ts`, "--strict-reconfig-check"],
   "add-as-learner": [`${ownFlags}/clustering.test.ts`, "--add-as-learner"],
   rejoin: ["test/integration/e2e/rejoin.test.ts", "--rejoin"],
+  "bootstrap-despite-backups": [
+    "test/integration/e2e/recovery.test.ts",
+    "--bootstrap-despite-backups",
+  ],
   "pre-vote": [`${ownFlags}/clustering.test.ts`, "--pre-vote"],
   "auto-compaction-retention": [`${cases}/compaction.test.ts`, "S-155"],
   "auto-compaction-mode": ["src/server/config/auto-compaction.test.ts", ""],

@@ -4,6 +4,7 @@
 // with more entries in some logs than in others. test/integration/e2e/recover.test.ts has killed servers.
 
 import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { createServer as createSecureServer } from "node:https";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
 import { beforeEach, expect, onTestFinished, test } from "vitest";
@@ -17,6 +18,7 @@ import { buildRestored } from "../../../src/offline/build/restore-build.ts";
 import { type RestoreRequest, restoreSnapshot } from "../../../src/offline/restore.ts";
 import { FileLock } from "../../../src/platform/file-lock.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { TestAuthority } from "../../support/harness/certificates.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { goDirectory } from "./member-directory.ts";
@@ -27,9 +29,11 @@ const disk = new NodeDisk();
 
 let folder = "";
 let ports: number[] = [];
+let scheme = "";
 
 beforeEach(async () => {
   folder = tempDir();
+  scheme = "http";
   ports = await Promise.all(Array.from({ length: 5 }, () => freePort()));
 });
 
@@ -43,7 +47,7 @@ async function succeed(line: string): Promise<string> {
   return stdout.replaceAll(`${folder}/`, "D/");
 }
 
-const url = (at: number): string => `http://127.0.0.1:${ports[at]}`;
+const url = (at: number): string => `${scheme}://127.0.0.1:${ports[at]}`;
 
 /** A member of a cluster of `size` that has not applied its last entries, a put of each key. */
 async function makeMember(at: number, size: number, keys: readonly string[]): Promise<void> {
@@ -141,6 +145,27 @@ test("nothing is recovered while a majority answers, unless forced", async () =>
   expect(refused.stderr).toContain(`a quorum still responds: n1 at ${url(1)}, n2 at ${url(2)}; `);
   expect(readdirSync(folder).sort()).toEqual(["n0", "one"]);
   await succeed("recover D/n0 --data-dir D/two --force");
+});
+
+test("with a peer certificate, members that wait behind mutual TLS are no quorum", async () => {
+  scheme = "https";
+  await makeMember(0, 3, []);
+  const authority = await TestAuthority.create("ca", tempDir());
+  const { certFile, keyFile } = await authority.issue("peer");
+  const [ca, cert, key] = [authority.caFile, certFile, keyFile].map((path) => readFileSync(path));
+  for (const at of [1, 2]) {
+    const server = createSecureServer({ ca, cert, key, requestCert: true }, (_, response) =>
+      response.writeHead(503, { "X-Etcdx-Startup": "starting" }).end(),
+    );
+    onTestFinished(() => void server.close());
+    await new Promise<void>((resolve) => void server.listen(ports[at], "127.0.0.1", resolve));
+  }
+  const line = "recover D/n0 --data-dir D/made";
+  expect((await run(line)).stderr).toMatch(/a quorum still responds: .* --peer-cert-file/);
+  const withCert = `${line} --peer-cert-file ${certFile}`;
+  expect((await run(withCert)).stderr).toContain("must be set together");
+  expect((await run(`${withCert} --peer-key-file ${certFile}`)).stderr).toContain("cannot use");
+  await succeed(`${withCert} --peer-key-file ${keyFile}`);
 });
 
 test("a directory in use is refused", async () => {
