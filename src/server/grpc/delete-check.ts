@@ -8,7 +8,7 @@ import {
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Steps } from "../../base/steps.ts";
 import { type Request, SlicedRange } from "../../core/apply/index.ts";
-import type { MvccStore } from "../../core/mvcc/index.ts";
+import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { Slices } from "../replica/index.ts";
 import type { Access } from "./auth/access.ts";
@@ -17,8 +17,8 @@ import { refuse } from "./service.ts";
 /** Measured memory per deleted key until its entry is committed: this, and copies of the key. */
 const BYTES_PER_KEY = 700;
 const KEY_COPIES = 10;
-/** No range is counted while all keys of the store would fit at this length. */
-const USUAL_KEY_BYTES = 256;
+/** So many keys at the start of a range stand for the length of all. */
+const SAMPLED_KEYS = 1000;
 const ROWS_PER_STEP = 1000;
 
 export interface DeleteCheckOptions {
@@ -29,8 +29,9 @@ export interface DeleteCheckOptions {
   readonly bytesMax: number;
 }
 
+/** `keyBytes`: of all keys together. */
 const bytesFor = (keys: number, keyBytes: number): number =>
-  keys * (BYTES_PER_KEY + KEY_COPIES * keyBytes);
+  keys * BYTES_PER_KEY + KEY_COPIES * keyBytes;
 
 /**
  * Rejects deletes whose changes cannot fit in memory. Once proposed, such an entry would kill every
@@ -47,7 +48,7 @@ export class DeleteCheck {
   concerns(request: Request): boolean {
     const { store, bytesMax } = this.#options;
     if (request.kind !== "deleteRange" && request.kind !== "txn") return false;
-    if (bytesFor(store.keyCount, USUAL_KEY_BYTES) <= bytesMax) return false;
+    if (bytesFor(store.keyCount, store.keyBytesMax) <= bytesMax) return false;
     return request.kind === "txn"
       ? deletesRange(request.txn.success) || deletesRange(request.txn.failure)
       : request.deleteRange.rangeEnd.length > 0;
@@ -56,9 +57,9 @@ export class DeleteCheck {
   /** Counts the keys in slices; then calls `propose`, or fails the call. */
   check(call: UnaryCall, request: Request, propose: () => void): void {
     const { access, slices, bytesMax, store } = this.#options;
-    // The error would show the size of a range to a caller without permission for it.
-    const refusal = access.write(call, request);
-    if (refusal !== undefined) return refuse(call, refusal);
+    // The error would show the size of a range to a caller without permission for it. The entry
+    // decides on permissions: this member may not have applied a grant yet.
+    if (access.write(call, request) !== undefined) return propose();
     const steps = this.#sizeOf(request);
     const step = (): boolean => {
       if (call.ended) {
@@ -99,11 +100,15 @@ export class DeleteCheck {
     return largest;
   }
 
-  /** The first key stands for the length of all. */
   *#ofRange({ key, rangeEnd }: DeleteRangeRequest): Steps<Size> {
     if (rangeEnd.length === 0) return NOTHING;
-    const request = RangeRequest.create({ key, rangeEnd, limit: 1, keysOnly: true });
-    const range = new SlicedRange(this.#options.store, request);
+    const request = RangeRequest.create({ key, rangeEnd, limit: SAMPLED_KEYS, keysOnly: true });
+    const sample = { keys: 0, bytes: 0 };
+    const pair = (buffer: Uint8Array, start: number, end: number): void => {
+      sample.keys++;
+      sample.bytes += new KvView(buffer, start, end).key.length;
+    };
+    const range = new SlicedRange(this.#options.store, request, { begin: () => {}, pair });
     try {
       for (; range.result === undefined; yield) range.step(ROWS_PER_STEP);
     } finally {
@@ -112,8 +117,9 @@ export class DeleteCheck {
     // A snapshot from the leader has replaced the revision.
     if (range.result.kind === "error")
       return yield* this.#ofRange({ key, rangeEnd, prevKv: false });
-    const { count, kvs } = range.result;
-    return { keys: count, bytes: bytesFor(count, kvs[0]?.key.length ?? 0) };
+    const { count } = range.result;
+    const keyBytes = count === 0 ? 0 : (count * sample.bytes) / sample.keys;
+    return { keys: count, bytes: bytesFor(count, keyBytes) };
   }
 }
 

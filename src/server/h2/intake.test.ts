@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { Intake, Usage } from "./intake.ts";
 
 const LARGE = 60_000;
@@ -71,4 +71,24 @@ test("under load, light connections do not wait, and the heaviest waits longest"
   bench.isBusy = false;
   while (bench.taken.length < 3) await pass();
   expect(bench.taken).toEqual(["light", "medium", "heavy"]);
+});
+
+test("if the server stays busy, connections go on one at a time as they become light", () => {
+  vi.useFakeTimers();
+  onTestFinished(() => void vi.useRealTimers());
+  const bench = new Bench();
+  const takenAt = (nowMs: number): string[] => {
+    bench.nowMs = nowMs;
+    vi.advanceTimersByTime(5);
+    return bench.taken;
+  };
+  bench.isBusy = true;
+  bench.arrive("heavy", 16 * LARGE);
+  bench.arrive("a", LARGE);
+  bench.arrive("b", LARGE);
+  expect(takenAt(100)).toEqual([]);
+  expect(takenAt(300)).toEqual(["a"]);
+  expect(takenAt(400)).toEqual(["a", "b"]);
+  expect(takenAt(1000)).toEqual(["a", "b"]);
+  expect(takenAt(1300)).toEqual(["a", "b", "heavy"]);
 });

@@ -12,6 +12,8 @@ const LIGHT_BYTES = 32 * 1024;
 const HALF_LIFE_MS = 250;
 /** Interval between checks for room for more work. */
 const LOOK_GAP_MS = 1;
+/** While the server stays busy, one waiting piece at most is handled in this time. */
+const BUSY_GAP_MS = 100;
 
 /** An owner of input that has to wait. */
 export interface Waiting {
@@ -36,8 +38,8 @@ export class Usage {
 
 /**
  * Keeps a flood of requests from blocking the event loop: each pass handles a limited amount of
- * input, and none while the server has enough work. The connections that have sent least recently
- * come first. The rest stays in the sockets, which slows down the clients that send most.
+ * input, and next to none while the server has enough work. The connections that have sent least
+ * recently come first. The rest stays in the sockets, which slows down the clients that send most.
  */
 export class Intake {
   readonly #clock: Clock;
@@ -45,6 +47,7 @@ export class Intake {
   readonly #waiting: { readonly connection: Waiting; readonly usage: Usage }[] = [];
   #isInPass = false;
   #passUntilMs = 0;
+  #nextWhileBusyMs = 0;
 
   constructor(clock: Clock, isBusy: () => boolean) {
     this.#clock = clock;
@@ -65,7 +68,8 @@ export class Intake {
   }
 
   readonly #nextPass = (): void => {
-    if (!this.#isBusy()) this.#serve();
+    if (this.#isBusy()) this.#serveWhileBusy();
+    else this.#serve();
     this.#isInPass = this.#waiting.length > 0;
     if (!this.#isInPass) return;
     // New input waits with the others.
@@ -74,10 +78,28 @@ export class Intake {
     else setImmediate(this.#nextPass);
   };
 
-  #serve(): void {
+  /**
+   * Light connections or a long entry can keep the server busy for any time. A connection that has
+   * become light by waiting goes on, or one large value would stop its lease renewals for as long.
+   */
+  #serveWhileBusy(): void {
     const nowMs = this.#clock.monotonicMs();
-    // The usage of a waiting connection decays, so none waits forever.
+    if (nowMs < this.#nextWhileBusyMs) return;
+    this.#nextWhileBusyMs = nowMs + BUSY_GAP_MS;
+    this.#sort(nowMs);
+    const [lightest] = this.#waiting;
+    if (lightest === undefined || lightest.usage.bytesAt(nowMs) > LIGHT_BYTES) return;
+    this.#waiting.shift();
+    lightest.connection.takeHeld();
+  }
+
+  /** The usage of a waiting connection decays, so none waits forever. */
+  #sort(nowMs: number): void {
     this.#waiting.sort((a, b) => a.usage.bytesAt(nowMs) - b.usage.bytesAt(nowMs));
+  }
+
+  #serve(): void {
+    this.#sort(this.#clock.monotonicMs());
     const untilMs = this.#clock.monotonicMs() + PASS_MS;
     do this.#waiting.shift()?.connection.takeHeld();
     while (this.#waiting.length > 0 && this.#clock.monotonicMs() < untilMs && !this.#isBusy());

@@ -83,3 +83,27 @@ test("the chosen slow request stays chosen when new ones come", async () => {
   await chosenAt(4000);
   expect(screen.rows(SIZE, 4000).map(plain).join("\n")).toMatch(/Request +Get r3\n/);
 });
+
+test("a client is marked if any member finds it over a rate limit", async () => {
+  const telling = (name: string, overLimit: number) =>
+    member(name, () => ({
+      ...busy(1000, 1),
+      clients: [
+        Load.create({ name: Buffer.from("greedy"), reads: 2, cost: 2, overLimit }),
+        Load.create({ name: Buffer.from("modest"), reads: 1, cost: 1 }),
+      ],
+    }));
+  const changed = Promise.withResolvers<void>();
+  const screen = new LoadScreen({
+    call: (() => undefined) as unknown as Client["call"],
+    members: () => [telling("n1", 3), telling("n2", 0)],
+    connect: () => undefined as never,
+    username: undefined,
+    changed: () => changed.resolve(),
+  });
+  screen.rows(SIZE, 1000);
+  await changed.promise;
+  const shown = screen.rows(SIZE, 1000).map(plain).join("\n");
+  expect(shown.match(/LIMITED \w+/g)).toEqual(["LIMITED greedy"]);
+  expect(shown).toContain(" modest");
+});

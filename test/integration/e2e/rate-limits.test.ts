@@ -2,11 +2,14 @@
 
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
 import { ActivityService } from "../../../src/api/gen/etcdx.ts";
 import { GrpcCode } from "../../../src/api/rpc-errors.ts";
 import { checkConfig } from "../../../src/server/config/index.ts";
+import { freePort } from "../../support/harness/free-port.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { ownProgram, ServiceProcess } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "../flags/started-member.ts";
 
@@ -64,4 +67,40 @@ test("the configuration file has a list of rules, and an invalid one is named", 
     { by: "address", match: "*", requests: 9 },
   ]);
   expect(JSON.stringify(check("  - user=a speed=9\n").problems)).toContain("unknown limit speed=9");
+});
+
+test("SIGHUP adds rules, keeps them if the file is invalid, and removes them", async () => {
+  const folder = tempDir();
+  const path = join(folder, "etcdx.yml");
+  const address = `127.0.0.1:${await freePort()}`;
+  const fixed = [
+    `data-dir: ${join(folder, "data")}`,
+    `listen-client-urls: http://${address}`,
+    `advertise-client-urls: http://${address}`,
+    `listen-peer-urls: http://127.0.0.1:${await freePort()}`,
+  ];
+  writeFileSync(path, fixed.join("\n"));
+  const command = [...ownProgram("etcdx"), "server", `--config-file=${path}`];
+  const service = await ServiceProcess.start(command);
+  const client = new GrpcClient(address);
+  onTestFinished(() => client.close());
+  const reload = (logged: string, ...lines: readonly string[]): Promise<void> => {
+    writeFileSync(path, [...fixed, ...lines].join("\n"));
+    process.kill(service.pid, "SIGHUP");
+    return service.logged(logged);
+  };
+  const put = () => client.unary(KVService.put, KEY);
+  const rejected = { code: GrpcCode.resourceExhausted, details: expect.stringContaining(RULE) };
+  await put();
+
+  await reload(`-> ${RULE}`, `rate-limits: ["${RULE}"]`);
+  await put();
+  await expect(put()).rejects.toMatchObject(rejected);
+  await reload("no changes applied", 'rate-limits: ["user=a speed=9"]');
+  await expect(put()).rejects.toMatchObject(rejected);
+  await reload("enforce -> log", `rate-limits: ["${RULE}"]`, "rate-limit-mode: log");
+  await put();
+  await reload("log -> enforce");
+  await put();
+  expect((await put()).header?.revision).toBe(6);
 });

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { startMember } from "../../../../test/integration/flags/started-member.ts";
 import { KVService, type RangeResponse } from "../../../api/gen/etcdserverpb.ts";
 import { Client } from "../../../client/index.ts";
+import { StoreWriter } from "../../replica/store-writer.ts";
 
 /** Together well beyond the size from which another thread reads. */
 const KEYS = 1500;
@@ -36,7 +37,7 @@ test("a long list read beside the member's thread has all that was written befor
     );
     expect(beside.kvs.find((kv) => kv.value.length === 3)?.modRevision).toBe(header?.revision);
   }
-  expect(lines.filter(({ message }) => message.includes("could not read a long list"))).toEqual([]);
+  expect(lines.filter(({ message }) => message.includes("failed to read a long list"))).toEqual([]);
 });
 
 test.each([0, 2])(
@@ -55,3 +56,16 @@ test.each([0, 2])(
     expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(keys);
   },
 );
+
+test("a long serializable list is served while the store's commit does not end", async () => {
+  const { client } = await startMember();
+  const value = Buffer.alloc(100_000, "v");
+  const keys = Array.from({ length: 60 }, (_, at) => Buffer.from(`b/${at}`));
+  await Promise.all(keys.map((key) => client.unary(KVService.put, { key, value })));
+  const commit = vi.spyOn(StoreWriter.prototype, "commit").mockReturnValue(new Promise(() => {}));
+  onTestFinished(() => commit.mockRestore());
+  const range = { key: Buffer.from("b/"), rangeEnd: Buffer.from("b0"), serializable: true };
+  const { kvs } = await client.unary(KVService.range, range);
+  expect(commit).toHaveBeenCalled();
+  expect(kvs.filter((kv) => value.equals(kv.value))).toHaveLength(keys.length);
+});
