@@ -243,6 +243,7 @@ function unaryMethods(
     access,
     lists: rangeWorkerOf(base),
     entryBytesMax: base.memory.entryBytesMax,
+    until: (holds, timeoutMs) => replica.until(holds, timeoutMs),
   });
   const maintenance = new MaintenanceService({
     replica,

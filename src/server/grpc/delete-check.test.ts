@@ -2,13 +2,13 @@
 
 import { expect, test } from "vitest";
 import { DeleteRangeRequest } from "../../api/gen/etcdserverpb.ts";
-import { type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Request } from "../../core/apply/index.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import { Slices } from "../replica/index.ts";
-import { DeleteCheck } from "./delete-check.ts";
+import { DeleteCheck, type DeleteCheckOptions } from "./delete-check.ts";
 
 const BYTES_MAX = 4 * 1024 * 1024;
 
@@ -18,16 +18,24 @@ const keys = (first: number, count: number, length: number): string[] =>
     `a/${String(first + at).padStart(6, "0")}`.padEnd(length, "k"),
   );
 
-/** "proposed", or the error for a delete of the prefix. */
-function outcome(stored: readonly string[], prefix = "a/", refusal?: RpcError): Promise<string> {
+function storeOf(stored: readonly string[]): MvccStore {
   const store = new MvccStore(openMemoryBackend());
   const txn = store.write();
   for (const key of stored) txn.put(Buffer.from(key), Buffer.of(), 0n);
   txn.end();
+  return store;
+}
+
+/** "proposed", or the error for a delete from `first` to the end of `a/`. */
+function outcome(
+  store: MvccStore,
+  first = "a/",
+  options: Partial<DeleteCheckOptions> = {},
+): Promise<string> {
   const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
-  const access = { write: () => refusal };
-  const deletes = new DeleteCheck({ store, slices, access, bytesMax: BYTES_MAX });
-  const range = { key: Buffer.from(prefix), rangeEnd: Buffer.from("a0") };
+  const access = { write: () => undefined };
+  const deletes = new DeleteCheck({ store, slices, access, bytesMax: BYTES_MAX, ...options });
+  const range = { key: Buffer.from(first), rangeEnd: Buffer.from("a0") };
   const request: Request = { kind: "deleteRange", deleteRange: DeleteRangeRequest.create(range) };
   return new Promise((resolve) => {
     const call = { fail: (_: number, text: string) => resolve(text) } as unknown as UnaryCall;
@@ -37,17 +45,40 @@ function outcome(stored: readonly string[], prefix = "a/", refusal?: RpcError): 
 }
 
 test("few but long keys are checked too, and a short first key does not hide them", async () => {
-  const stored = ["a/", ...keys(0, 500, 1500)];
+  const stored = storeOf(["a/", ...keys(0, 500, 1500)]);
   expect(await outcome(stored)).toMatch(/deleting 501 keys .* about 8 MiB/);
   expect(await outcome(stored, "a/000400")).toBe("proposed");
   expect(await outcome(stored, "a/z")).toBe("proposed");
 });
 
 test("one long first key does not make a delete of short ones fail", async () => {
-  expect(await outcome([...keys(0, 1, 1500), ...keys(1, 4000, 20)])).toBe("proposed");
-  expect(await outcome(keys(0, 5000, 20))).toContain("at most 4660 keys per request");
+  expect(await outcome(storeOf([...keys(0, 1, 1500), ...keys(1, 4000, 20)]))).toBe("proposed");
+  expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4660 keys per request");
 });
 
 test("permissions are left to the entry, and the size is not told without them", async () => {
-  expect(await outcome(keys(0, 5000, 20), "a/", rpcErrors.permissionDenied)).toBe("proposed");
+  const access = { write: () => rpcErrors.permissionDenied };
+  expect(await outcome(storeOf(keys(0, 5000, 20)), "a/", { access })).toBe("proposed");
+});
+
+test("a large delete waits for a large change in the write buffer, and a small one does not", async () => {
+  const store = storeOf(keys(0, 5000, 20));
+  const asked = Promise.withResolvers<() => boolean>();
+  const waited = Promise.withResolvers<void>();
+  const until = (holds: () => boolean): Promise<void> => {
+    asked.resolve(holds);
+    return waited.promise;
+  };
+  expect(await outcome(store, "a/002000", { until })).toBe("proposed");
+  const txn = store.write();
+  txn.deleteRange(Buffer.from("a/"), Buffer.from("a/001000"));
+  const ended: string[] = [];
+  const large = outcome(store, "a/002000", { until }).then(() => ended.push("large"));
+  const holds = await asked.promise;
+  await outcome(store, "a/004900", { until }).then(() => ended.push("small"));
+  expect([ended, holds()]).toEqual([["small"], false]);
+  txn.end();
+  expect(holds()).toBe(true);
+  waited.resolve();
+  await large;
 });

@@ -20,6 +20,13 @@ const KEY_COPIES = 10;
 /** So many keys at the start of a range stand for the length of all. */
 const SAMPLED_KEYS = 1000;
 const ROWS_PER_STEP = 1000;
+/** A delete that needs more than this share of the limit waits until the previous one is on disk. */
+const WAITING_SHARE = 1 / 4;
+/** Then it is proposed all the same: the disk may have stalled. */
+const WAIT_MS_MAX = 5000;
+
+/** Resolves once the condition holds, or after the timeout. */
+export type Until = (holds: () => boolean, timeoutMs: number) => Promise<unknown>;
 
 export interface DeleteCheckOptions {
   readonly store: MvccStore;
@@ -27,6 +34,8 @@ export interface DeleteCheckOptions {
   readonly access: Pick<Access, "write">;
   /** Memory for the changes of one entry. */
   readonly bytesMax: number;
+  /** Without it, no delete waits. */
+  readonly until?: Until | undefined;
 }
 
 /** `keyBytes`: of all keys together. */
@@ -72,11 +81,20 @@ export class DeleteCheck {
       // Ranges may overlap, but no key is deleted twice.
       const keys = Math.min(value.keys, store.keyCount);
       const bytes = keys === 0 ? 0 : (value.bytes * keys) / value.keys;
-      if (bytes <= bytesMax) propose();
-      else refuse(call, tooLarge(keys, bytes, bytesMax));
+      if (bytes > bytesMax) refuse(call, tooLarge(keys, bytes, bytesMax));
+      else if (bytes > WAITING_SHARE * bytesMax) this.#afterLargeChange(call, propose);
+      else propose();
       return true;
     };
     if (!slices.run(step, call.peerAddress)) refuse(call, rpcErrors.requestTooManyRequests);
+  }
+
+  /** Two large deletes would fill the write buffer, and all other writes would wait for both. */
+  #afterLargeChange(call: UnaryCall, propose: () => void): void {
+    const { store, until } = this.#options;
+    if (until === undefined || !store.hasLargeChange) return propose();
+    const goOn = (): void => (call.ended ? call.release() : propose());
+    until(() => !store.hasLargeChange, WAIT_MS_MAX).then(goOn, goOn);
   }
 
   *#sizeOf(request: Request): Steps<Size> {

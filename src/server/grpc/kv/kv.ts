@@ -11,7 +11,7 @@ import {
 import type { UnaryCall } from "../../h2/index.ts";
 import type { PreparedRequest, ReplicaHandle, Slices } from "../../replica/index.ts";
 import type { Access } from "../auth/access.ts";
-import { DeleteCheck } from "../delete-check.ts";
+import { DeleteCheck, type Until } from "../delete-check.ts";
 import { refuse, type UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
 import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
@@ -30,6 +30,7 @@ export interface KvOptions {
   readonly lists?: RangeWorker | undefined;
   /** Memory for the changes of one request; unlimited by default. */
   readonly entryBytesMax?: number;
+  readonly until?: Until;
 }
 
 /** `etcdserverpb.KV`: validates requests, then proposes writes and serves reads. */
@@ -47,7 +48,8 @@ export class KvService {
     this.#space = options.space;
     this.#access = options.access;
     const { replica, slices, access, entryBytesMax: bytesMax = Number.POSITIVE_INFINITY } = options;
-    this.#deletes = new DeleteCheck({ store: replica.store, slices, access, bytesMax });
+    const { until } = options;
+    this.#deletes = new DeleteCheck({ store: replica.store, slices, access, bytesMax, until });
     this.#answers = new KvAnswers(options);
   }
 
