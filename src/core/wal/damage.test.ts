@@ -44,7 +44,7 @@ describe("a torn tail", () => {
     const torn = withFile(disk, path, disk.readFile(path).subarray(0, end - 3));
     torn.fail({ operation: "write", code: "ENOSPC" });
     expect(() => open(torn)).toThrow(
-      /left incomplete: write .*\.broken: ENOSPC.*; check the disk \(room for a copy/,
+      /left incomplete: write .*\.broken: ENOSPC.*; check the disk \(space for a copy/,
     );
     expect(torn.readFile(path)).toHaveLength(end - 3);
   });
