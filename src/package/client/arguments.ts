@@ -12,6 +12,10 @@ export function rule(expected: string, accepts: (value: unknown) => boolean): Ru
   return (value) => (accepts(value) ? undefined : expected);
 }
 
+export function orNull(accepts: Rule): Rule {
+  return (value) => (value === null ? undefined : accepts(value));
+}
+
 export function isObject(value: unknown): value is Record<string, unknown> {
   return typeof value === "object" && value !== null;
 }

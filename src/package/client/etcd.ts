@@ -10,6 +10,7 @@ import {
   checkProperties,
   describe,
   isObject,
+  orNull,
   rule,
 } from "./arguments.ts";
 import { Auth } from "./auth.ts";
@@ -62,8 +63,8 @@ export interface EtcdServer {
 const TIMEOUT_MS = 5000;
 
 const OPTIONS = {
-  user: aString,
-  password: aString,
+  user: orNull(aString),
+  password: orNull(aString),
   tls: anything,
   timeoutMs: aDuration,
   silenceTimeoutMs: rule("a positive number", (value) => typeof value === "number" && value > 0),
@@ -153,9 +154,10 @@ function endpointsOf(to: string | readonly string[] | EtcdServer): readonly stri
   return endpoints;
 }
 
-function loginOptions({ user, password = "" }: EtcdOptions) {
-  if (user !== undefined) return { login: { username: user, password } };
-  if (password !== "") throw new TypeError("`password` needs a `user`");
+/** An empty user, as from an unset environment variable, is none. */
+function loginOptions({ user, password }: EtcdOptions) {
+  if (user) return { login: { username: user, password: password ?? "" } };
+  if (password) throw new TypeError("`password` needs a `user`");
   return {};
 }
 

@@ -42,6 +42,7 @@ export function valueBytes(value: Value): Uint8Array {
 /** JSON would silently store `{}` for these. */
 const OPAQUE: readonly ((value: unknown) => boolean)[] = [
   types.isAnyArrayBuffer,
+  (value) => types.isNativeError(value) && Object.keys(value).length === 0,
   types.isMap,
   types.isSet,
   types.isPromise,

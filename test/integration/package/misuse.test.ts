@@ -40,6 +40,7 @@ test.each<[string, () => unknown]>([
   ["an AbortSignal", () => etcd.put("a", 1, js({ signal: new AbortController() }))],
   ["not NaN", () => etcd.put("a", Number.NaN)],
   ["not Uint16Array", () => etcd.put("a", new Uint16Array(1))],
+  ["not Error", () => etcd.put("a", new Error("lost"))],
   ["not Set", () => etcd.put("a", { tags: new Set([1]) })],
   ["`if`", () => etcd.transaction(js({ if: [], do: [{ put: "a", value: 1 }] }))],
   ["`when` must be", () => etcd.transaction(js({ when: { key: "a", is: 1 } }))],
@@ -151,4 +152,10 @@ test("requests may be as large as the server allows", async () => {
 
 test("the two names of an error are one class", () => {
   expect(QuotaExceededError).toBe(FullError);
+});
+
+test.each([null, ""])("the user %j is none", async (none) => {
+  const anonymous = new Etcd(server, { user: js(none), password: js(none) });
+  expect(await anonymous.get("absent")).toBeUndefined();
+  anonymous.close();
 });
