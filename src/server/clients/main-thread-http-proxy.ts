@@ -14,6 +14,7 @@ export interface ForwardedHttpRequest {
   readonly method: string | undefined;
   readonly url: string | undefined;
   readonly headers: NodeJS.Dict<string[]>;
+  readonly remoteAddress: string | undefined;
 }
 
 export interface HttpAnswer {
@@ -47,7 +48,7 @@ export class MainThreadHttpProxy implements Endpoints {
       const { method, url, headersDistinct: headers } = request;
       const answered = Promise.withResolvers<HttpAnswer | undefined>();
       this.#waiting.set(id, answered.resolve);
-      this.#ask({ id, path, method, url, headers });
+      this.#ask({ id, path, method, url, headers, remoteAddress: request.socket.remoteAddress });
       // A member that works may take its time to find out how it is.
       const watch = setInterval(() => {
         if (this.#silentMs() >= PATIENCE_MS) answered.resolve(undefined);
@@ -87,12 +88,13 @@ export class MainThreadHttpProxy implements Endpoints {
 /** Serves an HTTP request that a client thread has forwarded. */
 export async function answerQuestion(
   endpoints: Endpoints,
-  { id, path, method, url, headers }: ForwardedHttpRequest,
+  { id, path, method, url, headers, remoteAddress }: ForwardedHttpRequest,
 ): Promise<HttpAnswer> {
   const request = Object.assign(Readable.from([]), {
     method,
     url,
     headersDistinct: headers,
+    socket: { remoteAddress },
   }) as unknown as HttpRequest;
   const response = new KeptResponse();
   const endpoint = endpoints.get(path);
