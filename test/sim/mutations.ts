@@ -61,7 +61,7 @@ export const MUTATIONS: readonly Mutation[] = [
       },
       {
         file: "src/core/wal/wal.ts",
-        find: "position, { zeros, isDurable, patienceMs });",
+        find: "position, { zeros, isDurable, patienceMs, synced });",
         replace: "position, { zeros, isDurable: false, patienceMs });",
       },
     ],

@@ -71,6 +71,11 @@ async function secondsLeft({ client }: Running): Promise<number> {
   return Number((await client.unary(LeaseService.leaseTimeToLive, LEASE)).TTL);
 }
 
+/** In small steps: a member takes a longer gap for time in which it was blocked. */
+async function passTime(member: Running): Promise<void> {
+  while ((await secondsLeft(member)) >= LEFT_SECONDS) member.clock.aheadMs += 250;
+}
+
 async function appliedIndex({ client }: Running): Promise<number> {
   return Number((await client.unary(MaintenanceService.status, {})).raftAppliedIndex);
 }
@@ -91,9 +96,8 @@ test.each(["LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=
   async (gates) => {
     const again = await afterTime(gates, async (member) => {
       const before = await appliedIndex(member);
-      member.clock.aheadMs = JUMP_MS;
+      await passTime(member);
       await expect.poll(() => appliedIndex(member), { timeout: 30_000 }).toBeGreaterThan(before);
-      expect(await secondsLeft(member)).toBeLessThanOrEqual(LEFT_SECONDS);
     });
     const left = await secondsLeft(again);
     expect(left).toBeLessThanOrEqual(LEFT_SECONDS + 1);
@@ -103,8 +107,7 @@ test.each(["LeaseCheckpoint=true", "LeaseCheckpoint=true,LeaseCheckpointPersist=
 
 test("without it a restart gives a lease its whole time again", async () => {
   const again = await afterTime("", async (member) => {
-    member.clock.aheadMs = JUMP_MS;
-    expect(await secondsLeft(member)).toBeLessThanOrEqual(LEFT_SECONDS);
+    await passTime(member);
   });
   expect(await secondsLeft(again)).toBeGreaterThan(LEFT_SECONDS + 60);
 });

@@ -14,7 +14,7 @@ import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
 
 const HERE = import.meta.dirname;
-const ROOT = process.env["RELEASE"] ?? join(HERE, "../..");
+const ROOT = process.env["RELEASE"] ?? join(HERE, "../../..");
 const TIMEOUT_MS = 110_000;
 
 function filesOf(extension: string): string[] {
