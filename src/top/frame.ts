@@ -32,7 +32,7 @@ export function titleRow(state: ClusterState, rest: string, columns: number, isO
   const { word, text } = verdictOf(state);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
-    text: ` ${word === "WELL" && !isOnce ? "HEALTHY" : word} `,
+    text: ` ${word === "WELL" && !isOnce ? "HEALTHY (WELL)" : word} `,
     backgroundColor: COLOURS[word],
     color: "black",
     bold: true,
