@@ -64,7 +64,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
   ],
   [/HTTP request to an HTTPS server/, NEEDS_HTTPS],
   [
-    /answers with status/,
+    /responds with status/,
     "this is no port for members: its peer URL needs the port of --listen-peer-urls, without a " +
       "proxy before it",
   ],
