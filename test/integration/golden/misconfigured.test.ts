@@ -22,7 +22,7 @@ import { FakeServer } from "./fake-server.ts";
 import { runForPerson } from "./persons-terminal.ts";
 
 const servers: FakeServer[] = [];
-const PATIENCE = "--command-timeout=2500ms";
+const PATIENCE = "--command-timeout=5s";
 /** Too long for a host name, so glibc rejects it without asking a name server. */
 const NO_HOST = "x".repeat(64);
 

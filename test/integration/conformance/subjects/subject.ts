@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { describe, test } from "vitest";
+import { describe } from "vitest";
 import { orLeftOut } from "../../../support/harness/left-out.ts";
 import {
   calledEtcd,
@@ -40,13 +40,4 @@ export function describeLongCases(title: string, body: () => void): void {
   const isNamed = process.env["CONFORMANCE_SUBJECT"] !== undefined;
   const isDue = orLeftOut(isNamed, "a step of CI: CONFORMANCE_SUBJECT names a server");
   describe.runIf(hasSubject && isDue)(title, body);
-}
-
-/**
- * A case that genuine etcd passes and our server is known to fail, for a reason that is also in the
- * table of test/integration/conformance/behaviours.md. With our server the case must fail: once it passes, the gap is
- * closed, and it becomes a normal test again.
- */
-export function openGap(_reason: string): typeof test.fails | typeof test {
-  return subject?.name === "etcdx" ? test.fails : test;
 }
