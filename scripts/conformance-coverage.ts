@@ -31,12 +31,10 @@ interface Case {
   readonly number: string;
   readonly title: string;
   readonly file: string;
-  /** Why our server does not pass it yet. */
-  readonly gap: string | undefined;
 }
 
-/** Matches a case's name, preceded by the reason if there is an open gap. */
-const casePattern = /(?:openGap\("([^"]+)"\)\(\s*)?"(S-\d{3}|O-[a-z]+-\d+) ((?:[^"\\]|\\.)+)"/g;
+/** Matches a case's name. */
+const casePattern = /"(S-\d{3}|O-[a-z]+-\d+) ((?:[^"\\]|\\.)+)"/g;
 
 function readCases(): Case[] {
   const cases: Case[] = [];
@@ -44,8 +42,8 @@ function readCases(): Case[] {
     if (!file.endsWith(".test.ts")) continue;
     const source = readFileSync(join(casesDir, file), "utf8");
     for (const found of source.matchAll(casePattern)) {
-      const [, gap, number = "", title = ""] = found;
-      cases.push({ number, title: withoutInputs(title), file, gap });
+      const [, number = "", title = ""] = found;
+      cases.push({ number, title: withoutInputs(title), file });
     }
   }
   return cases;
@@ -67,9 +65,7 @@ function tableRow(...cells: readonly string[]): string {
 function caseCells(cases: readonly Case[]): string[] {
   const titles = [...new Set(cases.map((each) => each.title))].join("; ");
   const files = [...new Set(cases.map((each) => each.file))];
-  const gap = cases.find((each) => each.gap !== undefined)?.gap;
-  const status = gap === undefined ? "tested" : `open: ${gap}`;
-  return [titles, files.map((file) => `\`cases/${file}\``).join(", "), status];
+  return [titles, files.map((file) => `\`cases/${file}\``).join(", "), "tested"];
 }
 
 /** Rows for the numbers that are tested or have a reason in `waiting`; other numbers have none. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Permission } from "../../src/api/gen/authpb.ts";
 import {
   AuthService,
   KVService,
@@ -22,8 +23,10 @@ const ENDS = ["", "", "\0", "c", "e", "z"];
 const LEASES = [11n, 12n, 13n];
 /** Concurrent calls, so that some overtake those that change their permissions. */
 const AT_ONCE = 5;
+/** In larger roles etcd orders permissions with the same key differently, see docs/compatibility.md. */
+const PERMISSIONS_MAX = 12;
 
-type Send = <Q, R>(method: MethodDescriptor<Q, R>, request: Init<Q>) => Promise<unknown>;
+type Send = <Q, R>(method: MethodDescriptor<Q, R>, request: Init<Q>) => Promise<R | undefined>;
 
 /** Records a history whose log starts at the first entry, in `dataDir`; stops the server. */
 export async function recordAuthHistory(
@@ -56,6 +59,7 @@ class AuthHistory {
   readonly #client: GrpcClient;
   readonly #random: SeededRandom;
   readonly #tokens = new Map<string, string>();
+  #rootGrants = 0;
 
   constructor(client: GrpcClient, seed: number) {
     this.#client = client;
@@ -150,14 +154,26 @@ class AuthHistory {
       case 14:
       case 15: {
         const permType = this.#pick([0, 1, 2] as const);
-        return send(AuthService.roleGrantPermission, {
-          name: role,
-          perm: { permType, key, rangeEnd },
-        });
+        return this.#grant(send, role, { permType, key, rangeEnd });
       }
       default:
         return send(AuthService.roleRevokePermission, { role, key, rangeEnd });
     }
+  }
+
+  async #grant(send: Send, name: string, perm: Permission): Promise<unknown> {
+    // etcd does not list the stored permissions of this role.
+    if (name === "root" && ++this.#rootGrants > PERMISSIONS_MAX) return undefined;
+    const role = await this.#as("root")(AuthService.roleGet, { role: name });
+    if (role === undefined) return undefined;
+    const [first] = role.perm;
+    return first !== undefined && role.perm.length + AT_ONCE > PERMISSIONS_MAX
+      ? send(AuthService.roleRevokePermission, {
+          role: name,
+          key: first.key,
+          rangeEnd: first.rangeEnd,
+        })
+      : send(AuthService.roleGrantPermission, { name, perm });
   }
 
   #use(send: Send): Promise<unknown> {
