@@ -123,8 +123,10 @@ async function ownPorts(script: string): Promise<string> {
 async function freeEnd(): Promise<string> {
   for (;;) {
     const end = String(await freePort()).slice(-4);
-    if (end.startsWith("0")) continue;
-    const free = await Promise.all(["", "1", "2", "3"].map((start) => isFree(Number(start + end))));
+    // From 32768 on, outgoing connections take ports. `etcdx dev` also uses the next one.
+    if (Number(end) < 1024 || Number(`3${end}`) + 1 >= 32_768) continue;
+    const ports = ["", "1", "2", "3"].map((start) => Number(start + end));
+    const free = await Promise.all(ports.flatMap((port) => [port, port + 1]).map(isFree));
     if (free.every(Boolean)) return end;
   }
 }

@@ -7,8 +7,8 @@ import { createServer } from "node:net";
 const portFirst = 11_000;
 const portLimit = 32_000;
 const attemptsMax = 50;
-/** Test workers run side by side: each takes every second port. */
-const workers = 2;
+/** Test workers run side by side: each takes every fourth port. */
+const workers = 4;
 const worker = Number(process.env["VITEST_POOL_ID"] ?? 0) % workers;
 /** A port given lately may not be in use yet. */
 const recentMax = 1000;
