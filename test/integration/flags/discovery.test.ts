@@ -121,7 +121,9 @@ test("--discovery-keepalive-time and --discovery-keepalive-timeout give up a sil
     return timer;
   }, 60_000);
   setInterval.mockRestore();
-  ping();
+  // It pings only while a request is in flight, and that may not have been sent yet.
+  const pings = globalThis.setInterval(ping, 10);
+  onTestFinished(() => clearInterval(pings));
   expect(await Promise.race([closed, ended])).toBe("closed");
   expect(await ended).toBe("refused");
 });
