@@ -56,7 +56,9 @@ test.runIf(isDue)(
     const server = await startIn(dataDir, { args: [...limits, "--log-level=info"] });
     const doomed = segments.slice(0, -3);
     await server.logged(join(walDirectory(dataDir), doomed.at(-1) ?? ""));
-    expect(snapshotsIn(dataDir)).toEqual(snapshots.slice(-2));
+    // With so many segments the member may have taken another snapshot by now.
+    expect(snapshotsIn(dataDir)).not.toContain(snapshots[0]);
+    expect(snapshotsIn(dataDir)).toContain(snapshots.at(-1));
     expect(segmentsIn(dataDir).filter((name) => doomed.includes(name))).toEqual([]);
     expect(segmentsIn(dataDir)).toContain(segments.at(-1));
     await server.kill("SIGKILL");

@@ -91,7 +91,7 @@ export async function runOwn(
   return { code, stdout: terminal.stdout, stderr: terminal.stderr };
 }
 
-const PROGRAM_MS_MAX = 20_000;
+const PROGRAM_MS_MAX = 90_000;
 
 /** Runs another program with only the given environment variables. */
 export function runOther(

@@ -40,8 +40,9 @@ export class LeftOutReporter implements Reporter {
       return [`${count || "some"} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
     });
     const all = [...lines.sort(), ...this.#always];
-    // CI has every program, so a skipped test is a gap there.
-    if (lines.length > 0 && process.env["FORBID_SKIPS"] === "1") process.exitCode = 1;
+    // CI has every program, and runs what root cannot test as another user.
+    const gaps = lines.filter((line) => !line.endsWith(": the superuser may do everything"));
+    if (gaps.length > 0 && process.env["FORBID_SKIPS"] === "1") process.exitCode = 1;
     if (all.length > 0)
       console.log(`\nTests left out:\n${all.map((line) => `  ${line}\n`).join("")}`);
   }

@@ -2,7 +2,7 @@
 // Members restored from snapshots with different data must detect that.
 
 import { execFileSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { AlarmType, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";
@@ -52,6 +52,8 @@ async function differing(values: readonly string[], args: readonly string[]): Pr
         ];
         const file = files.get(values[at] ?? "") ?? "";
         execFileSync(program, [...words, "snapshot", "restore", file, ...flags], { stdio: "pipe" });
+        // Our members would reject each other by this record of the restored state.
+        rmSync(join(dataDir, "member/origin"), { force: true });
       }
     },
   };
