@@ -56,6 +56,7 @@ const HINTS: readonly (readonly [RegExp, string])[] = [
     "it belongs to another cluster: compare --initial-cluster and --initial-cluster-token; data of " +
       "an earlier cluster must be moved away",
   ],
+  [/not restored from the same snapshot/, "restore every member from the same file"],
   [/incompatible version/, "members may be one minor version apart"],
   [/sender not found/, "it does not know this member: etcdctl member add"],
   [

@@ -2,7 +2,7 @@
 // Members restored from snapshots with different data must detect that.
 
 import { execFileSync } from "node:child_process";
-import { rmSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { AlarmType, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";
@@ -25,6 +25,8 @@ async function snapshotWith(directory: string, value: string): Promise<string> {
   const file = join(directory, `${value}.db`);
   await withFreshStore(async (store) => {
     await store.put("a", value);
+    // Our members reject each other at once if the last change of their snapshots differs.
+    await store.put("last", "same");
     const parts: Uint8Array[] = [];
     for await (const { blob } of store.client.serverStream(MaintenanceService.snapshot, {})) {
       parts.push(blob);
@@ -52,8 +54,6 @@ async function differing(values: readonly string[], args: readonly string[]): Pr
         ];
         const file = files.get(values[at] ?? "") ?? "";
         execFileSync(program, [...words, "snapshot", "restore", file, ...flags], { stdio: "pipe" });
-        // Our members would reject each other by this record of the restored state.
-        rmSync(join(dataDir, "member/origin"), { force: true });
       }
     },
   };
