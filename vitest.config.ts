@@ -21,14 +21,17 @@ const project = (name: string, test: object) => ({
   test: { name, ...test },
 });
 
+/** `npm test` stays under five minutes without these. */
+const SLOW_INTEGRATION = "integration/{bench,docs,e2e,golden,hostile}";
+const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 /** A run of single files needs no reminder of the others. */
-const notInNpmTest =
-  isThorough || process.env["npm_lifecycle_event"] !== "test"
-    ? []
-    : [
-        "the projects interop and stress: npm run test:interop, npm run test:stress",
-        "a part of the cases wherever there are very many: THOROUGH=1 takes all",
-      ];
+const notInNpmTest = isQuick
+  ? [
+      `test/${SLOW_INTEGRATION}: npm run test:integration`,
+      "the projects interop and stress: npm run test:interop, npm run test:stress",
+      "a part of the cases wherever there are very many: THOROUGH=1 takes all",
+    ]
+  : [];
 
 export default defineConfig({
   resolve: {
@@ -50,6 +53,7 @@ export default defineConfig({
       project("sim", { include: [testsIn("sim")] }),
       project("integration", {
         include: [testsIn("integration"), ...WITH_PROCESSES],
+        exclude: isQuick ? [testsIn(SLOW_INTEGRATION)] : [],
         globalSetup: [FRESH_BUILD],
       }),
       project("stress", {
