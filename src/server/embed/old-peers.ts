@@ -3,6 +3,7 @@
 // etcd 3.4 panics on entries that later versions added, such as the one by which a member publishes
 // its name, and again at every restart. So no such entry is proposed while a member may run 3.4.
 
+import { MIN_CLUSTER_VERSION } from "../../api/versions.ts";
 import { pause } from "../../base/contracts/timers.ts";
 import { isBefore35, mayHave34Members } from "../../core/membership/index.ts";
 import { DataDirError } from "../bootstrap/index.ts";
@@ -41,7 +42,7 @@ export async function publishWhenSafe(assembly: Assembly, cleanup: Cleanup): Pro
   const { membership, identity } = state;
   const { loop } = member;
   const urls = config.advertiseClientUrls.map(({ text }) => text);
-  const isSafe = (): boolean => !isBefore35(membership.clusterVersion ?? "3.0.0");
+  const isSafe = (): boolean => !isBefore35(membership.clusterVersion ?? MIN_CLUSTER_VERSION);
   if (isSafe() || membership.size === 1) return member.join(config.name, urls);
   let isStopped = false;
   cleanup.add(() => {

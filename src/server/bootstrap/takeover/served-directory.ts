@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { MIN_CLUSTER_VERSION } from "../../../api/versions.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { decodeRequest } from "../../../core/apply/index.ts";
 import { type Backend, openMemoryBackend } from "../../../core/backend/index.ts";
@@ -32,7 +33,8 @@ export async function checkServed(
       checkVersion2(paths, entry);
       if (entry.index > consistentIndex) checkEntry(paths, entry);
     }
-    const isOld = isBefore35(membership.clusterVersion ?? "3.0.0") && membership.size > 1;
+    const isOld =
+      isBefore35(membership.clusterVersion ?? MIN_CLUSTER_VERSION) && membership.size > 1;
     const others = membership.members().filter(({ id }) => id !== log.memberId);
     return isOld ? others.map(({ peerUrls }) => peerUrls) : [];
   } finally {
