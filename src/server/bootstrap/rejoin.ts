@@ -17,7 +17,7 @@ const DIRECTORY_MODE = 0o700;
 /** Segments, the next segment in preparation, and the copy that a repair leaves. */
 const WAL_FILE = /^([0-9a-f]{16}-[0-9a-f]{16}\.wal(\.broken)?|\d\.tmp)$/;
 
-/** The member's disk, for whoever negotiates its start with the peers. */
+/** The member's disk, as used by the code that negotiates its start with the peers. */
 export interface LocalDisk {
   inspect(): LocalData;
   /** Must precede every membership change. Throws if the member could not start afterwards. */

@@ -47,14 +47,14 @@ export interface MemoryBudget {
 export function memoryBudget(
   config: Pick<ServerConfig, "memoryLimitBytes" | "clientThreads" | "maxRequestBytes">,
   systemBytes: number = systemMemoryBytes(),
-  processors: number = availableParallelism(),
+  cpus: number = availableParallelism(),
 ): MemoryBudget {
   const limitBytes = config.memoryLimitBytes || systemBytes;
   const fitting = Math.max(
     Math.floor((limitBytes - MEMORY_BYTES_MIN) / BYTES_PER_DEFAULT_THREAD),
     0,
   );
-  const wanted = clientThreadCount(config.clientThreads, processors);
+  const wanted = clientThreadCount(config.clientThreads, cpus);
   const clientThreads = config.clientThreads < 0 ? Math.min(wanted, fitting) : wanted;
   const usable = Math.max(limitBytes - BASE_BYTES - clientThreads * THREAD_BYTES, USABLE_BYTES_MIN);
   // The largest request that the configuration allows must fit everywhere.

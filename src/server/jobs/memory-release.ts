@@ -112,7 +112,7 @@ export class MemoryRelease {
     const collect = (): void => {
       if (this.#cancel !== undefined) this.#collect(true);
     };
-    // A store that fails ends the member elsewhere.
+    // A failed commit is handled elsewhere, and stops the member.
     this.#options.flush().then(collect, () => {});
   }
 }
