@@ -2,6 +2,9 @@
 # Stand-ins for the administration commands in the manual's procedures. A machine is the directory
 # $MACHINES/n<number>; $ROOT is the one on which a command runs.
 
+set -E
+trap 'echo "failed: $BASH_COMMAND" >&2' ERR
+
 chown() { :; }
 
 # scp FILE... root@ADDRESS:DIRECTORY, where the address ends in the machine's number.

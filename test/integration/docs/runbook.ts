@@ -80,7 +80,7 @@ export class Runbook {
       // No member was left.
     }
     const printed = readFileSync(output, "utf8");
-    expect(status, `${printed.slice(-4000)}\n${this.#serverLogs()}`).toBe(0);
+    expect(status, `${this.#serverLogs()}\n${printed.slice(-4000)}`).toBe(0);
     for (const text of this.#expected) expect(printed).toContain(text.replace(/….*/s, ""));
   }
 
