@@ -28,7 +28,7 @@ const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 const notInNpmTest = isQuick
   ? [
       `test/${SLOW_INTEGRATION}: npm run test:integration`,
-      "the projects interop and stress: npm run test:interop, npm run test:stress",
+      "the projects interop, stress and installed: npm run test:<project>",
       "a part of the cases wherever there are very many: THOROUGH=1 takes all",
     ]
   : [];
@@ -64,6 +64,12 @@ export default defineConfig({
         include: [testsIn("interop")],
         globalSetup: [FRESH_BUILD, "test/interop/require-programs.ts"],
         env: { THOROUGH: "1" },
+      }),
+      // Packing rebuilds `dist`, so this runs alone, after all others.
+      project("installed", {
+        include: [testsIn("installed")],
+        globalSetup: [FRESH_BUILD],
+        sequence: { groupOrder: 1 },
       }),
     ],
     globalSetup: ["test/support/harness/build-threads.ts"],
