@@ -28,7 +28,7 @@ const outside = { report: () => {}, note: () => {}, signal: new AbortController(
 const DATABASE_BYTES = 57_344;
 const TIMEOUT_MS = 300_000;
 
-/** The contents of a restore's target, and the place of the log. */
+/** The contents of a restore's target, and the place of the WAL. */
 interface Target {
   readonly isThere: boolean;
   readonly log: string;
@@ -89,14 +89,14 @@ class World {
 const PLACES = {
   "where nothing is": { isThere: false, log: "" },
   "into a directory that is there": { isThere: true, log: "" },
-  "into one, with the log beside `member`": { isThere: true, log: "made/log" },
+  "into one, with the WAL beside `member`": { isThere: true, log: "made/log" },
 } as const;
 
 test.each([
   ["go", "where nothing is"],
   ["etcdx", "where nothing is"],
   ["go", "into a directory that is there"],
-  ["go", "into one, with the log beside `member`"],
+  ["go", "into one, with the WAL beside `member`"],
 ] as const)(
   "a restore in format %s %s leaves all or nothing, and can be done again",
   async (format, place) => {

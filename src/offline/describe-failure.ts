@@ -26,7 +26,7 @@ const FIXES: Readonly<Record<string, string>> = {
 
 /** An error's text for the user, with paths in the user's own form. */
 export function describeFailure(cause: unknown, spelling: Spelling): unknown {
-  // The log's advice is for running members; here the disk's error is sufficient.
+  // The WAL's advice is for running members; here the disk's error is sufficient.
   if (cause instanceof WalError && cause.cause instanceof DiskError) {
     return describeFailure(cause.cause, spelling);
   }

@@ -21,7 +21,7 @@ export interface ExportRequest {
   readonly walDir: string;
   readonly target: string;
   readonly storageVersion: StorageVersion;
-  /** The log is lost: creates a new one for the state of the store. */
+  /** The WAL is lost: creates a new one for the state of the store. */
   readonly isWithoutLog?: boolean;
 }
 
@@ -86,7 +86,7 @@ function checkSource(disk: Disk, from: DataPaths, { dataDir, isWithoutLog }: Exp
   requireOneState(disk, from);
   if (isWithoutLog || Wal.exists(disk, from.wal)) return;
   throw new OfflineError(
-    `no log in ${from.wal}; set --wal-dir as for the server or, if the log is lost, ` +
+    `no WAL in ${from.wal}; set --wal-dir as for the server or, if the WAL is lost, ` +
       "--without-log",
   );
 }
@@ -102,7 +102,7 @@ async function exportStore(
   if (member === undefined || others.length > 0) {
     throw new OfflineError(
       `the store lists ${member === undefined ? 0 : others.length + 1} members, and only the ` +
-        "log tells which one it belongs to: remove the member from its cluster and add it " +
+        "WAL tells which one it belongs to: remove the member from its cluster and add it " +
         `again, or start a new cluster with snapshot restore ${store} --skip-hash-check for ` +
         "each member",
     );

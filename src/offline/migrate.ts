@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Changes the storage version of a stopped member, with etcd's checks: not below the version that
-// an entry of the log needs, and only between versions that this program knows.
+// an entry of the WAL needs, and only between versions that this program knows.
 
 import { join } from "node:path";
 import { META_KEYS } from "../api/storage-schema.ts";
@@ -119,7 +119,7 @@ function store(meta: MetaRows, version: StorageVersion): Promise<void> {
   return meta.set(META_KEYS.storageVersion, storedForm(version));
 }
 
-/** The oldest etcd that understands all entries since the newest snapshot that the log knows. */
+/** The oldest etcd that understands all entries since the newest snapshot that the WAL knows. */
 function readLeastVersion(
   disk: Disk,
   { paths }: StoppedMember,

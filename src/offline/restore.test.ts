@@ -159,7 +159,7 @@ test("targets that hold something are left alone", async () => {
   expect(() => checkTargets(disk, request)).toThrow(text);
 });
 
-test("a log directory of its own is placed with the data directory, or neither is", async () => {
+test("a WAL directory of its own is placed with the data directory, or neither is", async () => {
   const folder = tempDir();
   const request = requestIn(folder, { walDir: join(folder, "log") });
   writeFileSync(request.snapshot, fixture);

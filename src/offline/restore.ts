@@ -216,7 +216,7 @@ function checkReadable(disk: Disk, path: string): void {
   }
 }
 
-/** The log is renamed first: a data directory without its log must never be visible. */
+/** The WAL is renamed first: a data directory without its WAL must never be visible. */
 function place(data: UnfinishedDirectory, log: UnfinishedDirectory | undefined): void {
   log?.place();
   try {

@@ -38,5 +38,5 @@ export function requireSoundStore(
 }
 
 function damaged(path: string, problem: string): OfflineError {
-  return new OfflineError(`the store ${path} is damaged: ${problem}; ${REMEDY}`);
+  return new OfflineError(`the store ${path} is corrupt: ${problem}; ${REMEDY}`);
 }

@@ -11,7 +11,7 @@ import { waitWhile } from "../base/wait-while.ts";
 import { type Area, after, Word, type WriteControlBlock } from "./write-control-block.ts";
 
 const port = parentPort;
-invariant(port !== null, "the log is written by a thread of its own");
+invariant(port !== null, "the WAL is written by a thread of its own");
 const { control }: { control: WriteControlBlock } = workerData;
 const { words, numbers } = control;
 let area: Area = workerData.area;

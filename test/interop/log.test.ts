@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Genuine etcd replays a log of ours with many segments from the beginning, and vice versa; each
+// Genuine etcd replays a WAL of ours with many segments from the beginning, and vice versa; each
 // time the end is torn.
 
 import { cpSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
@@ -30,7 +30,7 @@ function filesEnding(dataDir: string, end: string): string[] {
 /** Starts another record after the last one, as a power failure during a write leaves it. */
 function tear(dataDir: string): void {
   const last = listRecords(new NodeDisk(), walOf(dataDir)).at(-1);
-  if (last === undefined) throw new Error("the log has no record");
+  if (last === undefined) throw new Error("the WAL has no record");
   const head = Buffer.alloc(8);
   head.writeUInt32LE(800);
   truncateSync(last.file, recordEnd(last.file, last.offset));
@@ -48,7 +48,7 @@ function recordEnd(path: string, offset: number): number {
 }
 
 test.runIf(genuine !== undefined && isThorough)(
-  "genuine etcd replays a log of many segments that we wrote, and we go on with its own",
+  "genuine etcd replays a WAL of many segments that we wrote, and we go on with its own",
   async () => {
     if (genuine === undefined) return;
     const ownDir = tempDir();
@@ -74,7 +74,7 @@ test.runIf(genuine !== undefined && isThorough)(
     const back = await ServerProcess.start(SMALL_SEGMENTS, { dataDir: goDir, ports });
     expect(await visibleState(back, revision)).toEqual(changed);
     expect(back.log).toContain(
-      "truncated an incomplete record that a crash left at the end of the log",
+      "truncated an incomplete record that a crash left at the end of the WAL",
     );
     await back.kill("SIGTERM");
   },

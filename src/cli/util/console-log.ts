@@ -25,7 +25,7 @@ export function logToConsole(
 /** Lists the data that may be missing if only the store is left of a member. */
 export function logRescued(terminal: Terminal, caller: string, index: number): void {
   const text =
-    "using the store without its log: the last writes before the member stopped may be " +
+    "using the store without its WAL: the last writes before the member stopped may be " +
     "missing";
   logToConsole(terminal, caller, text, [["last-entry", index]], "warn");
 }

@@ -51,7 +51,7 @@ test("rows that could not be written are told with file, cause and what to do", 
   const file = join(directory, "data.mdb");
   const fix = "check the disk (space, hardware, mount) and restart the member: it continues";
   const broken = writeFailure(directory, cause);
-  expect(broken.message).toBe(`write ${file}: Input/output error; ${fix} from its log`);
+  expect(broken.message).toBe(`write ${file}: Input/output error; ${fix} from its WAL`);
   expect(broken.cause).toBe(cause);
   leave(4096);
   expect(writeFailure(directory, cause).message).toContain(

@@ -38,7 +38,7 @@ export function requireSpace(directory: string): void {
 export function writeFailure(directory: string, cause: unknown): BackendError {
   return new BackendError(
     `write ${join(directory, DATA_FILE)}: ${writeProblem(directory, cause)}; check the disk ` +
-      "(space, hardware, mount) and restart the member: it continues from its log",
+      "(space, hardware, mount) and restart the member: it continues from its WAL",
     { cause },
   );
 }

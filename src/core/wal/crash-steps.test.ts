@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Simulates a power failure before every single write, sync, rename and removal of a log, with the
+// Simulates a power failure before every single write, sync, rename and removal of a WAL, with the
 // loss of any subset of the unsynced data.
 
 import { describe, expect, test } from "vitest";
@@ -59,7 +59,7 @@ function checkLog({ disk, synced }: World, options = SMALL): void {
 }
 
 describe("a power failure while appending: at any step,", () => {
-  test("creating a log leaves a whole one or none, and it can be created again", async () => {
+  test("creating a WAL leaves a whole one or none, and it can be created again", async () => {
     const steps = await crashEverywhere({
       prepare: () => ({ disk: new SimDisk() }),
       run: ({ disk }) => {
@@ -147,7 +147,7 @@ describe("a power failure around snapshots and starts: at any step,", () => {
     recorded: number;
   }
 
-  /** A log of 40 entries over several segments. */
+  /** A WAL of 40 entries over several segments. */
   function longLog(): SnapshotWorld {
     const { disk, wal } = newLog();
     for (let index = 1; index <= 40; index++) {
@@ -207,7 +207,7 @@ describe("a power failure around snapshots and starts: at any step,", () => {
     expect(counts.size).toBeGreaterThan(2);
   });
 
-  test("repairing a torn tail leaves the log without it, and a copy of the file with it", async () => {
+  test("repairing a torn tail leaves the WAL without it, and a copy of the file with it", async () => {
     const outcomes = new Set<string>();
     const intact = buildWal(9, { ...SMALL, bytes: 300 });
     const { wal } = Wal.open(intact, WAL_DIRECTORY, START, SMALL);

@@ -108,7 +108,7 @@ class Driver {
       this.#wal.saveSnapshot(hardState.commit, hardState.term, EMPTY_CONF_STATE);
   }
 
-  /** The power fails; the log is opened again and compared with what was written. */
+  /** The power fails; the WAL is opened again and compared with what was written. */
   crashAndCheck(): void {
     this.#disk.crash({ seed: this.#random.intBelow(2 ** 32) });
     const opened = Wal.open(this.#disk, "/m/wal", { index: 0, term: 0 }, this.#options());
@@ -123,7 +123,7 @@ class Driver {
   }
 }
 
-describe("a log after power failures", () => {
+describe("a WAL after power failures", () => {
   test("shows everything synced and a beginning of the rest, whatever the disk kept", async () => {
     let cuts = 0;
     let repairs = 0;
@@ -167,7 +167,7 @@ describe("a log after power failures", () => {
   });
 });
 
-test("what a failed sync left behind is safe once the log was opened again", () => {
+test("what a failed sync left behind is safe once the WAL was opened again", () => {
   for (let seed = 0; seed < 10; seed++) {
     const disk = new SimDisk();
     const wal = Wal.create(disk, WAL_DIRECTORY, Buffer.from("m"));

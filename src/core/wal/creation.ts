@@ -26,7 +26,7 @@ export interface WalCreateOptions extends WalOptions {
   readonly first?: FirstRecords;
 }
 
-/** A log that is ready for writing. */
+/** A WAL that is ready for writing. */
 export interface WalState {
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
@@ -50,7 +50,7 @@ export function createLog(
   { segmentBytes = SEGMENT_BYTES, first = NO_RECORDS }: WalCreateOptions,
 ): WalState {
   if (listSegments(disk, directory).length > 0) {
-    const text = { problem: "a log already exists", fix: "use it, or choose another directory" };
+    const text = { problem: "a WAL already exists", fix: "use it, or choose another directory" };
     throw new WalError("exists", { file: directory }, text);
   }
   const temporary = `${directory}.tmp`;

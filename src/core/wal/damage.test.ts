@@ -25,10 +25,10 @@ function openError(disk: SimDisk): WalError {
     if (error instanceof WalError) return error;
     throw error;
   }
-  throw new Error("the log was opened");
+  throw new Error("the WAL was opened");
 }
 
-/** A log whose last record is an entry of `bytes` bytes. */
+/** A WAL whose last record is an entry of `bytes` bytes. */
 function endingInEntry(bytes: number): SimDisk {
   const disk = buildWal(2, OPTIONS);
   const { wal } = open(disk);
@@ -111,7 +111,7 @@ describe("a torn tail", () => {
     ).toBeDefined();
   });
 
-  test("is refused when the log itself says that more was committed", () => {
+  test("is refused when the WAL itself says that more was committed", () => {
     const disk = buildWal(2, OPTIONS);
     const { wal } = open(disk);
     wal.append({ term: 1, vote: 7n, commit: 4 }, []);
@@ -181,7 +181,7 @@ describe("a changed byte", () => {
     expect(harmless.length).toBeLessThan(listRecords(disk, WAL_DIRECTORY).length * 8 * 8);
   });
 
-  test("in a length is not taken for the end of the log", () => {
+  test("in a length is not taken for the end of the WAL", () => {
     const disk = buildWal(12, OPTIONS);
     const { path } = lastRecord(disk);
     const bytes = disk.readFile(path);

@@ -11,7 +11,7 @@ const WINDOW_BYTES = 1 << 20;
 const EMPTY = new Uint8Array(0);
 
 /**
- * The last record read, overwritten by the next. There is no object per record: opening a log reads
+ * The last record read, overwritten by the next. There is no object per record: opening a WAL reads
  * hundreds of thousands of them and keeps only the entries' data.
  */
 export interface RecordCursor {
@@ -113,7 +113,7 @@ export class SegmentDecoder {
     const crc = this.#recordCrc;
     if (crc === undefined) throw this.#damaged(frameBytes, "the record has no checksum");
     if (this.#offset === 0 && record.type !== RecordType.crc) {
-      throw this.#corrupt(`a log file must start with a checksum record, not type ${record.type}`);
+      throw this.#corrupt(`a WAL file must start with a checksum record, not type ${record.type}`);
     }
     if (record.type === RecordType.crc) {
       if (record.end !== record.start) throw this.#corrupt("a checksum record has data");

@@ -15,7 +15,7 @@ export type WalErrorCode =
   | "inconsistent"
   /** The snapshot to start from has no record. */
   | "snapshot-not-found"
-  /** An earlier write or sync failed, or the log is closed: it is unusable now. */
+  /** An earlier write or sync failed, or the WAL is closed: it is unusable now. */
   | "unusable";
 
 export interface WalErrorPosition {
@@ -27,7 +27,7 @@ export interface WalErrorPosition {
   readonly record?: number;
 }
 
-/** An error of the log. The message names file, offset, record, what was expected and what to do. */
+/** An error of the WAL. The message names file, offset, record, what was expected and what to do. */
 export class WalError extends Error {
   readonly code: WalErrorCode;
   readonly file: string;
@@ -62,7 +62,7 @@ function placeText({ file, offset, record }: WalErrorPosition): string {
 
 /** The remedy for damage other than a torn tail. */
 export const FIX_DAMAGE =
-  "the log was changed after it was written: check the disk, then restore this file from a copy, " +
+  "the WAL was changed after it was written: check the disk, then restore this file from a copy, " +
   "or remove the member and add it again with an empty data directory";
 
 /** The remedy after a failed write or sync. */

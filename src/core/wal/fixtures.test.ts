@@ -32,7 +32,7 @@ function expected(version: string) {
   return JSON.parse(readFileSync(new URL(`etcd-${version}/expected.json`, FIXTURES), "utf8"));
 }
 
-describe("a log written by etcd 3.4.23", () => {
+describe("a WAL written by etcd 3.4.23", () => {
   test("is read as its makers expect", () => {
     const { disk } = fixture("3.4.23");
     const { wal, member } = expected("3.4.23");
@@ -67,7 +67,7 @@ describe("a log written by etcd 3.4.23", () => {
   });
 });
 
-describe("a log written by etcd 3.7.1", () => {
+describe("a WAL written by etcd 3.7.1", () => {
   test("is read as its makers expect", () => {
     const { disk } = fixture("3.7.1");
     const log = readLog(disk, "/wal");
@@ -105,7 +105,7 @@ describe("a log written by etcd 3.7.1", () => {
     expect(bytes.subarray(used).every((byte) => byte === 0)).toBe(true);
   });
 
-  test("starts like a log that is created and written here", () => {
+  test("starts like a WAL that is created and written here", () => {
     const { disk, bytes } = fixture("3.7.1");
     const { metadata, entries } = readLog(disk, "/wal");
     const wal = Wal.create(disk, "/ours", metadata ?? new Uint8Array(), { segmentBytes: 65536 });

@@ -13,7 +13,7 @@ export const SECTOR_BYTES = 512;
 export const RecordType = { metadata: 1, entry: 2, state: 3, crc: 4, snapshot: 5 } as const;
 export type RecordType = (typeof RecordType)[keyof typeof RecordType];
 
-/** The position in the log that a snapshot record names. */
+/** The position in the WAL that a snapshot record names. */
 export interface SnapshotMark {
   readonly index: number;
   readonly term: number;
@@ -21,7 +21,7 @@ export interface SnapshotMark {
 
 /** A snapshot record. */
 export interface SnapshotRecord extends SnapshotMark {
-  /** Absent in records of etcd 3.4 and in the first record of a log. */
+  /** Absent in records of etcd 3.4 and in the first record of a WAL. */
   readonly confState: ConfState | undefined;
 }
 

@@ -3,7 +3,7 @@
 // The write-ahead log: etcd's files, byte for byte, so that either program can continue the other's
 // log.
 //
-// Files. A log is a directory of segments named `<sequence>-<index>.wal`, both as 16 hex digits;
+// Files. A WAL is a directory of segments named `<sequence>-<index>.wal`, both as 16 hex digits;
 // index is that of the first entry it may contain. A segment ends once it exceeds 64 000 000 bytes:
 // it is truncated to its used length, and the next one opens with a checksum record (the chained
 // value so far), the metadata and the last hard state. A new segment is extended to its full
@@ -19,7 +19,7 @@
 // - Records written before a successful `sync` survive any crash; of later ones some prefix
 //   survives, whatever subset of its sectors reached the disk.
 // - Later entries replace earlier ones with the same or a higher index.
-// - A failed write or sync makes the log unusable. Nothing is retried in place.
+// - A failed write or sync makes the WAL unusable. Nothing is retried in place.
 // - Opening repairs only one thing: a last record that lacks a whole sector or the end of the file,
 //   as after a power failure, and only if nothing committed is lost with it. Anything else is
 //   rejected with file, offset and number of the record. This reader is stricter than etcd's: it

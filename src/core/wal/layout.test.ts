@@ -140,7 +140,7 @@ test("a torn tail does not hide the snapshot to start from", () => {
   });
 });
 
-test("what is uncommitted belongs to the log", () => {
+test("what is uncommitted belongs to the WAL", () => {
   const { disk, wal } = newLog();
   wal.append({ term: 1, vote: 7n, commit: 1 }, sampleEntries(1, 6));
   wal.close();

@@ -21,7 +21,7 @@ function damage(
 }
 
 /**
- * Builds the log after `start` from its records, in order. Values that cannot come from a log
+ * Builds the WAL after `start` from its records, in order. Values that cannot come from a WAL
  * betray a record whose type was changed, see `takeRecord`.
  */
 export class LogCollector {
@@ -68,7 +68,7 @@ export class LogCollector {
     if (type === RecordType.crc) return undefined;
     if (type === RecordType.metadata) return this.#takeMetadata(bytes.subarray(start, end));
     if (this.metadata === undefined)
-      return "the metadata record is missing at the start of the log";
+      return "the metadata record is missing at the start of the WAL";
     return takeRecord(record, this.#taker);
   }
 
@@ -89,7 +89,7 @@ export class LogCollector {
     }
     this.lastIndex = index;
     if (index <= this.#start.index) {
-      // A later leader continued from here: entries after this one are no longer part of the log.
+      // A later leader continued from here: entries after this one are no longer part of the WAL.
       this.entries.length = 0;
       this.#termAtStart = index === this.#start.index ? term : undefined;
       return undefined;
@@ -135,7 +135,7 @@ export class LogCollector {
       return `the snapshot at entry ${index} has term ${term} instead of ${this.#start.term}`;
     }
     this.startMatched = true;
-    // A snapshot from the leader has replaced a log that did not lead up to it.
+    // A snapshot from the leader has replaced a WAL that did not lead up to it.
     if (this.#termAtStart !== term) this.entries.length = 0;
     this.#termAtStart = term;
     return undefined;

@@ -8,10 +8,10 @@ import type { LogCollector } from "./log-collector.ts";
 import { type CollectedLog, collectLog, type ReadEnd, readLog } from "./reader.ts";
 import { cutTornTail, type WalRepair } from "./repair.ts";
 
-/** The log after the snapshot from which it is read. */
+/** The WAL after the snapshot from which it is read. */
 export type ReadLog = Pick<LogCollector, "hardState" | "entries">;
 
-/** Facts about the log that are known before reading it. */
+/** Facts about the WAL that are known before reading it. */
 interface KnownLog {
   /** Entries up to here are already applied. */
   readonly heldIndex: number;
@@ -19,7 +19,7 @@ interface KnownLog {
 }
 
 /**
- * Reads the log after `start`. Cuts off a torn tail, once, unless its records were already relied
+ * Reads the WAL after `start`. Cuts off a torn tail, once, unless its records were already relied
  * upon, or the caller refuses the rest.
  */
 export function collectRepairing(
@@ -69,7 +69,7 @@ function refuseLoss(
   if (committed <= last) return;
   const { file, offset = 0, record = 1 } = torn;
   const problem =
-    `${torn.problem}, but entry ${committed} was committed, and without the record the log ends ` +
+    `${torn.problem}, but entry ${committed} was committed, and without the record the WAL ends ` +
     `at entry ${last}`;
   const text = { problem, fix: FIX_DAMAGE };
   throw new WalError("corrupt", { file, offset, record }, text, { cause: torn });
@@ -100,7 +100,7 @@ export function openEnd(
   segmentBytes: number,
 ): DiskFile {
   const last = end.segments.at(-1);
-  invariant(last !== undefined, "a log that was read has a segment");
+  invariant(last !== undefined, "a WAL that was read has a segment");
   const file = disk.open(`${directory}/${last.name}`, "write");
   rewrite(file, end.offset);
   file.truncate(end.offset);

@@ -17,7 +17,7 @@ export interface ReadEnd {
   readonly crc: number;
 }
 
-/** A record with its position, for tools that list a log. */
+/** A record with its position, for tools that list a WAL. */
 export interface WalRecord {
   readonly type: number;
   readonly data: Uint8Array;
@@ -32,7 +32,7 @@ function isTorn(error: unknown): error is WalError {
 
 /**
  * Reads the given segments in order and passes on each record. Returns where it ended; throws a
- * `WalError` at the first damage. `endsLog`: the last of them is the last of the log.
+ * `WalError` at the first damage. `endsLog`: the last of them is the last of the WAL.
  */
 export function readSegments(
   disk: Disk,
@@ -65,7 +65,7 @@ export interface CollectedLog {
   readonly end: ReadEnd;
 }
 
-/** Reads the log after `start` for a writer, which has to repair a torn tail first. */
+/** Reads the WAL after `start` for a writer, which has to repair a torn tail first. */
 export function collectLog(disk: Disk, directory: string, start: SnapshotMark): CollectedLog {
   const log = new LogCollector(start);
   const segments = segmentsFrom(disk, directory, start.index);
@@ -80,13 +80,13 @@ function snapshotNotFound(directory: string, start: SnapshotMark): WalError {
     { file: directory },
     {
       problem: `there is no record of the snapshot at index ${start.index}, term ${start.term}`,
-      fix: "start from a snapshot that is recorded in the log",
+      fix: "start from a snapshot that is recorded in the WAL",
     },
   );
 }
 
 /**
- * Reads the log after `start` without changing it, for tools. A torn tail ends the log without an
+ * Reads the WAL after `start` without changing it, for tools. A torn tail ends the WAL without an
  * error.
  */
 export function readLog(disk: Disk, directory: string, start: SnapshotMark = ORIGIN): LogCollector {
@@ -141,7 +141,7 @@ export function listRecords(disk: Disk, directory: string): WalRecord[] {
 
 /**
  * All snapshot records up to the last known commit index, in the order in which they were written.
- * For later ones the snapshot was saved, but the log does not confirm it yet.
+ * For later ones the snapshot was saved, but the WAL does not confirm it yet.
  */
 export function validSnapshotEntries(disk: Disk, directory: string): SnapshotRecord[] {
   const segments = listSegments(disk, directory);

@@ -19,7 +19,7 @@ export function checkSequence(directory: string, segments: readonly SegmentName[
       { file: `${directory}/${segment.name}` },
       {
         problem:
-          `log file number ${segment.sequence - 1} is missing: the previous file is ` +
+          `WAL file number ${segment.sequence - 1} is missing: the previous file is ` +
           `${before.name}`,
         fix: "restore the missing files, or remove the member and add it again",
       },
@@ -28,7 +28,7 @@ export function checkSequence(directory: string, segments: readonly SegmentName[
 }
 
 /**
- * The segments with the log after entry `index`: the last one whose name does not start later, and
+ * The segments with the WAL after entry `index`: the last one whose name does not start later, and
  * all that follow.
  */
 export function segmentsFrom(disk: Disk, directory: string, index: number): SegmentName[] {
@@ -41,8 +41,8 @@ export function segmentsFrom(disk: Disk, directory: string, index: number): Segm
       {
         problem:
           all.length === 0
-            ? "the directory has no log files"
-            : `the log must reach back to entry ${index}, but its first file is ${all[0]?.name}`,
+            ? "the directory has no WAL files"
+            : `the WAL must reach back to entry ${index}, but its first file is ${all[0]?.name}`,
         fix: "check the data directory, or restore the missing files",
       },
     );

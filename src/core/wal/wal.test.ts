@@ -32,7 +32,7 @@ function names(disk: SimDisk): string[] {
   return disk.list(WAL_DIRECTORY);
 }
 
-describe("creating a log", () => {
+describe("creating a WAL", () => {
   test("makes one segment of full length and is durable", () => {
     const { disk } = create();
     disk.crash({ seed: 1 });
@@ -60,9 +60,9 @@ describe("creating a log", () => {
     }
   });
 
-  test("refuses a directory that holds a log", () => {
+  test("refuses a directory that holds a WAL", () => {
     const { disk } = create();
-    expect(() => Wal.create(disk, WAL_DIRECTORY, Buffer.from("x"))).toThrow("a log already exists");
+    expect(() => Wal.create(disk, WAL_DIRECTORY, Buffer.from("x"))).toThrow("a WAL already exists");
   });
 });
 
@@ -100,7 +100,7 @@ describe("appending", () => {
     ]);
   });
 
-  test("refuses to read a log with a hole", () => {
+  test("refuses to read a WAL with a hole", () => {
     const { disk, wal } = create();
     wal.append(undefined, [sampleEntry(1), sampleEntry(3)]);
     expect(() => readLog(disk, WAL_DIRECTORY)).toThrow(
@@ -204,7 +204,7 @@ describe("cutting", () => {
 
 describe("a failing disk", () => {
   test.each(["write", "datasync"] as const)(
-    "ends the log at the first failed %s",
+    "ends the WAL at the first failed %s",
     async (operation) => {
       const { disk, wal } = create();
       wal.append(undefined, [sampleEntry(1)]);
@@ -269,7 +269,7 @@ describe("snapshots and releases", () => {
     });
   });
 
-  test("let a log start after them and name the next segment when they are ahead", () => {
+  test("let a WAL start after them and name the next segment when they are ahead", () => {
     const disk = withSnapshots();
     const opened = Wal.open(disk, WAL_DIRECTORY, { index: 30, term: 1 }, SMALL);
     expect(opened.entries.map(({ index }) => index)).toEqual([
@@ -319,7 +319,7 @@ test("the empty entry that leaves a joint configuration is read back", () => {
   expect(Wal.open(disk, WAL_DIRECTORY, START, SMALL).entries).toEqual([leave]);
 });
 
-describe("a log that another leader has shortened is read from a snapshot", () => {
+describe("a WAL that another leader has shortened is read from a snapshot", () => {
   const write = (build: (wal: Wal) => void): Entry[] => {
     const { disk, wal } = create({ segmentBytes: 64 * 1024 });
     build(wal);

@@ -16,9 +16,9 @@ import { listSegments } from "./segments.ts";
 const FILL_AHEAD_BYTES = 256 << 10;
 
 export interface WalOpenOptions extends WalOptions {
-  /** Entries up to here are already applied: a log without them is refused, not repaired. */
+  /** Entries up to here are already applied: a WAL without them is refused, not repaired. */
   readonly heldIndex?: number;
-  /** May refuse the log by throwing; nothing has been changed by then. */
+  /** May refuse the WAL by throwing; nothing has been changed by then. */
   readonly accept?: (log: ReadLog) => void;
 }
 
@@ -26,7 +26,7 @@ export interface OpenedWal {
   readonly wal: Wal;
   readonly metadata: Uint8Array;
   readonly hardState: HardState;
-  /** The log after the snapshot, without gaps; includes entries beyond `hardState.commit`. */
+  /** The WAL after the snapshot, without gaps; includes entries beyond `hardState.commit`. */
   readonly entries: readonly Entry[];
   /** The torn records that were cut off after a crash. */
   readonly repaired: WalRepair | undefined;
@@ -48,8 +48,8 @@ export interface AppendResult {
 const NOTHING_APPENDED: AppendResult = { mustSync: false, bytes: 0 };
 
 /**
- * The log, open for appending. `append` and `saveSnapshot` write to the system's cache; `sync`
- * makes durable everything written before its call. A failed write or sync makes the log unusable:
+ * The WAL, open for appending. `append` and `saveSnapshot` write to the system's cache; `sync`
+ * makes durable everything written before its call. A failed write or sync makes the WAL unusable:
  * every later call throws the same cause, since the contents of the disk are unknown.
  */
 export class Wal {
@@ -100,7 +100,7 @@ export class Wal {
     return (newest - this.#heldSequence + 1) * this.#segmentBytes;
   }
 
-  /** Whether the directory has a log. */
+  /** Whether the directory has a WAL. */
   static exists(disk: Disk, directory: string): boolean {
     return listSegments(disk, directory).length > 0;
   }
@@ -120,7 +120,7 @@ export class Wal {
   }
 
   /**
-   * Opens the log after the snapshot `start`, which must have a record in it; index 0, term 0 is
+   * Opens the WAL after the snapshot `start`, which must have a record in it; index 0, term 0 is
    * its beginning. Cuts off a torn last record, once, unless committed entries are lost with it.
    * Throws a `WalError` for that and for any other damage.
    */
@@ -135,7 +135,7 @@ export class Wal {
     const { log, end, repaired } = collectRepairing(disk, directory, start, known);
     const { hardState, entries, lastIndex, metadata } = log;
     if (metadata === undefined) {
-      const text = { problem: "the log has no metadata", fix: "check the data directory" };
+      const text = { problem: "the WAL has no metadata", fix: "check the data directory" };
       throw new WalError("inconsistent", { file: directory }, text);
     }
     const file = openEnd(disk, directory, end, options.segmentBytes ?? SEGMENT_BYTES);
@@ -310,7 +310,7 @@ export class Wal {
     return oldest.sequence < this.#heldSequence ? oldest : undefined;
   }
 
-  /** Syncs all writes, unless the log has failed, and closes. Not while a sync runs. */
+  /** Syncs all writes, unless the WAL has failed, and closes. Not while a sync runs. */
   close(): void {
     if (this.#failure?.cause === CLOSED) return;
     try {

@@ -29,7 +29,7 @@ export interface ExportJob {
   readonly storageVersion: StorageVersion;
 }
 
-/** A store's position in the log, and the members at that position. */
+/** A store's position in the WAL, and the members at that position. */
 interface StorePosition {
   readonly index: number;
   readonly term: number;
@@ -84,7 +84,7 @@ export async function buildExported(
   for (const directory of [paths.wal, paths.snap, paths.member]) disk.syncDirectory(directory);
 }
 
-/** The snapshot from which a member would read the log. */
+/** The snapshot from which a member would read the WAL. */
 function logStart(disk: Disk, wal: string): { readonly index: number; readonly term: number } {
   const { index, term } = lastValidSnapshot(disk, wal) ?? { index: 0, term: 0 };
   return { index, term };
@@ -136,7 +136,7 @@ async function recordSnapshot(
     const last = entries.at(-1)?.index ?? start.index;
     if (index < start.index || index > last) {
       throw new OfflineError(
-        `the store ${from.store} ends at entry ${index}, but the log ${from.wal} has entries ` +
+        `the store ${from.store} ends at entry ${index}, but the WAL ${from.wal} has entries ` +
           `${start.index} to ${last}; restore both from the same backup, or export the store ` +
           "alone with --without-log",
       );
@@ -163,7 +163,7 @@ function checkRest(entries: readonly Entry[], index: number, limit: StorageVersi
     if (request.kind !== "clusterVersionSet" || minorOf(request.version) <= minorOf(limit))
       continue;
     throw new OfflineError(
-      `entry ${entry.index} of the log, not yet applied to the store, raises the cluster ` +
+      `entry ${entry.index} of the WAL, not yet applied to the store, raises the cluster ` +
         `version to ${request.version}, which etcd ${limit} does not support; start etcdx on ` +
         "the directory, stop it with SIGTERM, and export again",
     );

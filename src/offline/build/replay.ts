@@ -48,7 +48,7 @@ export async function replayMember(
     const { consistentIndex } = backend.boundary;
     if (consistentIndex < start.index) {
       throw new OfflineError(
-        `the store in ${from.snap} ends at entry ${consistentIndex}, but the log in ${from.wal} ` +
+        `the store in ${from.snap} ends at entry ${consistentIndex}, but the WAL in ${from.wal} ` +
           `starts after entry ${start.index}; use another copy of the directory`,
       );
     }
@@ -72,7 +72,7 @@ function copyStores(disk: Disk, from: DataPaths, to: DataPaths): void {
   }
 }
 
-/** A log from the beginning makes up for a store that is damaged or missing. */
+/** A WAL from the beginning makes up for a store that is corrupt or missing. */
 function dropDamaged(disk: Disk, { store, storeFile }: DataPaths): void {
   try {
     if (disk.stat(storeFile) !== undefined) return requireSoundStore(disk, storeFile);

@@ -73,7 +73,7 @@ export interface RestoreJob {
 
 /** A step of a restore, for the user. */
 export type RestoreNote =
-  /** The source was a store, which has applied the log up to this entry. */
+  /** The source was a store, which has applied the WAL up to this entry. */
   | { readonly kind: "rescued"; readonly index: number }
   | { readonly kind: "trimmed" }
   /** The revision of the new cluster. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Converts a store of our own to a snapshot's database: the last resort of a member that has lost
-// its log. The store is read as bytes, not mapped and not changed.
+// its WAL. The store is read as bytes, not mapped and not changed.
 
 import { dirname, join } from "node:path";
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";

@@ -20,7 +20,7 @@ import { type StoreRows, withStore } from "./check-store.ts";
 /** The result of checking a whole data directory. */
 export interface DirectoryCheck {
   readonly findings: Findings;
-  /** Undefined if the log was unreadable. */
+  /** Undefined if the WAL was unreadable. */
   readonly survey: WalSurvey | undefined;
   /** Undefined if there is no readable store. */
   readonly store:
@@ -108,7 +108,7 @@ function tellMissing(snap: string, survey: WalSurvey | undefined, findings: Find
   const isComplete = survey?.isWhole === true && (survey.log.firstIndex ?? 1) === 1;
   const hasSnapshot = survey?.log.snapshots.some(({ index }) => index > 0) === true;
   if (isComplete && !hasSnapshot) {
-    findings.warning(snap, problem, "the member rebuilds it from the log when it starts");
+    findings.warning(snap, problem, "the member rebuilds it from the WAL when it starts");
     return;
   }
   findings.error(snap, problem, REMEDY_RESTORE);

@@ -23,7 +23,7 @@ interface Sources {
   readonly newest: KnownSnapshot | undefined;
 }
 
-/** Compares the members in the store, in raft's configuration there, and in the log. */
+/** Compares the members in the store, in raft's configuration there, and in the WAL. */
 export async function checkMembers(sources: Sources, findings: Findings): Promise<void> {
   const { store, place, survey, newest } = sources;
   const stored = readMembers(store, findings);
@@ -39,11 +39,11 @@ export async function checkMembers(sources: Sources, findings: Findings): Promis
   const own = survey?.log.metadata?.member;
   const isKnown = own === undefined || stored.members.has(own) || stored.removed.has(own);
   if (!isKnown && survey !== undefined && isDue(own, survey, from, place.consistentIndex)) {
-    const problem = `it lacks member ${formatId(own)}, to which the log belongs`;
+    const problem = `it lacks member ${formatId(own)}, to which the WAL belongs`;
     findings.error(
       store.path,
       problem,
-      `the store and the log are from different members: ${REMEDY_RESTORE}`,
+      `the store and the WAL are from different members: ${REMEDY_RESTORE}`,
     );
   }
   if (survey?.isWhole !== true) return;
@@ -121,7 +121,7 @@ function compareConfState(store: StoreRows, { members }: Stored, findings: Findi
 }
 
 /**
- * The membership at an entry according to the log; undefined if the log starts too late, or has
+ * The membership at an entry according to the WAL; undefined if the WAL starts too late, or has
  * joint changes.
  */
 async function membersByLog(
@@ -166,16 +166,16 @@ function compareMembers(
 }
 
 function differenceOf(stored: Member | undefined, logged: Member | undefined): string | undefined {
-  if (stored === undefined) return "was added in the log, but is missing from the store";
-  if (logged === undefined) return "is in the store, but not a member according to the log";
+  if (stored === undefined) return "was added in the WAL, but is missing from the store";
+  if (logged === undefined) return "is in the store, but not a member according to the WAL";
   if (stored.isLearner !== logged.isLearner) {
     return (
       `is ${stored.isLearner ? "a learner" : "a voting member"} in the store, but not in the ` +
-      "log"
+      "WAL"
     );
   }
   const [ours, theirs] = [stored, logged].map(({ peerUrls }) => peerUrls.toSorted().join(","));
   return ours === theirs
     ? undefined
-    : `has peer URLs ${ours} in the store, but ${theirs} in the log`;
+    : `has peer URLs ${ours} in the store, but ${theirs} in the WAL`;
 }

@@ -7,7 +7,7 @@ import type { KnownSnapshot } from "../wal/snapshots.ts";
 import type { WalSurvey } from "../wal/survey.ts";
 import type { StoreRows } from "./check-store.ts";
 
-/** A store's position in the log. */
+/** A store's position in the WAL. */
 export interface StorePosition {
   /** The last applied entry. */
   readonly consistentIndex: number;
@@ -30,7 +30,7 @@ export interface LogSide {
   readonly received: ReadonlySet<number>;
 }
 
-/** Reads the store's position from `meta`, and compares it with the log. */
+/** Reads the store's position from `meta`, and compares it with the WAL. */
 export function checkPosition(store: StoreRows, side: LogSide, findings: Findings): StorePosition {
   const { survey } = side;
   const { path } = store;
@@ -62,8 +62,8 @@ function compare(
   if (position === "after") {
     findings.error(
       path,
-      `it has applied entry ${index}, but the log in ${directory} ends at entry ${lastIndex}`,
-      `the log was lost or replaced, along with acknowledged writes: ${REMEDY_RESCUE}`,
+      `it has applied entry ${index}, but the WAL in ${directory} ends at entry ${lastIndex}`,
+      `the WAL was lost or replaced, along with acknowledged writes: ${REMEDY_RESCUE}`,
     );
   }
   if (position === "before" && start !== undefined && !received.has(start.index)) {
@@ -77,7 +77,7 @@ function compare(
   if (from !== undefined && index + 1 < from && (newest?.index ?? 0) <= index) {
     findings.error(
       path,
-      `it ends at entry ${index}, but the log in ${directory} starts at entry ${from}`,
+      `it ends at entry ${index}, but the WAL in ${directory} starts at entry ${from}`,
       `the entries in between are lost: ${REMEDY_RESTORE}`,
     );
   }
@@ -86,8 +86,8 @@ function compare(
   if (term !== 0 && logged !== undefined && index <= log.lastIndex && term !== logged) {
     findings.error(
       path,
-      `entry ${index} has term ${term} in the store, but ${logged} in the log`,
-      `the store and the log are from different members or copies: ${REMEDY_RESTORE}`,
+      `entry ${index} has term ${term} in the store, but ${logged} in the WAL`,
+      `the store and the WAL are from different members or copies: ${REMEDY_RESTORE}`,
     );
   }
 }

@@ -21,11 +21,11 @@ export interface Remains {
   readonly dataDir: string;
   readonly paths: DataPaths;
   /**
-   * What a new cluster can be made of: the store with the log applied, or the store alone if the log
-   * is damaged, missing, or adds nothing; undefined if neither is possible.
+   * What a new cluster can be made of: the store with the WAL applied, or the store alone if the WAL
+   * is corrupt, missing, or adds nothing; undefined if neither is possible.
    */
   readonly source: "log" | "store" | undefined;
-  /** The file of etcdx's store, or etcd's database; undefined if it is damaged or missing. */
+  /** The file of etcdx's store, or etcd's database; undefined if it is corrupt or missing. */
   readonly store: string | undefined;
   /** Whether everything is there that the member has ever acknowledged. */
   readonly isWhole: boolean;
@@ -33,11 +33,11 @@ export interface Remains {
   readonly term: number;
   readonly index: number;
   readonly commit: number;
-  /** From the log; undefined without one. */
+  /** From the WAL; undefined without one. */
   readonly identity: { readonly member: bigint; readonly cluster: bigint } | undefined;
   /** The members of the cluster at the last entry. */
   readonly members: readonly Member[];
-  /** What is damaged or missing. */
+  /** What is corrupt or missing. */
   readonly problems: readonly string[];
 }
 
@@ -51,7 +51,7 @@ interface StoredState {
 const NOTHING: Omit<StoredState, "path"> = { index: 0, term: 0, rows: [] };
 
 /**
- * Reads the log and the store of a stopped member; changes nothing. Damage is part of the result.
+ * Reads the WAL and the store of a stopped member; changes nothing. Damage is part of the result.
  * Throws an `OfflineError` if there is no such directory, or a process is using it.
  */
 export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Promise<Remains> {
@@ -98,7 +98,7 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
   };
 }
 
-/** Such a log has everything that a store could have. */
+/** Such a WAL has everything that a store could have. */
 function isFromBeginning({ firstIndex, snapshots }: WalSurvey["log"]): boolean {
   return firstIndex === 1 && snapshots.every(({ index }) => index === 0);
 }
@@ -108,12 +108,12 @@ function listed<T>(findings: Findings, path: string, list: () => readonly T[]): 
     return list();
   } catch (cause) {
     if (!(cause instanceof OfflineError)) throw cause;
-    findings.error(path, "there is no readable log", "");
+    findings.error(path, "there is no readable WAL", "");
     return [];
   }
 }
 
-/** The stored members, after the changes that only the log has. */
+/** The stored members, after the changes that only the WAL has. */
 async function membersAt(
   { rows, index }: Omit<StoredState, "path">,
   log: WalSurvey["log"] | undefined,

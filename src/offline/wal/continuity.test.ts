@@ -51,7 +51,7 @@ function survey(disk: SimDisk): { readonly survey: WalSurvey; readonly problems:
 
 const indexOf = (name: string): number => Number.parseInt(name.slice(17, 33), 16);
 
-describe("a log that is as it should be", () => {
+describe("a WAL that is as it should be", () => {
   test("of many segments, the first of which were released", () => {
     const disk = logOf((wal) => {
       for (let first = 1; first <= 200; first += 10) {
@@ -73,7 +73,7 @@ describe("a log that is as it should be", () => {
     }
     expect(survey(disk).problems).toEqual([
       expect.stringMatching(
-        /^the log must reach back to the snapshot at entry 150, but its first file is/,
+        /^the WAL must reach back to the snapshot at entry 150, but its first file is/,
       ),
     ]);
   });
@@ -130,7 +130,7 @@ describe("records that contradict each other", () => {
     expect(survey(disk).problems).toEqual([
       "entry 3 has term 2, lower than term 3 of the entry before it",
       "term and commit index must not decrease, but go from 3 and 2 to 2 and 2",
-      "entry 9 was committed, but the log ends at entry 3",
+      "entry 9 was committed, but the WAL ends at entry 3",
     ]);
   });
 

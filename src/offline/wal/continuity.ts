@@ -22,7 +22,7 @@ import {
 import { requestProblem } from "./request.ts";
 import { TermRuns } from "./terms.ts";
 
-/** A membership change in the log. */
+/** A membership change in the WAL. */
 export interface LoggedChange {
   readonly index: number;
   /** Undefined for a joint change, which occurs only in groups without etcd members. */
@@ -43,7 +43,7 @@ function isUnderstood({ type, nodeId, context }: ConfChange): boolean {
 }
 
 /**
- * Checks the records of a log in order for contradictions. Keeps no entries, so that a log may have
+ * Checks the records of a WAL in order for contradictions. Keeps no entries, so that a WAL may have
  * any length; terms are kept as runs.
  */
 export class WalContinuity {
@@ -64,7 +64,7 @@ export class WalContinuity {
     snapshot: (snapshot) => this.#takeSnapshot(snapshot),
   };
 
-  /** The log begins with an entry of at most this index, which is in the first file's name. */
+  /** The WAL begins with an entry of at most this index, which is in the first file's name. */
   constructor(firstIndex: number) {
     this.lastIndex = Math.max(0, firstIndex - 1);
   }
@@ -103,7 +103,7 @@ export class WalContinuity {
       return this.#takeMetadata(Metadata.read(new WireReader(bytes, start, end)));
     }
     if (this.metadata === undefined && !this.#isBlind) {
-      return "the metadata record is missing at the start of the log";
+      return "the metadata record is missing at the start of the WAL";
     }
     return takeRecord(record, this.#taker);
   }
@@ -179,7 +179,7 @@ export class WalContinuity {
     }
     this.snapshots.push(snapshot);
     if (index > this.lastIndex) {
-      // It came from the leader and has replaced the log.
+      // It came from the leader and has replaced the WAL.
       this.lastIndex = index;
       this.firstIndex = undefined;
       this.changes = [];

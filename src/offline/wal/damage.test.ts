@@ -103,12 +103,12 @@ async function examine(
   }
   const outcome = await repairWal(place, false);
   const text = findings.list.map(({ problem }) => problem).join("\n");
-  // Only those findings about .snap files count that show missing entries in the log.
+  // Only those findings about .snap files count that show missing entries in the WAL.
   const isLogDamaged = findings.list.some(
     ({ severity, file }) => severity === "error" && !file.startsWith(`${MEMBER}/snap`),
   );
   const isTorn = /is incomplete/.test(text);
-  const hasLost = isTorn && /is newer than the log/.test(text);
+  const hasLost = isTorn && /is newer than the WAL/.test(text);
   expect(outcome.kind === "refused").toBe(isLogDamaged || hasLost);
   expect(Buffer.compare(disk.readFile(FILE), bytes)).toBe(0);
   const isSame = dump.ending === "end" && dump.lines.length === lines.length;
@@ -130,7 +130,7 @@ function endOfRecord(bytes: Uint8Array, start: number): number {
   return start + 8 + (bytes[start] ?? 0) + (bytes[start + 1] ?? 0) * 256;
 }
 
-describe.each(["3.4.23", "3.7.1"])("a log of etcd %s", async (version) => {
+describe.each(["3.4.23", "3.7.1"])("a WAL of etcd %s", async (version) => {
   const original = await fixture(version);
   const { bytes, boundaries } = original;
 
@@ -143,11 +143,11 @@ describe.each(["3.4.23", "3.7.1"])("a log of etcd %s", async (version) => {
       const isBeforeSnap =
         records < original.lines.findIndex((line) => /"snapshot","index":[1-9]/.test(line));
       if (isBeforeSnap && records > 3)
-        expect(text).toMatch(/it is newer than the log|not recorded in the log/);
+        expect(text).toMatch(/it is newer than the WAL|not recorded in the WAL/);
     }
   });
 
-  test("is cut within every record: the end is torn, or the log has no beginning", async () => {
+  test("is cut within every record: the end is torn, or the WAL has no beginning", async () => {
     for (const [at, boundary] of boundaries.slice(0, -1).entries()) {
       // If only padding is missing, the record is complete, and is refused rather than cut off.
       for (const cut of [boundary + 1, boundary + 8, endOfRecord(bytes, boundary) - 1]) {

@@ -24,8 +24,8 @@ export interface WalDumpOutput {
 }
 
 /**
- * Passes on the records of a log in order, one at a time. Throws an `OfflineError` at damage, after
- * all earlier records. A member may be writing to the log: its last record then looks torn.
+ * Passes on the records of a WAL in order, one at a time. Throws an `OfflineError` at damage, after
+ * all earlier records. A member may be writing to the WAL: its last record then looks torn.
  */
 export function dumpWal(options: WalDumpOptions, output: WalDumpOutput): void {
   const { disk, filter } = options;

@@ -10,7 +10,7 @@ import { OfflineError } from "../errors.ts";
 
 /** The paths of a member's files, all absolute. */
 export interface MemberPaths {
-  /** Undefined if only a log was given, and its member is unknown. */
+  /** Undefined if only a WAL was given, and its member is unknown. */
   readonly member: string | undefined;
   readonly wal: string;
   readonly snap: string | undefined;
@@ -23,7 +23,7 @@ export interface MemberPaths {
 export function memberPaths(disk: Disk, dataDir: string, walDir: string): MemberPaths {
   if (dataDir === "" && walDir === "") {
     throw new OfflineError(
-      "set --data-dir to the data directory, or --wal-dir to the log directory",
+      "set --data-dir to the data directory, or --wal-dir to the WAL directory",
     );
   }
   if (dataDir !== "") {
@@ -40,14 +40,14 @@ export function memberPaths(disk: Disk, dataDir: string, walDir: string): Member
   return isMember ? { member: parent, wal, snap } : { member: undefined, wal, snap: undefined };
 }
 
-/** The segments of the log. Throws an `OfflineError` if there are none. */
+/** The segments of the WAL. Throws an `OfflineError` if there are none. */
 export function segmentsIn(disk: Disk, wal: string): readonly SegmentName[] {
-  requireDirectory(disk, wal, "a log directory");
+  requireDirectory(disk, wal, "a WAL directory");
   const segments = attempt(() => listSegments(disk, wal));
   if (segments.length > 0) return segments;
   throw new OfflineError(
-    `no log in ${wal}: there are no files named <sequence>-<index>.wal; set --wal-dir to the ` +
-      "log directory, or restore the data directory from a copy",
+    `no WAL in ${wal}: there are no files named <sequence>-<index>.wal; set --wal-dir to the ` +
+      "WAL directory, or restore the data directory from a copy",
   );
 }
 
@@ -70,7 +70,7 @@ export async function refuseRunning(places: MemberPaths, segments: readonly Segm
 
 function held(path: string, holder: string): OfflineError {
   return new OfflineError(
-    `${path} is in use by ${holder}, and its writes would look like damage; stop that ` +
+    `${path} is in use by ${holder}, and its writes would look like corruption; stop that ` +
       "process first, or use a copy of the directory",
   );
 }

@@ -7,7 +7,7 @@ import { decodeSnapshotRecord, type RecordCursor, RecordType } from "../../core/
 import { entryRequest, type KeySpan } from "./request.ts";
 import { type Shown, shownJson, shownText } from "./shown.ts";
 
-/** A decoded record of the log, for people. */
+/** A decoded record of the WAL, for people. */
 export interface DumpedRecord {
   readonly kind: string;
   /** For entries and snapshot records. */

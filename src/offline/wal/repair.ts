@@ -31,7 +31,7 @@ export type WalRepairOutcome =
 
 /**
  * Looks for a torn tail and, with `apply`, cuts it off; a copy of the file is kept beside it.
- * Throws an `OfflineError` if there is no log, a process is using it, or the disk fails.
+ * Throws an `OfflineError` if there is no WAL, a process is using it, or the disk fails.
  */
 export async function repairWal(place: WalLocation, apply: boolean): Promise<WalRepairOutcome> {
   const { disk } = place;
@@ -89,7 +89,7 @@ async function survey(
 }
 
 /**
- * Everything in a snapshot or the store was committed: a log that lacks it was not torn by a crash,
+ * Everything in a snapshot or the store was committed: a WAL that lacks it was not torn by a crash,
  * and no member can start with it.
  */
 async function checkCommitted(
@@ -102,14 +102,14 @@ async function checkCommitted(
   const tell = (index: number, path: string, remedy = REMEDY_RESTORE): void => {
     if (index <= lastIndex) return;
     const problem =
-      `the log ends at entry ${lastIndex}, but ${path} has applied entry ${index}: the ` +
+      `the WAL ends at entry ${lastIndex}, but ${path} has applied entry ${index}: the ` +
       "missing entries were committed";
     findings.add({ severity: "error", file, offset, record, problem, remedy });
   };
   // A start does not need such a file: without a torn tail it works.
   if (torn !== undefined)
     for (const { path, index } of readableSnaps(disk, snap)) tell(index, path);
-  // Other errors there do not concern the log.
+  // Other errors there do not concern the WAL.
   await withStore(disk, snap, new Findings(), "as-needed", async (store) => {
     const row = store.get("meta", META_KEYS.consistentIndex);
     tell(bigEndian(row) ?? 0, store.path, REMEDY_RESCUE);

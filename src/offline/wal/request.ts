@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Decodes the requests in the log, of members of 3.4 to 3.7, including those that this program's
+// Decodes the requests in the WAL, of members of 3.4 to 3.7, including those that this program's
 // server does not execute.
 
 import {

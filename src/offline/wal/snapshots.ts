@@ -13,7 +13,7 @@ import { diskCause, diskRemedy } from "../disk-problem.ts";
 import { Findings, REMEDY_RESTORE } from "../finding.ts";
 import type { WalSurvey } from "./survey.ts";
 
-/** A valid `.snap` file that is confirmed by the log. */
+/** A valid `.snap` file that is confirmed by the WAL. */
 export interface KnownSnapshot {
   readonly path: string;
   readonly index: number;
@@ -22,7 +22,7 @@ export interface KnownSnapshot {
 }
 
 /**
- * Compares the `.snap` files with their records in the log; returns the newest valid one. Errors go
+ * Compares the `.snap` files with their records in the WAL; returns the newest valid one. Errors go
  * into `findings`.
  */
 export function checkSnapFiles(
@@ -46,7 +46,7 @@ export function checkSnapFiles(
   return known[0];
 }
 
-/** The valid `.snap` files, whether the log knows them or not. */
+/** The valid `.snap` files, whether the WAL knows them or not. */
 export function readableSnaps(
   disk: Disk,
   directory: string,
@@ -103,22 +103,22 @@ function vouchedFor(
   const record = snapshots.find((found) => found.index === index);
   if (record?.term === term) {
     if (index <= hardState.commit || !survey.isWhole) return true;
-    const problem = `it is recorded in the log, but only ${hardState.commit} entries are committed`;
+    const problem = `it is recorded in the WAL, but only ${hardState.commit} entries are committed`;
     findings.warning(path, problem, "the member uses the previous snapshot when it starts");
     return false;
   }
   if (record !== undefined) {
-    const problem = `it has term ${term}, but term ${record.term} in the log`;
+    const problem = `it has term ${term}, but term ${record.term} in the WAL`;
     findings.error(path, problem, REMEDY_RESTORE);
     return false;
   }
   if (!survey.isWhole || index < (firstIndex ?? 0)) return false;
   if (index > lastIndex) {
-    const problem = `it is newer than the log, which ends at entry ${lastIndex}`;
-    const remedy = `the end of the log is lost, or the log is from another copy: ${REMEDY_RESTORE}`;
+    const problem = `it is newer than the WAL, which ends at entry ${lastIndex}`;
+    const remedy = `the end of the WAL is lost, or the WAL is from another copy: ${REMEDY_RESTORE}`;
     findings.error(path, problem, remedy);
   } else {
-    const problem = "it is not recorded in the log";
+    const problem = "it is not recorded in the WAL";
     findings.warning(path, problem, "the member ignores it when it starts");
   }
   return false;
@@ -138,7 +138,7 @@ function readMembership(
   }
 }
 
-/** etcd needs the newest snapshot that the log confirms in order to start. */
+/** etcd needs the newest snapshot that the WAL confirms in order to start. */
 function checkNewest(
   directory: string,
   known: readonly KnownSnapshot[],
@@ -149,7 +149,7 @@ function checkNewest(
   const newest = snapshots.findLast(({ index }) => index <= hardState.commit);
   if (newest === undefined || newest.index === 0 || known[0]?.index === newest.index) return;
   const problem =
-    `the .snap file of the latest snapshot in the log, at entry ${newest.index} and term ` +
+    `the .snap file of the latest snapshot in the WAL, at entry ${newest.index} and term ` +
     `${newest.term}, is missing or unreadable`;
   if (known.length > 0) {
     findings.warning(directory, problem, `Go etcd starts from the one at entry ${known[0]?.index}`);

@@ -14,7 +14,7 @@ import { diskCause, diskRemedy } from "../disk-problem.ts";
 import type { Findings } from "../finding.ts";
 import { WalContinuity } from "./continuity.ts";
 
-/** A record at the end of a log that was left incomplete by a crash. */
+/** A record at the end of a WAL that was left incomplete by a crash. */
 export interface TornTail {
   readonly file: string;
   readonly offset: number;
@@ -43,7 +43,7 @@ const REMEDY_TORN =
 const REMEDY_GAP =
   "restore the missing files or the whole data directory from a copy, or replace the member";
 
-/** Reads a log from its first segment to its last. Errors go into `findings`. */
+/** Reads a WAL from its first segment to its last. Errors go into `findings`. */
 export function surveyWal(
   disk: Disk,
   directory: string,
@@ -155,7 +155,7 @@ function tellStray(
   isLast: boolean,
   findings: Findings,
 ): void {
-  const problem = `the log ends at offset ${offset}, but there is data after it`;
+  const problem = `the WAL ends at offset ${offset}, but there is data after it`;
   const remedy = isLast
     ? "it is left from a write that a crash interrupted, and the member clears it when it " +
       "starts; if there was no crash, check the disk and restore the file from a copy"
@@ -174,7 +174,7 @@ function checkBegin(
   const start = log.snapshots.findLast(({ index }) => index <= log.hardState.commit)?.index ?? 0;
   if (first.index <= start) return;
   const problem =
-    `the log must reach back to the snapshot at entry ${start}, but its first file is ` +
+    `the WAL must reach back to the snapshot at entry ${start}, but its first file is ` +
     `${first.name}`;
   findings.error(directory, problem, REMEDY_GAP);
 }
@@ -187,7 +187,7 @@ function checkEnd({ directory, log, isWhole, torn }: WalSurvey, findings: Findin
   const lost = torn === undefined ? "" : ", so the incomplete record was committed";
   findings.error(
     directory,
-    `entry ${hardState.commit} was committed, but the log ends at entry ${lastIndex}${lost}`,
+    `entry ${hardState.commit} was committed, but the WAL ends at entry ${lastIndex}${lost}`,
     FIX_DAMAGE,
   );
 }

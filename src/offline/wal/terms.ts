@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Terms of the entries of a log, kept as runs: one per election, not per entry. */
+/** Terms of the entries of a WAL, kept as runs: one per election, not per entry. */
 export class TermRuns {
   #runs: { readonly from: number; readonly term: number }[] = [];
 
@@ -10,7 +10,7 @@ export class TermRuns {
     if (this.#runs.at(-1)?.term !== term) this.#runs.push({ from: index, term });
   }
 
-  /** The term at an index in the log; undefined before all known entries. */
+  /** The term at an index in the WAL; undefined before all known entries. */
   at(index: number): number | undefined {
     return this.#runs.findLast(({ from }) => from <= index)?.term;
   }

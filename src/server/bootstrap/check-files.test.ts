@@ -39,7 +39,7 @@ class World {
   }
 }
 
-test("the file that the log confirms is found, and one that it does not is left alone", () => {
+test("the file that the WAL confirms is found, and one that it does not is left alone", () => {
   const world = new World([10, 20, 30]);
   expect(world.check()).toEqual([10, 20, 30].map((index) => snapFileName(2, index)));
   expect(world.lines).toEqual([]);
@@ -64,11 +64,11 @@ test("a start without its file goes on and says so", () => {
   expect(world.check()).toEqual([snapFileName(2, 10), `${snapFileName(2, 20)}.broken`]);
   expect(world.lines).toHaveLength(2);
   expect(world.lines[1]).toMatch(
-    /^warn: the file of the latest snapshot in the log is missing: 20: /,
+    /^warn: the file of the latest snapshot in the WAL is missing: 20: /,
   );
 });
 
-test("a log that starts at its beginning needs none", () => {
+test("a WAL that starts at its beginning needs none", () => {
   const world = new World([10], [10]);
   checkSnapshotFiles(world.disk, PATHS, { index: 0, term: 0 }, world.logger);
   expect(world.disk.list(PATHS.snap)).toEqual([snapFileName(2, 10)]);

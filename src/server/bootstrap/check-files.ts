@@ -18,7 +18,7 @@ export function tellStrayFiles(disk: Disk, paths: DataPaths, logger: Logger): vo
 }
 
 /**
- * Looks for the snapshot file that the log starts from, newest first. Renames unreadable files, so
+ * Looks for the snapshot file that the WAL starts from, newest first. Renames unreadable files, so
  * that no etcd takes one for the newest again. The start itself needs none: the store has
  * everything, and the next snapshot writes a file.
  */
@@ -37,7 +37,7 @@ export function checkSnapshotFiles(
     logger.log("warn", CALLER, "renamed an unreadable snapshot file", fields);
   }
   if (snapshot !== undefined) return;
-  logger.log("warn", CALLER, "the file of the latest snapshot in the log is missing", {
+  logger.log("warn", CALLER, "the file of the latest snapshot in the WAL is missing", {
     "snapshot-index": start.index,
     note: "only needed for a downgrade to etcd before 3.7; the next snapshot creates it",
   });

@@ -1,28 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Whether a store and a log fit together.
+// Whether a store and a WAL fit together.
 
 import { positionInLog } from "../../member/index.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 
-/** A store without its log. */
+/** A store without its WAL. */
 export function withoutLog(paths: DataPaths): DataDirError {
   return new DataDirError(
-    `data directory ${paths.data} has a store, but there is no log in ${paths.wal}; set ` +
-      `--wal-dir as before, or restore the log; ${rescue(paths.store)}`,
+    `data directory ${paths.data} has a store, but there is no WAL in ${paths.wal}; set ` +
+      `--wal-dir as before, or restore the WAL; ${rescue(paths.store)}`,
   );
 }
 
-/** The remedy if the log of a store, or of an etcd database, is missing or does not fit. */
+/** The remedy if the WAL of a store, or of an etcd database, is missing or does not fit. */
 export function rescue(store: string): string {
   return (
-    "if the log is lost, remove this member from its cluster and add it again, or, if it was " +
+    "if the WAL is lost, remove this member from its cluster and add it again, or, if it was " +
     "the only member, start a new cluster from its store: etcdx util snapshot restore " +
     `${store} --skip-hash-check --data-dir <new directory>`
   );
 }
 
-/** The store's last applied entry must be in the log. */
+/** The store's last applied entry must be in the WAL. */
 export function checkPosition(
   paths: DataPaths,
   applied: number,
@@ -33,25 +33,25 @@ export function checkPosition(
   if (position === "before") {
     const wayOut = applied === 0 ? "" : `; ${rescue(paths.store)}`;
     return new DataDirError(
-      `the store in ${paths.store} ends at entry ${applied}, but the log in ${paths.wal} starts ` +
+      `the store in ${paths.store} ends at entry ${applied}, but the WAL in ${paths.wal} starts ` +
         `after entry ${start}; restore both from the same backup${wayOut}`,
     );
   }
   if (position === "after") {
     return new DataDirError(
-      `the store in ${paths.store} has applied entry ${applied}, but the log in ${paths.wal} ` +
-        `ends at entry ${last}; the log was lost or replaced: restore both from the same backup; ` +
+      `the store in ${paths.store} has applied entry ${applied}, but the WAL in ${paths.wal} ` +
+        `ends at entry ${last}; the WAL was lost or replaced: restore both from the same backup; ` +
         rescue(paths.store),
     );
   }
   return undefined;
 }
 
-/** The log must hold all entries that it marks as committed. */
+/** The WAL must hold all entries that it marks as committed. */
 export function checkEnd(paths: DataPaths, commit: number, last: number): DataDirError | undefined {
   if (commit <= last) return undefined;
   return new DataDirError(
-    `the log in ${paths.wal} has committed entry ${commit}, but ends at entry ${last}; its ` +
+    `the WAL in ${paths.wal} has committed entry ${commit}, but ends at entry ${last}; its ` +
       "end was lost: restore the data directory from a copy, or replace this member; " +
       `${rescue(paths.store)}`,
   );

@@ -18,7 +18,7 @@ import { DataDirError, type DataPaths, storeError } from "./data-dir.ts";
 /** A store with pages that LMDB cannot have written. */
 export class DamagedStoreError extends DataDirError {}
 
-/** A store's position in the log, its storage version and its members. */
+/** A store's position in the WAL, its storage version and its members. */
 export type StoredState = Pick<Backend, "get" | "forEach" | "boundary">;
 
 /**
@@ -61,7 +61,7 @@ function stateIn(store: LmdbFile): StoredState {
 
 function damaged({ data, storeFile }: DataPaths, damage: LmdbDamage): DamagedStoreError {
   return new DamagedStoreError(
-    `the store ${storeFile} is damaged: ${damage.message}; restore the whole data directory ` +
+    `the store ${storeFile} is corrupt: ${damage.message}; restore the whole data directory ` +
       `from a copy or a snapshot (for details, run etcdx util check --data-dir ${data})`,
     { cause: damage },
   );

@@ -26,7 +26,7 @@ function prepare(dataDir: string, disk = new NodeDisk()): Recorder {
   return logger;
 }
 
-test("paths are absolute, and the log may lie elsewhere", () => {
+test("paths are absolute, and the WAL may lie elsewhere", () => {
   const paths = dataPaths("/d", undefined);
   expect([paths.wal, paths.storeFile]).toEqual([
     "/d/member/wal",
@@ -77,7 +77,7 @@ test.each([
   expect(() => prepare(dataDir)).toThrow(text);
 });
 
-test("a log directory of its own is looked at too", () => {
+test("a WAL directory of its own is looked at too", () => {
   const walDir = join(tempDir(), "log");
   const paths = dataPaths(tempDir(), walDir);
   prepareDataDir(new NodeDisk(), paths, new Recorder());

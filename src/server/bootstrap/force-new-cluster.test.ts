@@ -56,7 +56,7 @@ test("what was not committed is replaced by the removal of the others", () => {
   expect(again.hardState).toEqual(forced.hardState);
 });
 
-test("a member that its store does not know is refused, and its log stays", () => {
+test("a member that its store does not know is refused, and its WAL stays", () => {
   const backend = openMemoryBackend();
   const log = openLogOfThree(new SimDisk(), 3);
   backend.setConsistentIndex(8, 4);

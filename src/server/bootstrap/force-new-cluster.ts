@@ -18,7 +18,7 @@ import type { OpenedLog } from "./member-state.ts";
 const CALLER = "bootstrap/force-new-cluster.ts";
 
 /**
- * Appends changes to the log that leave this member alone in its cluster, for one that has lost the
+ * Appends changes to the WAL that leave this member alone in its cluster, for one that has lost the
  * others permanently. Uncommitted entries are dropped, since the others may have decided otherwise.
  */
 export function forceNewCluster(opened: OpenedLog, backend: Backend, logger: Logger): OpenedLog {

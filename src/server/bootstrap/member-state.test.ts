@@ -46,7 +46,7 @@ class World {
   }
 }
 
-test("a founded member has its conf change in the log, committed and durable", () => {
+test("a founded member has its conf change in the WAL, committed and durable", () => {
   const world = new World();
   const { identity, storage, appliedIndex } = world.found();
   expect([storage.firstIndex(), storage.lastIndex(), appliedIndex]).toEqual([1, 1, 0]);
@@ -59,7 +59,7 @@ test("a founded member has its conf change in the log, committed and durable", (
 test("founding beside a store that has applied something is refused", () => {
   const world = new World();
   world.backend.setConsistentIndex(5, 1);
-  expect(() => world.found()).toThrow("has a store, but there is no log in /d/member/wal");
+  expect(() => world.found()).toThrow("has a store, but there is no WAL in /d/member/wal");
   expect(world.disk.list(PATHS.wal)).toEqual([]);
 });
 
@@ -67,11 +67,11 @@ test("a new log does not take the place of other files, nor of a mounted file sy
   const world = new World();
   world.disk.fail({ operation: "rename", code: "EIO" });
   expect(() => world.found()).toThrow(
-    "cannot replace /d/member/wal by the new log (EIO); set --wal-dir to a subdirectory of it",
+    "cannot replace /d/member/wal by the new WAL (EIO); set --wal-dir to a subdirectory of it",
   );
   world.disk.placeFile(`${PATHS.wal}/notes`, Uint8Array.of(1));
   expect(() => world.found()).toThrow(
-    "/d/member/wal has no log, but other files (notes); set --wal-dir to an empty or new directory",
+    "/d/member/wal has no WAL, but other files (notes); set --wal-dir to an empty or new directory",
   );
   expect(world.disk.list(PATHS.wal)).toEqual(["notes"]);
   world.disk.removeFile(`${PATHS.wal}/notes`);
@@ -96,16 +96,16 @@ test("a member with a snapshot starts from it", () => {
   expect([state.snapshotIndex, state.storage.firstIndex(), state.appliedIndex]).toEqual([5, 6, 7]);
 });
 
-test("a log that ends before what it says to be committed is refused", () => {
+test("a WAL that ends before what it says to be committed is refused", () => {
   const world = new World();
   world.write(5, 9);
   world.backend.setConsistentIndex(5, 1);
   expect(() => world.reopen()).toThrow(
-    "the log in /d/member/wal has committed entry 9, but ends at entry 5; its end was lost",
+    "the WAL in /d/member/wal has committed entry 9, but ends at entry 5; its end was lost",
   );
 });
 
-test("a store of a later storage version is refused, and the log is not touched", () => {
+test("a store of a later storage version is refused, and the WAL is not touched", () => {
   const world = new World();
   world.write(9, 9);
   world.backend.setConsistentIndex(9, 1);
@@ -129,18 +129,18 @@ test("a member of a cluster with a later version is refused", () => {
 
 test.each([
   [
-    "a store that ends before the log begins",
+    "a store that ends before the WAL begins",
     4,
     5,
-    /ends at entry 4, but the log .* after entry 5/,
+    /ends at entry 4, but the WAL .* after entry 5/,
   ],
   [
-    "a store beyond the end of the log",
+    "a store beyond the end of the WAL",
     10,
     undefined,
-    /applied entry 10, but the log .* at entry 9/,
+    /applied entry 10, but the WAL .* at entry 9/,
   ],
-])("%s is refused, and the log can be opened again", (_, applied, snapshot, text) => {
+])("%s is refused, and the WAL can be opened again", (_, applied, snapshot, text) => {
   const world = new World();
   world.write(9, 9, snapshot);
   world.backend.setConsistentIndex(applied, 1);

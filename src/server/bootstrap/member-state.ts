@@ -45,7 +45,7 @@ import { DataDirError, type DataPaths } from "./data-dir.ts";
 const CALLER = "bootstrap/member-state.ts";
 
 /**
- * The starting state of a member: its identity, its log on disk and in memory, its position in it.
+ * The starting state of a member: its identity, its WAL on disk and in memory, its position in it.
  */
 export interface MemberState {
   readonly identity: Identity;
@@ -54,9 +54,9 @@ export interface MemberState {
   readonly membership: ClusterMembership;
   /** The last entry whose effects the backend has; raft delivers the following ones. */
   readonly appliedIndex: number;
-  /** The snapshot that the log starts from; 0 if it starts at its beginning. */
+  /** The snapshot that the WAL starts from; 0 if it starts at its beginning. */
   readonly snapshotIndex: number;
-  /** Members of the cluster that this one joins, until the log lists them. */
+  /** Members of the cluster that this one joins, until the WAL lists them. */
   readonly known?: readonly Member[];
 }
 
@@ -126,7 +126,7 @@ function createLog(
   const names = disk.list(paths.wal);
   if (names.length > 0) {
     throw new DataDirError(
-      `${paths.wal} has no log, but other files (${names.slice(0, 3).join(", ")}); set ` +
+      `${paths.wal} has no WAL, but other files (${names.slice(0, 3).join(", ")}); set ` +
         "--wal-dir to an empty or new directory",
     );
   }
@@ -136,7 +136,7 @@ function createLog(
     // A mounted file system cannot be renamed, so it stays.
     if (!(cause instanceof DiskError) || cause.operation !== "rename") throw cause;
     throw new DataDirError(
-      `cannot replace ${paths.wal} by the new log (${cause.code ?? cause.message}); set ` +
+      `cannot replace ${paths.wal} by the new WAL (${cause.code ?? cause.message}); set ` +
         "--wal-dir to a subdirectory of it, which need not exist",
       { cause },
     );
@@ -158,19 +158,19 @@ export function reopenMember(
   return stateOf(disk, paths, opened, backend, { ...options, logger });
 }
 
-/** The snapshot that a member starts from; index 0 is the log's beginning. */
+/** The snapshot that a member starts from; index 0 is the WAL's beginning. */
 export function logStart(disk: Disk, { wal }: DataPaths): SnapshotMark {
   const { index, term } = lastValidSnapshot(disk, wal) ?? { index: 0, term: 0 };
   return { index, term };
 }
 
-/** A log opened after a snapshot. */
+/** A WAL opened after a snapshot. */
 export interface OpenedLog extends OpenedWal {
   readonly start: SnapshotMark;
 }
 
 /**
- * Opens the log for a store that has applied everything up to `consistentIndex`. Refuses a log that
+ * Opens the WAL for a store that has applied everything up to `consistentIndex`. Refuses a WAL that
  * does not fit with a `DataDirError`, and leaves it unchanged.
  */
 export function openLog(
@@ -195,7 +195,7 @@ export function openLog(
     logger.log(
       "warn",
       CALLER,
-      "truncated an incomplete record that a crash left at the end of the log",
+      "truncated an incomplete record that a crash left at the end of the WAL",
       {
         ...opened.repaired,
       },
@@ -204,7 +204,7 @@ export function openLog(
   return { ...opened, start };
 }
 
-/** The starting state of an existing member, with its log open and its store. */
+/** The starting state of an existing member, with its WAL open and its store. */
 export function stateOf(
   disk: Disk,
   paths: DataPaths,

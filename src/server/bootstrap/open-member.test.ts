@@ -82,7 +82,7 @@ class World {
     return hash.digest("hex");
   }
 
-  /** The log of a member that was founded, with entries up to `LAST`, all committed. */
+  /** The WAL of a member that was founded, with entries up to `LAST`, all committed. */
   writeLog(): void {
     const { identity, entries } = bootstrapCluster(FOUNDING.members, "m", "t");
     const more = Array.from({ length: LAST - entries.length }, (_, at): Entry => {
@@ -154,7 +154,7 @@ interface Left {
 
 test.each<Left>([
   {
-    what: "half written, when the log holds everything",
+    what: "half written, when the WAL holds everything",
     damage: (store) => Buffer.from(store).fill(0, 2 * PAGE_BYTES),
     found: "",
   },

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Opens or creates the store and the log of a member. All checks that can refuse the start come
+// Opens or creates the store and the WAL of a member. All checks that can refuse the start come
 // before either is opened, since opening changes both: a refused start changes nothing.
 
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -38,7 +38,7 @@ import { placeReceivedStore } from "./received-store.ts";
 import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
 
 const CALLER = "bootstrap/open-member.ts";
-/** The name under which a damaged store is kept after it was rebuilt from the log. */
+/** The name under which a damaged store is kept after it was rebuilt from the WAL. */
 const BROKEN_SUFFIX = ".broken";
 
 export interface OpenedMember {
@@ -46,7 +46,7 @@ export interface OpenedMember {
   readonly state: MemberState;
 }
 
-/** How to create a member that has no log yet. */
+/** How to create a member that has no WAL yet. */
 export type Beginning =
   | { readonly kind: "found"; readonly founding: () => Promise<FoundingOptions> }
   | { readonly kind: "join"; readonly joining: () => Promise<Joining> };
@@ -62,7 +62,7 @@ export interface OpenMemberOptions extends StateOptions {
 
 /**
  * The caller holds the directory's lock. Rejects with a `DataDirError` if the member cannot
- * continue from its log and store.
+ * continue from its WAL and store.
  */
 export async function openMember(
   disk: Disk,
@@ -158,7 +158,7 @@ async function reopen(
 }
 
 /**
- * The starting points of log and store. A damaged store is rebuilt from a log that has all of it.
+ * The starting points of log and store. A damaged store is rebuilt from a WAL that has all of it.
  */
 function look(
   disk: Disk,
@@ -178,7 +178,7 @@ function look(
   }
 }
 
-/** Damage of the log is not fatal if the store has data. */
+/** Damage of the WAL is not fatal if the store has data. */
 function namingRescue<T>(paths: DataPaths, consistentIndex: number, action: () => T): T {
   try {
     return action();
@@ -191,18 +191,18 @@ function namingRescue<T>(paths: DataPaths, consistentIndex: number, action: () =
 
 /**
  * An empty log belongs to a joining member, or to one that lost power before the founding entries
- * were written, by an older release that gave the log its name too early.
+ * were written, by an older release that gave the WAL its name too early.
  */
 async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise<OpenedLog> {
   const { beginning, logger } = options;
   const isBegun = log.start.index > 0 || log.entries.length > 0 || !isEmptyHardState(log.hardState);
-  // With --rejoin the initial entries are written together with the log, or come from the leader.
+  // With --rejoin the initial entries are written together with the WAL, or come from the leader.
   if (isBegun || beginning.kind === "join" || options.rejoining !== undefined) return log;
   const { members, name, token } = await beginning.founding();
   const { identity, hardState, entries } = bootstrapCluster(members, name, token);
   if (Buffer.compare(encodeMetadata(identity), log.metadata) !== 0) {
     const text =
-      "the log is still empty: this member waits for the cluster it was added to; the first " +
+      "the WAL is still empty: this member waits for the cluster it was added to; the first " +
       "member of a new cluster needs the flags of its first start";
     logger.log("warn", CALLER, text);
     return log;
@@ -218,7 +218,7 @@ function setAside(disk: Disk, { store, snap, wal }: DataPaths, logger: Logger): 
   disk.rename(store, broken);
   disk.syncDirectory(snap);
   const fields = { "kept-as": broken, log: wal };
-  logger.log("warn", CALLER, "the store is damaged; rebuilding it from the log", fields);
+  logger.log("warn", CALLER, "the store is corrupt; rebuilding it from the WAL", fields);
 }
 
 /** Opens or creates the store, and closes it again if the rest fails. */
@@ -241,7 +241,7 @@ async function withStore(
   }
 }
 
-/** Replaces the store by a state that a leader has sent and the log confirms. */
+/** Replaces the store by a state that a leader has sent and the WAL confirms. */
 export async function openReceivedStore(
   disk: Disk,
   paths: DataPaths,

@@ -13,7 +13,7 @@ const received = (index: number): string =>
   `${paths.snap}/store.received-${index.toString(16).padStart(16, "0")}`;
 
 /**
- * A disk with a live store, and received states for these entries; the log continues after
+ * A disk with a live store, and received states for these entries; the WAL continues after
  * `recorded`.
  */
 function diskWith(indexes: readonly number[], recorded: number): SimDisk {
@@ -33,7 +33,7 @@ function diskWith(indexes: readonly number[], recorded: number): SimDisk {
 const live = (disk: SimDisk): string => Buffer.from(disk.readFile(paths.storeFile)).toString();
 const isThere = (disk: SimDisk, index: number): boolean => disk.stat(received(index)) !== undefined;
 
-test("a start takes the state that the log goes on behind, and forgets the others", () => {
+test("a start takes the state that the WAL goes on behind, and forgets the others", () => {
   const disk = diskWith([7, 30, 50], 30);
   disk.placeFile(`${paths.snap}/store.receiving/data.mdb`, Buffer.from("half"));
   installReceivedStore(disk, paths, silentLogger);

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Builds a store from a state that a leader sends, beside the live one. It replaces the live store
-// once the log has a record of the snapshot, since only then does the log continue after it; if the
+// once the WAL has a record of the snapshot, since only then does the WAL continue after it; if the
 // member stops in between, at the next start. Meanwhile another state may arrive.
 
 import { join } from "node:path";
@@ -106,7 +106,7 @@ function removeReceived(disk: Disk, paths: DataPaths, kept: ReadonlySet<number>)
   }
 }
 
-/** At a start: uses the received state that the log continues from, and deletes all others. */
+/** At a start: uses the received state that the WAL continues from, and deletes all others. */
 export function installReceivedStore(disk: Disk, paths: DataPaths, logger: Logger): void {
   const indexes = receivedIndexes(disk, paths);
   const index = indexes.length === 0 ? 0 : (lastValidSnapshot(disk, paths.wal)?.index ?? 0);

@@ -52,7 +52,7 @@ export async function checkedInitialCluster(
   throw new BootstrapError(isRepeated ? problem + hint : problem);
 }
 
-/** How a member without a log begins: it founds a cluster, or joins the one it was added to. */
+/** How a member without a WAL begins: it founds a cluster, or joins the one it was added to. */
 export function bootstrapMode(client: PeerClient, config: ServerConfig, logger: Logger): Beginning {
   if (config.initialClusterState === "existing") {
     const joining = async () => joinedCluster(client, await withSrvMembers(config, logger), logger);
@@ -87,7 +87,7 @@ export async function discovered(config: ServerConfig, logger: Logger): Promise<
 
 /**
  * The members of the new cluster that the configuration names. Rejects a member that the others
- * know already: without its log it would vote a second time.
+ * know already: without its WAL it would vote a second time.
  */
 export async function foundingMembers(
   client: PeerClient,
@@ -104,7 +104,7 @@ export async function foundingMembers(
   const own = known?.members.find(({ id }) => id === memberId);
   if (own !== undefined && own.clientUrls.length > 0) {
     throw new BootstrapError(
-      `member ${hexId(memberId)} has already been bootstrapped; its log is missing here: restore ` +
+      `member ${hexId(memberId)} has already been bootstrapped; its WAL is missing here: restore ` +
         "its data directory, or start it with --rejoin, which makes it a new member",
     );
   }

@@ -31,7 +31,7 @@ export class DiskStall {
     const waitsMs = this.#waitsForMs();
     if (waitsMs < STALL_MS) return undefined;
     const since = new Date(this.#clock.unixMs() - waitsMs).toISOString();
-    return `the disk has not finished a write to the log since ${since} (${durationText(waitsMs)})`;
+    return `the disk has not finished a write to the WAL since ${since} (${durationText(waitsMs)})`;
   }
 
   /** Call this with every tick: logs the beginning and the end of a stall once. */
@@ -48,7 +48,7 @@ export class DiskStall {
     } else if (this.#toldSinceMs !== undefined) {
       const took = durationText(nowMs - this.#toldSinceMs);
       this.#toldSinceMs = undefined;
-      this.#logger.log("warn", CALLER, "the disk has finished the write to the log", { took });
+      this.#logger.log("warn", CALLER, "the disk has finished the write to the WAL", { took });
     }
   }
 }

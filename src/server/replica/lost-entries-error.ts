@@ -8,7 +8,7 @@ export class LostEntriesError extends Error {
 
   constructor({ lastIndex, acknowledgedIndex }: LostEntriesEffect, memberId: bigint) {
     super(
-      `the log of this member ends at entry ${lastIndex}, but it has confirmed entry ` +
+      `the WAL of this member ends at entry ${lastIndex}, but it has confirmed entry ` +
         `${acknowledgedIndex} to its cluster: its disk or machine was restored from a copy, or this ` +
         "directory is a copy of another member's. Delete a copy. Start a member that was restored with " +
         `--rejoin, or replace member ${memberId.toString(16)}`,

@@ -55,7 +55,7 @@ function certificatesIn(path: string, blocks: readonly PemBlock[]): X509Certific
       if (certificate.raw.length < bytes.length) throw new Error("trailing data");
       return certificate;
     } catch (error) {
-      throw new TlsFilesError(`${path}: certificate ${at + 1} is damaged: ${errorText(error)}`);
+      throw new TlsFilesError(`${path}: certificate ${at + 1} is corrupt: ${errorText(error)}`);
     }
   });
 }

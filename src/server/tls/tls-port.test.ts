@@ -298,7 +298,7 @@ test("certificates are read from files of older tools, as Go reads them", () => 
   read(`Certificate:\r\n  Data\r\n${pem.replaceAll("\n", "\r\n")}`);
   read(pem.replaceAll("CERTIFICATE", "X509 CERTIFICATE"));
   read(pem.replaceAll("CERTIFICATE", "TRUSTED CERTIFICATE"));
-  expect(() => read(`${pem}\n${readFileSync(server.keyFile)}`)).toThrow("certificate 2 is damaged");
+  expect(() => read(`${pem}\n${readFileSync(server.keyFile)}`)).toThrow("certificate 2 is corrupt");
 });
 
 test("a change of the files counts for the next connection, and half a change does not", async () => {
@@ -323,7 +323,7 @@ test("a change of the files counts for the next connection, and half a change do
 
 test.for([
   [{ certFile: "/nowhere.pem" }, "open /nowhere.pem: no such file or directory"],
-  [{ trustedCaFile: "KEY" }, "certificate 1 is damaged"],
+  [{ trustedCaFile: "KEY" }, "certificate 1 is corrupt"],
   [{ crlFile: "CA" }, "expected DER, found PEM"],
 ] as const)("files that cannot be used are named: %o", ([changes, text]) => {
   const places = new Map([

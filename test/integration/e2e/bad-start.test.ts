@@ -135,15 +135,15 @@ describe("a start is refused with cause and fix when", () => {
     },
   );
 
-  test("a database of Go etcd without its log, which stays as it was", async () => {
+  test("a database of Go etcd without its WAL, which stays as it was", async () => {
     const dataDir = tempDir();
     const db = join(dataDir, "member/snap/db");
     mkdirSync(join(dataDir, "member/snap"), { recursive: true });
     writeFileSync(db, "bolt");
     expect(await refusalIn(dataDir)).toBe(
-      `data directory ${dataDir} has a database of Go etcd, but there is no log in ` +
+      `data directory ${dataDir} has a database of Go etcd, but there is no WAL in ` +
         `${join(dataDir, "member/wal")}; set --wal-dir as for Go etcd, or restore ` +
-        "the log; if the log is lost, remove this member from its cluster and add it again, " +
+        "the WAL; if the WAL is lost, remove this member from its cluster and add it again, " +
         "or, if it was the only member, start a new cluster from its store: etcdx util snapshot " +
         "restore " +
         `${db} --skip-hash-check --data-dir <new directory>`,
@@ -153,7 +153,7 @@ describe("a start is refused with cause and fix when", () => {
     );
   });
 
-  test("a byte of the log is not what was written, and the log stays as it is", async () => {
+  test("a byte of the WAL is not what was written, and the WAL stays as it is", async () => {
     const dataDir = await usedDataDir();
     const { path, offset } = lastRecordOf(dataDir);
     const bytes = readFileSync(path);
@@ -168,17 +168,17 @@ describe("a start is refused with cause and fix when", () => {
     expect(filesOf(walDirectory(dataDir))).toEqual(before);
   });
 
-  test("the store is gone and the log does not reach back to its beginning", async () => {
+  test("the store is gone and the WAL does not reach back to its beginning", async () => {
     const dataDir = await usedDataDir(withSnapshots, snapshotSaved);
     rmSync(join(storeFile(dataDir), ".."), { recursive: true });
     const before = filesOf(walDirectory(dataDir));
     const reason = await refusalIn(dataDir);
-    expect(reason).toMatch(/ends at entry 0, but the log in .* starts after entry \d+; /);
+    expect(reason).toMatch(/ends at entry 0, but the WAL in .* starts after entry \d+; /);
     expect(reason).toMatch(/restore both from the same backup$/);
     expect(filesOf(walDirectory(dataDir))).toEqual(before);
   });
 
-  test("the store is newer than the log", async () => {
+  test("the store is newer than the WAL", async () => {
     const dataDir = await usedDataDir();
     const wal = walDirectory(dataDir);
     const older = join(tempDir(), "wal");
@@ -190,18 +190,18 @@ describe("a start is refused with cause and fix when", () => {
     cpSync(older, wal, { recursive: true });
     const reason = await refusalIn(dataDir);
     expect(reason).toMatch(
-      /has applied entry \d+, but the log in .* ends at entry \d+; the log was/,
+      /has applied entry \d+, but the WAL in .* ends at entry \d+; the WAL was/,
     );
     expect(reason).toMatch(/lost or replaced: restore both from the same backup; if /);
   });
 
-  test("the log is gone and the store is not, and then the way out is named", async () => {
+  test("the WAL is gone and the store is not, and then the way out is named", async () => {
     const dataDir = await usedDataDir();
     rmSync(walDirectory(dataDir), { recursive: true });
     const reason = await refusalIn(dataDir);
     expect(reason).toBe(
-      `data directory ${dataDir} has a store, but there is no log in ${walDirectory(dataDir)}; ` +
-        "set --wal-dir as before, or restore the log; if the log is lost, remove this member from " +
+      `data directory ${dataDir} has a store, but there is no WAL in ${walDirectory(dataDir)}; ` +
+        "set --wal-dir as before, or restore the WAL; if the WAL is lost, remove this member from " +
         "its cluster and add it again, or, if it was the only member, start a new cluster from " +
         "its store: " +
         `etcdx util snapshot restore ${dirname(storeFile(dataDir))} --skip-hash-check ` +
@@ -214,16 +214,16 @@ describe("a start is refused with cause and fix when", () => {
     await expectAllKeys(await startIn(rescued));
   });
 
-  test("the store is no store, or cut off, and the log does not hold everything", async () => {
+  test("the store is no store, or cut off, and the WAL does not hold everything", async () => {
     const dataDir = await usedDataDir(withSnapshots, snapshotSaved);
     const path = storeFile(dataDir);
     truncateSync(path, 8192);
     expect(await refusalIn(dataDir)).toMatch(
-      /^the store .*data\.mdb is damaged: page \d+: is beyond the end of the file, .* 8192 bytes; /,
+      /^the store .*data\.mdb is corrupt: page \d+: is beyond the end of the file, .* 8192 bytes; /,
     );
     writeFileSync(path, "not an LMDB file ".repeat(1000));
     expect(await refusalIn(dataDir)).toBe(
-      `the store ${path} is damaged: page 0: is not the start of a store of etcdx; restore the ` +
+      `the store ${path} is corrupt: page 0: is not the start of a store of etcdx; restore the ` +
         `whole data directory from a copy or a snapshot (for details, run etcdx util check ` +
         `--data-dir ${dataDir})`,
     );
@@ -274,7 +274,7 @@ describe("a start goes on with everything when", () => {
       .find((line) => line.includes("truncated an incomplete record"));
     expect(JSON.parse(repair ?? "{}")).toMatchObject({
       level: "warn",
-      msg: "truncated an incomplete record that a crash left at the end of the log",
+      msg: "truncated an incomplete record that a crash left at the end of the WAL",
       file: path,
       backup: `${path}.broken`,
       offset: end,
@@ -283,13 +283,13 @@ describe("a start goes on with everything when", () => {
     await put(clientOf(server), "goes on");
   });
 
-  test("the store is gone and the log begins at the beginning", async () => {
+  test("the store is gone and the WAL begins at the beginning", async () => {
     const dataDir = await usedDataDir();
     rmSync(join(storeFile(dataDir), ".."), { recursive: true });
     await expectAllKeys(await startIn(dataDir));
   });
 
-  test("the store is damaged and the log begins at the beginning", async () => {
+  test("the store is corrupt and the WAL begins at the beginning", async () => {
     const dataDir = await usedDataDir();
     truncateSync(storeFile(dataDir), 8192);
     await expectAllKeys(await startIn(dataDir));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A disk that stands still under a write to the log: the member says so, and goes on with the rest.
+// A disk that stands still under a write to the WAL: the member says so, and goes on with the rest.
 
 import { expect, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -9,7 +9,7 @@ import type { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { clientOf, faultyServer, freshDataDir, ownServer, put, startIn } from "./members.ts";
 
-const SINCE = /the disk has not finished a write to the log since \d{4}-\d\d-\d\dT[\d:.]+Z \(/;
+const SINCE = /the disk has not finished a write to the WAL since \d{4}-\d\d-\d\dT[\d:.]+Z \(/;
 
 async function page(
   server: ServerProcess,
@@ -29,7 +29,7 @@ test("probes and metrics answer while the disk stands still, with cause and time
   const waiting = put(client, "meanwhile").then(() => {
     isAnswered = true;
   });
-  await server.logged("the disk has not finished a write to the log");
+  await server.logged("the disk has not finished a write to the WAL");
   expect(await page(server, "/health")).toEqual({
     status: 503,
     text: expect.stringMatching(SINCE),
@@ -61,7 +61,7 @@ test("a leader whose disk stands still keeps its lead, and can hand it over", as
     process.kill(server.pid, "SIGUSR2");
     await server.logged("the disk stands still");
     const writing = cluster.ask(0, (client) => put(client, "meanwhile"));
-    await server.logged("the disk has not finished a write to the log");
+    await server.logged("the disk has not finished a write to the WAL");
     expect((await cluster.status(1)).raftTerm).toBe(raftTerm);
     await cluster.ask(1, (client) => client.unary(KVService.range, { key: Uint8Array.of(1) }));
     const targetID = await cluster.id(1);

@@ -22,8 +22,8 @@ const LANES = 8;
 const GOOD_OPERATIONS = 150;
 
 const faults = [
-  ["a sync of the log fails", `datasync:.wal:${GOOD_OPERATIONS}:EIO`, "EIO", []],
-  ["the disk is full for the log", `write:.wal:${GOOD_OPERATIONS}:ENOSPC`, "ENOSPC", []],
+  ["a sync of the WAL fails", `datasync:.wal:${GOOD_OPERATIONS}:EIO`, "EIO", []],
+  ["the disk is full for the WAL", `write:.wal:${GOOD_OPERATIONS}:ENOSPC`, "ENOSPC", []],
   [
     "the disk is full for a snapshot file",
     "write:/tmp-:0:ENOSPC",

@@ -222,7 +222,7 @@ async function expectRefusals(directory: string, [, harm, expected]: Case): Prom
   }
 }
 
-/** The same answer from all commands that read the log. */
+/** The same answer from all commands that read the WAL. */
 function log(verdict: RegExp, dump: RegExp = verdict): Expected {
   return { check: [3, verdict], verify: [3, verdict], repair: [3, verdict], dump: [1, dump] };
 }
@@ -239,7 +239,7 @@ const noDirectory: Expected = {
 };
 const NO_LOG = /d\/member\/wal(: there are no files| does not exist| is a file).*; /;
 const noLog: Expected = {
-  check: [3, /^error: d\/member\/wal: (does not exist|is a file|no log in)/],
+  check: [3, /^error: d\/member\/wal: (does not exist|is a file|no WAL in)/],
   ...{ dump: [1, NO_LOG], verify: [1, NO_LOG], repair: [1, NO_LOG] },
 };
 
@@ -259,7 +259,7 @@ describe("a data directory of Go etcd", () => {
     ["whose log is missing", at("member/wal", (wal) => rmSync(wal, { recursive: true })), noLog],
     ["whose log is empty of files", at(SEGMENT, (file) => rmSync(file)), noLog],
     [
-      "with a file where its log should be",
+      "with a file where its WAL should be",
       at("member/wal", asFile),
       { ...noLog, defrag: [1, /list .*member\/wal: not a directory/] },
     ],
@@ -277,19 +277,19 @@ describe("a data directory of Go etcd", () => {
       ),
     ],
     [
-      "with a flipped bit in its log",
+      "with a flipped bit in its WAL",
       at(SEGMENT, (file) => edit(file, (bytes) => flip(bytes, 600))),
       log(/0\.wal at offset 568 \(record 11\): wrong checksum: expected \d+, found \d+; .*restore/),
     ],
     [
-      "with a record of zeros in its log",
+      "with a record of zeros in its WAL",
       at(SEGMENT, (file) => edit(file, (bytes) => bytes.fill(0, 568, 640))),
       log(/0\.wal at offset 568 \(record 11\): a length of 0 must be .*; .*restore/),
     ],
     [
-      "with a gap in its log",
+      "with a gap in its WAL",
       (d) => cpSync(join(d, SEGMENT), join(d, LATER_SEGMENT)),
-      log(/20\.wal: log file number 1 is missing: .*; restore the missing files/),
+      log(/20\.wal: WAL file number 1 is missing: .*; restore the missing files/),
     ],
     [
       "whose log begins behind its snapshot",
@@ -297,22 +297,22 @@ describe("a data directory of Go etcd", () => {
       {
         check: [
           3,
-          /member\/wal: the log must reach back to the snapshot at entry \d+, but its first file is/,
+          /member\/wal: the WAL must reach back to the snapshot at entry \d+, but its first file is/,
         ],
         verify: [3, /must reach back/],
       },
     ],
     [
-      "whose .snap file is newer than its log",
+      "whose .snap file is newer than its WAL",
       at(SEGMENT, (file) => truncateSync(file, 1000)),
       {
-        check: [3, /15\.snap: .*newer than the log/],
-        verify: [3, /15\.snap: .*newer than the log/],
+        check: [3, /15\.snap: .*newer than the WAL/],
+        verify: [3, /15\.snap: .*newer than the WAL/],
         repair: [3, /15\.snap has applied entry 21/],
       },
     ],
     [
-      "whose .snap file is damaged",
+      "whose .snap file is corrupt",
       at(SNAP, (file) => edit(file, (bytes) => flip(bytes, 500))),
       {
         check: [
@@ -383,7 +383,7 @@ describe("a data directory of Go etcd", () => {
   });
 });
 
-const DAMAGED = /store\.lmdb\/data\.mdb is damaged: .*page \d+: .*; run `util check` .*restore/;
+const DAMAGED = /store\.lmdb\/data\.mdb is corrupt: .*page \d+: .*; run `util check` .*restore/;
 
 describe("a data directory of etcdx", () => {
   const store = (text: RegExp): Expected => ({
@@ -397,13 +397,13 @@ describe("a data directory of etcdx", () => {
       "whose store is cut off",
       at((file) => truncateSync(file, 9000)),
       store(
-        /data\.mdb is damaged: page \d+: is beyond the end of the file, .* 9000 bytes; .*restore/,
+        /data\.mdb is corrupt: page \d+: is beyond the end of the file, .* 9000 bytes; .*restore/,
       ),
     ],
     [
       "whose store is something else",
       at((file) => writeFileSync(file, "no store ".repeat(3000))),
-      store(/data\.mdb is damaged: page 0: is not the start of a store of etcdx; .*restore the/),
+      store(/data\.mdb is corrupt: page 0: is not the start of a store of etcdx; .*restore the/),
     ],
     [
       "whose store has pages of zeros",
@@ -420,13 +420,13 @@ describe("a data directory of etcdx", () => {
     [
       "whose log has a gap",
       (d) => cpSync(join(d, SEGMENT), join(d, LATER_SEGMENT)),
-      exported(/^Error: wal: d\/member\/wal\/.*20\.wal: log file number 1 is missing/),
+      exported(/^Error: wal: d\/member\/wal\/.*20\.wal: WAL file number 1 is missing/),
     ],
     [
       "whose log is missing",
       (d) => rmSync(join(d, "member/wal"), { recursive: true }),
       {
-        ...exported(/^Error: no log in d\/member\/wal; set --wal-dir/),
+        ...exported(/^Error: no WAL in d\/member\/wal; set --wal-dir/),
         migrate: [1, /d\/member\/wal: no such file or directory/],
       },
     ],

@@ -28,7 +28,7 @@ async function check(directory: string, ...more: string[]): Promise<Outcome> {
 }
 
 /**
- * Only the findings; the rest of the output describes the log and the store and counts the
+ * Only the findings; the rest of the output describes the WAL and the store and counts the
  * findings.
  */
 async function errors(directory: string): Promise<readonly string[]> {
@@ -115,12 +115,12 @@ test.runIf(orLeftOut(etcdutl !== undefined, "genuine etcd is not built: npm run 
 );
 
 describe("files that do not belong together", () => {
-  test("a log that ends before the store", async () => {
+  test("a WAL that ends before the store", async () => {
     const directory = await ownDirectory();
     truncateSync(join(directory, WAL), 2312);
     expect(await errors(directory)).toEqual([
-      `error: ${STORE}: it has applied entry 27, but the log in member/wal ends at entry 23; ` +
-        `the log was lost or replaced, along with acknowledged writes: ${RESTORE}, or start a ` +
+      `error: ${STORE}: it has applied entry 27, but the WAL in member/wal ends at entry 23; ` +
+        `the WAL was lost or replaced, along with acknowledged writes: ${RESTORE}, or start a ` +
         "new cluster from this store with `snapshot restore <store> --skip-hash-check`",
     ]);
   });
@@ -133,21 +133,21 @@ describe("files that do not belong together", () => {
     ]);
   });
 
-  test("a store whose last entry has another term in the log", async () => {
+  test("a store whose last entry has another term in the WAL", async () => {
     const [error = ""] = await errors(
       goDirectory("3.7.1", { meta: { term: "\0\0\0\0\0\0\0\u0007" } }),
     );
     expect(error).toContain(
-      "entry 54 has term 7 in the store, but 2 in the log; the store and the log are from",
+      "entry 54 has term 7 in the store, but 2 in the WAL; the store and the WAL are from",
     );
   });
 
-  test("members that the log has not added, and such as raft does not count", async () => {
+  test("members that the WAL has not added, and such as raft does not count", async () => {
     const row = '{"id":1,"peerURLs":["http://a"]}';
     const found = await errors(goDirectory("3.7.1", { members: { "1": row } }));
     expect(found.map((line) => line.split(": ")[2]?.split(";")[0])).toEqual([
       "member 1 is in the member list, but not in the raft configuration (meta/confState)",
-      "member 1 is in the store, but not a member according to the log",
+      "member 1 is in the store, but not a member according to the WAL",
     ]);
     const own = "4f8256cd80bf41ca";
     const [unknown] = await errors(goDirectory("3.7.1", { members: { [own]: undefined } }));
@@ -251,11 +251,11 @@ describe("what cannot be read", () => {
     expect((await errors(directory)).join("\n")).toMatch(/member\/snap\/db: page 4 /);
   });
 
-  test("a directory without a log, and one that is no data directory", async () => {
+  test("a directory without a WAL, and one that is no data directory", async () => {
     const directory = goDirectory("3.4.23");
     rmSync(join(directory, "member/wal"), { recursive: true });
     expect((await errors(directory)).join("\n")).toContain(
-      "error: member/wal: does not exist; use the path of a log directory",
+      "error: member/wal: does not exist; use the path of a WAL directory",
     );
     rmSync(join(directory, "member"), { recursive: true });
     const outcome = await check(directory);

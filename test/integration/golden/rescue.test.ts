@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What can be restored from the store of a member that has lost its log or the end of it.
+// What can be restored from the store of a member that has lost its WAL or the end of it.
 
 import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -36,7 +36,7 @@ async function expectSound(directory: string): Promise<void> {
   expect(code, stdout).toBe(0);
 }
 
-test.each(["", "/data.mdb"])("a restore takes a store%s without its log", async (file) => {
+test.each(["", "/data.mdb"])("a restore takes a store%s without its WAL", async (file) => {
   const before = readFileSync(join(store, "data.mdb"));
   const files = readdirSync(store);
   const line = `snapshot restore ${store}${file} --data-dir ${made}`;
@@ -62,10 +62,10 @@ test("called as etcdutl, a restore makes what Go etcd starts on too", async () =
   expect(readdirSync(join(made, "member/snap"))).toContain("db");
 });
 
-test("an export takes a store without its log when it is told to", async () => {
+test("an export takes a store without its WAL when it is told to", async () => {
   rmSync(join(member, "member/wal"), { recursive: true });
   const line = `export --data-dir ${member} --to ${made}`;
-  expect((await run(line)).stderr).toMatch(/no log in .*, if the log is lost, --without-log\n$/);
+  expect((await run(line)).stderr).toMatch(/no WAL in .*, if the WAL is lost, --without-log\n$/);
   const outcome = await run(`${line} --without-log --storage-version 3.6`);
   expect(outcome).toMatchObject({ code: 0 });
   expect(outcome.stderr).toMatch(SAID);
@@ -74,7 +74,7 @@ test("an export takes a store without its log when it is told to", async () => {
   await expectSound(made);
 });
 
-test("a log that ends before its store is not said to be sound, nor to be repaired", async () => {
+test("a WAL that ends before its store is not said to be sound, nor to be repaired", async () => {
   const wal = join(member, "member/wal");
   const file = join(wal, readdirSync(wal)[0] ?? "");
   const bytes = readFileSync(file);

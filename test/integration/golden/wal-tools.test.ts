@@ -140,7 +140,7 @@ describe("wal dump", () => {
     expect(outcome.stdout).toBe("");
     expect(outcome.stderr).toBe(
       `Error: /member/wal/${NAME} at offset 568 (record 11): wrong checksum: expected 1166307058, ` +
-        "found 4240384533; the log was changed after it was written: check the disk, then restore " +
+        "found 4240384533; the WAL was changed after it was written: check the disk, then restore " +
         "this file from a copy, or remove the member and add it again with an empty data " +
         "directory\n",
     );
@@ -186,7 +186,7 @@ describe("wal verify", () => {
     const outcome = await run("wal verify");
     expect(outcome.code).toBe(3);
     expect(outcome.stdout).toMatch(
-      /^error: \/member\/wal\/0{16}-0{16}\.wal at offset 568 \(record 11\): wrong checksum: expected 1166307058, .*; the log was changed .*: check the disk, /,
+      /^error: \/member\/wal\/0{16}-0{16}\.wal at offset 568 \(record 11\): wrong checksum: expected 1166307058, .*; the WAL was changed .*: check the disk, /,
     );
     expect(outcome.stdout).toContain("10 records, entries 1 to 4, commit 4: 1 error");
     const json = JSON.parse((await run("wal verify -w json")).stdout);
@@ -199,12 +199,12 @@ describe("wal verify", () => {
     const outcome = await run("wal verify");
     expect(outcome.code).toBe(3);
     expect(outcome.stdout).toContain(
-      `error: /member/wal/${second}: log file number 1 is missing: the previous file is ` +
+      `error: /member/wal/${second}: WAL file number 1 is missing: the previous file is ` +
         `${NAME}; restore the missing files`,
     );
   });
 
-  test("tells .snap files that do not fit: damaged, empty, newer than the log, a directory", async () => {
+  test("tells .snap files that do not fit: damaged, empty, newer than the WAL, a directory", async () => {
     const snap = join(data, "member/snap");
     const good = readFileSync(join(snap, "0000000000000002-0000000000000015.snap"));
     const damaged = Uint8Array.from(good, (byte, at) => (at === 100 ? byte ^ 1 : byte));
@@ -223,27 +223,27 @@ describe("wal verify", () => {
     ]);
     truncateSync(file, 1000);
     expect((await run("wal verify")).stdout).toMatch(
-      /-0{14}15\.snap: it is newer than the log, which ends at entry 9; the end of the log is lost/,
+      /-0{14}15\.snap: it is newer than the WAL, which ends at entry 9; the end of the WAL is lost/,
     );
   });
 
-  test("refuses what is no log, in one line", async () => {
+  test("refuses what is no WAL, in one line", async () => {
     const refusal = async (line: string): Promise<string> => {
       const outcome = await runOwn(utilProgram, line.split(" "));
       expect(outcome).toMatchObject({ code: 1, stdout: "" });
       return outcome.stderr.replaceAll(data, "");
     };
     expect(await refusal("wal verify")).toBe(
-      "Error: set --data-dir to the data directory, or --wal-dir to the log directory\n",
+      "Error: set --data-dir to the data directory, or --wal-dir to the WAL directory\n",
     );
     expect(await refusal(`wal verify --data-dir ${data}/none`)).toBe(
       "Error: /none does not exist; use the path of a data directory\n",
     );
     expect(await refusal(`wal verify --wal-dir ${file}`)).toBe(
-      `Error: /member/wal/${NAME} is a file; use the path of a log directory\n`,
+      `Error: /member/wal/${NAME} is a file; use the path of a WAL directory\n`,
     );
     expect(await refusal(`wal dump --wal-dir ${data}/member/snap`)).toMatch(
-      /^Error: no log in \/member\/snap: .*/,
+      /^Error: no WAL in \/member\/snap: .*/,
     );
     rmSync(file);
     mkdirSync(file);
@@ -261,7 +261,7 @@ describe("wal verify", () => {
     else expect(outcome.stderr).toMatch(/permission denied; run this command as the user of/);
   });
 
-  test("refuses while a process has the directory, and looks at a log that lies elsewhere", async () => {
+  test("refuses while a process has the directory, and looks at a WAL that lies elsewhere", async () => {
     const lock = await lockMemberDirectory({
       memberDirectory: join(data, "member"),
       walDirectory: wal,
@@ -327,7 +327,7 @@ describe("wal repair", () => {
     expect(readdirSync(wal)).toEqual([NAME]);
   });
 
-  test("refuses to cut a log that the snapshot or the store show to be cut already", async () => {
+  test("refuses to cut a WAL that the snapshot or the store show to be cut already", async () => {
     truncateSync(file, 2930);
     const torn = readFileSync(file);
     const store = goDirectory("3.4.23", { meta: { consistent_index: "\0\0\0\0\0\0\0\u001e" } });
@@ -335,14 +335,14 @@ describe("wal repair", () => {
     const outcome = await run("wal repair --apply", store);
     expect(outcome.code).toBe(3);
     expect(outcome.stdout).toMatch(
-      /^error: .* at offset 2920 \(record 62\): the log ends at entry 29, but .*snap\/db has applied entry 30: the missing entries were committed; restore /m,
+      /^error: .* at offset 2920 \(record 62\): the WAL ends at entry 29, but .*snap\/db has applied entry 30: the missing entries were committed; restore /m,
     );
     truncateSync(file, 1000);
     expect((await run("wal repair")).stdout).toMatch(/0{14}15\.snap has applied entry 21: /);
     expect(readdirSync(wal)).toEqual([NAME]);
   });
 
-  test("refuses a directory in use without waiting, and a log without its directory", async () => {
+  test("refuses a directory in use without waiting, and a WAL without its directory", async () => {
     const lock = await lockMemberDirectory({
       memberDirectory: join(data, "member"),
       walDirectory: wal,

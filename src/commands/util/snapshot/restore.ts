@@ -37,7 +37,7 @@ Restore the same file for every member of the new cluster, each with its own nam
 The directory is in the format of etcdx. With --format go, and as etcdutl, it is in the format of Go
 etcd, which etcdx can start from too. A failed restore leaves nothing behind.
 
-If a member has lost its log, restore its member/snap/store.lmdb (member/snap/db for Go etcd) instead
+If a member has lost its WAL, restore its member/snap/store.lmdb (member/snap/db for Go etcd) instead
 of a snapshot, with --skip-hash-check.`,
   examples: [
     "snapshot restore backup.db --data-dir restored",

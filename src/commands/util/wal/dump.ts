@@ -23,7 +23,7 @@ export const walDump = command({
   summary: "Shows the records of a WAL and their requests",
   description: `Shows the records of a WAL and their requests, one per line.
 
-The log may be of etcdx or of etcd 3.4 to 3.7. Passwords and tokens are masked. If several filters
+The WAL may be of etcdx or of etcd 3.4 to 3.7. Passwords and tokens are masked. If several filters
 are set, a record must match all of them.`,
   examples: ["wal dump --data-dir /var/lib/etcd"],
   synopsis: "dump --data-dir <directory>",

@@ -78,64 +78,64 @@ const cases: readonly (readonly [string, (paths: DataPaths) => void, RegExp])[] 
   [
     "an empty database",
     (at) => truncateSync(at.goDatabase, 0),
-    /snap\/db is damaged \(.*empty.*\); /,
+    /snap\/db is corrupt \(.*empty.*\); /,
   ],
   [
     "a database that is cut off",
     (at) => truncateSync(at.goDatabase, 9000),
-    /snap\/db is damaged \(.*truncated: 9000 bytes.*\); restore/,
+    /snap\/db is corrupt \(.*truncated: 9000 bytes.*\); restore/,
   ],
   [
     "a database of other content",
     (at) => writeFileSync(at.goDatabase, "no database ".repeat(2000)),
-    /snap\/db is damaged \(.*not a database.*\); restore/,
+    /snap\/db is corrupt \(.*not a database.*\); restore/,
   ],
   [
     "a database page of zeros",
     (at) => edit(at.goDatabase, zeroRoot),
-    /snap\/db is damaged \(.*page \d+: .*\); restore/,
+    /snap\/db is corrupt \(.*page \d+: .*\); restore/,
   ],
   ["a directory as the database", (at) => asDirectory(at.goDatabase), /snap\/db: EISDIR/],
-  ["no log", (at) => rmSync(at.wal, { recursive: true }), /no log in .*wal; set --wal-dir/],
-  ["a log that is empty", (at) => truncateSync(wal(at), 0), /member\/wal.*; /],
+  ["no WAL", (at) => rmSync(at.wal, { recursive: true }), /no WAL in .*wal; set --wal-dir/],
+  ["a WAL that is empty", (at) => truncateSync(wal(at), 0), /member\/wal.*; /],
   ["a directory as a segment", (at) => asDirectory(wal(at)), /0{16}-0{16}\.wal: EISDIR/],
   [
-    "a log with a flipped bit",
+    "a WAL with a flipped bit",
     (at) => edit(wal(at), (bytes) => bytes.writeUInt8(bytes.readUInt8(600) ^ 4, 600)),
     /0{16}-0{16}\.wal at offset 568 \(record 11\): wrong checksum.*; .*restore this file/,
   ],
   [
-    "a log with a record of zeros",
+    "a WAL with a record of zeros",
     (at) => edit(wal(at), (bytes) => bytes.fill(0, 568, 640)),
     /0{16}-0{16}\.wal at offset 568 \(record 11\): .*; .*restore this file/,
   ],
   [
-    "a log with a gap",
+    "a WAL with a gap",
     (at) => cpSync(wal(at), join(at.wal, "0000000000000002-0000000000000020.wal")),
-    /0{15}2-0{14}20\.wal: log file number 1 is missing: .*; restore the missing/,
+    /0{15}2-0{14}20\.wal: WAL file number 1 is missing: .*; restore the missing/,
   ],
   [
-    "a log that begins behind its snapshot",
+    "a WAL that begins behind its snapshot",
     (at) => renameSync(wal(at), join(at.wal, "0000000000000002-0000000000000020.wal")),
-    /member\/wal: the log must reach back to entry 21, .*; .*restore the missing files/,
+    /member\/wal: the WAL must reach back to entry 21, .*; .*restore the missing files/,
   ],
   [
-    "a log that lacks its end",
+    "a WAL that lacks its end",
     (at) => truncateSync(wal(at), 2000),
-    /has applied entry 27, but the log in .*wal ends at entry \d+; .*: restore both/,
+    /has applied entry 27, but the WAL in .*wal ends at entry \d+; .*: restore both/,
   ],
   [
-    "a .snap file that is damaged, and no other",
+    "a .snap file that is corrupt, and no other",
     (at) => edit(snap(at), (bytes) => bytes.writeUInt8(bytes.readUInt8(500) ^ 1, 500)),
-    /no \.snap file in .*snap is readable and recorded in the log .*; restore the data/,
+    /no \.snap file in .*snap is readable and recorded in the WAL .*; restore the data/,
   ],
   [
-    "a .snap file that is newer than the log, and no other",
+    "a .snap file that is newer than the WAL, and no other",
     (at) => {
       const { data, metadata } = decodeSnapFile(readFileSync(snap(at)), snap(at));
       writeFileSync(snap(at), encodeSnapFile({ data, metadata: { ...metadata, index: 99 } }));
     },
-    /no \.snap file in .*snap is readable and recorded in the log .*; restore the data/,
+    /no \.snap file in .*snap is readable and recorded in the WAL .*; restore the data/,
   ],
   ["no .snap file", (at) => rmSync(snap(at)), /no \.snap file in .*; restore the data/],
 ];

@@ -19,7 +19,7 @@ export interface GoDatabase {
   readonly hasMembership: boolean;
 }
 
-/** Opens the database; throws a `DataDirError` if it is damaged or of a later version. */
+/** Opens the database; throws a `DataDirError` if it is corrupt or of a later version. */
 export function openGoDatabase(file: DiskFile): GoDatabase {
   const { path } = file;
   try {
@@ -42,7 +42,7 @@ export function openGoDatabase(file: DiskFile): GoDatabase {
 /** The error of a start with an unreadable database. */
 export function damaged(path: string, cause: Error): DataDirError {
   return new DataDirError(
-    `the database ${path} is damaged (${cause.message}); restore the data directory from a ` +
+    `the database ${path} is corrupt (${cause.message}); restore the data directory from a ` +
       "snapshot, or replace this member",
     { cause },
   );

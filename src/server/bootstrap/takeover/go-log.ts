@@ -18,7 +18,7 @@ import { DataDirError, type DataPaths } from "../data-dir.ts";
 
 /** Facts in a member's log that its database may lack. */
 export interface GoLog {
-  /** The snapshot that the log starts from; 0 and 0 if it starts at its beginning. */
+  /** The snapshot that the WAL starts from; 0 and 0 if it starts at its beginning. */
   readonly start: { readonly index: number; readonly term: number };
   readonly entries: readonly Entry[];
   readonly memberId: bigint | undefined;
@@ -38,7 +38,7 @@ export function termAt({ start, entries }: GoLog, index: number): number {
 
 /**
  * Restores the membership of a member of 3.4 or 3.5 at `index`, from its snapshot and later changes
- * in the log. Its buckets may be out of date, since these versions do not read them.
+ * in the WAL. Its buckets may be out of date, since these versions do not read them.
  */
 export function rebuildMembership(
   disk: Disk,
@@ -56,7 +56,7 @@ export function rebuildMembership(
 }
 
 /**
- * The result of `read` for the newest readable `.snap` file that the log knows; undefined if there
+ * The result of `read` for the newest readable `.snap` file that the WAL knows; undefined if there
  * is none.
  */
 function fromSnapshot<T>(
@@ -90,7 +90,7 @@ function loadSnapshot(disk: Disk, paths: DataPaths, membership: ClusterMembershi
   const found = fromSnapshot(disk, paths, decodeMembershipV2);
   if (found === undefined) {
     throw new DataDirError(
-      `no .snap file in ${paths.snap} is readable and recorded in the log in ${paths.wal}, ` +
+      `no .snap file in ${paths.snap} is readable and recorded in the WAL in ${paths.wal}, ` +
         "and only such a file lists the members of the cluster; restore the data directory " +
         "from a snapshot",
     );

@@ -32,8 +32,8 @@ export async function importDatabase(
   const { clock, logger } = dependencies;
   if (!Wal.exists(disk, paths.wal)) {
     throw new DataDirError(
-      `data directory ${paths.data} has a database of Go etcd, but there is no log in ` +
-        `${paths.wal}; set --wal-dir as for Go etcd, or restore the log; ` +
+      `data directory ${paths.data} has a database of Go etcd, but there is no WAL in ` +
+        `${paths.wal}; set --wal-dir as for Go etcd, or restore the WAL; ` +
         `${rescue(paths.goDatabase)}`,
     );
   }
@@ -77,7 +77,7 @@ export async function importDatabase(
   disk.syncDirectory(importing);
 }
 
-/** The database never gets ahead of the log: a log that ends earlier has lost its end. */
+/** The database never gets ahead of the WAL: a WAL that ends earlier has lost its end. */
 function checkReach(
   paths: DataPaths,
   database: string,
@@ -87,8 +87,8 @@ function checkReach(
   const last = entries.at(-1)?.index ?? start.index;
   if (consistentIndex <= last) return;
   throw new DataDirError(
-    `the database ${database} has applied entry ${consistentIndex}, but the log in ${paths.wal} ` +
-      `ends at entry ${last}; the log was lost or replaced: restore both from the same backup`,
+    `the database ${database} has applied entry ${consistentIndex}, but the WAL in ${paths.wal} ` +
+      `ends at entry ${last}; the WAL was lost or replaced: restore both from the same backup`,
   );
 }
 
@@ -133,7 +133,7 @@ function behindSnapshot(disk: Disk, paths: DataPaths, { start: { index } }: GoLo
   const own = paths.goDatabase;
   const received = join(paths.snap, databaseFileName(index));
   return new DataDirError(
-    `the database ${own} ends at entry ${consistentIndexOf(disk, own)}, but the log in ` +
+    `the database ${own} ends at entry ${consistentIndexOf(disk, own)}, but the WAL in ` +
       `${paths.wal} starts after the snapshot at entry ${index}, and ${received} is missing ` +
       "(snap: snapshot file doesn't exist); restore the data directory from a snapshot, or " +
       "replace this member",

@@ -13,7 +13,7 @@ import { type GoLog, rebuildMembership } from "./go-log.ts";
 
 /**
  * Refuses an etcd directory that this version cannot serve, with a `DataDirError`. The decision
- * depends on its database, or on its `.snap` file before 3.6, and on the later entries of the log.
+ * depends on its database, or on its `.snap` file before 3.6, and on the later entries of the WAL.
  * Returns the peer URLs of the members if some of them may run etcd 3.4, and otherwise none.
  */
 export async function checkServed(
@@ -64,14 +64,14 @@ function checkMembership(backend: Backend, path: string): ClusterMembership {
 }
 
 /**
- * Keys of the version 2 API would vanish with the log. Etcd 3.7.4 panics at them too, wherever they
+ * Keys of the version 2 API would vanish with the WAL. Etcd 3.7.4 panics at them too, wherever they
  * lie behind the snapshot, and like us passes over what 3.5 wrote there about members and versions.
  */
 function checkVersion2({ wal }: DataPaths, { type, index, data }: Entry): void {
   if (type !== EntryType.normal || data.length === 0) return;
   if (decodeRequest(data).request.kind !== "v2Keys") return;
   throw new DataDirError(
-    `entry ${index} of the log in ${wal} changes keys of the v2 API, which was removed after ` +
+    `entry ${index} of the WAL in ${wal} changes keys of the v2 API, which was removed after ` +
       "etcd 3.5; copy the keys you still need, start etcd 3.5 once more with --snapshot-count " +
       "1, stop it with SIGTERM, and start this member again",
   );
@@ -83,7 +83,7 @@ function checkEntry({ wal }: DataPaths, { type, index, data }: Entry): void {
   const { request } = decodeRequest(data);
   if (request.kind !== "unsupported") return;
   throw new DataDirError(
-    `entry ${index} of the log in ${wal}, not yet applied to the database, is a request ` +
+    `entry ${index} of the WAL in ${wal}, not yet applied to the database, is a request ` +
       `${request.field}, which is not supported yet; start Go etcd on the directory, stop it ` +
       "with SIGTERM and start again",
   );

@@ -129,7 +129,7 @@ test.each([
   [
     "its members do not parse",
     { meta: { storageVersion: "3.6.0" }, members: { "1": "{" } },
-    /snap\/db is damaged \(.*\); restore the data directory/,
+    /snap\/db is corrupt \(.*\); restore the data directory/,
   ],
 ])("when %s, the start is refused before anything is made", async (_case, edits, text) => {
   const paths = goDirectory(edits);
@@ -139,7 +139,7 @@ test.each([
   expect(isGoDataDirectory(disk, paths)).toBe(true);
 });
 
-/** Replaces an entry of the log by a request of the version 2 API. */
+/** Replaces an entry of the WAL by a request of the version 2 API. */
 function addVersion2Entry(paths: DataPaths, index: number, method: string, path: string): void {
   const { wal, entries } = Wal.open(disk, paths.wal, { index: 0x15, term: 2 });
   const writer = new WireWriter();
@@ -161,7 +161,7 @@ test.each([23, 28])("keys of the version 2 API at entry %d refuse the start", as
   const paths = goDirectory();
   addVersion2Entry(paths, index, "PUT", "/1/old");
   await expect(takeOverGoDirectory(new SettledDisk(), paths, outside)).rejects.toThrow(
-    `entry ${index} of the log in ${paths.wal} changes keys of the v2 API`,
+    `entry ${index} of the WAL in ${paths.wal} changes keys of the v2 API`,
   );
   expect(isGoDataDirectory(disk, paths)).toBe(true);
 });
@@ -193,14 +193,14 @@ test("a database that is cut off is named with the place, and nothing changes", 
   const paths = goDirectory();
   truncateSync(join(paths.snap, "db"), 9000);
   const before = filesIn(paths);
-  await expect(takeOverGoDirectory(disk, paths, outside)).rejects.toThrow(/snap\/db is damaged \(/);
+  await expect(takeOverGoDirectory(disk, paths, outside)).rejects.toThrow(/snap\/db is corrupt \(/);
   expect(filesIn(paths)).toEqual(before);
 });
 
-test("a database without a log is refused", async () => {
+test("a database without a WAL is refused", async () => {
   const paths = goDirectory();
   disk.removeTree(paths.wal);
-  await expect(takeOverGoDirectory(disk, paths, outside)).rejects.toThrow(`no log in ${paths.wal}`);
+  await expect(takeOverGoDirectory(disk, paths, outside)).rejects.toThrow(`no WAL in ${paths.wal}`);
 });
 
 test("a database older than the snapshot is refused, unless the newer one came with it", async () => {
