@@ -1,12 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds the genuine etcd programs from their published Go modules into test/interop/bin, and our
-// own Go programs: a client, and a benchmark of Go's raft. The conformance cases, the ledger and
-// the benchmarks run them; they are never linked or copied.
+// own Go programs: a client, a load generator and a benchmark of Go's raft. The conformance cases,
+// the ledger and the benchmarks run them; they are never linked or copied.
 // Without Go it prints a message and succeeds, unless --require is given. With --older it also
 // builds etcd 3.5 and 3.6.
 
 import { spawnSync } from "node:child_process";
-import { mkdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
+import {
+  globSync,
+  mkdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 
 const interopDir = join(import.meta.dirname, "../test/interop");
@@ -16,7 +24,7 @@ const binDir = join(interopDir, "bin");
 interface Build {
   readonly folder: string;
   readonly programs: Readonly<Record<string, string>>;
-  /** Files of the module that affect the result. */
+  /** Patterns of the module's files that affect the result. */
   readonly sources: readonly string[];
 }
 
@@ -29,8 +37,9 @@ const current: Build = {
     "etcd-dump-db": "go.etcd.io/etcd/v3/tools/etcd-dump-db",
     raftbench: "./raftbench",
     "go-client": "./client",
+    "go-load": "./load",
   },
-  sources: ["go.mod", "go.sum", "raftbench/main.go", "client/main.go"],
+  sources: ["go.mod", "go.sum", "*/*.go"],
 };
 
 /**
@@ -55,7 +64,12 @@ function goVersion(): string | undefined {
 /** Everything that affects the binaries: the locked modules, our programs and the compiler. */
 function stamp(build: Build, go: string): string {
   const read = (name: string): string => readFileSync(join(moduleDir(build), name), "utf8");
-  return [go, ...build.sources.map(read)].join("\n");
+  return [
+    go,
+    ...globSync([...build.sources], { cwd: moduleDir(build) })
+      .sort()
+      .map(read),
+  ].join("\n");
 }
 
 function isUpToDate(build: Build, wanted: string): boolean {

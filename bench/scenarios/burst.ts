@@ -12,16 +12,6 @@ export function burstPlan(seconds: number): Plan {
   return { generator, seconds, keyCount: 1, random: () => 0 };
 }
 
-/** The same with a random one of `keyCount` keys for each request. */
-export function scatteredPlan(seconds: number, keyCount: number): Plan {
-  let state = 1;
-  const random = (): number => {
-    state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
-    return state / 0x1_0000_0000;
-  };
-  return { generator: nodeGenerator, seconds, keyCount, random };
-}
-
 /** Warms up and measures one burst. */
 export async function burst(server: ServerProcess, row: Row, plan: Plan): Promise<Sample> {
   return measure(server, row, plan, await calibrate(server, row, plan));

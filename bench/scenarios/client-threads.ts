@@ -9,7 +9,7 @@ import { mainThreadCpuMicros } from "../process-cpu.ts";
 import { selectRows } from "../rows.ts";
 import { putKeys } from "./preload.ts";
 import type { Bout, Figure, Scenario, Size } from "./scenario.ts";
-import { startSecured } from "./tls.ts";
+import { startSecured } from "./secured-server.ts";
 
 const THREADS = 2;
 const requestsPerSecond = 15_000;

@@ -14,40 +14,29 @@ import { files, offline } from "./files.ts";
 import { kubernetes } from "./kubernetes.ts";
 import { largeLists, manyKeys } from "./large-lists.ts";
 import { largeValues } from "./large-values.ts";
-import { lease, leaseStorm } from "./lease.ts";
-import { list } from "./list.ts";
-import { million, millionPuts } from "./million.ts";
+import { leaseStorm } from "./lease.ts";
+import { million } from "./million.ts";
 import { overload, overloadThreads } from "./overload.ts";
-import { pages } from "./pages.ts";
 import { restarts } from "./restarts.ts";
 import { runScenario } from "./run.ts";
 import type { Scenario, Size } from "./scenario.ts";
 import { starts } from "./starts.ts";
 import { formatFigures, type Line } from "./table.ts";
-import { threeMembers } from "./three-members.ts";
-import { tls } from "./tls.ts";
-import { watchFan, watchMany } from "./watch.ts";
+import { watchMany } from "./watch.ts";
 
 const scenarios: readonly Scenario[] = [
   million,
-  millionPuts,
-  list,
-  pages,
   largeLists,
   manyKeys,
   largeValues,
   starts,
   restarts,
   failovers,
-  threeMembers,
   kubernetes,
-  tls,
   clientThreads,
   overload,
   overloadThreads,
-  watchFan,
   watchMany,
-  lease,
   leaseStorm,
   compaction,
   defragment,

@@ -5,8 +5,6 @@ import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { residentMegabytes } from "../process-memory.ts";
-import { preload, type Row } from "../rows.ts";
-import { burst, burstPlan, scatteredPlan } from "./burst.ts";
 import { putKeys } from "./preload.ts";
 import type { Bout, Figure, Scenario, Size } from "./scenario.ts";
 
@@ -14,12 +12,6 @@ const deadlineMs = 60_000;
 const open = new Uint8Array(1);
 const largeReads = 5;
 const pageReads = 50;
-const putRow: Row = {
-  name: "put/100x10",
-  operation: preload,
-  shape: { connections: 100, inFlight: 10 },
-};
-
 /** Mean milliseconds of a serializable range over all keys. */
 async function rangeMillis(
   server: ServerProcess,
@@ -73,49 +65,6 @@ class MillionBout implements Bout {
   }
 }
 
-/**
- * Puts with many existing keys, compared in each round with an empty server under the same
- * conditions.
- */
-class PutBout implements Bout {
-  readonly #size: Size;
-  readonly #server: ServerProcess;
-
-  constructor(server: ServerProcess, size: Size) {
-    this.#server = server;
-    this.#size = size;
-  }
-
-  async round(): Promise<readonly Figure[]> {
-    const { parentDir, seconds, keys } = this.#size;
-    const empty = await ServerProcess.start(this.#server.command, { parentDir });
-    try {
-      const one = burstPlan(seconds);
-      // Full, empty, empty, full: a gradual change of the machine's speed affects both servers.
-      const first = await burst(this.#server, putRow, one);
-      const second = await burst(empty, putRow, one);
-      const third = await burst(empty, putRow, one);
-      const fourth = await burst(this.#server, putRow, one);
-      const many = scatteredPlan(seconds, keys);
-      const manyHere = await burst(this.#server, putRow, many);
-      const cpu = manyHere.cpuMicrosPerRequest;
-      const here = (first.requestsPerSecond + fourth.requestsPerSecond) / 2;
-      const ratio = (2 * here) / (second.requestsPerSecond + third.requestsPerSecond);
-      return [
-        { row: "put 100×10 beside the keys", value: here, unit: "/s", wants: "more" },
-        { row: "the same over its own empty server", value: ratio, unit: "×", wants: "more" },
-        { row: "put over all keys at random: CPU", value: cpu, unit: "µs", wants: "less" },
-      ];
-    } finally {
-      await empty.dispose();
-    }
-  }
-
-  dispose(): Promise<void> {
-    return this.#server.dispose();
-  }
-}
-
 async function withKeys(
   command: ServerCommand,
   size: Size,
@@ -141,11 +90,4 @@ export const million: Scenario = {
     "the first 500 of all keys": "≤ 1.0×",
   },
   open: (command, size) => withKeys(command, size, (server) => new MillionBout(server)),
-};
-
-/** The same with writes. */
-export const millionPuts: Scenario = {
-  name: "million-puts",
-  asked: { "the same over its own empty server": "≥ 0.9 of its own" },
-  open: (command, size) => withKeys(command, size, (server) => new PutBout(server, size)),
 };

@@ -4,24 +4,19 @@ import { WatchService } from "../../src/api/gen/etcdserverpb.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { StreamConnection } from "../../test/support/harness/stream-connection.ts";
-import { processCpuMicros } from "../process-cpu.ts";
 import { keyAt, preload, type Row } from "../rows.ts";
 import { burst, burstPlan } from "./burst.ts";
 import { messageOf } from "./preload.ts";
-import type { Bout, Figure, Scenario, Size } from "./scenario.ts";
-import { putsUntil } from "./steady-load.ts";
+import type { Bout, Scenario, Size } from "./scenario.ts";
 import { countEvents } from "./watch-message.ts";
 
 const streams = 10;
-const fanWatchers = 1000;
 
-/** A client with ten watch streams on one connection that counts the received events. */
+/** A client with ten watch streams on one connection. */
 class WatchClient {
   readonly #connection: StreamConnection;
   readonly #failed: Promise<never>;
-  #events = 0;
   #created = 0;
-  #expected = 0;
   #reached: () => void = () => {};
 
   private constructor(connection: StreamConnection, failed: Promise<never>) {
@@ -48,15 +43,6 @@ class WatchClient {
     return client;
   }
 
-  get events(): number {
-    return this.#events;
-  }
-
-  /** Waits until this many events have arrived in total. */
-  async received(count: number): Promise<void> {
-    await this.#until(() => this.#events >= count);
-  }
-
   close(): void {
     this.#connection.close();
   }
@@ -70,77 +56,10 @@ class WatchClient {
   }
 
   #onMessage(bytes: Buffer, start: number, end: number): void {
-    const events = countEvents(bytes, start, end);
-    if (events === 0) this.#created += 1;
-    this.#events += events;
-    this.#expected += 1;
+    if (countEvents(bytes, start, end) === 0) this.#created += 1;
     this.#reached();
   }
 }
-
-/** One writer and a thousand watchers of its key. */
-class FanBout implements Bout {
-  readonly #server: ServerProcess;
-  readonly #seconds: number;
-
-  constructor(server: ServerProcess, seconds: number) {
-    this.#server = server;
-    this.#seconds = seconds;
-  }
-
-  async round(): Promise<readonly Figure[]> {
-    const { ports, pid } = this.#server;
-    const client = await WatchClient.open(
-      ports.client,
-      Array.from({ length: fanWatchers }, () => keyAt(0)),
-    );
-    try {
-      await this.#write(client, this.#seconds / 4);
-      const eventsBefore = client.events;
-      const cpuBefore = processCpuMicros(pid);
-      const startedAt = performance.now();
-      await this.#write(client, this.#seconds);
-      const seconds = (performance.now() - startedAt) / 1000;
-      const events = client.events - eventsBefore;
-      const cpu = (processCpuMicros(pid) - cpuBefore) / events;
-      return [
-        {
-          row: "1,000 watchers of a key: events",
-          value: events / seconds,
-          unit: "/s",
-          wants: "more",
-        },
-        { row: "the same: CPU of the server per event", value: cpu, unit: "µs", wants: "less" },
-      ];
-    } finally {
-      client.close();
-    }
-  }
-
-  dispose(): Promise<void> {
-    return this.#server.dispose();
-  }
-
-  /** Writes for some seconds and waits for all resulting events. */
-  async #write(client: WatchClient, seconds: number): Promise<void> {
-    const before = client.events;
-    const over = new Promise((resolve) => setTimeout(resolve, seconds * 1000));
-    const shape = { connections: 1, inFlight: 1 };
-    const { count } = await putsUntil(this.#server, shape, 1, over);
-    await client.received(before + count * fanWatchers);
-  }
-}
-
-export const watchFan: Scenario = {
-  name: "watch-fan",
-  asked: {
-    "1,000 watchers of a key: events": "≥ 1.0×",
-    "the same: CPU of the server per event": "≤ 0.5×",
-  },
-  async open(command: ServerCommand, { parentDir, seconds }: Size): Promise<Bout> {
-    return new FanBout(await ServerProcess.start(command, { parentDir }), seconds);
-  },
-};
 
 const putRow: Row = {
   name: "put/100x10",

@@ -8,9 +8,8 @@ import type { Plan } from "../../../bench/measure.ts";
 import { nodeGenerator } from "../../../bench/node-generator.ts";
 import { selectRows } from "../../../bench/rows.ts";
 import { runRow } from "../../../bench/run-rows.ts";
-import { pages } from "../../../bench/scenarios/pages.ts";
 import { runScenario } from "../../../bench/scenarios/run.ts";
-import { watchFan } from "../../../bench/scenarios/watch.ts";
+import { watchMany } from "../../../bench/scenarios/watch.ts";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
@@ -22,7 +21,7 @@ if (!hasH2load()) console.log("bench smoke: h2load is missing, its rows are left
 
 test.runIf(subject !== undefined).each(generators)("$name measures a row", async (generator) => {
   const plan: Plan = { generator, seconds: 0.02, keyCount: 20, random: () => 0.5 };
-  // CI runs every row and every scenario once.
+  // CI runs every workload and every scenario once.
   for (const row of selectRows("range/1x1,txn/100x10")) {
     const contest = {
       subject,
@@ -56,7 +55,7 @@ test.runIf(subject !== undefined).each(generators)("$name notices refusals", asy
   }
 });
 
-test.runIf(subject !== undefined).each([watchFan, pages])(
+test.runIf(subject !== undefined).each([watchMany])(
   "the scenario $name measures something",
   async (scenario) => {
     const counts = { keys: 200, watchers: 20, leases: 20, leaseTtl: 2, seconds: 0.02 };

@@ -1,0 +1,93 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import { TestAuthority } from "../../test/support/harness/certificates.ts";
+import { type SecurityFiles, TestCluster } from "../../test/support/harness/cluster.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { anonymousMegabytes } from "../process-memory.ts";
+import { GoLoad, type Round } from "./go-load.ts";
+
+const QUOTA_BYTES = 8 * 1024 ** 3;
+const LOG_CHARACTERS_SHOWN = 2000;
+
+export interface ClusterPlan {
+  readonly members: number;
+  readonly keys: number;
+  readonly seed: number;
+  readonly parentDir: string;
+  /** Mutual TLS, for clients and between members. */
+  readonly isSecure: boolean;
+}
+
+/** A cluster that holds the data set, with its load generator. */
+export class LoadedCluster {
+  readonly name: string;
+  readonly #cluster: TestCluster;
+  readonly #load: GoLoad;
+
+  private constructor(name: string, cluster: TestCluster, load: GoLoad) {
+    this.name = name;
+    this.#cluster = cluster;
+    this.#load = load;
+  }
+
+  /** `cleanup` stops the processes and removes their files. */
+  static async start(
+    command: ServerCommand,
+    plan: ClusterPlan,
+    cleanup: AsyncDisposableStack,
+  ): Promise<LoadedCluster> {
+    const directory = mkdtempSync(join(plan.parentDir, "etcdx-bench-"));
+    cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+    const security = plan.isSecure ? await issueCertificate(directory) : undefined;
+    const commands = Array.from({ length: plan.members }, () => command);
+    const args = [`--quota-backend-bytes=${QUOTA_BYTES}`];
+    const cluster = await TestCluster.start(commands, directory, {
+      args,
+      ...(security && { security }),
+    });
+    cleanup.defer(() => cluster.dispose());
+    const scheme = security === undefined ? "http" : "https";
+    const load = new GoLoad([
+      `-endpoints=${cluster.endpoints.map((endpoint) => `${scheme}://${endpoint}`).join()}`,
+      `-pids=${cluster.processes.map(({ pid }) => pid).join()}`,
+      ...[`-keys=${plan.keys}`, `-seed=${plan.seed}`],
+      ...(security === undefined
+        ? []
+        : [`-cacert=${security.caFile}`, `-cert=${security.certFile}`, `-key=${security.keyFile}`]),
+    ]);
+    cleanup.defer(() => load.stop());
+    await load.ready();
+    return new LoadedCluster(command.name, cluster, load);
+  }
+
+  get pids(): number[] {
+    return this.#cluster.processes.map(({ pid }) => pid);
+  }
+
+  async run(workload: string, scale: number): Promise<Round> {
+    try {
+      return await this.#load.run(workload, scale);
+    } catch (cause) {
+      const logs = this.#cluster.processes.map(({ log }) => log.slice(-LOG_CHARACTERS_SHOWN));
+      throw new Error(`${workload} failed on ${this.name}\n${logs.join("\n---\n")}`, { cause });
+    }
+  }
+
+  /** Throws unless all members hold the same keys and history. */
+  async verify(): Promise<void> {
+    await this.#cluster.sameHash();
+  }
+
+  /** Of the member that has most. */
+  anonymousMegabytes(): number {
+    return Math.max(...this.pids.map(anonymousMegabytes));
+  }
+}
+
+async function issueCertificate(directory: string): Promise<SecurityFiles> {
+  const authority = await TestAuthority.create("bench", directory);
+  const { certFile, keyFile } = await authority.issue("member");
+  return { certFile, keyFile, caFile: authority.caFile };
+}

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+// The parts of a run. Each starts its own clusters, one for each server, and alternates between
+// them, so that a slow period of the machine affects all of them.
+
+import { setTimeout as delay } from "node:timers/promises";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { processCpuMicros } from "../process-cpu.ts";
+import type { Round } from "./go-load.ts";
+import { type ClusterPlan, LoadedCluster } from "./loaded-cluster.ts";
+import type { Total, WorkloadResult } from "./report.ts";
+import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
+
+export interface Plan extends Pick<ClusterPlan, "keys" | "seed" | "parentDir"> {
+  readonly commands: readonly ServerCommand[];
+  readonly rounds: number;
+  /** Multiplies the operations of a round. */
+  readonly scale: number;
+  /** Ends the run after the current round. */
+  readonly signal: AbortSignal;
+}
+
+export interface PartResult {
+  readonly workloads: readonly WorkloadResult[];
+  readonly totals: readonly Total[];
+}
+
+export const TLS_ROWS = ["tls-idle", "tls-get", "tls-put"];
+export const DISK_ROWS = ["disk-3000-iops", "disk-500-iops", "disk-other-writes"];
+
+const OTHER_WRITES = [
+  "put-one-caller",
+  "put-new-keys",
+  "put-1mb",
+  "txn-update",
+  "txn-batch",
+  "lease",
+];
+const OTHER_WRITES_IOPS = 3000;
+/** Longer than either server delays a commit of its store. */
+const SETTLE_MS = 1500;
+const IDLE_MS = 10_000;
+/** A throttled disk has ten times the keys, and one round that spans several flushes of the index. */
+const DISK_KEYS_FACTOR = 10;
+const DISK_SCALE_FACTOR = 12;
+
+async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
+  plan.signal.throwIfAborted();
+  const round = await cluster.run(workload, plan.scale);
+  const rate = (round.operations / round.seconds).toFixed(1);
+  const cpu = (round.cpuMicros / round.operations).toFixed(1);
+  console.error(`  ${row}, ${cluster.name}: ${rate}/s, ${cpu} µs CPU`);
+  return round;
+}
+
+async function alternate(
+  clusters: readonly LoadedCluster[],
+  name: string,
+  plan: Plan,
+): Promise<WorkloadResult> {
+  const rounds = clusters.map((): Round[] => []);
+  for (let count = 0; count < plan.rounds; count++) {
+    for (const [at, cluster] of clusters.entries()) {
+      rounds[at]?.push(await measure(cluster, name, name.replace(/^tls-/, ""), plan));
+    }
+  }
+  return { name, rounds };
+}
+
+async function startClusters(plan: Plan, isSecure: boolean, cleanup: AsyncDisposableStack) {
+  const clusters: LoadedCluster[] = [];
+  for (const command of plan.commands) {
+    clusters.push(await LoadedCluster.start(command, { ...plan, members: 3, isSecure }, cleanup));
+  }
+  return clusters;
+}
+
+function cpuMicros({ pids }: LoadedCluster): number {
+  return pids.reduce((sum, pid) => sum + processCpuMicros(pid), 0);
+}
+
+/** Three members without TLS. The totals include what a member does after a round has ended. */
+export async function plainPart(names: readonly string[], plan: Plan): Promise<PartResult> {
+  await using cleanup = new AsyncDisposableStack();
+  const clusters = await startClusters(plan, false, cleanup);
+  const workloads: WorkloadResult[] = [];
+  let peaks = clusters.map(() => 0);
+  for (const name of names) {
+    workloads.push(await alternate(clusters, name, plan));
+    peaks = clusters.map((each, at) => Math.max(peaks[at] ?? 0, each.anonymousMegabytes()));
+  }
+  const total = (name: string, of: (cluster: LoadedCluster) => number): Total => ({
+    name,
+    values: clusters.map(of),
+  });
+  const totals = [
+    total("CPU time of all members, s", (each) => cpuMicros(each) / 1e6),
+    { name: "anonymous memory of a member, highest after a workload, MiB", values: peaks },
+    total("anonymous memory of a member at the end, MiB", (each) => each.anonymousMegabytes()),
+  ];
+  for (const cluster of clusters) await cluster.verify();
+  return { workloads, totals };
+}
+
+/** Three members with mutual TLS on all ports, and a tenth of the keys. */
+export async function tlsPart(names: readonly string[], plan: Plan): Promise<PartResult> {
+  await using cleanup = new AsyncDisposableStack();
+  const clusters = await startClusters({ ...plan, keys: plan.keys / 10 }, true, cleanup);
+  const workloads: WorkloadResult[] = [];
+  for (const name of names) {
+    if (name !== "tls-idle") workloads.push(await alternate(clusters, name, plan));
+  }
+  if (!names.includes("tls-idle")) return { workloads, totals: [] };
+  const idleMs = IDLE_MS * Math.min(1, plan.scale);
+  await delay(idleMs / 2);
+  const before = clusters.map(cpuMicros);
+  await delay(idleMs);
+  const values = clusters.map((each, at) => (cpuMicros(each) - (before[at] ?? 0)) / idleMs);
+  return { workloads, totals: [{ name: "tls-idle: CPU time of all members, ms/s", values }] };
+}
+
+/** One member, which has a disk to itself as in production. */
+export async function diskPart(names: readonly string[], plan: Plan): Promise<PartResult> {
+  const rows = names.map((name) => ({ name, rounds: [] as Round[][], values: [] as number[] }));
+  const long = { ...plan, scale: plan.scale * DISK_SCALE_FACTOR };
+  for (const command of plan.commands) {
+    await using cleanup = new AsyncDisposableStack();
+    let disk: ThrottledDisk;
+    try {
+      disk = createThrottledDisk(plan.parentDir, cleanup);
+    } catch (error) {
+      console.error(`Skipped ${names.join(", ")}: they need root, loop devices and cgroups.`);
+      console.error(`Use --dir with a directory on a slow volume instead. ${error}`);
+      return { workloads: [], totals: [] };
+    }
+    const keys = plan.keys * DISK_KEYS_FACTOR;
+    const one = { ...plan, keys, members: 1, isSecure: false, parentDir: disk.directory };
+    const cluster = await LoadedCluster.start(command, one, cleanup);
+    for (const { name, rounds, values } of rows) {
+      const isOther = name === "disk-other-writes";
+      disk.limit(cluster.pids, isOther ? OTHER_WRITES_IOPS : Number(name.split("-")[1]));
+      const before = disk.writtenBytes();
+      if (isOther) for (const each of OTHER_WRITES) await measure(cluster, name, each, plan);
+      else rounds.push([await measure(cluster, name, "put", long)]);
+      await delay(SETTLE_MS * Math.min(1, plan.scale));
+      values.push((disk.writtenBytes() - before) / 1e6);
+    }
+  }
+  return {
+    workloads: rows.flatMap(({ name, rounds }) => (rounds.length > 0 ? { name, rounds } : [])),
+    totals: rows.map(({ name, values }) => ({
+      name: `${name}: written to the device, MB`,
+      values,
+    })),
+  };
+}

@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { summaryTable, workloadTable } from "../../../bench/cluster/report.ts";
+import { selectNames } from "../../../bench/cluster/select.ts";
+
+function round(seconds: number, slowestMillis = 9) {
+  return { operations: 1000, seconds, p99Millis: seconds, slowestMillis, cpuMicros: seconds * 1e5 };
+}
+
+test("a row has the medians of its rounds, but the slowest request of all", () => {
+  const rounds = [[round(1), round(4, 90), round(0.5)], [round(2)]];
+  expect(workloadTable([{ name: "put", rounds }]).split("\n")[2]).toBe(
+    "| put | 1,000 / 500 = **2.00×** | 1 / 2 = **0.50×** | 90 / 9 = **10.00×** | 100 / 200 = **0.50×** |",
+  );
+});
+
+test("the summary has the median ratio, and names the slower workloads", () => {
+  const results = [1, 2, 4, 8].map((seconds) => ({
+    name: `takes-${seconds}`,
+    rounds: [[round(seconds)], [round(4)]],
+  }));
+  expect(summaryTable(results)).toContain("| median throughput | 1.50× |");
+  expect(summaryTable(results)).toContain("| workloads with a lower throughput | takes-8 |");
+});
+
+test("workloads are selected by name or pattern, and keep their order", () => {
+  const names = ["get", "put", "put-1mb", "lock"];
+  expect(selectNames(names)).toEqual(names);
+  expect(selectNames(names, "put,get")).toEqual(["get", "put"]);
+  expect(selectNames(names, "put*")).toEqual(["put", "put-1mb"]);
+  expect(() => selectNames(names, "get,list")).toThrow('no workload matches "list"');
+});

@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+// The load generator of `npm run bench`: etcd's Go client against one cluster. It stores the data
+// set and prints "ready". Then it reads one order per line, runs one round of that workload and
+// prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"flag"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"go.etcd.io/etcd/client/pkg/v3/transport"
+	clientv3 "go.etcd.io/etcd/client/v3"
+	"go.uber.org/zap"
+)
+
+var (
+	list      = flag.Bool("list", false, "print the workloads as JSON")
+	endpoints = flag.String("endpoints", "", "URLs of the members, separated by commas")
+	pids      = flag.String("pids", "", "their process IDs, separated by commas")
+	keyCount  = flag.Int("keys", 100_000, "size of the data set")
+	seed      = flag.Uint64("seed", 1, "seed of the choice of keys")
+	caFile    = flag.String("cacert", "", "CA of the members; with it TLS is used")
+	certFile  = flag.String("cert", "", "certificate of the client")
+	keyFile   = flag.String("key", "", "its key")
+)
+
+const (
+	// Each has a connection to every member. Concurrent callers share them.
+	clientCount = 6
+	// Ends a round whose responses or events never arrive.
+	roundTimeout = 3 * time.Minute
+	// One in this many operations runs before the measurement.
+	warmUpShare = 5
+)
+
+var (
+	ctx     = context.Background()
+	clients []*clientv3.Client
+)
+
+// A workload is a fixed amount of work, so that all clusters of a run hold the same data.
+type workload struct {
+	Name string `json:"name"`
+	// Describes one operation and its callers.
+	Text    string `json:"text"`
+	callers int
+	// Operations in a round at scale 1, which take etcd about 1.5 s on two cores.
+	operations int
+	// Prepares a round of so many operations, warm-up included. It is not measured.
+	begin func(operations int) round
+}
+
+type round struct {
+	// Runs and verifies one operation. Its number is unique within the round.
+	operate func(client *clientv3.Client, number int)
+	// Verifies the final state, and releases what the round holds. Optional.
+	end func()
+}
+
+type order struct {
+	Name  string  `json:"name"`
+	Scale float64 `json:"scale"`
+}
+
+type result struct {
+	Operations    int     `json:"operations"`
+	Seconds       float64 `json:"seconds"`
+	P99Millis     float64 `json:"p99Millis"`
+	SlowestMillis float64 `json:"slowestMillis"`
+	CPUMicros     float64 `json:"cpuMicros"`
+}
+
+func must[T any](value T, err error) T {
+	expect(err == nil, "%v", err)
+	return value
+}
+
+func expect(ok bool, format string, values ...any) {
+	if !ok {
+		fail(format, values...)
+	}
+}
+
+func fail(format string, values ...any) {
+	fmt.Fprintf(os.Stderr, format+"\n", values...)
+	os.Exit(1)
+}
+
+func connect(urls ...string) *clientv3.Client {
+	config := clientv3.Config{Endpoints: urls, DialTimeout: 10 * time.Second, Logger: zap.NewNop()}
+	if *caFile != "" {
+		files := transport.TLSInfo{TrustedCAFile: *caFile, CertFile: *certFile, KeyFile: *keyFile}
+		config.TLS = must(files.ClientConfig())
+	}
+	return must(clientv3.New(config))
+}
+
+// Runs the operations numbered from first to before end, and returns their latencies.
+func concurrently(callers, first, end int, operate func(*clientv3.Client, int)) []time.Duration {
+	latencies := make([]time.Duration, end-first)
+	var taken atomic.Int64
+	var group sync.WaitGroup
+	for caller := range callers {
+		group.Go(func() {
+			for at := int(taken.Add(1)) - 1; at < len(latencies); at = int(taken.Add(1)) - 1 {
+				start := time.Now()
+				operate(clients[caller%clientCount], first+at)
+				latencies[at] = time.Since(start)
+			}
+		})
+	}
+	group.Wait()
+	return latencies
+}
+
+func measure(chosen workload, scale float64) result {
+	watchdog := time.AfterFunc(roundTimeout, func() { fail("no result after %v", roundTimeout) })
+	defer watchdog.Stop()
+	operations := max(1, int(float64(chosen.operations)*scale))
+	warmUp := operations / warmUpShare
+	current := chosen.begin(warmUp + operations)
+	concurrently(chosen.callers, 0, warmUp, current.operate)
+	cpu, start := serverCPU(), time.Now()
+	latencies := concurrently(chosen.callers, warmUp, warmUp+operations, current.operate)
+	seconds, cpu := time.Since(start).Seconds(), serverCPU()-cpu
+	if current.end != nil {
+		current.end()
+	}
+	slices.Sort(latencies)
+	return result{
+		Operations:    operations,
+		Seconds:       seconds,
+		P99Millis:     latencies[(operations*99+99)/100-1].Seconds() * 1e3,
+		SlowestMillis: latencies[operations-1].Seconds() * 1e3,
+		CPUMicros:     cpu.Seconds() * 1e6,
+	}
+}
+
+func main() {
+	flag.Parse()
+	// Reads come first, so that they find the same history whichever workloads are selected.
+	workloads := slices.Concat(reads, watches, writes, leases)
+	output := json.NewEncoder(os.Stdout)
+	if *list {
+		must(0, output.Encode(workloads))
+		return
+	}
+	for range clientCount {
+		clients = append(clients, connect(strings.Split(*endpoints, ",")...))
+	}
+	dataSet.store(*keyCount, 0)
+	fmt.Println("ready")
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		var next order
+		must(0, json.Unmarshal(lines.Bytes(), &next))
+		at := slices.IndexFunc(workloads, func(each workload) bool { return each.Name == next.Name })
+		expect(at >= 0, "no workload %q", next.Name)
+		must(0, output.Encode(measure(workloads[at], next.Scale)))
+	}
+}
