@@ -122,7 +122,7 @@ export class Wal {
   /**
    * Opens the WAL after the snapshot `start`, which must have a record in it; index 0, term 0 is
    * its beginning. Cuts off a torn last record, once, unless committed entries are lost with it.
-   * Throws a `WalError` for that and for any other damage.
+   * Throws a `WalError` for that and for any other corruption.
    */
   static open(
     disk: Disk,

@@ -19,7 +19,7 @@ export const walRepair = command({
   description: `Repairs a WAL whose last record was left incomplete by a crash.
 
 The WAL is truncated before that record, and the original file is saved as .broken. Without --apply,
-the command only shows what would be changed. It refuses to repair any other damage.
+the command only shows what would be changed. It refuses to repair any other corruption.
 
 Exit codes:
 
