@@ -16,7 +16,7 @@ import { problemsOf, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcdx !== undefined && etcd !== undefined;
+const isHere = etcd !== undefined;
 if (!isHere) console.log("cluster: no genuine etcd here, left out");
 
 const ours = etcdx as ServerCommand;

@@ -27,7 +27,7 @@ const etcdx = etcdxCommand();
 const etcd = genuineCommand();
 const etcdutl = genuineEtcdutl() ?? "";
 /** A CI job runs all of them; `npm test` covers directories in `takeover.test.ts` only. */
-const isHere = isThorough && etcdx !== undefined && etcd !== undefined && etcdutl !== "";
+const isHere = isThorough && etcd !== undefined && etcdutl !== "";
 if (!isHere) console.log("directories: not thorough, or genuine etcd 3.7.4 is missing; left out");
 
 /** Each test starts several servers and programs. */

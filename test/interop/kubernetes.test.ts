@@ -21,7 +21,7 @@ import { replaceInPlace } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcdx !== undefined && etcd !== undefined && hasKubeApiserver();
+const isHere = etcd !== undefined && hasKubeApiserver();
 
 const MAPS = "/api/v1/namespaces/default/configmaps";
 const CREATED_BETWEEN = 100;

@@ -19,7 +19,7 @@ import { problemsOf, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcdx !== undefined && etcd !== undefined;
+const isHere = etcd !== undefined;
 if (!isHere) console.log("members: no genuine etcd here, left out");
 
 const ours = etcdx as ServerCommand;

@@ -16,7 +16,7 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcdx !== undefined && etcd !== undefined;
+const isHere = etcd !== undefined;
 if (!isHere) console.log("new voters: no genuine etcd here, left out");
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;

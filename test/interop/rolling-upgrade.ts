@@ -93,7 +93,7 @@ async function round(cluster: TestCluster, load: ClusterLoad, state: object): Pr
 
 function commands() {
   const [etcdx, older] = [etcdxCommand(), olderCommands().at(-1)];
-  if (etcdx !== undefined && older?.name === "etcd 3.6") return [etcdx, older] as const;
+  if (older?.name === "etcd 3.6") return [etcdx, older] as const;
   throw new Error("build both first: npm run build && npm run interop:build -- --older");
 }
 

@@ -61,10 +61,10 @@ async function contents(server: ServerProcess, revision: number): Promise<unknow
   }
 }
 
-test.runIf(etcdx !== undefined && etcd !== undefined && etcdutl !== undefined).each(etcdctls)(
+test.runIf(etcd !== undefined && etcdutl !== undefined).each(etcdctls)(
   "$name saves a snapshot under load that genuine etcd restores",
   async (program) => {
-    if (etcdx === undefined || etcd === undefined || etcdutl === undefined) return;
+    if (etcd === undefined || etcdutl === undefined) return;
     const server = await ServerProcess.start(etcdx);
     const client = new GrpcClient(server.endpoint);
     const dir = tempDir();

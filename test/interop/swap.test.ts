@@ -17,7 +17,7 @@ import { giveBack, problemsOf, replaceInPlace, writeSome } from "./member-swap.t
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcdx !== undefined && etcd !== undefined;
+const isHere = etcd !== undefined;
 if (!isHere) console.log("swap: no genuine etcd here, left out");
 
 const LANES = 8;

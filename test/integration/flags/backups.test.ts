@@ -49,7 +49,7 @@ test("--backup-dir, -interval, -keep and -command: regular backups, of which the
   expect((await runOwn(utilProgram, tooEarly)).stderr).toContain(`the first is ${first}`);
 });
 
-test.runIf(orLeftOut(etcdx !== undefined && etcd !== undefined, "no genuine etcd here"))(
+test.runIf(orLeftOut(etcd !== undefined, "no genuine etcd here"))(
   "of a cluster, one member of ours that does not lead makes the backups",
   async () => {
     const folder = tempDir();

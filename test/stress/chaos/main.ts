@@ -26,7 +26,7 @@ if (unknown !== undefined)
   throw new Error(`no fault "${unknown}"; there are: ${faultKinds.join(", ")}`);
 const ours = etcdxCommand();
 const other = values.mixed ? genuineCommand() : ours;
-if (ours === undefined || other === undefined) throw new Error("npm run interop:build first");
+if (other === undefined) throw new Error("npm run interop:build first");
 const commands = Array.from({ length: Number(count) }, (_, at) => (at % 2 === 0 ? ours : other));
 
 const interrupt = new AbortController();
