@@ -10,6 +10,7 @@ import {
 import { ownProgram } from "../src/cli/own-program.ts";
 import { ctlProgram } from "../src/commands/ctl/index.ts";
 import { devHelp } from "../src/commands/dev/help.ts";
+import { initHelp } from "../src/commands/init/help.ts";
 import { gateway } from "../src/commands/server/gateway.ts";
 import { grpcProxy } from "../src/commands/server/grpc-proxy.ts";
 import { serverHelp } from "../src/commands/server/help.ts";
@@ -28,7 +29,7 @@ export function commandFiles(version: string): Record<string, string> {
     util: ownProgram(utilProgram, "etcdx util"),
     server: { ...proxies, name: "etcdx server" },
   };
-  const manifest = createManifest(topics, [serverHelp, devHelp], version);
+  const manifest = createManifest(topics, [serverHelp, devHelp, ...initHelp], version);
   return {
     "oclif.manifest.json": `${JSON.stringify(manifest, undefined, 2)}\n`,
     "docs/commands.md": reference(manifest),
@@ -46,7 +47,8 @@ binary has only the commands and flags of those programs.
 function reference({ commands }: Manifest): string {
   const all = Object.values(commands).sort((one, other) => (one.id < other.id ? -1 : 1));
   const leaves = all.filter(
-    ({ id }) => id === "server" || !all.some((other) => other.id.startsWith(`${id}:`)),
+    ({ id }) =>
+      id === "server" || id === "init" || !all.some((other) => other.id.startsWith(`${id}:`)),
   );
   const index = leaves.map(({ id, summary }) => [
     `[\`${id.replaceAll(":", " ")}\`](#etcdx-${id.replaceAll(":", "-")})`,

@@ -46,6 +46,8 @@ async function runTopic(words: readonly string[]): Promise<number> {
       return runServer("etcdx", rest);
     case "dev":
       return (await import("./commands/dev/run.ts")).runDev(rest);
+    case "init":
+      return (await import("./commands/init/run.ts")).runInit(rest, processTerminal());
     case "util":
       return runUtil(rest, false);
     case "__complete":
@@ -78,7 +80,7 @@ async function runOwn(words: readonly string[]): Promise<number> {
   return runOclif(words);
 }
 
-const TOPICS = ["ctl", "dev", "server", "top", "util"];
+const TOPICS = ["ctl", "dev", "init", "server", "top", "util"];
 
 /** Shows where a command is that was called without its topic, or the topic with a similar name. */
 async function unknownTopic(word: string): Promise<number> {

@@ -52,7 +52,14 @@ export function shownGlobalFlags(program: Program): Flags {
 }
 
 /** Global flags that one needs first; `options` lists the others. */
-const USUAL: ReadonlySet<string> = new Set(["endpoints", "user", "cacert", "cert", "key"]);
+const USUAL: ReadonlySet<string> = new Set([
+  "endpoints",
+  "user",
+  "cacert",
+  "cert",
+  "key",
+  "client-config",
+]);
 
 export function helpFlag(name: string): Flag {
   return boolFlag(`help for ${name}`, { char: "h" });

@@ -15,6 +15,7 @@ import {
 } from "../client/index.ts";
 import type { Call } from "./command.ts";
 import { badArguments, CommandFailure, ExitCode } from "./failures/exit-code.ts";
+import { applyClientConfig, CLIENT_CONFIG } from "./flags/client-config.ts";
 import { applyEnvironment, variableName } from "./flags/environment.ts";
 import { type FlagValues, formatFlagValue } from "./flags/flag.ts";
 import { authoritiesProblem, keyPairProblem } from "./key-pair.ts";
@@ -61,12 +62,16 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
   const names = [...Object.keys(call.program.globalFlags), "cluster"].filter(
     (name) => values.flag(name) !== undefined,
   );
+  // A file on the command line takes precedence over variables, which may be for another cluster.
+  const isFileFirst = values.ownText(CLIENT_CONFIG) !== "";
+  if (isFileFirst) applyClientConfig(values);
   applyEnvironment({
     ...{ values, names, environment, terminal },
     claimed: options.claimed ?? [],
     isPersonHelped: isPersonHelped(call.program, terminal),
     isExact: call.program.isExact === true,
   });
+  if (!isFileFirst) applyClientConfig(values);
   if (values.bool("debug")) printSettings(names, values, terminal);
   const format = values.text("write-out");
   if (!isFormat(format, call.program.isExact === true)) {

@@ -176,7 +176,8 @@ export const importRules: readonly ImportRule[] = [
     "base",
   ),
   rule("commands/top.ts", "cli", "top"),
-  rule("commands/dev", "cli", "top", "client", "api", "base"),
+  rule("commands/init", "cli", "platform", "base"),
+  rule("commands/dev", "commands/init", "cli", "top", "client", "api", "base"),
   rule("commands/ctl", "commands/top.ts", "cli", "client", "offline", "api", "platform", "base"),
   rule("commands/util", "cli", "offline", "api", "platform", "base"),
   rule(

@@ -14,6 +14,8 @@ interface AnswerOptions {
 /** The words that may follow `etcdx` itself. */
 const topics: Readonly<Record<string, string>> = {
   ctl: "client (etcdctl)",
+  dev: "local cluster for development",
+  init: "certificates and configuration of a cluster",
   server: "server (etcd)",
   top: "live view of the cluster",
   util: "offline tools (etcdutl)",

@@ -5,6 +5,7 @@
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { shellWord } from "../../base/shell-word.ts";
+import { CLIENT_FILE, clientFileText } from "../init/client-file.ts";
 import type { DevMember } from "./dev-member.ts";
 
 /** Says that the members' directories and logs are ours, before there is a file `env`. */
@@ -38,7 +39,16 @@ export function writeClientFiles(
 ): string {
   const [env, caFile] = [join(folder, "env"), join(folder, "ca.pem")];
   writeFileSync(caFile, authorities);
+  const clientFile = join(folder, CLIENT_FILE);
+  if (!existsSync(clientFile) || isOwnClientFile(readFileSync(clientFile, "utf8"))) {
+    writeFileSync(clientFile, clientFileText(endpoints, { cacert: "ca.pem" }));
+  }
   const variables = `ETCDCTL_ENDPOINTS=${endpoints.join()} ETCDCTL_CACERT=${shellWord(caFile)}`;
   writeFileSync(env, `export ${variables}\n`);
   return env;
+}
+
+function isOwnClientFile(text: string): boolean {
+  const endpoints = text.match(/https:\/\/127\.0\.0\.1:\d+/g) ?? [];
+  return text === clientFileText(endpoints, { cacert: "ca.pem" });
 }

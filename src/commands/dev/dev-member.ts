@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
+import { addressOptions, clientUrl, type Member, parseMember } from "../init/members.ts";
 
 /** How far apart the ports of the members are: 2379 becomes 12379, 22379 and 32379. */
 const PORTS_APART = 10_000;
@@ -25,21 +26,16 @@ export class DevMember {
   #process: ChildProcess | undefined;
   #errorOutput = "";
 
-  private constructor(at: number, folder: string, port: number) {
-    this.name = `n${at}`;
-    this.url = clientUrl(at, port);
+  private constructor(member: Member, all: readonly Member[], folder: string) {
+    this.name = member.name;
+    this.url = clientUrl(member);
     this.certFile = join(folder, this.name, "fixtures/client/cert.pem");
     this.#logFile = join(folder, `${this.name}.log`);
     this.paths = [join(folder, this.name), this.#logFile];
     this.#flags = [
-      `--name=${this.name}`,
+      ...Object.entries(addressOptions(member, all)).map(([name, value]) => `--${name}=${value}`),
       `--data-dir=${join(folder, this.name)}`,
       `--log-outputs=${this.#logFile}`,
-      `--initial-cluster=${MEMBERS.map((each) => `n${each}=${peerUrl(each, port)}`).join()}`,
-      `--listen-client-urls=${this.url}`,
-      `--advertise-client-urls=${this.url}`,
-      `--listen-peer-urls=${peerUrl(at, port)}`,
-      `--initial-advertise-peer-urls=${peerUrl(at, port)}`,
       "--auto-tls",
       "--peer-auto-tls",
     ];
@@ -47,7 +43,8 @@ export class DevMember {
 
   /** All members of the cluster, which do not run yet. */
   static all(folder: string, port: number): DevMember[] {
-    return MEMBERS.map((at) => new DevMember(at, folder, port));
+    const all = MEMBERS.map((at) => parseMember(`n${at}=127.0.0.1:${at * PORTS_APART + port}`));
+    return all.map((member) => new DevMember(member, all, folder));
   }
 
   get isRunning(): boolean {
@@ -90,12 +87,4 @@ export class DevMember {
     const { msg, error } = JSON.parse(lines.at(-1) || "{}");
     return `${this.name} does not run: ${error ?? msg ?? this.#errorOutput.trim()} (${this.#logFile})`;
   }
-}
-
-function clientUrl(at: number, port: number): string {
-  return `https://127.0.0.1:${at * PORTS_APART + port}`;
-}
-
-function peerUrl(at: number, port: number): string {
-  return clientUrl(at, port + 1);
 }

@@ -60,7 +60,7 @@ test("our unit starts a member, and its reload takes over what has changed in th
     writeFileSync(path, `${file}${lines.join("\n")}\n`);
   const commands = (name: string): string[][] =>
     settings(ownUnit, name).map((command) =>
-      command.split(" ").flatMap((word) => {
+      (command.match(/(?<=")[^"]+(?=")|[^ "]+/g) ?? []).flatMap((word) => {
         if (word === "/opt/etcdx/bin/etcdx") return ownProgram("etcdx");
         return word.replace("/etc/etcdx.yml", path);
       }),

@@ -44,7 +44,7 @@ async function tlsCluster(): Promise<Runbook> {
   const book = await Runbook.create();
   for (const machine of [1, 2, 3]) install(book, machine, configOf(machine));
   book.follow("tls.md", "Create certificates");
-  book.follow("clusters.md", "Set up a three-member cluster with TLS");
+  book.follow("clusters.md", "Set up a cluster with your own CA");
   book.add("etcdx ctl put a 1");
   return book;
 }

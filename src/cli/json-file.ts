@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync } from "node:fs";
+import { errorText } from "../base/error-text.ts";
+import { systemErrorText } from "../base/system-error.ts";
+
+/** A text file as editors save it: UTF-8, or with a byte order mark also UTF-16. */
+export function readTextFile(path: string): string {
+  let bytes: Buffer;
+  try {
+    bytes = readFileSync(path);
+  } catch (cause) {
+    throw new Error(`open ${path}: ${systemErrorText(cause)}`, { cause });
+  }
+  const mark = bytes.toString("hex", 0, 2);
+  if (mark === "feff" && bytes.length % 2 === 0) bytes.swap16();
+  const encoding = mark === "fffe" || mark === "feff" ? "utf16le" : "utf8";
+  return bytes.toString(encoding).replace(/^\uFEFF/, "");
+}
+
+/** @throws {Error} with the path and the cause, unless the file contains a JSON object */
+export function readJsonObject(path: string): Readonly<Record<string, unknown>> {
+  const text = readTextFile(path);
+  let value: unknown;
+  try {
+    value = JSON.parse(text);
+  } catch (cause) {
+    // The parser's message may quote the file, which may be a key or hold a password.
+    const place = /\(line \d+ column \d+\)/.exec(errorText(cause))?.[0] ?? "";
+    throw new Error(`${path} is not valid JSON ${place}`.trimEnd(), { cause });
+  }
+  if (typeof value !== "object" || value === null || Array.isArray(value)) {
+    throw new Error(`${path} must contain a JSON object`);
+  }
+  return { ...value };
+}

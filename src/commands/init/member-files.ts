@@ -1,0 +1,144 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A member's configuration, and the script that installs it. ADR 37 explains why neither lets a
+// member bootstrap a second cluster.
+
+import { join } from "node:path";
+import type { Files } from "./files.ts";
+import {
+  addressOptions,
+  initialCluster,
+  isLocal,
+  type Member,
+  metricsListenUrl,
+} from "./members.ts";
+import { SYSTEMD_UNIT } from "./systemd-unit.ts";
+
+export const CONFIG_FILE = "etcdx.yml";
+
+export interface Placement {
+  readonly clusterId: string;
+  readonly members: readonly Member[];
+  /** The member's directory, absolute. A local member runs from there. */
+  readonly directory: string;
+  readonly state: "new" | "existing";
+}
+
+/** All files of a member except its certificates and keys. */
+export function memberFiles(member: Member, placement: Placement): Files {
+  const config = { [CONFIG_FILE]: configText(member, placement) };
+  if (isLocal(member)) return config;
+  return {
+    ...config,
+    "etcdx.service": SYSTEMD_UNIT,
+    "install.sh": installScript(member, placement),
+  };
+}
+
+function configText(member: Member, { members, directory, state }: Placement): string {
+  const quoted = JSON.stringify;
+  const within = (installed: string) => (name: string) =>
+    quoted(isLocal(member) ? join(directory, name) : `${installed}/${name}`);
+  const [tls, data] = [within("/etc/etcdx"), within("/var/lib/etcdx")];
+  const addresses = Object.entries(addressOptions(member, members));
+  return `${addresses.map(([name, value]) => `${name}: ${quoted(value)}`).join("\n")}
+initial-cluster-state: ${state}
+data-dir: ${data("data")}
+# Metrics and health checks, without TLS or authentication. This port serves no keys.
+listen-metrics-urls: ${quoted(metricsListenUrl(member))}
+client-transport-security:
+  cert-file: ${tls("server.pem")}
+  key-file: ${tls("server.key")}
+  trusted-ca-file: ${tls("client-ca.pem")}
+  client-cert-auth: true
+peer-transport-security:
+  cert-file: ${tls("peer.pem")}
+  key-file: ${tls("peer.key")}
+  trusted-ca-file: ${tls("peer-ca.pem")}
+  client-cert-auth: true
+# History older than this is compacted.
+auto-compaction-mode: periodic
+auto-compaction-retention: 1h
+# A member that has lost its data rejoins under a new ID. The first start waits for all members.
+rejoin: true
+# One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or
+# use another volume and add it to ReadWritePaths= in the unit.
+backup-dir: ${data("backups")}
+backup-interval: 1h
+# backup-command: aws s3 cp "$BACKUP" s3://my-backups/
+`;
+}
+
+/** A configuration for the running cluster of these members. Its other settings are unchanged. */
+export function withMembers(config: string, members: readonly Member[]): string {
+  const lines = [
+    `initial-cluster: ${JSON.stringify(initialCluster(members))}\n`,
+    "initial-cluster-state: existing\n",
+  ];
+  const rest = config.replace(
+    /^["']?initial-cluster(?:-state)?["']? *:[^\n]*(?:\n[ \t][^\n]*)*\n?/gm,
+    () => lines.splice(0).join(""),
+  );
+  return lines.length === 0 ? rest : `${rest.trimEnd()}\n${lines.join("")}`;
+}
+
+function installScript({ name }: Member, { clusterId }: Placement): string {
+  return `#!/bin/sh
+# Installs and starts the member ${name}. Run it as root on the member's machine.
+# When run again, it updates the certificates and the list of members, keeps all other settings
+# in /etc/etcdx.yml and the unit, and does not restart the member.
+set -eu
+cd "$(dirname "$0")"
+umask 027
+fail() { echo "Error: $*" >&2; exit 1; }
+
+[ -x /opt/etcdx/bin/etcdx ] || fail "/opt/etcdx/bin/etcdx is missing: install the archive first"
+identity="${name} of cluster ${clusterId}"
+if [ -e /etc/etcdx/identity ]; then
+  found=$(cat /etc/etcdx/identity)
+  [ "$found" = "$identity" ] ||
+    fail "this machine has the member $found: stop it, and move /etc/etcdx, /etc/etcdx.yml and /var/lib/etcdx away"
+else
+  for file in /etc/etcdx.yml /etc/etcdx/*.key; do
+    [ ! -e "$file" ] || fail "$file belongs to another installation: move it away"
+  done
+fi
+
+id etcdx >/dev/null 2>&1 || useradd --system --user-group --home-dir /var/lib/etcdx etcdx
+mkdir -p /etc/etcdx
+chgrp etcdx /etc/etcdx
+# Replaces a file atomically with the standard input.
+put() { cat >"$1.part"; chgrp etcdx "$1.part"; sync "$1.part"; mv "$1.part" "$1"; }
+echo "$identity" | put /etc/etcdx/identity
+for file in *.key *.pem; do put "/etc/etcdx/$file" <"$file"; done
+
+config=/etc/etcdx.yml
+[ -e "$config" ] || config=etcdx.yml
+configure() {
+  members=$(grep '^initial-cluster:' etcdx.yml) || fail "etcdx.yml has no initial-cluster"
+  settings=$(grep -Ev '^initial-cluster(-state)?:' "$config")
+  printf '%s\\n' "$settings" "$members" "initial-cluster-state: $1" | put /etc/etcdx/next.yml
+  report=$(/opt/etcdx/bin/etcdx server --check-config --config-file=/etc/etcdx/next.yml) ||
+    fail "$config is invalid: $(echo "$report" | grep '^Problem')"
+  mv /etc/etcdx/next.yml /etc/etcdx.yml
+  sync /etc/
+}
+# A member of a cluster that has run must never bootstrap, even after the loss of its disk.
+state=new
+if [ -d /var/lib/etcdx/data/member/wal ] || grep -q '^initial-cluster-state:.*existing' etcdx.yml "$config"; then
+  state=existing
+fi
+configure $state
+
+[ -e /etc/systemd/system/etcdx.service ] || install -D -m 644 etcdx.service /etc/systemd/system/etcdx.service
+systemctl daemon-reload
+if [ $state = new ] && [ "\${members#*,}" = "$members" ]; then
+  # A single member has no peer that could report the cluster, so it may bootstrap only this once.
+  systemctl enable --now etcdx
+  configure existing
+else
+  systemctl enable --now --no-block etcdx
+fi
+echo "${name} is installed. Its server log: journalctl -u etcdx"
+`;
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { parseArgs } from "node:util";
+import { errorText } from "../../base/error-text.ts";
+import { nearestWord } from "../../base/nearest-word.ts";
+import type { Terminal } from "../../cli/terminal/terminal.ts";
+import { CA_DAYS, validity } from "./authority.ts";
+import { ClusterDirectory } from "./cluster-directory.ts";
+import { DAYS_DEFAULT, DIRECTORY_DEFAULT, initHelp } from "./help.ts";
+import { parseMember } from "./members.ts";
+import * as steps from "./steps.ts";
+
+const SUBCOMMANDS = initHelp.flatMap(({ id }) => id.split(":").slice(1));
+
+/** Runs `etcdx init`, and returns the exit code. */
+export async function runInit(
+  words: readonly string[],
+  terminal: Pick<Terminal, "out" | "error">,
+  nowMs: number = Date.now(),
+): Promise<number> {
+  try {
+    terminal.out(await perform(parse(words), nowMs));
+    return 0;
+  } catch (error) {
+    terminal.error(`Error: ${errorText(error)}\n`);
+    return 1;
+  }
+}
+
+function parse(words: readonly string[]) {
+  const { values, positionals } = parseArgs({
+    args: [...words],
+    allowPositionals: true,
+    options: {
+      help: { type: "boolean", short: "h" },
+      dir: { type: "string" },
+      days: { type: "string" },
+      "new-keys": { type: "boolean" },
+    },
+  });
+  const [first = ""] = positionals;
+  const path = SUBCOMMANDS.includes(first) ? ["init", first] : ["init"];
+  const command = `etcdx ${path.join(" ")}`;
+  const known = initHelp.find(({ id }) => id === path.join(":"))?.flags ?? {};
+  const stray = Object.keys(values).find((name) => name !== "help" && !(name in known));
+  if (stray !== undefined) throw new Error(`${command} has no flag --${stray}`);
+  const near = path.length === 1 && !first.includes("=") && nearestWord(first, SUBCOMMANDS);
+  if (near) throw new Error(`unknown command ${JSON.stringify(first)}; did you mean ${near}?`);
+  const { dir = DIRECTORY_DEFAULT, days: daysText = DAYS_DEFAULT } = values;
+  const days = /^\d+$/.test(daysText) ? Number(daysText) : 0;
+  if (days < 1 || days > CA_DAYS) throw new Error(`--days must be from 1 to ${CA_DAYS}`);
+  if (dir === "") throw new Error("--dir is empty");
+  return { ...values, path, command, dir, days, operands: positionals.slice(path.length - 1) };
+}
+
+/** Returns the text to print. */
+async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<string> {
+  const { path, dir, days, operands } = call;
+  if (call.help) return (await import("../../cli/help/oclif.ts")).oclifHelp(path);
+  const issue = { nowMs, days };
+  const expiry = validity(nowMs, days).notAfter.toISOString().slice(0, "yyyy-mm-dd".length);
+  const [, subcommand] = path;
+  if (subcommand === undefined) {
+    if (operands.length === 0) {
+      throw new Error("name the members, as in etcdx init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
+    }
+    const created = await ClusterDirectory.create(dir, operands.map(parseMember), issue);
+    return steps.createdText(created, expiry);
+  }
+  const [operand = ""] = operands;
+  if (subcommand !== "renew" && operands.length !== 1) {
+    throw new Error(`${call.command} takes one argument; see ${call.command} --help`);
+  }
+  const cluster = ClusterDirectory.open(dir);
+  switch (subcommand) {
+    case "add-member": {
+      const member = parseMember(operand);
+      await cluster.addMember(member, issue);
+      return steps.addedMemberText(cluster, member);
+    }
+    case "remove-member":
+      return steps.removedMemberText(cluster, cluster.removeMember(operand));
+    case "add-client":
+      return steps.addedClientText(cluster, operand, await cluster.addClient(operand, issue));
+    default: {
+      const renewed = await cluster.renew(operands, issue, call["new-keys"] === true);
+      return steps.renewedText(cluster, renewed, expiry);
+    }
+  }
+}

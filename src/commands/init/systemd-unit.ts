@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** A test keeps `deploy/etcdx.service` equal to this. */
+export const SYSTEMD_UNIT = `[Unit]
+Description=etcdx, a member of an etcd cluster
+Wants=network-online.target
+After=network-online.target
+
+[Service]
+Type=notify
+# Before Node 26, the member reports its state through a child process, systemd-notify.
+NotifyAccess=all
+User=etcdx
+StateDirectory=etcdx
+StateDirectoryMode=0700
+ExecStart=/opt/etcdx/bin/etcdx server --config-file=/etc/etcdx.yml
+ExecReload=/opt/etcdx/bin/etcdx server --check-config --config-file=/etc/etcdx.yml
+ExecReload=/bin/sh -c "kill -HUP $MAINPID"
+# A member is ready when its cluster has a leader, which needs a quorum of members to be started.
+TimeoutStartSec=infinity
+Restart=on-failure
+RestartSec=5
+LimitNOFILE=65536
+
+# The sandbox also applies to --backup-command. Only /var/lib/etcdx is writable: add other
+# directories with ReadWritePaths=. MemoryDenyWriteExecute= would stop the JIT compiler, and
+# ProcSubset=pid would hide /proc/locks, which shows whether etcd is using the data directory.
+CapabilityBoundingSet=
+LockPersonality=yes
+NoNewPrivileges=yes
+PrivateDevices=yes
+PrivateTmp=yes
+ProtectClock=yes
+ProtectControlGroups=yes
+ProtectHome=yes
+ProtectHostname=yes
+ProtectKernelLogs=yes
+ProtectKernelModules=yes
+ProtectKernelTunables=yes
+ProtectProc=invisible
+ProtectSystem=strict
+RemoveIPC=yes
+RestrictAddressFamilies=AF_INET AF_INET6 AF_UNIX AF_NETLINK
+RestrictNamespaces=yes
+RestrictRealtime=yes
+RestrictSUIDSGID=yes
+SystemCallArchitectures=native
+SystemCallErrorNumber=EPERM
+SystemCallFilter=@system-service
+UMask=0077
+
+[Install]
+WantedBy=multi-user.target
+`;

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Follows docs/init.md. Beyond its commands, only the lines that `etcdx init` prints are run.
+
+import { test } from "vitest";
+import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { isThorough } from "../../support/harness/thorough.ts";
+import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+
+const options = { timeout: SCRIPT_MS_MAX + 10_000 };
+const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
+
+async function runbook(): Promise<Runbook> {
+  requireFreshBuild();
+  const book = await Runbook.create();
+  book.add(`etcdx() {
+    if [ "$1" = init ]; then follow_printed command etcdx "$@"; else command etcdx "$@"; fi
+  }
+  fails_with() { ! "\${@:2}" 2>error && cat error && grep -q "$1" error || exit 1; }`);
+  return book;
+}
+
+const EXPECT_GREETING = '[ "$(etcdx ctl get greeting --print-value-only)" = hello ]';
+
+test("the printed steps lead to an authenticated put on three members", options, async () => {
+  const book = await runbook();
+  book.follow("init.md", "Create a cluster");
+  book.add(`${EXPECT_GREETING}; etcdx top --once`);
+  book.follow("init.md", "Add a client");
+  const app = "etcdx ctl --client-config=etcdx-cluster/clients/app/client.json";
+  book.add(`fails_with "permission denied" ${app} put greeting changed`);
+  if (isThorough) {
+    book.add("echo 'max-txn-ops: 77' >>/etc/etcdx.yml", 1);
+    book.follow("init.md", "Renew certificates");
+    book.add('grep -q "max-txn-ops: 77" /etc/etcdx.yml', 1);
+    book.add("cmp etcdx-cluster/n1/server.pem /etc/etcdx/server.pem", 1);
+    book.follow("init.md", "Add, remove or replace a member");
+    book.add(`[ "$(etcdx ctl member list | cut -d, -f3 | sort | xargs)" = "n1 n2 n4" ]`);
+    book.add(`etcdx ctl --endpoints=https://10.0.0.4:2379 get greeting | grep hello`);
+  }
+  await book.run();
+});
+
+test.runIf(runsAll)("the first member of a grown cluster never bootstraps", options, async () => {
+  const book = await runbook();
+  book.add("etcdx init n1=10.0.0.1:2379");
+  book.add("grep -x 'initial-cluster-state: existing' /etc/etcdx.yml", 1);
+  book.add("etcdx init add-member n2=10.0.0.2:2379; etcdx init add-member n3=10.0.0.3:2379");
+  for (const machine of [2, 3, 1]) book.add("systemctl stop etcdx", machine);
+  book.add("rm -r /var/lib/etcdx; systemctl start --no-block etcdx", 1);
+  book.add('until grep -q "no running member responds" $ROOT/log; do sleep 0.1; done', 1);
+  for (const machine of [2, 3]) book.add("systemctl start --no-block etcdx", machine);
+  book.add(
+    `until etcdx ctl endpoint health; do sleep 1; done; export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379`,
+  );
+  book.add(`until ${EXPECT_GREETING}; do sleep 0.2; done`);
+
+  book.add("command etcdx init n1=10.0.0.1:2379 --dir=other; scp -r other/n1 root@10.0.0.1:");
+  book.add('fails_with "this machine has the member n1" ssh root@10.0.0.1 sh n1/install.sh');
+  book.add("cmp etcdx-cluster/n1/peer.key /etc/etcdx/peer.key", 1);
+  await book.run();
+});
+
+test.runIf(runsAll)("a local member runs from a directory with any name", options, async () => {
+  const book = await runbook();
+  book.add(`etcdx init n1=localhost:2379 --dir="it's \\$a: #dir"; ${EXPECT_GREETING}`);
+  await book.run();
+});
