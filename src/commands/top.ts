@@ -16,8 +16,8 @@ export const top = command({
   description:
     "Shows a live view of the cluster. The last lines of the screen name its keys, ? explains them.\n\n" +
     "Without a terminal, or with --once, prints the status once as text. The exit code is 0 if\n" +
-    "the cluster is healthy.",
-  examples: ["top --endpoints=10.0.0.1:2379", "top --once"],
+    "the cluster is healthy. With -w json, prints it once as JSON.",
+  examples: ["top --endpoints=10.0.0.1:2379", "top --once", "top --once -w json"],
   synopsis: "top [options]",
   flags: {
     "allow-changes": boolFlag(
@@ -37,15 +37,16 @@ async function run(call: Call): Promise<number> {
     throw badArguments(text);
   }
   const { format, options } = await openSession(call);
-  if (format !== "simple") {
+  if (format !== "simple" && format !== "json") {
     throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
   }
   // The screen itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...client } = options;
-  const isLive = !call.values.bool("once") && isInteractive(call);
+  const isJson = format === "json";
+  const isLive = !isJson && !call.values.bool("once") && isInteractive(call);
   const { runTop } = await import("../top/run.ts");
   const allowsChanges = call.values.bool("allow-changes");
   const hasMouse = call.values.bool("mouse");
   const out = (text: string): void => call.terminal.out(text);
-  return runTop({ client, isInteractive: isLive, allowsChanges, hasMouse, out });
+  return runTop({ client, isInteractive: isLive, isJson, allowsChanges, hasMouse, out });
 }

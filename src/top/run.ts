@@ -3,6 +3,7 @@
 import { X509Certificate } from "node:crypto";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
 import type { Power } from "./changes.ts";
+import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
 import { Poll } from "./cluster/poll.ts";
@@ -19,6 +20,8 @@ export interface TopSettings {
   readonly client: ClientOptions;
   /** Whether there is an interactive terminal; otherwise the state is printed once, as text. */
   readonly isInteractive: boolean;
+  /** Whether the state that is printed once is JSON. */
+  readonly isJson?: boolean;
   /** Whether keys may change the cluster, after confirmation. */
   readonly allowsChanges: boolean;
   readonly hasMouse: boolean;
@@ -33,6 +36,7 @@ export interface TopSettings {
 export async function runTop({
   client,
   isInteractive,
+  isJson = false,
   allowsChanges,
   hasMouse,
   out,
@@ -43,7 +47,11 @@ export async function runTop({
   for (const note of notes) state.events.add(Date.now(), note);
   const poll = new Poll(state, { dialer: grpcTransport(), ...client });
   try {
-    if (!isInteractive) return await tellOnce(state, poll, out);
+    if (!isInteractive) {
+      await poll.round({ isPatient: true });
+      out(isJson ? clusterJson(state) : clusterText(state));
+      return verdictOf(state).word === "WELL" ? 0 : 1;
+    }
     const access = {
       call: poll.call,
       members: () => poll.members(),
@@ -66,17 +74,11 @@ export async function runTop({
   }
 }
 
-async function tellOnce(
-  state: ClusterState,
-  poll: Poll,
-  out: (text: string) => void,
-): Promise<number> {
-  await poll.round({ isPatient: true });
+function clusterText(state: ClusterState): string {
   const table =
     state.members.length === 0 ? [] : memberRows(state, COLUMNS, Date.now(), { isOnce: true });
   const rows = [titleRow(state, "", COLUMNS, true), ...table];
-  out(rows.map((spans) => `${plain(spans).trimEnd()}\n`).join(""));
-  return verdictOf(state).word === "WELL" ? 0 : 1;
+  return rows.map((spans) => `${plain(spans).trimEnd()}\n`).join("");
 }
 
 /** As the server decides: a login counts first, then the certificate's common name. */

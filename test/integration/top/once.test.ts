@@ -18,11 +18,26 @@ test("without a terminal the state is told once, and the exit code says whether 
   expect(head).toMatch(/^ {3}MEMBER +ROLE +VERSION +ANSWER /);
   expect(member).toMatch(/^ {3}\S+ +leader +3\./);
   expect(rest).toEqual([""]);
+
+  const json = await runCtl(["top", "--once", "-w", "json", `--endpoints=${server.endpoint}`]);
+  expect(json).toMatchObject({ code: 0, stderr: "" });
+  expect(JSON.parse(json.stdout)).toMatchObject({
+    ...{ status: "healthy", leader: "m1", revision: 1, alarms: [], lastBackup: null },
+    members: [
+      {
+        ...{ name: "m1", id: expect.stringMatching(/^[0-9a-f]+$/), state: "up", role: "leader" },
+        ...{ clientURLs: [server.url], quotaBytes: 2 ** 31, error: null },
+      },
+    ],
+  });
 });
 
 test("where nobody answers it is not well", async () => {
   const endpoint = `127.0.0.1:${await freePort()}`;
-  const outcome = await runCtl(["top", "--once", `--endpoints=${endpoint}`]);
+  const [outcome, { code, stdout }] = await Promise.all([
+    runCtl(["top", "--once", `--endpoints=${endpoint}`]),
+    runCtl(["top", "-w", "json", `--endpoints=${endpoint}`]),
+  ]);
   expect(outcome).toEqual({
     code: 1,
     stdout:
@@ -30,6 +45,10 @@ test("where nobody answers it is not well", async () => {
       "client URL\n",
     stderr: "",
   });
+  expect([code, JSON.parse(stdout)]).toMatchObject([
+    1,
+    { status: "unknown", leader: null, members: [] },
+  ]);
 });
 
 test("etcdctl has no such command", async () => {
@@ -50,6 +69,6 @@ test("words that it does not know are refused", async () => {
 });
 
 test("formats that it does not have are refused", async () => {
-  const { code, stderr } = await runCtl(["top", "-w", "json"]);
-  expect([code, stderr]).toEqual([4, "Error: json not supported as output format\n"]);
+  const { code, stderr } = await runCtl(["top", "-w", "table"]);
+  expect([code, stderr]).toEqual([4, "Error: table not supported as output format\n"]);
 });

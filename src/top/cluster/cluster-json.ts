@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { ClusterState } from "./cluster-state.ts";
+import { lagOf } from "./member-advice.ts";
+import { countedBytes, type MemberState, type Presence, quotaOf, roleOf } from "./member-state.ts";
+import { verdictOf, type Word } from "./verdict.ts";
+
+const STATUS: Readonly<Record<Word, string>> = {
+  WELL: "healthy",
+  DEGRADED: "degraded",
+  "NO QUORUM": "no-quorum",
+  ASKING: "unknown",
+  UNKNOWN: "unknown",
+};
+
+const MEMBER_STATE: Readonly<Record<Presence, string>> = {
+  answers: "up",
+  silent: "down",
+  remote: "unreachable",
+  new: "unstarted",
+  asked: "unknown",
+};
+
+/** The output of `top --once -w json`. Every field is always present; what is unknown is null. */
+export function clusterJson(state: ClusterState): string {
+  const { word, text } = verdictOf(state);
+  const { members } = state;
+  const lastBackupMs = Math.max(
+    0,
+    ...members.map((each) => each.measured?.metrics.lastBackupMs ?? 0),
+  );
+  const cluster = {
+    status: STATUS[word],
+    summary: text,
+    leader: state.leader?.name ?? null,
+    revision: state.revision || null,
+    alarms: state.alarms,
+    diverged: state.diverged,
+    lastBackup: lastBackupMs === 0 ? null : new Date(lastBackupMs).toISOString(),
+    members: members.map((member) => memberFields(member, state)),
+  };
+  return `${JSON.stringify(cluster)}\n`;
+}
+
+function memberFields(member: MemberState, state: ClusterState) {
+  const { status } = member;
+  const ifKnown = <T>(value: T): T | null => (status === undefined ? null : value);
+  return {
+    name: member.name,
+    // A number would lose digits in most JSON parsers.
+    id: member.id.toString(16),
+    state: MEMBER_STATE[member.presence],
+    role: roleOf(member) ?? null,
+    clientURLs: member.urls,
+    version: status?.version ?? null,
+    latencyMs: ifKnown(Math.round(member.answerMs * 1000) / 1000),
+    entriesBehind: ifKnown(lagOf(member, state.members)),
+    usedBytes: ifKnown(countedBytes(member)),
+    quotaBytes: quotaOf(member) ?? null,
+    fileBytes: status?.dbSize ?? null,
+    alarms: state.alarmsOf(member.id),
+    backupFailing: member.measured?.metrics.isBackupFailing ?? null,
+    error: member.problem || null,
+  };
+}
