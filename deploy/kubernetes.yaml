@@ -1,4 +1,5 @@
-# Three members, each with a volume of its own, without TLS: docs/tls.md tells what to add.
+# Three members, each with a volume of its own, without TLS. The Helm chart adds TLS, scaling
+# and a backup volume: see docs/kubernetes.md.
 # kubectl apply -f deploy/kubernetes.yaml
 
 apiVersion: v1
@@ -42,6 +43,7 @@ metadata:
   labels: { app: etcd }
 spec:
   serviceName: etcd
+  # Do not change: --initial-cluster names the members.
   replicas: 3
   # The first start needs all three members, and a later one a quorum.
   podManagementPolicy: Parallel
@@ -59,6 +61,7 @@ spec:
         runAsUser: 2379
         runAsGroup: 2379
         fsGroup: 2379
+        seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
           preferredDuringSchedulingIgnoredDuringExecution:
@@ -70,6 +73,10 @@ spec:
       containers:
         - name: etcd
           image: etcdx
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
           env:
             - name: POD_NAME
               valueFrom:
@@ -101,13 +108,16 @@ spec:
           # A member that waits for its peers is alive; /readyz says what it waits for.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
+            timeoutSeconds: 15
             periodSeconds: 5
             failureThreshold: 60
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
+            timeoutSeconds: 15
             periodSeconds: 5
           livenessProbe:
             httpGet: { path: /livez, port: metrics }
+            timeoutSeconds: 15
             periodSeconds: 10
             failureThreshold: 6
           resources:
