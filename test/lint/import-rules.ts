@@ -41,6 +41,7 @@ export const importRules: readonly ImportRule[] = [
   rule("core/snap", "core/raft", "api", "base"),
   ...engines.map((folder) => rule(folder, "core/backend", "api", "base")),
   rule("core/recovery", "core/membership", "base"),
+  rule("core/scaling", "base"),
   rule("core/apply", ...engines, "core/backend", "api", "base"),
   // It only passes the backend on to `core/apply`.
   rule("core/replica", "core/raft", "core/apply", "core/backend", "api", "base"),
@@ -175,6 +176,19 @@ export const importRules: readonly ImportRule[] = [
     "api",
     "base",
   ),
+  rule(
+    "statefulset",
+    "core/scaling",
+    "package/embed.ts",
+    "server/bootstrap",
+    "offline",
+    "member",
+    "client",
+    "platform",
+    "api",
+    "base",
+  ),
+  rule("commands/util/statefulset", "statefulset", "cli", "offline", "base"),
   rule("commands/top.ts", "cli", "top"),
   rule("commands/init", "cli", "platform", "base"),
   rule("commands/dev", "commands/init", "cli", "top", "client", "api", "base"),
@@ -233,6 +247,7 @@ export const doors: readonly string[] = [
   "server/replica",
   "server/tls",
   "server/tracing",
+  "statefulset",
 ];
 /** The same applies to every folder directly below this one. */
 export const doorsBelow = "core";
@@ -266,12 +281,14 @@ export interface BanRule {
 }
 
 export const banRules: readonly BanRule[] = [
-  ...[...engines, "core/raft", "core/apply", "core/replica", "core/recovery"].map((folder) => ({
-    folder,
-    names: engineBans,
-    foreignImports: true,
-    except: [],
-  })),
+  ...[...engines, "core/raft", "core/apply", "core/replica", "core/recovery", "core/scaling"].map(
+    (folder) => ({
+      folder,
+      names: engineBans,
+      foreignImports: true,
+      except: [],
+    }),
+  ),
   ...stores.map((folder) => ({
     folder,
     names: storeBans,

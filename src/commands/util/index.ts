@@ -20,6 +20,7 @@ import { snapshot } from "./snapshot/index.ts";
 import { list } from "./snapshot/list.ts";
 import { restore } from "./snapshot/restore.ts";
 import { status } from "./snapshot/status.ts";
+import { statefulSet, statefulSetControl, statefulSetPrepare } from "./statefulset/index.ts";
 import { version } from "./version.ts";
 import { walDump } from "./wal/dump.ts";
 import { walTools } from "./wal/index.ts";
@@ -60,6 +61,9 @@ const commands: readonly Command[] = [
   walDump,
   walVerify,
   walRepair,
+  statefulSet,
+  statefulSetPrepare,
+  statefulSetControl,
   version,
   completion,
   help,

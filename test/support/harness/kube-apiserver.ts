@@ -69,11 +69,16 @@ export class KubeApiserver {
       ...[`--cert-dir=${dir}`, "--service-cluster-ip-range=10.96.0.0/16"],
       ...[`--service-account-key-file=${publicKey}`, `--service-account-signing-key-file=${key}`],
       ...["--service-account-issuer=https://test", `--token-auth-file=${tokens}`],
-      ...["--authorization-mode=AlwaysAllow", "--endpoint-reconciler-type=none"],
+      ...["--authorization-mode=RBAC", "--endpoint-reconciler-type=none"],
     ];
     const server = new KubeApiserver(words, port, join(dir, "apiserver.crt"));
     await server.#untilReady();
     return server;
+  }
+
+  /** What a client needs to call this server as its administrator. */
+  get access(): { readonly port: number; readonly caFile: string; readonly token: string } {
+    return { port: this.#port, caFile: this.#certificate, token: TOKEN };
   }
 
   async #untilReady(): Promise<void> {

@@ -1,0 +1,25 @@
+{{- $name := include "etcdx.name" . }}
+{{- $tls := .Values.tls }}
+{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) }}
+{{- fail (printf "%s cannot name a StatefulSet and its Services: choose a release name that begins with a letter, has no dots, and has at most 47 characters" $name) }}
+{{- end }}
+{{- if ne (empty $tls.serverSecret) (empty $tls.peerSecret) }}
+{{- fail "set both tls.serverSecret and tls.peerSecret" }}
+{{- end }}
+{{- if and $tls.serverSecret $tls.certManager.enabled }}
+{{- fail "set either the TLS secrets or tls.certManager.enabled" }}
+{{- end }}
+{{- if and $tls.serverSecret (eq $tls.serverSecret $tls.peerSecret) (not (hasKey .Values.flags "peer-cert-allowed-cn")) }}
+{{- fail "with one CA for clients and peers, every client could act as a member: use two secrets, or set flags.peer-cert-allowed-cn" }}
+{{- end }}
+{{- $own := "^(name|config-file|(data|wal|backup)-dir|initial-(cluster.*|advertise-peer-urls)|(listen|advertise)-.*|rejoin|add-as-learner|max-learners|strict-reconfig-check|force-new-cluster|discovery.*)$" }}
+{{- range $flag, $_ := .Values.flags }}
+{{- if regexMatch $own $flag }}
+{{- fail (printf "remove flags.%s: safe scaling depends on the chart's own setting" $flag) }}
+{{- end }}
+{{- end }}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
+{{- if and $.Release.IsUpgrade (dig "data" "created" "" .) (ne (dig "data" "scheme" "" .) (include "etcdx.scheme" $)) }}
+{{- fail "TLS cannot be turned on or off, because the members know each other by URL: restore a backup into a new release" }}
+{{- end }}
+{{- end }}

@@ -1,0 +1,46 @@
+{{- $scheme := include "etcdx.scheme" . }}
+apiVersion: apps/v1
+kind: Deployment
+{{ include "etcdx.metadata" (list . "-controller") }}
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels: {{- include "etcdx.controllerLabels" . | nindent 6 }}
+  template:
+    metadata:
+      labels: {{- include "etcdx.controllerLabels" . | nindent 8 }}
+      annotations:
+        # A new size restarts the pod, so that helm --wait waits until the cluster has that size.
+        etcdx/members: {{ .Values.members | quote }}
+    spec:
+      {{- include "etcdx.pod" . | nindent 6 }}
+      serviceAccountName: {{ include "etcdx.name" . }}-controller
+      containers:
+        - name: controller
+          {{- include "etcdx.container" . | nindent 10 }}
+          command:
+            - etcdx
+            - util
+            - statefulset
+            - control
+            {{- include "etcdx.statefulSetFlags" . | nindent 12 }}
+            - --client-urls={{ include "etcdx.perPod" (list . (printf "%s://POD.DOMAIN:2379" $scheme)) }}
+            - --metrics-urls={{ include "etcdx.perPod" (list . "http://POD.DOMAIN:2381") }}
+            - --listen-url=http://0.0.0.0:2382
+            {{- if eq $scheme "https" }}
+            - --tls-dir=/etc/etcd/server
+            {{- end }}
+          ports:
+            - { name: status, containerPort: 2382 }
+          readinessProbe:
+            httpGet: { path: /, port: status }
+            periodSeconds: 5
+            timeoutSeconds: 15
+          resources: {{ toJson .Values.controller.resources }}
+          volumeMounts:
+            {{- include "etcdx.statefulSetMounts" . | nindent 12 }}
+            {{- if eq $scheme "https" }}
+            - { name: server-tls, mountPath: /etc/etcd/server, readOnly: true }
+            {{- end }}
+      volumes: {{- include "etcdx.volumes" . | nindent 8 }}

@@ -1,0 +1,28 @@
+{{- $name := include "etcdx.name" . }}
+{{- range $suffix := list "" "-controller" }}
+---
+apiVersion: v1
+kind: ServiceAccount
+{{ include "etcdx.metadata" (list $ $suffix) }}
+automountServiceAccountToken: false
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+{{ include "etcdx.metadata" (list $ $suffix) }}
+rules:
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get, patch] }
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    resourceNames: [{{ include "etcdx.perPod" (list $ "data-POD") }}]
+    verbs: [get]
+  {{- if $suffix }}
+  - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get, patch] }
+  {{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+{{ include "etcdx.metadata" (list $ $suffix) }}
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: {{ $name }}{{ $suffix }} }
+subjects:
+  - { kind: ServiceAccount, name: {{ $name }}{{ $suffix }}, namespace: {{ $.Release.Namespace | quote }} }
+{{- end }}

@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+/**
+ * The decisions for a cluster in a StatefulSet: whether a pod creates the cluster, and the next change of
+ * members or pods on the way to the requested size.
+ *
+ * Invariants: ADR 38. Not here: observing and acting (`statefulset`), or a pod's own start
+ * (`core/recovery`).
+ */
+export { type CreationStep, type CreationView, creationStep } from "./creation.ts";
+export {
+  OUTAGE_MS_MAX,
+  type PodMember,
+  type ScalingStep,
+  type ScalingView,
+  scalingStep,
+} from "./scaling.ts";
