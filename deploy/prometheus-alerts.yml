@@ -1,61 +1,111 @@
-# Prometheus alert rules for members that are scraped as the job "etcd". See docs/monitoring.md.
+# Prometheus alert rules. Scrape each cluster as one job with "etcd" in its name.
+# Each runbook_url is a section of the manual: prefix it with the address of your copy.
 groups:
   - name: etcdx
     rules:
-      - alert: EtcdMemberDown
-        expr: up{job="etcd"} == 0
-        for: 3m
-        labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} is down" }
-      - alert: EtcdNoLeader
-        expr: etcd_server_has_leader == 0
+      # Also fires when no member responds.
+      - alert: EtcdQuorumLost
+        expr: count by (job) (up{job=~".*etcd.*"}) unless count by (job) (etcd_server_has_leader == 1)
         for: 1m
         labels: { severity: critical }
-        annotations: { summary: "{{ $labels.instance }} has no leader; the quorum may be lost" }
-      - alert: EtcdFrequentElections
-        expr: increase(etcd_server_leader_changes_seen_total[15m]) > 3
+        annotations:
+          summary: "No member of {{ $labels.job }} has a leader, and writes fail"
+          runbook_url: docs/alerts.md#etcdquorumlost
+      - alert: EtcdMemberDown
+        expr: up{job=~".*etcd.*"} == 0
+        for: 3m
         labels: { severity: warning }
-        annotations: { summary: "More than three leader changes in 15 minutes" }
-      - alert: EtcdAlarm
-        expr: etcd_debugging_server_alarms > 0
-        labels: { severity: critical }
-        annotations: { summary: "A NOSPACE or CORRUPT alarm is active, and writes fail" }
-      - alert: EtcdSlowFsync
-        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket[5m])) > 0.1
+        annotations:
+          summary: "{{ $labels.instance }} is down"
+          runbook_url: docs/alerts.md#etcdmemberdown
+      # A pod that is not scheduled is no target, so it is not down.
+      - alert: EtcdMemberMissing
+        expr: max by (job) (count by (job, instance) (etcd_network_known_peers{job=~".*etcd.*"})) > count by (job) (up)
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "The p99 of WAL fsync on {{ $labels.instance }} exceeds 100 ms" }
+        annotations:
+          summary: "{{ $labels.job }} has members that are not scraped"
+          runbook_url: docs/alerts.md#etcdmembermissing
+      - alert: EtcdNoLeader
+        expr: etcd_server_has_leader{job=~".*etcd.*"} == 0 and on (job) etcd_server_has_leader == 1
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} has no leader, but other members have one"
+          runbook_url: docs/alerts.md#etcdnoleader
+      - alert: EtcdFrequentElections
+        expr: increase(etcd_server_leader_changes_seen_total{job=~".*etcd.*"}[15m]) > 4
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} saw more than four leader changes in 15 minutes"
+          runbook_url: docs/alerts.md#etcdfrequentelections
+      - alert: EtcdAlarm
+        expr: max by (job, alarm_type) (etcd_debugging_server_alarms{job=~".*etcd.*"}) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.job }} has a {{ $labels.alarm_type }} alarm, and writes fail"
+          runbook_url: docs/alerts.md#etcdalarm
+      - alert: EtcdSlowFsync
+        expr: histogram_quantile(0.99, rate(etcd_disk_wal_fsync_duration_seconds_bucket{job=~".*etcd.*"}[5m])) > 0.1
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The p99 of WAL fsync on {{ $labels.instance }} exceeds 100 ms"
+          runbook_url: docs/alerts.md#etcdslowfsync
       - alert: EtcdMemberStalled
         expr: etcdx_log_write_seconds > 5 or etcdx_member_silent_seconds > 5
         labels: { severity: critical }
-        annotations: { summary: "The disk or the main thread of {{ $labels.instance }} is stalled" }
+        annotations:
+          summary: "The disk or the main thread of {{ $labels.instance }} is stalled"
+          runbook_url: docs/alerts.md#etcdmemberstalled
       - alert: EtcdEventLoopDelay
         expr: etcdx_event_loop_delay_seconds{quantile="1"} > 0.5
         for: 5m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} was blocked for more than 500 ms" }
+        annotations:
+          summary: "{{ $labels.instance }} is repeatedly blocked for more than 500 ms"
+          runbook_url: docs/alerts.md#etcdeventloopdelay
       - alert: EtcdQuotaNearlyFull
-        expr: etcd_mvcc_db_total_size_in_use_in_bytes / etcd_server_quota_backend_bytes > 0.8
+        expr: etcd_mvcc_db_total_size_in_use_in_bytes{job=~".*etcd.*"} / (etcd_server_quota_backend_bytes > 0) > 0.8
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} uses more than 80% of its quota" }
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 80% of its quota"
+          runbook_url: docs/alerts.md#etcdquotanearlyfull
       - alert: EtcdDiskNearlyFull
-        expr: etcdx_disk_used_bytes / etcdx_disk_limit_bytes > 0.8
+        expr: etcdx_disk_used_bytes / (etcdx_disk_limit_bytes > 0) > 0.8
         for: 10m
         labels: { severity: warning }
-        annotations: { summary: "The disk of {{ $labels.instance }} is more than 80% full" }
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is more than 80% full"
+          runbook_url: docs/alerts.md#etcddisknearlyfull
+      - alert: EtcdMemoryNearlyFull
+        expr: etcdx_memory_used_bytes / etcdx_memory_limit_bytes > 0.9
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} uses more than 90% of its memory limit"
+          runbook_url: docs/alerts.md#etcdmemorynearlyfull
       - alert: EtcdCertificateExpiring
         expr: etcdx_certificate_not_after_seconds - time() < 14 * 86400
         labels: { severity: warning }
-        annotations: { summary: "A certificate of {{ $labels.instance }} expires within 14 days" }
-      # The threshold is twice the default --backup-interval. Remove the rule without --backup-dir.
+        annotations:
+          summary: "The {{ $labels.port }} certificate of {{ $labels.instance }} expires within 14 days"
+          runbook_url: docs/alerts.md#etcdcertificateexpiring
+      # Before the first backup, the age counts from the members' start.
       - alert: EtcdBackupTooOld
-        expr: time() - max by (job) (etcdx_last_backup_seconds) > 2 * 3600
+        expr: >-
+          time() - (max by (job) (etcdx_last_backup_seconds > 0) or min by (job) (process_start_time_seconds))
+          > 2 * max by (job) (etcdx_backup_interval_seconds > 0)
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "No backup was saved in two hours" }
+        annotations:
+          summary: "{{ $labels.job }} has saved no backup for two intervals"
+          runbook_url: docs/alerts.md#etcdbackuptooold
       - alert: EtcdBackupFailing
         expr: etcdx_backup_failing == 1
         for: 15m
         labels: { severity: warning }
-        annotations: { summary: "{{ $labels.instance }} fails to save or upload backups" }
+        annotations:
+          summary: "{{ $labels.instance }} fails to save or upload backups"
+          runbook_url: docs/alerts.md#etcdbackupfailing

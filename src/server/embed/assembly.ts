@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { diskSpace } from "../../platform/disk-space.ts";
+import { anonymousBytes } from "../../platform/memory.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
@@ -58,10 +59,13 @@ export function assemble(
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
   const { backupStatus } = base;
   metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
+  metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
   metrics.collect("etcdx_backup_failures_total", () => backupStatus.failures);
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
+  metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
+  metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
   cleanup.add(() => member.stop());

@@ -12,6 +12,7 @@ const handlingBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
 export const runtimeMetrics = {
   etcdx_backup_failing: gauge("1 while this member fails to save or upload backups, else 0."),
   etcdx_backup_failures_total: counter("Failed attempts to save, upload or delete a backup."),
+  etcdx_backup_interval_seconds: gauge("Time between scheduled backups; 0 without them."),
   etcdx_certificate_not_after_seconds: gauge(
     "Unix time at which the certificate of a port expires; port is client or peer.",
     ["port"],
@@ -30,6 +31,10 @@ export const runtimeMetrics = {
   ),
   etcdx_log_write_seconds: gauge(
     "Age of the WAL write in progress, in seconds; 0 if there is none.",
+  ),
+  etcdx_memory_limit_bytes: gauge("Memory for which this member sizes its buffers."),
+  etcdx_memory_used_bytes: gauge(
+    "Resident memory of the process, without mapped files; 0 if unknown.",
   ),
   grpc_server_started_total: counter("RPCs started.", call),
   grpc_server_handled_total: counter("RPCs completed, by status code.", [...call, "grpc_code"]),

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// `promtool test rules`: each case lasts 30 minutes, and names all the alerts that then fire.
+
+import { spawnSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { stringify } from "yaml";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { hasPrometheus, ROOT, RULES_FILE, rules } from "./rules.ts";
+
+/** By metric, with further labels after a space. A list has the values of the members a, b and c. */
+type Series = Readonly<Record<string, string | number | readonly (number | "_")[]>>;
+
+const FSYNC = "etcd_disk_wal_fsync_duration_seconds_bucket";
+const DAY = 86_400;
+const NOW = 1800;
+
+/** Just below every threshold. */
+const HEALTHY: Series = {
+  up: [1, 1, 1],
+  etcd_server_has_leader: [1, 1, 1],
+  ...Object.fromEntries([1, 2, 3].map((id) => [`etcd_network_known_peers Remote="${id}"`, 1])),
+  etcd_server_leader_changes_seen_total: "1x20 2 3 4x8",
+  [`${FSYNC} le="0.064"`]: "0+995x30",
+  [`${FSYNC} le="0.256"`]: "0+1000x30",
+  [`${FSYNC} le="+Inf"`]: "0+1000x30",
+  etcdx_log_write_seconds: 4,
+  'etcdx_event_loop_delay_seconds quantile="1"': 0.4,
+  etcd_mvcc_db_total_size_in_use_in_bytes: 79,
+  etcd_server_quota_backend_bytes: 100,
+  etcdx_disk_used_bytes: 79,
+  etcdx_disk_limit_bytes: 100,
+  etcdx_memory_used_bytes: 89,
+  etcdx_memory_limit_bytes: 100,
+  'etcdx_certificate_not_after_seconds port="peer"': NOW + 15 * DAY,
+  process_start_time_seconds: 0,
+  etcdx_backup_interval_seconds: 300,
+  etcdx_last_backup_seconds: "0+60x30",
+  etcdx_backup_failing: 0,
+};
+
+const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
+  ["healthy", {}],
+  ["one down", { up: [1, 1, 0], etcd_server_has_leader: [1, 1, "_"] }, "EtcdMemberDown"],
+  [
+    "two down",
+    { up: [1, 0, 0], etcd_server_has_leader: [0, "_", "_"] },
+    "EtcdMemberDown",
+    "EtcdQuorumLost",
+  ],
+  ["all down", { up: [0, 0, 0], etcd_server_has_leader: "_" }, "EtcdMemberDown", "EtcdQuorumLost"],
+  ["one pod gone", { up: [1, 1, "_"], etcd_server_has_leader: [1, 1, "_"] }, "EtcdMemberMissing"],
+  ["two pods gone", { up: 1, etcd_server_has_leader: 0 }, "EtcdMemberMissing", "EtcdQuorumLost"],
+  ["one cut off", { etcd_server_has_leader: [0, 1, 1] }, "EtcdNoLeader"],
+  ["an election", { etcd_server_has_leader: "1x29 0" }],
+  ["elections", { etcd_server_leader_changes_seen_total: "1x20 2+1x9" }, "EtcdFrequentElections"],
+  ["alarm", { 'etcd_debugging_server_alarms alarm_type="NOSPACE"': 1 }, "EtcdAlarm"],
+  ["slow disk", { [`${FSYNC} le="0.064"`]: "0+900x30" }, "EtcdSlowFsync"],
+  ["stalled disk", { etcdx_log_write_seconds: 6 }, "EtcdMemberStalled"],
+  ["blocked thread", { etcdx_member_silent_seconds: 6 }, "EtcdMemberStalled"],
+  ["pauses", { 'etcdx_event_loop_delay_seconds quantile="1"': 0.6 }, "EtcdEventLoopDelay"],
+  ["quota", { etcd_mvcc_db_total_size_in_use_in_bytes: 81 }, "EtcdQuotaNearlyFull"],
+  ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],
+  ["disk", { etcdx_disk_used_bytes: 81 }, "EtcdDiskNearlyFull"],
+  ["memory", { etcdx_memory_used_bytes: 91 }, "EtcdMemoryNearlyFull"],
+  [
+    "certificate",
+    { 'etcdx_certificate_not_after_seconds port="peer"': NOW + 13 * DAY },
+    "EtcdCertificateExpiring",
+  ],
+  ["old backup", { etcdx_last_backup_seconds: 60 }, "EtcdBackupTooOld"],
+  ["never a backup", { etcdx_last_backup_seconds: 0 }, "EtcdBackupTooOld"],
+  ["no backup is due yet", { etcdx_last_backup_seconds: 0, process_start_time_seconds: 600 }],
+  ["backups are off", { etcdx_last_backup_seconds: 0, etcdx_backup_interval_seconds: 0 }],
+  ["failing backup", { etcdx_backup_failing: 1 }, "EtcdBackupFailing"],
+];
+
+function inputOf(job: string, series: Series) {
+  return Object.entries(series).flatMap(([key, given]) => {
+    const [name, labels = ""] = key.split(" ");
+    return [given].flat().map((value, at) => ({
+      series: `${name}{job="${job}", instance="${"abc"[at]}", ${labels}}`,
+      values: typeof value === "number" ? `${value}x30` : value,
+    }));
+  });
+}
+
+test.runIf(orLeftOut(hasPrometheus(), "promtool is missing"))(
+  "each alert fires for its cause only",
+  () => {
+    const tests = cases.map(([name, change, ...alerts]) => ({
+      name,
+      interval: "1m",
+      // A healthy second cluster must hide nothing, and other jobs must raise nothing.
+      input_series: [
+        ...inputOf("etcd", { ...HEALTHY, ...change }),
+        ...inputOf("other/db-etcd", HEALTHY),
+        ...inputOf("node", { up: 0 }),
+      ],
+      promql_expr_test: [
+        {
+          expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})',
+          eval_time: "30m",
+          exp_samples: alerts.map((alert) => ({
+            labels: `{alertname="${alert}", job="etcd"}`,
+            value: 1,
+          })),
+        },
+      ],
+    }));
+    const file = join(tempDir(), "tests.yml");
+    writeFileSync(file, stringify({ rule_files: [RULES_FILE], tests }));
+    for (const words of [
+      ["check", "rules", RULES_FILE],
+      ["test", "rules", file],
+    ]) {
+      const { status, stdout, stderr } = spawnSync("promtool", words, { encoding: "utf8" });
+      expect(status, stdout + stderr).toBe(0);
+    }
+  },
+);
+
+test("each alert has a case, and a link to its section of the runbook", () => {
+  const names = rules.map(({ alert }) => alert);
+  expect(new Set(cases.flatMap(([, , ...alerts]) => alerts))).toEqual(new Set(names));
+  const runbook = readFileSync(join(ROOT, "docs/alerts.md"), "utf8");
+  expect(runbook.match(/(?<=^## ).*/gm)).toEqual(names);
+  for (const { alert, annotations } of rules) {
+    expect(annotations["runbook_url"]).toBe(`docs/alerts.md#${alert.toLowerCase()}`);
+  }
+});
