@@ -2,10 +2,12 @@
 //
 // Pod 0's init container, which fails before and after each write to the API.
 
+import { spawnSync } from "node:child_process";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { prepareVolume } from "../../../src/statefulset/index.ts";
+import { ownProgram } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 function emptyPod(failsAt: number) {
@@ -54,4 +56,19 @@ test("a snapshot that is copied only in part creates no cluster", async () => {
   writeFileSync(snapshot, new Uint8Array(4096));
   await expect(prepare(snapshot)).rejects.toThrow();
   expect([state.created, readdirSync(volume)]).toEqual([undefined, []]);
+});
+
+test.each([
+  ["prepare --statefulset=a --name=a-0", "--data-dir is required"],
+  ["control --statefulset=a --peer-urls=a:2380", '--peer-urls: "a:2380" is not an HTTP URL'],
+  ["control --statefulset=a --peer-urls=http://127.0.0.1:1", "this command runs in a pod"],
+])("statefulset %s is rejected", (line, text) => {
+  const [program = "", ...words] = [
+    ...ownProgram("etcdx"),
+    "util",
+    "statefulset",
+    ...line.split(" "),
+  ];
+  const outcome = spawnSync(program, words, { env: {}, encoding: "utf8" });
+  expect(outcome).toMatchObject({ status: 128, stderr: expect.stringContaining(text) });
 });
