@@ -6,10 +6,10 @@ import type { DatabaseWriter } from "../core/etcd-db/index.ts";
 
 const START = new Uint8Array(0);
 
-/** Rows that replace the store's or are added to them, by table. */
+/** Rows that replace the store's or are added to them, by table; without a value, a row is omitted. */
 export type ExportEdits = ReadonlyMap<
   string,
-  readonly { readonly key: Uint8Array; readonly value: Uint8Array }[]
+  readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[]
 >;
 
 /**
@@ -41,7 +41,7 @@ function putEdited(
   view: Pick<PinnedView, "scan">,
   writer: DatabaseWriter,
   table: (typeof ETCD_TABLES)[number],
-  edits: readonly { readonly key: Uint8Array; readonly value: Uint8Array }[],
+  edits: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
 ): void {
   const rows = new Map<string, Uint8Array>();
   const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
@@ -49,7 +49,10 @@ function putEdited(
     rows.set(nameOf(keys.subarray(keyStart, keyEnd)), copyBytes(values.subarray(start, end)));
     return true;
   });
-  for (const { key, value } of edits) rows.set(nameOf(key), value);
+  for (const { key, value } of edits) {
+    if (value === undefined) rows.delete(nameOf(key));
+    else rows.set(nameOf(key), value);
+  }
   for (const name of [...rows.keys()].sort()) {
     writer.put(Buffer.from(name, "latin1"), rows.get(name) ?? START);
   }

@@ -21,6 +21,8 @@ export interface ExportRequest {
   readonly walDir: string;
   readonly target: string;
   readonly storageVersion: StorageVersion;
+  /** All members are stopped, and are exported for the same version. */
+  readonly isWholeCluster?: boolean;
   /** The WAL is lost: creates a new one for the state of the store. */
   readonly isWithoutLog?: boolean;
 }
@@ -119,7 +121,7 @@ async function exportStore(
 
 async function build(
   disk: Disk,
-  { target, storageVersion }: ExportRequest,
+  { target, storageVersion, isWholeCluster }: ExportRequest,
   from: DataPaths,
   spelling: Spelling,
   hooks: BuildHooks,
@@ -127,7 +129,10 @@ async function build(
   const beside = await UnfinishedDirectory.open(disk, target);
   try {
     const paths = dataPaths(beside.path, undefined);
-    await buildInWorker({ kind: "export", spelling, from, paths, storageVersion }, hooks);
+    await buildInWorker(
+      { kind: "export", spelling, from, paths, storageVersion, isWholeCluster },
+      hooks,
+    );
     beside.place();
   } finally {
     await beside.close();

@@ -1,33 +1,41 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { errorText } from "../../base/error-text.ts";
 import {
   type ConfigReport,
   type ConfigRow,
   ExitCode,
   type ServerConfig,
 } from "../../server/config/index.ts";
+import type { Finding } from "../../server/embed/index.ts";
 
-/** Errors that would prevent a start on this machine. */
-export type FindProblems = (config: ServerConfig) => Promise<readonly string[]>;
-
-const realProblems: FindProblems = async (config) => {
-  const { startProblems } = await import("../../server/embed/index.ts");
-  return startProblems(config);
-};
+/** What only this machine and its peers show. */
+async function examine(config: ServerConfig): Promise<readonly Finding[]> {
+  const { migrationFindings, startProblems } = await import("../../server/embed/index.ts");
+  const problems = await startProblems(config);
+  // Unreadable directories or certificates would fail these checks in the same way.
+  const migration = await migrationFindings(config).catch((error: unknown): Finding[] => [
+    { level: "warning", text: `the checks for a migration from etcd failed: ${errorText(error)}` },
+  ]);
+  return [...migration, ...problems.map((text) => ({ level: "problem", text }) as const)];
+}
 
 /** Prints the configuration and its errors; returns the exit code that a start would have. */
 export async function answerConfigQuestion(
   report: ConfigReport,
   output: { write(text: string): unknown },
-  findProblems: FindProblems = realProblems,
 ): Promise<number> {
-  const { rows, warnings, config } = report;
-  const found = config === undefined ? [] : await findProblems(config);
-  const problems = [...report.problems, ...found];
+  const { rows, config } = report;
+  const found = config === undefined ? [] : await examine(config);
+  const texts = (wanted: Finding["level"]): string[] =>
+    found.filter(({ level }) => level === wanted).map(({ text }) => text);
+  const warnings = [...report.warnings, ...texts("warning")];
+  const problems = [...report.problems, ...texts("problem")];
   const verdict = problems.length === 0 ? "The server would start." : "The server would not start.";
   const parts = [
     ...table(rows),
     "",
+    ...texts("note").map((note) => `Note: ${note}`),
     ...warnings.map((warning) => `Warning: ${warning}`),
     ...problems.map((problem) => `Problem: ${problem}`),
     verdict,

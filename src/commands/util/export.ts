@@ -27,10 +27,13 @@ same member.`,
     "wal-dir": textFlag("WAL directory, if it is outside the data directory"),
     to: textFlag("directory to create; must be empty if it exists"),
     "without-log": boolFlag("export the store alone and start a new WAL, if the WAL is lost"),
-    "storage-version": textFlag("oldest etcd version to support: 3.6 or 3.7", {
+    "storage-version": textFlag("oldest etcd version to support: 3.5, 3.6 or 3.7", {
       value: "3.7",
-      choices: ["3.6", "3.7"],
+      choices: ["3.5", "3.6", "3.7"],
     }),
+    "whole-cluster": boolFlag(
+      "confirm that all members are stopped and will be exported; needed to lower the cluster version to 3.5",
+    ),
   },
   run,
 });
@@ -45,13 +48,21 @@ async function run(call: Call): Promise<number> {
     if (value === "") throw badArguments(`--${flag} is required`);
   }
   const storageVersion = values.text("storage-version");
-  if (storageVersion !== "3.6" && storageVersion !== "3.7") {
-    const text = `cannot export for version ${JSON.stringify(storageVersion)}; use 3.6 or 3.7`;
+  if (storageVersion !== "3.5" && storageVersion !== "3.6" && storageVersion !== "3.7") {
+    const text = `cannot export for version ${JSON.stringify(storageVersion)}; use 3.5, 3.6 or 3.7`;
     throw badArguments(text);
   }
   const walDir = values.text("wal-dir");
   const isWithoutLog = values.bool("without-log");
-  const request = { dataDir, walDir, target, storageVersion, isWithoutLog } as const;
+  const isWholeCluster = values.bool("whole-cluster");
+  const request = {
+    dataDir,
+    walDir,
+    target,
+    storageVersion,
+    isWithoutLog,
+    isWholeCluster,
+  } as const;
   const fields = [
     ["data-dir", dataDir],
     ["to", target],

@@ -112,12 +112,17 @@ const KEEP: VersionDecision = { kind: "keep" };
 /**
  * The next cluster version, as decided by the leader. While a member does not answer, a new cluster
  * gets the lowest version, and an older one keeps its own.
+ * @param versionMax limits a rise, like a member of that release; it never lowers the version
  */
-export function decideClusterVersion(versions: ClusterVersions): VersionDecision {
+export function decideClusterVersion(
+  versions: ClusterVersions,
+  versionMax?: string,
+): VersionDecision {
   const { clusterVersion, downgrade } = versions;
   // etcd 3.4 panics on the entry that sets the version.
   if (versions.servers.some((server) => isBefore35(server ?? ""))) return KEEP;
-  const lowest = lowestOf(versions.servers);
+  const limit = versionMax === undefined || downgrade.enabled ? [] : [versionMax];
+  const lowest = lowestOf([...versions.servers, ...limit]);
   const current = parseVersion(clusterVersion ?? "");
   if (current === undefined) {
     return { kind: "set", version: lowest ? fullText(lowest) : MIN_CLUSTER_VERSION };

@@ -27,6 +27,8 @@ export interface ExportJob {
   readonly paths: DataPaths;
   /** The oldest etcd that must be able to start with it. */
   readonly storageVersion: StorageVersion;
+  /** All members are stopped, and are exported for the same version. */
+  readonly isWholeCluster?: boolean | undefined;
 }
 
 /** A store's position in the WAL, and the members at that position. */
@@ -58,6 +60,7 @@ export async function buildExported(
   try {
     const membership = new ClusterMembership(backend);
     const { clusterVersion } = membership;
+    checkRollback(membership, job);
     const edits = versionEdits(
       {
         storage: backend.getCopy("meta", META_KEYS.storageVersion),
@@ -82,6 +85,16 @@ export async function buildExported(
     await backend.close();
   }
   for (const directory of [paths.wal, paths.snap, paths.member]) disk.syncDirectory(directory);
+}
+
+/** etcd 3.5 would start, and crash on the first snapshot that its peers send. */
+function checkRollback({ clusterVersion = "", size }: ClusterMembership, job: ExportJob): void {
+  if (job.storageVersion !== "3.5" || job.isWholeCluster || size === 1) return;
+  if (minorOf(clusterVersion) <= minorOf(job.storageVersion)) return;
+  throw new OfflineError(
+    `the cluster version is ${clusterVersion}, so etcd 3.5 cannot run with the other members; ` +
+      "stop all members, and export each with --whole-cluster",
+  );
 }
 
 /** The snapshot from which a member would read the WAL. */

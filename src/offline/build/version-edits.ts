@@ -3,7 +3,7 @@
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { ExportEdits } from "../../interchange/index.ts";
 
-export type StorageVersion = "3.6" | "3.7";
+export type StorageVersion = "3.5" | "3.6" | "3.7";
 
 /** The versions in a store. */
 export interface StoredVersions {
@@ -18,12 +18,18 @@ export function versionEdits(stored: StoredVersions, limit: StorageVersion): Exp
     { key, value: new TextEncoder().encode(atMost(version, limit)) },
   ];
   const storage = stored.storage === undefined ? `${limit}.0` : text(stored.storage);
-  const meta = edit(META_KEYS.storageVersion, storage);
-  if (stored.cluster === undefined) return new Map([["meta", meta]]);
-  const cluster = edit(CLUSTER_KEYS.version, text(stored.cluster));
+  const cluster =
+    stored.cluster === undefined ? [] : edit(CLUSTER_KEYS.version, text(stored.cluster));
+  if (limit !== "3.5") {
+    return new Map([
+      ["cluster", cluster],
+      ["meta", edit(META_KEYS.storageVersion, storage)],
+    ]);
+  }
+  // Later versions recognize data of 3.5 by the missing key, and 3.5 cannot take part in a downgrade.
   return new Map([
-    ["cluster", cluster],
-    ["meta", meta],
+    ["cluster", [...cluster, { key: CLUSTER_KEYS.downgrade, value: undefined }]],
+    ["meta", [{ key: META_KEYS.storageVersion, value: undefined }]],
   ]);
 }
 

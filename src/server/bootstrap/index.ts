@@ -24,4 +24,4 @@ export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { replayEntries } from "./replay-entries.ts";
-export { takeOverGoDirectory } from "./takeover/index.ts";
+export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";

@@ -18,6 +18,7 @@ import type { FlagRow } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";
 import { type FlagValue, formatFlagValue } from "./flag-value.ts";
 import { hintFor } from "./hints.ts";
+import { removedFlags, removedFlagsOf } from "./removed-flags.ts";
 import type { ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
 import { wordRefusal } from "./validate.ts";
@@ -46,7 +47,7 @@ const secrets: ReadonlySet<string> = new Set(["discovery-password", "discovery-u
 
 /** Whether `--check-config` or its variable is set. */
 export function isConfigQuestion(argv: readonly string[], environment: Environment): boolean {
-  const line = parseCommandLine(argv);
+  const line = parseCommandLine(argv, removedFlags);
   if (line.kind === "help") return false;
   const { values } = readEnvironment(environment, line.values);
   return new Settings(new Map([...values, ...line.values])).bool("check-config");
@@ -59,7 +60,7 @@ export function checkConfig(
   readFile: ReadFile,
   around: Surroundings,
 ): ConfigReport {
-  const line = parseCommandLine(argv);
+  const line = parseCommandLine(argv, removedFlagsOf(around.programName));
   if (line.kind === "help") throw new InvariantError("a call for help has no configuration");
   const problems: string[] = [...line.refusals];
   const [word] = line.rest;

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { goQuote } from "../../base/go-quote.ts";
+import type { FlagRow } from "./flag-row.ts";
 import { findFlag, isBooleanFlag } from "./flag-table.ts";
 import { type FlagValue, parseFlagValue } from "./flag-value.ts";
+import { removedFlags } from "./removed-flags.ts";
 
 export interface CommandLine {
   readonly kind: "parsed";
@@ -22,8 +24,12 @@ export type CommandLineResult = CommandLine | { readonly kind: "help" };
  * Reads flags as Go's `flag` package does: one dash or two, `-x v` or `-x=v`, booleans without a
  * value, parsing ends at the first word that is no flag or behind `--`. Behind a refusal, where Go
  * stops, it goes on, to find all of them.
+ * @param removed flags of earlier versions that are accepted too
  */
-export function parseCommandLine(argv: readonly string[]): CommandLineResult {
+export function parseCommandLine(
+  argv: readonly string[],
+  removed: readonly FlagRow[] = [],
+): CommandLineResult {
   const values = new Map<string, FlagValue>();
   const repeated = new Set<string>();
   const refusals: string[] = [];
@@ -33,7 +39,7 @@ export function parseCommandLine(argv: readonly string[]): CommandLineResult {
     if (word.length < 2 || !word.startsWith("-")) break;
     at += 1;
     if (word === "--") break;
-    const flag = parseFlag(word, argv[at], values);
+    const flag = parseFlag(word, argv[at], values, removed);
     if (flag === "help") {
       if (refusals.length === 0) return { kind: "help" };
       continue;
@@ -60,13 +66,14 @@ function parseFlag(
   word: string,
   next: string | undefined,
   values: ReadonlyMap<string, FlagValue>,
+  removed: readonly FlagRow[],
 ): ReadFlag | Refused | "help" {
   const body = word.slice(word.startsWith("--") ? 2 : 1);
   if (/^[-=]/.test(body)) return { error: `bad flag syntax: ${word}`, words: 0 };
   const equals = body.indexOf("=");
   const name = equals < 0 ? body : body.slice(0, equals);
   const given = equals < 0 ? undefined : body.slice(equals + 1);
-  const row = findFlag(name);
+  const row = findFlag(name) ?? removed.find((one) => one.name === name);
   if (row === undefined) {
     if (name === "help" || name === "h") return "help";
     // What follows is most likely its value.
@@ -84,5 +91,5 @@ function parseFlag(
 }
 
 export function isHelpRequest(argv: readonly string[]): boolean {
-  return parseCommandLine(argv).kind === "help";
+  return parseCommandLine(argv, removedFlags).kind === "help";
 }

@@ -86,9 +86,13 @@ class UrlRefusal extends Error {
 export type ReadFile = (path: string) => string | Uint8Array;
 
 /** The file's contents, or an error if it cannot be read. */
-export function openConfigFile(path: string, readFile: ReadFile): ConfigFile {
+export function openConfigFile(
+  path: string,
+  readFile: ReadFile,
+  removed: readonly FlagRow[] = [],
+): ConfigFile {
   try {
-    return readConfigFile(readFile(path));
+    return readConfigFile(readFile(path), removed);
   } catch (error) {
     // A directory can be opened; it is reading it that fails.
     const text = systemErrorText(error);
@@ -102,8 +106,8 @@ export function openConfigFile(path: string, readFile: ReadFile): ConfigFile {
  * Reads etcd's configuration file, YAML or JSON: keys match whatever their case, unknown ones are
  * passed over, durations of etcd's options are whole nanoseconds, the last of several equal keys wins.
  */
-function readConfigFile(text: string | Uint8Array): ConfigFile {
-  const reading = new Reading();
+function readConfigFile(text: string | Uint8Array, removed: readonly FlagRow[]): ConfigFile {
+  const reading = new Reading(removed);
   let yaml: ConfigYaml = { root: null, repeated: [] };
   reading.attempt(() => {
     yaml = parseConfigYaml(text);
@@ -124,6 +128,12 @@ class Reading {
   readonly unknown: string[] = [];
   readonly #refusals: string[] = [];
   readonly #urls: UrlRefusal[] = [];
+  /** Options of earlier versions that are accepted too. */
+  readonly removed: readonly FlagRow[];
+
+  constructor(removed: readonly FlagRow[]) {
+    this.removed = removed;
+  }
 
   /** Records an error and continues with the next key. */
   attempt(step: () => void): void {
@@ -170,7 +180,7 @@ function readSection(object: JsonObject, path: string, reading: Reading): void {
   for (const key of Object.keys(object).sort()) {
     const value = object[key] ?? null;
     const full = (path === "" ? key : `${path}.${key}`).toLowerCase();
-    const row = rowsByKey.get(full);
+    const row = rowsByKey.get(full) ?? reading.removed.find(({ yaml }) => yaml === full);
     if (row === undefined && !sections.has(full)) reading.unknown.push(full);
     else if (value === null) continue;
     else if (row === undefined) reading.attempt(() => readInner(full, value, reading));
@@ -227,6 +237,9 @@ function setValue(row: FlagRow, path: string, value: Json, values: Map<string, F
     values.set(row.name, parsed.value);
   } else if (goType !== undefined) {
     values.set(row.name, readNumber(row, value, goType, fail));
+  } else if (row.name === "max-cluster-version" && typeof value === "number") {
+    // YAML reads an unquoted 3.5 as a number.
+    readText(row, String(value), values);
   } else {
     if (typeof value !== "string") throw fail(describe(value), "string");
     readText(row, value, values);

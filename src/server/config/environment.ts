@@ -3,8 +3,10 @@
 import { goQuote } from "../../base/go-quote.ts";
 import { nearestWord } from "../../base/nearest-word.ts";
 import type { ConfigLine } from "./config-line.ts";
+import type { FlagRow } from "./flag-row.ts";
 import { flagTable } from "./flag-table.ts";
 import { type FlagValue, parseFlagValue } from "./flag-value.ts";
+import { removedFlags, successorOf } from "./removed-flags.ts";
 
 /** Environment variables, as in `process.env`. */
 export type Environment = Readonly<Record<string, string | undefined>>;
@@ -28,6 +30,7 @@ const variables = flagTable.map(({ env }) => env.slice("ETCD_".length));
 export function readEnvironment(
   environment: Environment,
   given: ReadonlyMap<string, FlagValue>,
+  removed: readonly FlagRow[] = [],
 ): EnvironmentResult {
   const lines: ConfigLine[] = [];
   const values = new Map<string, FlagValue>();
@@ -39,7 +42,7 @@ export function readEnvironment(
     lines.push(line("warn", "cannot set special environment variable", fields));
   }
   // etcd visits its flags by name, and reports the last failure.
-  for (const row of [...flagTable].sort((a, b) => (a.name < b.name ? -1 : 1))) {
+  for (const row of [...flagTable, ...removed].sort((a, b) => (a.name < b.name ? -1 : 1))) {
     const text = row.env === "ETCD_VERSION" ? "" : (environment[row.env] ?? "");
     if (text === "" || given.has(row.name)) continue;
     used.add(row.env);
@@ -64,7 +67,9 @@ function checkOthers(
   lines: ConfigLine[],
 ): ConfigLine[] {
   const conflicts: ConfigLine[] = [];
-  const shadowed = new Set(flagTable.filter((row) => given.has(row.name)).map((row) => row.env));
+  const shadowed = new Set(
+    [...flagTable, ...removedFlags].filter((row) => given.has(row.name)).map((row) => row.env),
+  );
   for (const [name, value] of Object.entries(environment)) {
     if (value === undefined || used.has(name)) continue;
     if (name === "ETCD_VERSION" && value !== "") continue;
@@ -76,7 +81,7 @@ function checkOthers(
       const nearest = nearestWord(name.slice("ETCD_".length), variables);
       const fields = {
         "environment-variable": `${name}=${value}`,
-        "did-you-mean": nearest && `ETCD_${nearest}`,
+        "did-you-mean": successorOf(name) ?? (nearest && `ETCD_${nearest}`),
       };
       lines.push(line("warn", "unrecognized environment variable", fields));
     }

@@ -8,6 +8,7 @@ import { finishConfig, type HostDetection } from "./finish.ts";
 import type { FlagRow } from "./flag-row.ts";
 import type { FlagValue } from "./flag-value.ts";
 import { keyWithHint } from "./hints.ts";
+import { removedFlagsOf, replaceRemoved } from "./removed-flags.ts";
 import type { LoggingConfig, ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
 import { checkLogging, lacksAdvertised, settingsProblems } from "./validate.ts";
@@ -86,7 +87,12 @@ export function* evaluate(
 ): Generator<Finding, Evaluated> {
   const file =
     new Settings(line.values).text("config-file") || (environment["ETCD_CONFIG_FILE"] ?? "");
-  const given = yield* file === "" ? readFlags(line, environment) : readConfigFile(file, readFile);
+  const removed = removedFlagsOf(programName);
+  const given = withSuccessors(
+    yield* file === ""
+      ? readFlags(line, environment, removed)
+      : readConfigFile(file, readFile, removed),
+  );
   const { values, source } = given;
   const settings = new Settings(values, programName === "etcd");
   const logging = checkLogging(settings, isForPerson);
@@ -115,11 +121,26 @@ export function* evaluate(
   return { settings, values, source, file, config: finished.config };
 }
 
+function withSuccessors(given: Given): Given {
+  const { values, replacements } = replaceRemoved(given.values);
+  const warnings = replacements.map(({ removed, option, advice }) => {
+    const effect =
+      option === undefined ? "is ignored, because its successor is set" : "still works";
+    return note("warn", `${removed.name} was removed in etcd 3.7, and ${effect}: use ${advice}`);
+  });
+  const source = (row: FlagRow): string => {
+    const replaced = replacements.find(({ option }) => option === row.name)?.removed;
+    return given.source(given.values.has(row.name) ? row : (replaced ?? row));
+  };
+  return { ...given, values, source, notes: [...given.notes, ...warnings] };
+}
+
 function* readFlags(
   { values: given, repeated }: CommandLine,
   environment: Environment,
+  removed: readonly FlagRow[],
 ): Generator<Finding, Given> {
-  const read = readEnvironment(environment, given);
+  const read = readEnvironment(environment, given, removed);
   yield* told(read.lines);
   for (const conflict of read.conflicts) {
     const name = conflict.fields["environment-variable"];
@@ -141,8 +162,12 @@ function* readFlags(
   };
 }
 
-function* readConfigFile(path: string, readFile: ReadFile): Generator<Finding, Given> {
-  const { values, keys, unknown, repeated, refusals } = openConfigFile(path, readFile);
+function* readConfigFile(
+  path: string,
+  readFile: ReadFile,
+  removed: readonly FlagRow[],
+): Generator<Finding, Given> {
+  const { values, keys, unknown, repeated, refusals } = openConfigFile(path, readFile, removed);
   for (const { error, isUrl } of refusals) {
     yield { kind: "problem", error, ...(isUrl ? { ending: "badUrl" } : {}) };
   }

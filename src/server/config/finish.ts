@@ -4,6 +4,7 @@ import { isSecure, joinUrls, type MemberUrl, parseMemberUrls } from "../../clust
 import { readAuthToken } from "./auth-token.ts";
 import { readAutoCompaction } from "./auto-compaction.ts";
 import { readBackups } from "./backup-config.ts";
+import { clusterVersionMax } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
 import { readDiscovery } from "./discovery-config.ts";
 import {
@@ -124,6 +125,7 @@ export function finishConfig(
     priorityRequests: isGateOn(PRIORITY_REQUEST),
     featureGates: featureGatesWith(gates),
     corruptionChecks: readCorruptionChecks(settings, isGateOn),
+    clusterVersionMax: clusterVersionMax(settings),
     downgradeCheckMs: settings.durationMs("downgrade-check-time"),
     logging,
   };

@@ -146,6 +146,14 @@ export const clusteringFlags: readonly FlagRow[] = [
     { isOwn: true, etcdDefault: "false" },
   ),
   row(
+    "max-cluster-version",
+    "string",
+    "",
+    "clustering",
+    "Do not raise the cluster version above this one (3.5, 3.6 or 3.7), so that members can be rolled back to that etcd. Set it on all members.",
+    { isOwn: true },
+  ),
+  row(
     "rejoin",
     "bool",
     "false",

@@ -3,6 +3,7 @@
 import { nearestWord } from "../../base/nearest-word.ts";
 import { featureGates } from "./feature-gates.ts";
 import { flagTable } from "./flag-table.ts";
+import { successorOf } from "./removed-flags.ts";
 import { cipherNames } from "./tls-config.ts";
 
 const keys = flagTable.flatMap(({ yaml }) => (yaml === undefined ? [] : [yaml]));
@@ -27,7 +28,7 @@ const BARE_ADDRESS =
 export function hintFor(refusal: string): string | undefined {
   const address = BARE_ADDRESS.exec(refusal)?.[1];
   if (address !== undefined) return `http://${address}`;
-  const successor = successorOf(/-experimental-([\w-]+)$/.exec(refusal)?.[1]);
+  const successor = successorOf(/-(experimental-[\w-]+)$/.exec(refusal)?.[1] ?? "");
   if (successor !== undefined) return successor;
   for (const [, quoted, last] of refusal.matchAll(/"([^"]+)"|: ([\w-]+)$/g)) {
     const word = quoted ?? last ?? "";
@@ -39,15 +40,10 @@ export function hintFor(refusal: string): string | undefined {
   return undefined;
 }
 
-/** What replaced the flag `--experimental-<name>` of etcd 3.5: a flag, or a feature gate. */
-function successorOf(name: string | undefined): string | undefined {
-  if (flagTable.some((row) => row.name === name)) return `--${name}`;
-  const gate = featureGates.find((one) => one.name.toLowerCase() === name?.replaceAll("-", ""));
-  return gate && `--feature-gates=${gate.name}=true`;
-}
-
 /** An unknown key of the configuration file, with the one that was probably meant. */
 export function keyWithHint(key: string): string {
+  const successor = successorOf(key);
+  if (successor !== undefined) return `${key} (replaced by ${successor})`;
   // A flag such as --cert-file has its key in a section.
   const nearest = flagTable.find(({ name }) => name === key)?.yaml ?? nearestWord(key, keys);
   return nearest === undefined ? key : `${key} (did you mean ${nearest}?)`;

@@ -47,6 +47,7 @@ test("every option of the reference is in the table once, with its variable", ()
   const limits = ["space-monitor", "memory-limit", "rate-limits", "rate-limit-mode"];
   for (const name of [...own, ...backups, ...limits]) names.delete(name);
   names.delete("bootstrap-despite-backups");
+  names.delete("max-cluster-version");
   expect(names.size).toBe(128);
   expect(flagTable.filter((row) => row.type === "ignored").length).toBe(15);
   expect(flagTable.find((row) => row.name === "wal-dir")?.env).toBe("ETCD_WAL_DIR");

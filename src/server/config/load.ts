@@ -9,6 +9,7 @@ import type { Environment } from "./environment.ts";
 import { evaluate, type Problem, type Surroundings } from "./evaluate.ts";
 import { formatHelp, formatUsage } from "./help.ts";
 import { hintFor } from "./hints.ts";
+import { removedFlagsOf } from "./removed-flags.ts";
 import type { LoggingConfig, ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
 import { ADVERTISE_CLIENT_URLS_MISSING, wordRefusal } from "./validate.ts";
@@ -66,7 +67,7 @@ export function loadServerConfig(
   readFile: ReadFile,
   options: LoadOptions = { programName: "etcd" },
 ): LoadedRun | LoadedExit {
-  const line = parseCommandLine(argv);
+  const line = parseCommandLine(argv, removedFlagsOf(options.programName));
   if (line.kind === "help") {
     return exit(ExitCode.ok, formatHelp(), formatUsage());
   }

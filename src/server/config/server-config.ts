@@ -221,6 +221,8 @@ export interface ServerConfig {
   readonly featureGates: readonly FeatureGate[];
 
   readonly corruptionChecks: CorruptionChecks;
+  /** As the leader, this member does not raise the cluster version above it. */
+  readonly clusterVersionMax: string | undefined;
   /** Interval between checks whether a downgrade is finished; 0 for none. */
   readonly downgradeCheckMs: number;
 

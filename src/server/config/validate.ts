@@ -8,6 +8,7 @@ import {
   type MemberUrl,
 } from "../../cluster-urls/index.ts";
 import { backupProblem } from "./backup-config.ts";
+import { clusterVersionMaxProblem } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
 import { checkDiscovery } from "./discovery-config.ts";
 import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./feature-gates.ts";
@@ -128,6 +129,7 @@ export function* settingsProblems(
   yield* advertisedProblems(settings, advertiseClientUrls ?? []);
   yield* found(checkDiscovery(settings));
   yield* found(checkClusterState(settings));
+  yield* found(clusterVersionMaxProblem(settings));
   yield* found(checkTimes(settings));
   if (advertiseClientUrls === undefined) yield ADVERTISE_CLIENT_URLS_MISSING;
   yield* found(checkAutoCompactionMode(settings));

@@ -19,5 +19,6 @@
  */
 export { type RunningEtcd, startEtcd } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
+export { type Finding, migrationFindings } from "./migration-preflight.ts";
 export type { Platform } from "./platform.ts";
 export { startProblems } from "./start-problems.ts";

@@ -179,6 +179,7 @@ function clusterVersionMonitor(assembly: Assembly): ClusterVersionMonitor {
       const message = DowngradeInfoSetRequest.encode({ enabled: false });
       await proposeOwn(member.loop, "downgradeInfoSet", message);
     },
+    versionMax: config.clusterVersionMax,
     downgradeCheckMs: config.downgradeCheckMs,
     timers,
     logger,

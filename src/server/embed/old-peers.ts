@@ -16,6 +16,13 @@ const CALLER = "embed/old-peers.ts";
 const VERSIONS_WAIT_MS = 1000;
 const READ_PAUSE_MS = 100;
 
+export function oldPeerText(urls: readonly string[], version: string): string {
+  return (
+    `the member at ${urls.join(",")} runs etcd ${version}, which would crash in a cluster with ` +
+    "this member; upgrade all members to etcd 3.5 first, or stop them all and start each as etcdx"
+  );
+}
+
 /** Rejects if one of the members, each given by its peer URLs, responds as etcd 3.4 or earlier. */
 export async function rejectOldPeers(
   client: PeerClient,
@@ -24,11 +31,7 @@ export async function rejectOldPeers(
   const check = async (urls: readonly string[]): Promise<void> => {
     const version = (await fetchVersions(client, urls))?.server;
     if (version === undefined || !isBefore35(version)) return;
-    throw new DataDirError(
-      `the member at ${urls.join(",")} runs etcd ${version}, which would crash in a cluster with ` +
-        "this member; upgrade all members to etcd 3.5 first, or stop them all and start each as " +
-        "etcdx",
-    );
+    throw new DataDirError(oldPeerText(urls, version));
   };
   await Promise.all(peerUrls.map(check));
 }

@@ -172,6 +172,6 @@ function only(urls: ClientUrls, fits: (url: MemberUrl) => boolean): ClientUrls {
 }
 
 /** The first announced IP address; undefined if only names are announced. */
-function announcedAddress({ advertisePeerUrls }: ServerConfig): string | undefined {
+export function announcedAddress({ advertisePeerUrls }: ServerConfig): string | undefined {
   return advertisePeerUrls.map(({ hostname }) => hostname).find((host) => isIP(host) !== 0);
 }

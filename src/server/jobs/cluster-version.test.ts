@@ -6,7 +6,7 @@ import { systemTimers } from "../../platform/system-timers.ts";
 import { ClusterVersionMonitor } from "./cluster-version.ts";
 
 /** A monitor whose checks are triggered by the test. */
-function monitor(clusterVersion: string | undefined, target = "") {
+function monitor(clusterVersion: string | undefined, target = "", versionMax?: string) {
   const world = {
     clusterVersion,
     downgrade: { enabled: target !== "", targetVersion: target },
@@ -28,6 +28,7 @@ function monitor(clusterVersion: string | undefined, target = "") {
     endDowngrade: async () => {
       world.downgrade = { enabled: false, targetVersion: "" };
     },
+    versionMax,
     downgradeCheckMs: 0,
     timers: systemTimers,
     logger,
@@ -78,4 +79,17 @@ test("a downgrade that cannot go on is told", async () => {
   await job.check();
   expect(world.clusterVersion).toBe("3.7.0");
   expect(lines).toEqual(["Cannot downgrade from cluster-version to downgrade-target"]);
+});
+
+test.each([
+  ["3.5.0", "", "3.5.0", "3.5.0"],
+  ["3.5.0", "", "3.6.0", "3.6.0"],
+  [undefined, "", "3.6.0", "3.6.0"],
+  ["3.7.0", "", "3.5.0", "3.7.0"],
+  ["3.7.0", "3.6.0", "3.5.0", "3.6.0"],
+])("--max-cluster-version: from %s, with target %j and limit %s, to %s", async (...row) => {
+  const [from, target, limit, expected] = row;
+  const { world, job } = monitor(from, target, limit);
+  await job.check();
+  expect(world.clusterVersion).toBe(expected);
 });

@@ -24,6 +24,7 @@ export interface ClusterVersionOptions {
   /** Resolves when the version is applied. */
   readonly setVersion: (version: string) => Promise<void>;
   readonly endDowngrade: () => Promise<void>;
+  readonly versionMax?: string | undefined;
   /** Interval between checks whether a downgrade is finished; none at 0 or below. */
   readonly downgradeCheckMs: number;
   readonly timers: Timers;
@@ -97,9 +98,9 @@ export class ClusterVersionMonitor {
   }
 
   readonly #follow: Act = async (versions) => {
-    const { setVersion, logger } = this.#options;
+    const { setVersion, versionMax, logger } = this.#options;
     const { clusterVersion, downgrade } = versions;
-    const decision = decideClusterVersion(versions);
+    const decision = decideClusterVersion(versions, versionMax);
     if (decision.kind === "stuck") {
       const { of, version } = decision;
       const fields = { "downgrade-target": downgrade.targetVersion, [of]: version };

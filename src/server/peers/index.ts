@@ -38,7 +38,13 @@ export { peerMetrics } from "./peer-metrics.ts";
 export { PeerPort } from "./peer-port.ts";
 export { PeerClient } from "./peer-request.ts";
 export { PeerRejoining } from "./rejoining.ts";
-export { fetchHash, fetchLastBackup, fetchVersions, readsLinearizably } from "./remote-cluster.ts";
+export {
+  fetchCluster,
+  fetchHash,
+  fetchLastBackup,
+  fetchVersions,
+  readsLinearizably,
+} from "./remote-cluster.ts";
 export { storeExporter } from "./state/export-store.ts";
 export { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 export { SnapshotSender } from "./state/snapshot-sender.ts";

@@ -10,28 +10,12 @@ import { metricTable } from "../../../src/server/observe/metric-table.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { genuineCommand, olderCommands } from "../../support/harness/server-command.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
+import { configOf, expectKeys } from "./example-cluster.ts";
 import { blocksOf, root } from "./pages.ts";
 import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
-const example = blocksOf("configuration.md", "The configuration file")[0]?.text ?? "";
-
-/** The example configuration for a machine, changed as the manual says. */
-function configOf(machine: number): string {
-  return example.replace(/^(?!initial-cluster:).*$/gm, (line) =>
-    line.replace("n1", `n${machine}`).replace("10.0.0.1", `10.0.0.${machine}`),
-  );
-}
-
-/** Commands that fail unless each of these members has exactly these keys. */
-function expectKeys(scheme: string, keys: string, machines = [1, 2, 3]): string {
-  const get = "etcdx ctl get --prefix '' --keys-only";
-  return machines
-    .map((machine) => `ETCDCTL_ENDPOINTS=${scheme}://10.0.0.${machine}:2379 ${get} | xargs`)
-    .map((command) => `found=$(${command}); echo "keys: $found"; [ "$found" = "${keys}" ]`)
-    .join("\n");
-}
 
 function install(book: Runbook, machine: number, config: string): void {
   const unit = readFileSync(join(root, "deploy/etcdx.service"), "utf8");
@@ -92,11 +76,10 @@ test.runIf(runsAll)("a backup is restored", options, async () => {
   await book.run();
 });
 
-/** From 3.5, the way back is open only while one of its members remains. */
+/** etcd 3.5 has procedures of its own, which `test/interop/migration-3.5.test.ts` follows. */
 const migrations = [
   { release: "3.7", members: [1, 2, 3], storage: "3.7" },
   { release: "3.6", members: [1, 2, 3], storage: "3.6" },
-  { release: "3.5", members: [1, 2], storage: "3.6" },
 ];
 
 for (const { release, members, storage } of migrations) {

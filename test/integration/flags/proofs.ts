@@ -82,6 +82,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "discovery-srv-name": [`${ownFlags}/discovery-dns.test.ts`, "--discovery-srv"],
   "strict-reconfig-check": [`${ownFlags}/clustering.test.ts`, "--strict-reconfig-check"],
   "add-as-learner": [`${ownFlags}/clustering.test.ts`, "--add-as-learner"],
+  "max-cluster-version": ["test/interop/migration-3.5.test.ts", "--max-cluster-version"],
   rejoin: ["test/integration/e2e/rejoin.test.ts", "--rejoin"],
   "bootstrap-despite-backups": [
     "test/integration/e2e/recovery.test.ts",

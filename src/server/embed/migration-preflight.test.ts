@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { type PeerFacts, peerFindings, spaceFindings } from "./migration-preflight.ts";
+
+function peer(server: string | undefined, cluster = "3.5.0", isSelf = false): PeerFacts {
+  const versions = server === undefined ? undefined : { server, cluster };
+  return { name: "n\x1b", urls: ["http://a:2380"], isSelf, versions };
+}
+
+test.each([
+  [99, "problem"],
+  [299, "warning"],
+  [300, "note"],
+])("%d free bytes for a database of 100 are a %s", (free, level) => {
+  expect(spaceFindings(100, free).map((finding) => finding.level)).toEqual([level]);
+});
+
+test.each([
+  [peer("3.5.16"), "3.5.0", /^note: member .* reports version 3.5.16$/],
+  [peer("3.5.16"), undefined, /warning: .*set --max-cluster-version=3.5/],
+  [peer("3.4.23", "3.4.0"), undefined, /^problem: .*upgrade all members/],
+  [peer("3.4.23", "3.4.0", true), undefined, /^note: [^\n]*$/],
+  [peer("3.8.0", "3.8.0"), undefined, /problem: invalid downgrade/],
+  [peer(undefined), undefined, /^warning: .*does not respond/],
+  [peer(undefined, "", true), undefined, /^$/],
+])("the peer %j with the limit %s", (facts, limit, expected) => {
+  const lines = peerFindings([facts], limit).map(({ level, text }) => `${level}: ${text}`);
+  expect(lines.join("\n")).toMatch(expected);
+  expect(lines.join()).not.toContain("\x1b");
+});

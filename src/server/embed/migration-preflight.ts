@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What `--check-config` adds for a data directory of etcd. It only reads, so etcd may be running.
+
+import { statSync } from "node:fs";
+import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { siBytes } from "../../base/si-bytes.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
+import { diskSpace } from "../../platform/disk-space.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { dataPaths, isGoDataDirectory } from "../bootstrap/index.ts";
+import { joinUrls, parseInitialCluster, type ServerConfig } from "../config/index.ts";
+import { fetchCluster, fetchVersions, PeerClient } from "../peers/index.ts";
+import { outgoingTls } from "../tls/index.ts";
+import { oldPeerText } from "./old-peers.ts";
+import { announcedAddress } from "./ports.ts";
+
+const TIMEOUT_MS = 3000;
+/** Recommended free space, in sizes of the database: the store, the import's sorted runs, an export. */
+const SPACE_FACTOR = 3;
+
+export interface Finding {
+  readonly level: "note" | "warning" | "problem";
+  readonly text: string;
+}
+
+export interface PeerFacts {
+  readonly name: string;
+  readonly urls: readonly string[];
+  readonly isSelf: boolean;
+  /** Undefined if it does not respond. */
+  readonly versions: { readonly server: string; readonly cluster: string } | undefined;
+}
+
+/** Empty unless the next start would import a database of etcd. */
+export async function migrationFindings(config: ServerConfig): Promise<Finding[]> {
+  const paths = dataPaths(config.dataDir, config.walDir);
+  if (!isGoDataDirectory(new NodeDisk(), paths)) return [];
+  const { usedBytes, limitBytes } = diskSpace(paths.snap);
+  const tools =
+    `after the migration there is no ${paths.goDatabase}: backup scripts and agents that read it, ` +
+    "such as Gardener's etcd-backup-restore, stop working, and a rollback needs etcdx util export";
+  return [
+    ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
+    ...(config.forceNewCluster
+      ? []
+      : peerFindings(await askPeers(config), config.clusterVersionMax)),
+    { level: "warning", text: tools },
+  ];
+}
+
+export function spaceFindings(databaseBytes: number, freeBytes: number): Finding[] {
+  const sizes = `etcd's database has ${siBytes(databaseBytes)}, and ${siBytes(freeBytes)} of its disk are free`;
+  const wanted = SPACE_FACTOR * databaseBytes;
+  if (freeBytes >= wanted) return [{ level: "note", text: `the start imports the data: ${sizes}` }];
+  const text = `${sizes}; the migration needs up to ${siBytes(wanted)}: free space, or defragment etcd`;
+  return [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
+}
+
+export function peerFindings(
+  peers: readonly PeerFacts[],
+  versionMax: string | undefined,
+): Finding[] {
+  const findings = peers.flatMap(({ name, urls, isSelf, versions }): Finding[] => {
+    const member = `member ${name} at ${urls.join()}`;
+    if (versions === undefined) {
+      const text = `${member} does not respond: its version is unknown, and stopping this member may cost the quorum`;
+      return isSelf ? [] : [{ level: "warning", text }];
+    }
+    if (!isSelf && isBefore35(versions.server)) {
+      return [{ level: "problem", text: oldPeerText(urls, versions.server) }];
+    }
+    return [{ level: "note", text: `${member} reports version ${versions.server}` }];
+  });
+  const cluster = peers
+    .map(({ versions }) => versions?.cluster ?? "")
+    .find((one) => /^\d/.test(one));
+  const [tooNew, minor] = [tooOldFor(cluster), withoutPatch(cluster ?? CLUSTER_VERSION)];
+  if (tooNew !== undefined) findings.push({ level: "problem", text: tooNew });
+  if (["3.5", "3.6"].includes(minor) && versionMax !== `${minor}.0`) {
+    const text =
+      `the cluster version is ${minor}, and rises after the last member's migration: to keep a ` +
+      `rolling rollback possible, set --max-cluster-version=${minor} on every member`;
+    findings.push({ level: "warning", text });
+  }
+  return findings.map(({ level, text }) => ({ level, text: escapeForTerminal(text) }));
+}
+
+async function askPeers(config: ServerConfig): Promise<PeerFacts[]> {
+  const tls = outgoingTls(config.peerTls, silentLogger);
+  const localAddress = config.bindsPeerAddress ? announcedAddress(config) : undefined;
+  const client = new PeerClient({ tls, localAddress });
+  const own = joinUrls(config.advertisePeerUrls).split(",");
+  const parsed = parseInitialCluster(config.initialCluster);
+  const named = [...(parsed.ok ? parsed.members : [])].map(([name, urls]) => ({
+    name,
+    peerUrls: urls.map(({ text }) => text),
+  }));
+  // A running member knows the current list; --initial-cluster may be years old.
+  const sources = [...new Set([...own, ...named.flatMap(({ peerUrls }) => peerUrls)])];
+  const members = (await fetchCluster(client, sources, TIMEOUT_MS, () => {}))?.members ?? named;
+  return Promise.all(
+    members.map(async ({ name, peerUrls: urls }) => ({
+      name,
+      urls,
+      isSelf: name === config.name || urls.some((url) => own.includes(url)),
+      versions: await fetchVersions(client, urls, TIMEOUT_MS),
+    })),
+  );
+}
