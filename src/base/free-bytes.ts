@@ -18,7 +18,7 @@ export function newBytes(length: number): Buffer {
  * megabytes could stay for a long time. The bytes, and others in the same buffer, must not be used
  * any more.
  */
-export function freeBytes({ buffer }: Uint8Array): void {
+export function freeBytes({ buffer }: ArrayBufferView): void {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength < FREED_BYTES_MIN) return;
   buffer.transferToFixedLength(0);
 }

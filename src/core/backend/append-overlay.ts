@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { binaryString, compareSlices } from "../../base/binary-string.ts";
 import { HashOverlay } from "./hash-overlay.ts";
+import { NumberList } from "./number-list.ts";
 import type { OperationLog } from "./operation-log.ts";
-import { NONE, type Overlay, type OverlayCursor } from "./overlay.ts";
+import { compareKey, NONE, type Overlay, type OverlayCursor } from "./overlay.ts";
 
 /**
  * An overlay for a table that mostly grows at its end, like the revisions: a sorted list of
@@ -11,7 +11,7 @@ import { NONE, type Overlay, type OverlayCursor } from "./overlay.ts";
  */
 export class AppendOverlay implements Overlay {
   readonly #log: OperationLog;
-  readonly #appended: number[] = [];
+  readonly #appended = new NumberList(Float64Array);
   readonly #patches: HashOverlay;
 
   constructor(log: OperationLog) {
@@ -25,8 +25,8 @@ export class AppendOverlay implements Overlay {
 
   add(operation: number, below: number): void {
     const log = this.#log;
-    const last = this.#appended.at(-1);
-    const isAbove = last === undefined || this.#compareOperations(last, operation) < 0;
+    const { length } = this.#appended;
+    const isAbove = length === 0 || this.#isBefore(this.#appended.get(length - 1), operation);
     if (isAbove && this.#patches.size === 0 && log.isPut(operation)) {
       log.setBelow(operation, below);
       this.#appended.push(operation);
@@ -39,7 +39,7 @@ export class AppendOverlay implements Overlay {
       return;
     }
     const at = this.#search(key);
-    const appended = this.#matches(at, key) ? (this.#appended[at] as number) : NONE;
+    const appended = this.#matches(at, key) ? this.#appended.get(at) : NONE;
     this.#patches.add(operation, appended === NONE ? below : log.below(appended));
   }
 
@@ -47,7 +47,7 @@ export class AppendOverlay implements Overlay {
     const patch = this.#patches.find(key);
     if (patch !== NONE) return patch;
     const at = this.#search(key);
-    return this.#matches(at, key) ? (this.#appended[at] as number) : NONE;
+    return this.#matches(at, key) ? this.#appended.get(at) : NONE;
   }
 
   orderSome(keysMax: number): number {
@@ -58,7 +58,7 @@ export class AppendOverlay implements Overlay {
     const at = this.#search(from);
     const patches = this.#patches.cursors(from);
     if (at === this.#appended.length) return patches;
-    return [...patches, new AppendCursor(this.#log, this.#appended, at)];
+    return [...patches, new AppendCursor(this.#appended, at)];
   }
 
   countChange(): number | undefined {
@@ -66,8 +66,7 @@ export class AppendOverlay implements Overlay {
   }
 
   #matches(at: number, key: Uint8Array): boolean {
-    const operation = this.#appended[at];
-    return operation !== undefined && this.#compare(operation, key, 0, key.length) === 0;
+    return at < this.#appended.length && this.#compare(at, key) === 0;
   }
 
   /** The first appended operation whose key is not below `key`. */
@@ -76,52 +75,34 @@ export class AppendOverlay implements Overlay {
     let high = this.#appended.length;
     while (low < high) {
       const middle = (low + high) >> 1;
-      const order = this.#compare(this.#appended[middle] as number, key, 0, key.length);
-      if (order < 0) low = middle + 1;
+      if (this.#compare(middle, key) < 0) low = middle + 1;
       else high = middle;
     }
     return low;
   }
 
-  #compareOperations(a: number, b: number): number {
+  #isBefore(a: number, b: number): boolean {
     const log = this.#log;
-    return this.#compare(a, log.buffer(b), log.keyStart(b), log.valueStart(b));
+    return compareKey(log, a, log.buffer(b), log.keyStart(b), log.valueStart(b)) < 0;
   }
 
-  #compare(operation: number, key: Uint8Array, keyStart: number, keyEnd: number): number {
-    const log = this.#log;
-    const buffer = log.buffer(operation);
-    const start = log.keyStart(operation);
-    return compareSlices(buffer, start, log.valueStart(operation), key, keyStart, keyEnd);
+  #compare(at: number, key: Uint8Array): number {
+    return compareKey(this.#log, this.#appended.get(at), key, 0, key.length);
   }
 }
 
 class AppendCursor implements OverlayCursor {
-  readonly #log: OperationLog;
-  readonly #appended: readonly number[];
-  #at: number;
-  key: string | undefined;
+  operation = NONE;
+  readonly #appended: NumberList;
+  #next: number;
 
-  constructor(log: OperationLog, appended: readonly number[], at: number) {
-    this.#log = log;
+  constructor(appended: NumberList, at: number) {
     this.#appended = appended;
-    this.#at = at;
-    this.key = this.#keyAt();
-  }
-
-  get operation(): number {
-    return this.#appended[this.#at] ?? NONE;
+    this.#next = at;
+    this.advance();
   }
 
   advance(): void {
-    this.#at++;
-    this.key = this.#keyAt();
-  }
-
-  #keyAt(): string | undefined {
-    const operation = this.#appended[this.#at];
-    if (operation === undefined) return undefined;
-    const log = this.#log;
-    return binaryString(log.buffer(operation), log.keyStart(operation), log.valueStart(operation));
+    this.operation = this.#next < this.#appended.length ? this.#appended.get(this.#next++) : NONE;
   }
 }

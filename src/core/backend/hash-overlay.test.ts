@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { binaryString } from "../../base/binary-string.ts";
 import { Generation } from "./generation.ts";
 import { HashOverlay } from "./hash-overlay.ts";
 import { BELOW_ABSENT, OperationLog } from "./operation-log.ts";
+import { NONE } from "./overlay.ts";
 import { TABLE_NUMBERS, type Table } from "./tables.ts";
 
 const KEYS = 5000;
@@ -11,10 +13,13 @@ const keyAt = (at: number): Uint8Array => Buffer.from(`key${(at * 7919) % KEYS}`
 const START = new Uint8Array(0);
 
 /** The result of a scan, in order. */
-function shown(overlay: Pick<HashOverlay, "cursors">): string[] {
+function shown(overlay: Pick<HashOverlay, "cursors">, log: OperationLog): string[] {
   const keys: string[] = [];
   for (const cursor of overlay.cursors(START)) {
-    for (; cursor.key !== undefined; cursor.advance()) keys.push(cursor.key);
+    for (; cursor.operation !== NONE; cursor.advance()) {
+      const at = cursor.operation;
+      keys.push(binaryString(log.buffer(at), log.keyStart(at), log.valueStart(at)));
+    }
   }
   return keys;
 }
@@ -30,10 +35,28 @@ test("keys are put into order a few at a time, and a scan finds what is left", (
   expect(overlay.orderSome(0)).toBe(100);
   expect(overlay.orderSome(30)).toBe(70);
   expect(overlay.orderSome(30)).toBe(40);
-  const keys = shown(overlay);
+  const keys = shown(overlay, log);
   expect(keys).toEqual(keys.toSorted());
   expect(keys).toHaveLength(100);
   expect(overlay.orderSome(30)).toBe(0);
+});
+
+test("ascending runs between scattered keys are sorted across blocks, with scans in between", () => {
+  const log = new OperationLog();
+  const overlay = new HashOverlay(log);
+  const added = new Set<string>();
+  const add = (key: string): void => {
+    added.add(key);
+    overlay.add(log.appendDelete(0, Buffer.from(key)), BELOW_ABSENT);
+  };
+  for (let round = 0; round < 6; round++) {
+    for (let at = 0; at < 400; at++) add(`${((round * 400 + at) * 7919) % KEYS}`);
+    for (let at = 1000; at < 1600; at++) add(`${(round * 7) % 10}/${at}`);
+    expect(shown(overlay, log)).toEqual([...added].sort());
+  }
+  for (const key of [...added].sort().filter((_, at) => at % 37 === 0)) {
+    expect(overlay.cursors(Buffer.from(key))[0]?.operation).toBe(overlay.find(Buffer.from(key)));
+  }
 });
 
 /** How many of these new keys of a table a scan would have to sort. */

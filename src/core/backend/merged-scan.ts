@@ -1,14 +1,46 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { binaryString, bytesOf, compareSlices } from "../../base/binary-string.ts";
+import { compareSlices } from "../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { RowVisitor } from "./backend.ts";
 import type { Generation } from "./generation.ts";
 import type { OperationLog } from "./operation-log.ts";
-import type { OverlayCursor } from "./overlay.ts";
+import { NONE, type OverlayCursor } from "./overlay.ts";
 
-interface Source {
+/** The operations of one cursor, with the position of the current one's key. */
+class Source {
   readonly cursor: OverlayCursor;
   readonly log: OperationLog;
+  buffer = EMPTY_BYTES;
+  keyStart = 0;
+  keyEnd = 0;
+
+  constructor(cursor: OverlayCursor, log: OperationLog) {
+    this.cursor = cursor;
+    this.log = log;
+    this.#locate();
+  }
+
+  get isDone(): boolean {
+    return this.cursor.operation === NONE;
+  }
+
+  advance(): void {
+    this.cursor.advance();
+    this.#locate();
+  }
+
+  compare(key: Uint8Array, start: number, end: number): number {
+    return compareSlices(this.buffer, this.keyStart, this.keyEnd, key, start, end);
+  }
+
+  #locate(): void {
+    const { operation } = this.cursor;
+    if (operation === NONE) return;
+    this.buffer = this.log.buffer(operation);
+    this.keyStart = this.log.keyStart(operation);
+    this.keyEnd = this.log.valueStart(operation);
+  }
 }
 
 /**
@@ -17,11 +49,8 @@ interface Source {
  */
 export class MergedOperations {
   readonly #sources: Source[] = [];
-  readonly #end: string | undefined;
+  readonly #to: Uint8Array | undefined;
   #current: Source | undefined;
-  /** The key at the position; undefined at the end. */
-  key: string | undefined;
-  #keyBytes: Uint8Array | undefined;
 
   constructor(
     generations: readonly Generation[],
@@ -29,71 +58,61 @@ export class MergedOperations {
     from: Uint8Array,
     to: Uint8Array | undefined,
   ) {
-    this.#end = to === undefined ? undefined : binaryString(to, 0, to.length);
+    this.#to = to;
     for (const generation of generations) {
-      const overlay = generation.overlay(table);
-      if (overlay === undefined) continue;
-      const { log } = generation;
-      for (const cursor of overlay.cursors(from)) this.#sources.push({ cursor, log });
+      const cursors = generation.overlay(table)?.cursors(from) ?? [];
+      for (const cursor of cursors) this.#sources.push(new Source(cursor, generation.log));
     }
     this.#settle();
   }
 
-  get keyBytes(): Uint8Array {
-    this.#keyBytes ??= bytesOf(this.key ?? "");
-    return this.#keyBytes;
+  get isDone(): boolean {
+    return this.#current === undefined;
   }
 
-  /** The log that holds the operation at the position. */
-  get log(): OperationLog | undefined {
-    return this.#current?.log;
-  }
-
-  get operation(): number {
-    return this.#current?.cursor.operation ?? -1;
+  /** Whether the position is before a key (negative), at it, or after it. */
+  compare(key: Uint8Array, start: number, end: number): number {
+    return this.#current === undefined ? 1 : this.#current.compare(key, start, end);
   }
 
   advance(): void {
-    const passed = this.key;
-    for (const { cursor } of this.#sources) if (cursor.key === passed) cursor.advance();
+    const passed = this.#current;
+    if (passed === undefined) return;
+    const { buffer, keyStart, keyEnd } = passed;
+    for (const source of this.#sources) {
+      if (source.isDone) continue;
+      if (source === passed || source.compare(buffer, keyStart, keyEnd) === 0) source.advance();
+    }
     this.#settle();
   }
 
   #settle(): void {
     let least: Source | undefined;
-    let key: string | undefined;
     for (const source of this.#sources) {
-      const candidate = source.cursor.key;
-      if (candidate !== undefined && (key === undefined || candidate < key)) {
-        key = candidate;
+      if (source.isDone) continue;
+      if (least === undefined || source.compare(least.buffer, least.keyStart, least.keyEnd) < 0) {
         least = source;
       }
     }
-    if (key !== undefined && this.#end !== undefined && key >= this.#end) {
-      key = undefined;
-      least = undefined;
-    }
-    this.key = key;
-    this.#current = least;
-    this.#keyBytes = undefined;
+    const to = this.#to;
+    const isBeyond =
+      to !== undefined && least !== undefined && least.compare(to, 0, to.length) >= 0;
+    this.#current = isBeyond ? undefined : least;
   }
 
   /** Passes the row at the position to the visitor, unless it is a delete; false ends the scan. */
   emit(visit: RowVisitor): boolean {
-    const log = this.log;
-    const { operation } = this;
-    if (log === undefined || !log.isPut(operation)) return true;
-    const buffer = log.buffer(operation);
-    const valueStart = log.valueStart(operation);
-    const valueEnd = log.valueEnd(operation);
-    return visit(buffer, log.keyStart(operation), valueStart, buffer, valueStart, valueEnd);
+    if (this.#current === undefined) return true;
+    const { log, cursor, buffer, keyStart, keyEnd } = this.#current;
+    if (!log.isPut(cursor.operation)) return true;
+    return visit(buffer, keyStart, keyEnd, buffer, keyEnd, log.valueEnd(cursor.operation));
   }
 }
 
 /** A visitor for the rows below that merges in the operations above. */
 export function overlaid(above: MergedOperations, visit: RowVisitor): RowVisitor {
   return (keyBuffer, keyStart, keyEnd, valueBuffer, valueStart, valueEnd) => {
-    const order = orderOf(above, keyBuffer, keyStart, keyEnd);
+    const order = above.compare(keyBuffer, keyStart, keyEnd);
     if (order > 0) return visit(keyBuffer, keyStart, keyEnd, valueBuffer, valueStart, valueEnd);
     if (order === 0) {
       const goOn = above.emit(visit);
@@ -107,13 +126,6 @@ export function overlaid(above: MergedOperations, visit: RowVisitor): RowVisitor
   };
 }
 
-/** Compares the position of the operation above with a key: before (negative), equal, or after. */
-function orderOf(above: MergedOperations, key: Uint8Array, start: number, end: number): number {
-  if (above.key === undefined) return 1;
-  const over = above.keyBytes;
-  return compareSlices(over, 0, over.length, key, start, end);
-}
-
 /** Visits the operations up to the key; undefined if the row below comes next. */
 function emitUpTo(
   above: MergedOperations,
@@ -121,7 +133,7 @@ function emitUpTo(
   visit: RowVisitor,
 ): boolean | undefined {
   for (;;) {
-    const order = orderOf(above, key, 0, key.length);
+    const order = above.compare(key, 0, key.length);
     if (order > 0) return undefined;
     const goOn = above.emit(visit);
     above.advance();

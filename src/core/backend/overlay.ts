@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { compareSlices } from "../../base/binary-string.ts";
+import type { OperationLog } from "./operation-log.ts";
+
 /** No operation of this key. */
 export const NONE = -1;
 
 /** Iterates over an overlay's last operations in key order. */
 export interface OverlayCursor {
-  /** The key at the cursor; undefined at the end. */
-  readonly key: string | undefined;
+  /** `NONE` at the end. */
   readonly operation: number;
   advance(): void;
 }
@@ -27,4 +29,16 @@ export interface Overlay {
    * unknown without reading below.
    */
   countChange(from: Uint8Array, to: Uint8Array | undefined): number | undefined;
+}
+
+/** Compares the key of an operation with the bytes [start, end). */
+export function compareKey(
+  log: OperationLog,
+  operation: number,
+  key: Uint8Array,
+  start: number,
+  end: number,
+): number {
+  const own = log.buffer(operation);
+  return compareSlices(own, log.keyStart(operation), log.valueStart(operation), key, start, end);
 }

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { NumberList } from "./number-list.ts";
+import type { OperationLog } from "./operation-log.ts";
+import { compareKey, NONE, type OverlayCursor } from "./overlay.ts";
+
+const BLOCK_ENTRIES_MAX = 256;
+
+/**
+ * Entries of an overlay in the order of their keys, as a list of sorted blocks: an insertion moves
+ * at most one block's entries. The keys stay in the log.
+ */
+export class SortedEntries {
+  readonly #log: OperationLog;
+  /** The latest operation of each entry. */
+  readonly #operations: NumberList;
+  readonly #blocks: number[][] = [[]];
+  /** The position found last. Keys often arrive in ascending order. */
+  #block = 0;
+  #at = 0;
+
+  constructor(log: OperationLog, operations: NumberList) {
+    this.#log = log;
+    this.#operations = operations;
+  }
+
+  /** Adds an entry whose key is not here yet. */
+  add(entry: number): void {
+    const operation = this.#operations.get(entry);
+    const key = this.#log.buffer(operation);
+    const start = this.#log.keyStart(operation);
+    const end = this.#log.valueStart(operation);
+    if (this.#followsLast(key, start, end)) this.#at++;
+    else this.#seek(key, start, end);
+    const block = this.#blocks[this.#block] as number[];
+    if (this.#at === block.length) block.push(entry);
+    else block.splice(this.#at, 0, entry);
+    if (block.length <= BLOCK_ENTRIES_MAX) return;
+    // A split at the end leaves a full block behind; others keep room for insertions.
+    const middle = this.#at === block.length - 1 ? this.#at : block.length >> 1;
+    this.#blocks.splice(this.#block, 1, block.slice(0, middle), block.slice(middle));
+    if (this.#at < middle) return;
+    this.#block++;
+    this.#at -= middle;
+  }
+
+  /** A cursor on the first entry whose key is not below `from`. No entry may be added meanwhile. */
+  cursor(from: Uint8Array): OverlayCursor {
+    this.#seek(from, 0, from.length);
+    return new EntryCursor(this.#blocks, this.#operations, this.#block, this.#at);
+  }
+
+  #followsLast(key: Uint8Array, start: number, end: number): boolean {
+    const block = this.#blocks[this.#block] as number[];
+    const last = block[this.#at];
+    if (last === undefined || !this.#isBelow(last, key, start, end)) return false;
+    const next = block[this.#at + 1] ?? this.#blocks[this.#block + 1]?.[0];
+    return next === undefined || !this.#isBelow(next, key, start, end);
+  }
+
+  #seek(key: Uint8Array, start: number, end: number): void {
+    const blocks = this.#blocks;
+    let low = 0;
+    let high = blocks.length - 1;
+    while (low < high) {
+      const middle = (low + high + 1) >> 1;
+      if (this.#isBelow(blocks[middle]?.[0] as number, key, start, end)) low = middle;
+      else high = middle - 1;
+    }
+    this.#block = low;
+    const block = blocks[low] as number[];
+    for (low = 0, high = block.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if (this.#isBelow(block[middle] as number, key, start, end)) low = middle + 1;
+      else high = middle;
+    }
+    this.#at = low;
+  }
+
+  #isBelow(entry: number, key: Uint8Array, start: number, end: number): boolean {
+    return compareKey(this.#log, this.#operations.get(entry), key, start, end) < 0;
+  }
+}
+
+class EntryCursor implements OverlayCursor {
+  operation = NONE;
+  readonly #blocks: readonly (readonly number[])[];
+  readonly #operations: NumberList;
+  #block: number;
+  #at: number;
+
+  constructor(blocks: readonly number[][], operations: NumberList, block: number, at: number) {
+    this.#blocks = blocks;
+    this.#operations = operations;
+    this.#block = block;
+    this.#at = at - 1;
+    this.advance();
+  }
+
+  advance(): void {
+    let block = this.#blocks[this.#block];
+    if (++this.#at === block?.length) {
+      block = this.#blocks[++this.#block];
+      this.#at = 0;
+    }
+    this.operation = block === undefined ? NONE : this.#operations.get(block[this.#at] as number);
+  }
+}
