@@ -8,7 +8,12 @@
  */
 import { WatchRequest } from "../../src/api/gen/etcdserverpb.ts";
 import { KeyValue } from "../../src/api/gen/mvccpb.ts";
-import { type HistorySource, type StoredEvent, WatchHub } from "../../src/core/mvcc/watch/index.ts";
+import {
+  type HistoryQuery,
+  type HistorySource,
+  type StoredEvent,
+  WatchHub,
+} from "../../src/core/mvcc/watch/index.ts";
 import { openAccess } from "../../src/server/grpc/testing/open-access.ts";
 import { type WatchCall, WatchService } from "../../src/server/grpc/watch/watch.ts";
 import { WatchFanout } from "../../src/server/replica/watch-fanout.ts";
@@ -37,11 +42,11 @@ class BenchStore implements HistorySource {
     return this.#event(key, ++this.currentRevision);
   }
 
-  eventsFrom(from: number, to: number, eventsMax: number) {
+  eventsFrom({ from, to, eventsMax }: HistoryQuery) {
     const end = Math.min(to + 1, from + eventsMax);
     const events: StoredEvent[] = [];
     for (let main = from; main < end; main++) events.push(this.#event(this.key, main));
-    return { events, nextRevision: end };
+    return { events, nextRevision: end, nextSub: 0 };
   }
 
   getAt(): Uint8Array | undefined {

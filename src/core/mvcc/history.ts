@@ -1,17 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { readVarint } from "../../base/varint.ts";
 import { type Backend, etcdValueEnd } from "../backend/index.ts";
 import type { Arena } from "./arena.ts";
 import { PutEvent, type StoredEvent, TombstoneEvent } from "./event.ts";
-import { KvView, writeKeyField, writeModRevision } from "./kv-view.ts";
+import type { KeySet } from "./key-set.ts";
+import { KvView, TAG_KEY, writeKeyField, writeModRevision } from "./kv-view.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 
-/** A piece of history that never ends inside a revision. */
+/** A piece of history. */
 export interface HistorySlice {
-  /** All events of revisions in [from, nextRevision), by main, then sub. */
+  /** The wanted events before the next position, by main, then sub. */
   readonly events: readonly StoredEvent[];
-  /** Start of the next slice: above `from`, at most one above the last revision requested. */
+  /** Start of the next slice: at most one above the last revision requested. */
   readonly nextRevision: number;
+  /** Above 0 if the slice ends inside that revision. */
+  readonly nextSub: number;
+}
+
+/** Which events to read, and how many at once. At least one row is read. */
+export interface HistoryQuery {
+  /** Not below the compact revision. */
+  readonly from: number;
+  readonly fromSub?: number;
+  /** The last revision. */
+  readonly to: number;
+  /** The slice ends at the first revision boundary after so many events. */
+  readonly eventsMax: number;
+  /** It ends anywhere after so many bytes of pairs, or so many rows, wanted or not. */
+  readonly bytesMax: number;
+  readonly rowsMax: number;
+  /** The keys whose events are wanted; all by default. */
+  readonly keys?: KeySet;
 }
 
 const MOD_REVISION_BYTES = 16;
@@ -32,38 +52,68 @@ export function bumpAfter(backend: Backend, revision: number): number | undefine
 }
 
 /** Reads rows of `key` as events; see `MvccStore.eventsFrom`. */
-export function readHistory(
-  backend: Backend,
-  arena: Arena,
-  fromRevision: number,
-  toRevision: number,
-  eventsMax: number,
-  bytesMax: number,
-): HistorySlice {
-  const events: StoredEvent[] = [];
-  let bytes = 0;
-  let lastMain = -1;
-  let nextRevision = toRevision + 1;
-  const from = encodeRevision(Math.max(fromRevision, 0), 0, false);
-  const to = encodeRevision(toRevision + 1, 0, false);
+export function readHistory(backend: Backend, arena: Arena, query: HistoryQuery): HistorySlice {
+  const slice = new SliceBuilder(arena, query);
+  const { keys: wanted } = query;
+  const position = { at: 0 };
+  const from = encodeRevision(Math.max(query.from, 0), query.fromSub ?? 0, false);
+  const to = encodeRevision(query.to + 1, 0, false);
   backend.scan("key", from, to, (keys, keyStart, keyEnd, values, start, rowEnd) => {
-    const main = mainOf(keys, keyStart);
-    if (main !== lastMain && (events.length >= eventsMax || bytes >= bytesMax) && lastMain >= 0) {
-      nextRevision = main;
-      return false;
+    if (!slice.goesOn(mainOf(keys, keyStart), subOf(keys, keyStart))) return false;
+    if (wanted !== undefined && values[start] === TAG_KEY) {
+      position.at = start + 1;
+      const keyBytes = readVarint(values, position);
+      if (!wanted.has(values, position.at, position.at + keyBytes)) return true;
     }
-    lastMain = main;
-    const end = etcdValueEnd(values, start, rowEnd);
-    if (end === start) return true;
-    const sub = subOf(keys, keyStart);
-    const event = isTombstone(keyStart, keyEnd)
-      ? tombstone(arena, values, start, end, main, sub)
-      : put(arena, values, start, end, main, sub);
-    events.push(event);
-    bytes += event.size;
+    slice.add(isTombstone(keyStart, keyEnd), values, start, rowEnd);
     return true;
   });
-  return { events, nextRevision };
+  return slice;
+}
+
+/** Collects rows of `key`, in their order, up to the limits of a query. */
+export class SliceBuilder implements HistorySlice {
+  readonly events: StoredEvent[] = [];
+  nextRevision: number;
+  nextSub = 0;
+  readonly #arena: Arena;
+  readonly #query: HistoryQuery;
+  #rows = 0;
+  #bytes = 0;
+  #main = 0;
+  #sub = 0;
+
+  constructor(arena: Arena, query: HistoryQuery) {
+    this.#arena = arena;
+    this.#query = query;
+    this.nextRevision = query.to + 1;
+  }
+
+  /** Moves to the next row; false if the slice ends before it. */
+  goesOn(main: number, sub: number): boolean {
+    const { eventsMax, bytesMax, rowsMax } = this.#query;
+    const isInside = main === this.#main;
+    const isFull = this.#rows >= rowsMax || this.#bytes >= bytesMax;
+    if (this.#rows > 0 && (isFull || (!isInside && this.events.length >= eventsMax))) {
+      this.nextRevision = main;
+      this.nextSub = isInside ? sub : 0;
+      return false;
+    }
+    this.#rows++;
+    this.#main = main;
+    this.#sub = sub;
+    return true;
+  }
+
+  /** Takes the event of that row. */
+  add(isDelete: boolean, values: Uint8Array, start: number, rowEnd: number): void {
+    const end = etcdValueEnd(values, start, rowEnd);
+    if (end === start) return;
+    const read = isDelete ? tombstone : put;
+    const event = read(this.#arena, values, start, end, this.#main, this.#sub);
+    this.events.push(event);
+    this.#bytes += event.size;
+  }
 }
 
 function put(

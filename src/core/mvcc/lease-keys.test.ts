@@ -24,7 +24,10 @@ function keysByLease(store: MvccStore, lease: bigint): string[] {
 
 function expectSameKeys(store: MvccStore): void {
   for (const lease of LEASES) {
-    if (lease !== 0n) expect(keysByLease(store, lease)).toEqual(keysByScan(store, lease));
+    if (lease === 0n) continue;
+    const keys = keysByScan(store, lease);
+    expect(keysByLease(store, lease)).toEqual(keys);
+    expect(store.sizeOfLease(lease)).toEqual({ keys: keys.length, keyBytes: keys.join("").length });
   }
 }
 

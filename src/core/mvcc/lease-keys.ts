@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { WireReader } from "../../base/wire-reader.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
 import type { RowStore } from "../backend/index.ts";
 import { KeyTable, type Writer } from "./key-table.ts";
 
@@ -12,6 +14,15 @@ const TABLES = {
   links: "leaseKeysLinks",
 } as const;
 
+/** So many keys at the start of a lease stand for the length of all that it had at that time. */
+const SAMPLED_KEYS = 1000;
+
+export interface LeaseSize {
+  readonly keys: number;
+  /** Of all keys together; an estimate. */
+  readonly keyBytes: number;
+}
+
 /**
  * The existing keys of each lease: a row per key that was put with a lease, ordered by lease and
  * then by key. It is committed with the rows of `key`, so after a crash it agrees with them without
@@ -20,8 +31,10 @@ const TABLES = {
 export class LeaseKeys {
   readonly #backend: RowStore;
   readonly #table: KeyTable;
-  /** By lease, the keys that the open transaction has attached or detached, once per move. */
-  #moves: Map<bigint, string[]> | undefined;
+  /** The rows that the open transaction has added or removed, packed: there may be millions. */
+  #moves: WireWriter | undefined;
+  /** Of leases that have keys and whose size was requested. */
+  readonly #sizes = new Map<bigint, { keys: number; keyBytes: number }>();
   #isRecording = false;
 
   constructor(backend: RowStore, partBytes?: number) {
@@ -31,10 +44,9 @@ export class LeaseKeys {
 
   /** A change moves a key from one lease to another; 0 is none. They are different. */
   move(key: Uint8Array, from: bigint, to: bigint, writer: Writer): void {
-    if (this.#isRecording) this.#record(key, from, to);
-    if (from !== 0n) this.#table.delete(rowKey(from, key));
+    if (from !== 0n) this.#table.delete(this.#moved(from, key, -1));
     if (to === 0n) return;
-    const at = this.#table.beginPut(rowKey(to, key), key.length, writer);
+    const at = this.#table.beginPut(this.#moved(to, key, 1), key.length, writer);
     this.#backend.putBuffer.set(key, at);
     this.#table.endPut(at + key.length, "absent");
   }
@@ -49,22 +61,61 @@ export class LeaseKeys {
     this.#moves = undefined;
   }
 
-  #record(key: Uint8Array, from: bigint, to: bigint): void {
-    this.#moves ??= new Map();
-    const text = binaryString(key);
-    for (const lease of [from, to]) {
-      if (lease === 0n) continue;
-      const moved = this.#moves.get(lease);
-      if (moved === undefined) this.#moves.set(lease, [text]);
-      else moved.push(text);
+  /** Notes that a lease gains or loses a key; returns the key of their row. */
+  #moved(lease: bigint, key: Uint8Array, change: 1 | -1): Uint8Array {
+    const size = this.#sizes.get(lease);
+    if (size !== undefined) {
+      size.keys += change;
+      size.keyBytes = Math.max(size.keyBytes + change * key.length, 0);
+      if (size.keys === 0) this.#sizes.delete(lease);
     }
+    const row = rowKey(lease, key);
+    if (!this.#isRecording) return row;
+    this.#moves ??= new WireWriter();
+    this.#moves.bytes(row);
+    return row;
+  }
+
+  /** The keys of a lease that the open transaction has attached or detached, once per move. */
+  #movedKeys(lease: bigint): string[] {
+    if (this.#moves === undefined) return [];
+    const prefix = binaryString(rowKey(lease, NO_KEY));
+    const keys: string[] = [];
+    for (const reader = new WireReader(this.#moves.view()); reader.position < reader.end; ) {
+      const row = binaryString(reader.bytes());
+      if (row.startsWith(prefix)) keys.push(row.slice(LEASE_BYTES));
+    }
+    return keys;
+  }
+
+  /** Keys that have a lease. */
+  get count(): number {
+    return this.#table.rowCount;
+  }
+
+  /** With the open transaction's moves. A lease is counted once, and then kept up to date. */
+  sizeOf(lease: bigint): LeaseSize {
+    const known = this.#sizes.get(lease);
+    if (known !== undefined) return known;
+    const size = { keys: 0, keyBytes: 0 };
+    const from = rowKey(lease, NO_KEY);
+    this.#table.scan(from, endOf(lease), (_buffer, start, end) => {
+      size.keyBytes += end - start;
+      return ++size.keys < SAMPLED_KEYS;
+    });
+    if (size.keys === SAMPLED_KEYS) {
+      size.keys = this.#table.count(from, endOf(lease));
+      size.keyBytes *= size.keys / SAMPLED_KEYS;
+    }
+    if (size.keys > 0) this.#sizes.set(lease, size);
+    return size;
   }
 
   /** The keys of a lease in byte order, as copies, without the open transaction's moves. */
   of(lease: bigint): Uint8Array[] {
     const keys = this.from(lease, NO_KEY, Number.POSITIVE_INFINITY);
-    const moved = this.#moves?.get(lease);
-    if (moved === undefined) return keys;
+    const moved = this.#movedKeys(lease);
+    if (moved.length === 0) return keys;
     // Each move has added or removed its key, so toggling the key undoes it.
     const before = new Set(keys.map((key) => binaryString(key)));
     for (const key of moved) if (!before.delete(key)) before.add(key);
@@ -74,9 +125,7 @@ export class LeaseKeys {
   /** At most `keysMax` keys of a lease from `first` on, with the open transaction's moves. */
   from(lease: bigint, first: Uint8Array, keysMax: number): Uint8Array[] {
     const keys: Uint8Array[] = [];
-    // The last ID in this order is -1: nothing follows its keys.
-    const to = lease === -1n ? undefined : rowKey(lease + 1n, NO_KEY);
-    this.#table.scan(rowKey(lease, first), to, (buffer, start, end) => {
+    this.#table.scan(rowKey(lease, first), endOf(lease), (buffer, start, end) => {
       keys.push(Uint8Array.prototype.slice.call(buffer, start, end));
       return keys.length < keysMax;
     });
@@ -84,9 +133,14 @@ export class LeaseKeys {
   }
 }
 
+/** The last ID in this order is -1: nothing follows its keys. */
+function endOf(lease: bigint): Uint8Array | undefined {
+  return lease === -1n ? undefined : rowKey(lease + 1n, NO_KEY);
+}
+
 function rowKey(lease: bigint, key: Uint8Array): Uint8Array {
-  const row = new Uint8Array(LEASE_BYTES + key.length);
-  new DataView(row.buffer).setBigUint64(0, BigInt.asUintN(64, lease));
+  const row = Buffer.allocUnsafe(LEASE_BYTES + key.length);
+  row.writeBigUInt64BE(BigInt.asUintN(64, lease));
   row.set(key, LEASE_BYTES);
   return row;
 }

@@ -269,9 +269,16 @@ class Pair {
   #events(from: number): void {
     const all = this.#twin.events(from, this.#twin.current);
     const seen: unknown[] = [];
-    for (let next = from; next <= this.#twin.current; ) {
-      const slice = this.#store.eventsFrom(next, this.#twin.current, 2, 1000);
-      expect(slice.nextRevision).toBeGreaterThan(next);
+    const limits = { eventsMax: 2, bytesMax: 1000, rowsMax: 3 };
+    for (let next = from, fromSub = 0; next <= this.#twin.current; ) {
+      const slice = this.#store.eventsFrom({
+        from: next,
+        fromSub,
+        to: this.#twin.current,
+        ...limits,
+      });
+      expect(slice.nextRevision > next || slice.nextSub > fromSub).toBe(true);
+      fromSub = slice.nextSub;
       seen.push(...slice.events.map(eventText));
       next = slice.nextRevision;
     }

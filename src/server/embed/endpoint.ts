@@ -9,7 +9,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import { mayHave34Members } from "../../core/membership/index.ts";
-import { WatchHub } from "../../core/mvcc/watch/index.ts";
+import { DEFAULT_WATCH_LIMITS, WatchHub } from "../../core/mvcc/watch/index.ts";
 import { Front } from "../clients/index.ts";
 import {
   ActivityService,
@@ -74,10 +74,10 @@ export function buildEndpoint(
   endpoints: Endpoints,
   observers: readonly Observe[],
 ): ClientEndpoint {
-  const { config, member, metrics, clock, timers, random, logger } = base;
+  const { config, member, metrics, clock, timers, logger } = base;
   const { loop } = member;
   const streams = streamMetrics(metrics, clock);
-  const hub = new WatchHub({ history: loop.store, hashSeed: random.intBelow(2 ** 32) });
+  const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
   const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
   const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
@@ -144,8 +144,14 @@ function buildKeepAlive(
   return new LeaseKeepAliveService({ replica, renewals, access, receiveFailed, leader, logger });
 }
 
+function buildHub({ member, random, memory }: MemberBase): WatchHub {
+  const revisionBytesMax = Math.min(memory.revisionBytesMax, DEFAULT_WATCH_LIMITS.revisionBytesMax);
+  const limits = { ...DEFAULT_WATCH_LIMITS, revisionBytesMax };
+  return new WatchHub({ history: member.loop.store, hashSeed: random.intBelow(2 ** 32), limits });
+}
+
 function buildWatchService(
-  { config, member, random, timers }: MemberBase,
+  { config, member, random, timers, memory, load }: MemberBase,
   { access }: Logins,
   hub: WatchHub,
   fanout: WatchFanout,
@@ -159,6 +165,7 @@ function buildWatchService(
     raftTerm: () => loop.raftTerm,
     requestBytesMax: config.maxRequestBytes,
     progressIntervalMs: config.watchProgressNotifyIntervalMs,
+    memory: { bytesMax: memory.heldBytesMax, freeBytes: () => load.freeBytes },
     random,
     startTimer: (delayMs, fire) => timers.after(timerDelay(delayMs), fire),
     access,

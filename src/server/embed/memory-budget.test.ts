@@ -29,6 +29,13 @@ test("the flag replaces the system's limit", () => {
   expect([limit(300), limit(900)]).toEqual([300, 900]);
 });
 
+test("without a limit, one request may use all usable memory of the machine", () => {
+  const entry = (memoryLimitBytes: number, systemMib: number): number =>
+    memoryBudget({ ...config, memoryLimitBytes }, systemMib * MIB, 1, 1112 * MIB).entryBytesMax /
+    MIB;
+  expect([entry(0, 1112), entry(0, 512), entry(1112 * MIB, 1112)]).toEqual([1000, 200, 500]);
+});
+
 test("the largest allowed request fits however small the limit is", () => {
   const { log } = memoryBudget({ ...config, maxRequestBytes: 40 * MIB }, 128 * MIB);
   expect(log.proposalBytesMax).toBeGreaterThan(40 * MIB);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { availableParallelism } from "node:os";
+import { availableParallelism, totalmem } from "node:os";
 import { BUFFER_BYTES_MAX } from "../../core/backend/index.ts";
 import { CATCHUP_BYTES_MAX, DEFAULT_LOG_MEMORY, type LogMemory } from "../../core/replica/index.ts";
 import { systemMemoryBytes } from "../../platform/memory.ts";
@@ -32,6 +32,8 @@ export interface MemoryBudget {
   readonly heldBytesMax: number;
   /** The response to one write, which is held twice while it is encoded. */
   readonly writeResponseBytesMax: number;
+  /** The events of one revision for watchers; client threads need more copies of them. */
+  readonly revisionBytesMax: number;
   /** The changes of one request, which stay in memory until it is applied completely. */
   readonly entryBytesMax: number;
   readonly writeBufferBytesMax: number;
@@ -48,6 +50,7 @@ export function memoryBudget(
   config: Pick<ServerConfig, "memoryLimitBytes" | "clientThreads" | "maxRequestBytes">,
   systemBytes: number = systemMemoryBytes(),
   cpus: number = availableParallelism(),
+  machineBytes: number = totalmem(),
 ): MemoryBudget {
   const limitBytes = config.memoryLimitBytes || systemBytes;
   const fitting = Math.max(
@@ -61,13 +64,16 @@ export function memoryBudget(
   const share = (divisor: number, bytesMax: number): number =>
     Math.max(Math.min(Math.floor(usable / divisor), bytesMax), 2 * config.maxRequestBytes);
   const heldBytesMax = share(2, HELD_BYTES_MAX);
+  const isLimited = config.memoryLimitBytes > 0 || systemBytes < machineBytes;
   return {
     limitBytes,
     minimumBytes: MEMORY_BYTES_MIN + clientThreads * THREAD_BYTES,
     clientThreads,
     heldBytesMax,
     writeResponseBytesMax: Math.floor(heldBytesMax / 2),
-    entryBytesMax: Math.floor(usable / 2),
+    revisionBytesMax: Math.floor(heldBytesMax / (clientThreads === 0 ? 2 : 4)),
+    // Without a limit, only what the machine cannot hold is rejected.
+    entryBytesMax: isLimited ? Math.floor(usable / 2) : usable,
     writeBufferBytesMax: share(8, BUFFER_BYTES_MAX),
     catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),
     heapGrowthPercent: Math.min(Math.max(Math.round(usable / BYTES_PER_GROWTH_PERCENT), 30), 300),

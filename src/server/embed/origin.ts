@@ -35,7 +35,8 @@ export function memberOrigin({
 /** Equal for copies of one state, whatever their format and their progress in compacting. */
 function fingerprint({ store, leases, auth }: Engines): string {
   const { currentRevision: revision, keyCount } = store;
-  const { events } = store.eventsFrom(revision, revision, 1, 1);
+  const whole = { eventsMax: 1, bytesMax: Infinity, rowsMax: Infinity };
+  const { events } = store.eventsFrom({ from: revision, to: revision, ...whole });
   const lastChange = events.reduce((hash, event) => crc32c(event.kv, hash), 0);
   // Leases, users and roles change without a new revision.
   const rest = `${auth.revision} ${auth.isEnabled} ${leases.ids().map(String).sort()}`;

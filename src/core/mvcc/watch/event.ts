@@ -2,7 +2,7 @@
 
 import { varintBytes, writeVarint } from "../../../base/varint.ts";
 import type { StoredEvent } from "../event.ts";
-import type { HistorySlice } from "../history.ts";
+import type { HistoryQuery, HistorySlice } from "../history.ts";
 
 /**
  * What the watch engine needs of the store. All answers describe the state at the time of the call.
@@ -13,17 +13,7 @@ export interface HistorySource {
   readonly compactRevision: number;
   /** If a restore skipped this revision, the next one that exists. */
   bumpAfter?(revision: number): number | undefined;
-  /**
-   * Events of the revisions from `fromRevision` (not below `compactRevision`) to `toRevision`,
-   * both included. The slice ends at the first revision boundary at or behind `eventsMax` events
-   * or `bytesMax` bytes of `kv`; at least one whole revision is returned.
-   */
-  eventsFrom(
-    fromRevision: number,
-    toRevision: number,
-    eventsMax: number,
-    bytesMax: number,
-  ): HistorySlice;
+  eventsFrom(query: HistoryQuery): HistorySlice;
   /**
    * The encoded `mvccpb.KeyValue` of a key as of a revision; `undefined` when the key did not
    * exist then or the revision is compacted.
@@ -63,6 +53,11 @@ export class OutgoingEvent {
     }
     this.#plain ??= encodeEventField(this.event, undefined);
     return this.#plain;
+  }
+
+  /** The size of the encodings that were requested so far. */
+  get encodedBytes(): number {
+    return (this.#plain?.length ?? 0) + (this.#withPrevious?.length ?? 0);
   }
 
   /** A list of only this field, shared by all watchers that get nothing else. */

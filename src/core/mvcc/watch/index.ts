@@ -22,9 +22,10 @@
  *   cancel. A lagging watcher holds a position, never events: it reads the missing events from the
  *   store.
  * - The events of one revision for one watcher are in one response. A response of several revisions
- *   stays under 4 MiB.
- * - The engine buffers nothing: responses wait in the sinks, each of which has its own limit. A
- *   full sink stops only its own stream.
+ *   stays under 4 MiB. A revision that is too large for one step is read in several
+ *   (`large-revision.ts`); a watcher whose response exceeds `revisionBytesMax` is cancelled.
+ * - The engine buffers nothing but one such revision: responses wait in the sinks, each of which has
+ *   its own limit and may refuse a response for lack of memory. A full sink stops only its own stream.
  * - Live responses carry the revision of their events in the header, catch-up responses the hub's
  *   revision at the time. Progress is reported only for events already sent.
  * - An event is encoded once (once more with the previous pair) and shared by all watchers.
@@ -34,7 +35,7 @@
  * (`HistorySource`, implemented by the MVCC store), scheduling (`server/replica/watch-fanout`).
  */
 export type { StoredEvent } from "../event.ts";
-export type { HistorySlice } from "../history.ts";
+export type { HistoryQuery, HistorySlice } from "../history.ts";
 export type { HistorySource } from "./event.ts";
 export { DEFAULT_WATCH_LIMITS, type WatchLimits } from "./limits.ts";
 export { ALL_WATCHERS_ID } from "./progress.ts";
@@ -46,4 +47,10 @@ export {
   type WatchRefusal,
   type WatchStats,
 } from "./watch-hub.ts";
-export type { WatchDelivery, WatchRange, WatchSink, WatchStream } from "./watcher.ts";
+export {
+  bytesIn,
+  type WatchDelivery,
+  type WatchRange,
+  type WatchSink,
+  type WatchStream,
+} from "./watcher.ts";

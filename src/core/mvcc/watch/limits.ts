@@ -13,6 +13,8 @@ export interface WatchLimits {
   readonly notifyResponsesMax: number;
   /** Bytes of events that one call of `notify` sends; the rest is left to the catch-up too. */
   readonly notifyBytesMax: number;
+  /** Events of one revision that `notify` collects for one watcher; likewise. */
+  readonly notifyEventsMax: number;
   /** Watchers that one catch-up step serves; the others wait for their turn. */
   readonly stepWatchersMax: number;
   /** Waiting watchers that one step checks to find those it can serve together. */
@@ -28,12 +30,16 @@ export interface WatchLimits {
   readonly sliceEventsMax: number;
   /** Minimum length of the slice, however many watchers share it. */
   readonly sliceEventsMin: number;
-  /** Bytes of one slice of history when few watchers share it; it ends at the end of a revision. */
+  /** Rows of history that one slice visits, wanted or not. */
+  readonly sliceRowsMax: number;
+  /** Bytes of one slice of history, with previous pairs, when few watchers share it. */
   readonly sliceBytesMax: number;
   /** The same when many share it. */
   readonly sliceBytesMin: number;
   /** Bytes of encoded events in a response of several revisions; the rest follows in the next. */
   readonly responseBytesMax: number;
+  /** Bytes of encoded events of one revision; a watcher that would get more is cancelled. */
+  readonly revisionBytesMax: number;
 }
 
 export const DEFAULT_WATCH_LIMITS: WatchLimits = {
@@ -41,14 +47,17 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   streamRangeBytesMax: 64 * 1024 * 1024,
   notifyResponsesMax: 20_000,
   notifyBytesMax: 16 * 1024 * 1024,
+  notifyEventsMax: 10_000,
   stepWatchersMax: 512,
   stepScanMax: 4096,
   stepWorkMax: 65_536,
   stepBytesMax: 4 * 1024 * 1024,
   sliceEventsMax: 1000,
   sliceEventsMin: 64,
+  sliceRowsMax: 4096,
   sliceBytesMax: 16 * 1024 * 1024,
   sliceBytesMin: 1024 * 1024,
   // gRPC clients accept 4 MiB by default, including the header.
   responseBytesMax: 4 * 1024 * 1024 - 1024,
+  revisionBytesMax: 2 * 1024 * 1024 * 1024 - 1024,
 };

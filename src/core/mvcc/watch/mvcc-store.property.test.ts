@@ -9,7 +9,13 @@ import { type NaiveOperation, NaiveStore } from "./testing/naive-store.ts";
 import { RecordingSink } from "./testing/recording-sink.ts";
 
 const NOTHING = new Uint8Array(0);
-const LIMITS = { ...DEFAULT_WATCH_LIMITS, sliceEventsMax: 4, notifyResponsesMax: 6 };
+const LIMITS = {
+  ...DEFAULT_WATCH_LIMITS,
+  sliceEventsMax: 4,
+  sliceRowsMax: 2,
+  notifyResponsesMax: 6,
+  notifyEventsMax: 2,
+};
 
 /** A hub on either store, with one stream, described by its sink's responses. */
 class Side {

@@ -4,7 +4,7 @@ import { invariant } from "../../../base/invariant.ts";
 import type { StoredEvent } from "../event.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import type { WatchLimits } from "./limits.ts";
-import type { Watcher } from "./watcher.ts";
+import { bytesIn, type Watcher } from "./watcher.ts";
 import type { WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 
@@ -16,7 +16,9 @@ export class LiveFanOut {
   /** Scratch space of one lookup, kept to avoid an allocation per event. */
   readonly #found: WatcherSet[] = [];
   /** Watchers with `pending` events of the revision that is being gathered. */
-  #touched: Watcher[] = [];
+  #touched = new Set<Watcher>();
+  /** The size of those events, counted once per watcher. */
+  #pendingBytes = 0;
   #responsesLeft = 0;
   #bytesLeft = 0;
   /** Responses with events; one that is split counts once. */
@@ -43,7 +45,9 @@ export class LiveFanOut {
   /** The staged revision will not be completed. */
   discardStaged(): void {
     this.#states.joined = undefined;
-    for (const watcher of this.#touched.splice(0)) watcher.pending = undefined;
+    for (const watcher of this.#touched) watcher.pending = undefined;
+    this.#touched.clear();
+    this.#pendingBytes = 0;
   }
 
   /** Watchers that became synced after the first staged event read the revision from history. */
@@ -103,7 +107,8 @@ export class LiveFanOut {
       this.#gather(event);
     }
     const touched = this.#touched;
-    this.#touched = [];
+    this.#touched = new Set();
+    this.#pendingBytes = 0;
     for (const watcher of touched) {
       const { pending } = watcher;
       watcher.pending = undefined;
@@ -118,13 +123,27 @@ export class LiveFanOut {
     for (const watchers of found) {
       for (const watcher of watchers) {
         if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
-        if (watcher.pending === undefined) {
-          watcher.pending = [];
-          this.#touched.push(watcher);
-        }
-        watcher.pending.push(outgoing.field(watcher.options.withPrevious));
+        this.#addPending(watcher, outgoing);
       }
     }
+  }
+
+  /** Past the limits, a watcher reads the revision from history instead, in steps. */
+  #addPending(watcher: Watcher, outgoing: OutgoingEvent): void {
+    const { notifyEventsMax, notifyBytesMax } = this.#limits;
+    if (this.#pendingBytes >= notifyBytesMax || watcher.pending?.length === notifyEventsMax) {
+      watcher.pending = undefined;
+      watcher.nextRevision = outgoing.event.main;
+      this.#states.toUnsynced(watcher);
+      return;
+    }
+    if (watcher.pending === undefined) {
+      watcher.pending = [];
+      this.#touched.add(watcher);
+    }
+    const field = outgoing.field(watcher.options.withPrevious);
+    watcher.pending.push(field);
+    this.#pendingBytes += field.length;
   }
 
   #lookUp(key: Uint8Array): WatcherSet[] {
@@ -136,7 +155,8 @@ export class LiveFanOut {
   #hand(watcher: Watcher, revision: number, fields: readonly Uint8Array[]): void {
     // A sink may have closed this watcher's stream while an earlier watcher was served.
     if (watcher.state !== "synced") return;
-    if (!watcher.stream.ready) {
+    const bytes = bytesIn(fields);
+    if (!watcher.stream.takes(bytes)) {
       watcher.nextRevision = revision;
       this.#states.toVictim(watcher);
     } else if (this.#responsesLeft === 0 || this.#bytesLeft <= 0) {
@@ -144,7 +164,7 @@ export class LiveFanOut {
       this.#states.toUnsynced(watcher);
     } else {
       this.#responsesLeft--;
-      for (const { length } of fields) this.#bytesLeft -= length;
+      this.#bytesLeft -= bytes;
       this.responsesSentCount++;
       this.#eventsSentCount += fields.length;
       watcher.nextRevision = revision + 1;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { invariant } from "../../../base/invariant.ts";
-import type { StoredEvent } from "../event.ts";
+import type { HistorySlice } from "../history.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
+import { LargeRevision } from "./large-revision.ts";
 import type { WatchLimits } from "./limits.ts";
-import type { Watcher } from "./watcher.ts";
+import { watchedKeys } from "./watch-range.ts";
+import { bytesIn, type Watcher } from "./watcher.ts";
 import { WatcherGroup, type WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 
@@ -31,9 +33,14 @@ class CatchUpResponse {
     const field = outgoing.field(withPrevious);
     this.fields.push(field);
     this.#bytesLeft -= field.length;
-    if (this.#bytesLeft >= 0 || this.#earlier === 0) return;
+    if (this.#bytesLeft < 0 && this.#earlier > 0) this.cutBefore(this.#revision);
+  }
+
+  /** Removes the events of this revision, which is not below any that was added. */
+  cutBefore(revision: number): void {
+    if (this.cutAt !== undefined || this.#revision !== revision) return;
     this.fields.length = this.#earlier;
-    this.cutAt = this.#revision;
+    this.cutAt = revision;
   }
 }
 
@@ -50,6 +57,8 @@ export class CatchUp {
   /** Responses with events; one that is split counts once. */
   responsesSentCount = 0;
   #eventsSentCount = 0;
+  /** At most one at a time; other watchers that need one wait. */
+  #large: LargeRevision | undefined;
 
   constructor(states: WatcherStates, history: HistorySource, limits: WatchLimits) {
     this.#states = states;
@@ -64,26 +73,65 @@ export class CatchUp {
 
   /** Sends one slice of the history up to and including the given revision. */
   step(revision: number): void {
+    if (this.#large !== undefined) this.#stepLarge(this.#large, revision);
     const chosen = this.#choose(revision);
     const leader = chosen[0];
     if (leader === undefined) return;
     const from = leader.nextRevision;
-    const slice = this.#history.eventsFrom(
-      from,
-      revision,
-      this.#share(chosen.length, "Events"),
-      Math.min(this.#share(chosen.length, "Bytes"), this.#responseBytesMax(leader)),
-    );
-    const next = slice.nextRevision;
-    invariant(next > from && next <= revision + 1, "a slice of history gets on");
-    const responses = this.#gather(chosen, slice.events);
+    const bytesMax = this.#share(chosen.length, "Bytes");
+    const slice = this.#history.eventsFrom({
+      ...{ from, to: revision, keys: watchedKeys(chosen), rowsMax: this.#limits.sliceRowsMax },
+      eventsMax: this.#share(chosen.length, "Events"),
+      bytesMax: Math.min(bytesMax, this.#responseBytesMax(leader)),
+    });
+    const { responses, next } = this.#gather(chosen, slice);
+    invariant(next >= from && next <= revision + 1, "a slice of history is within its bounds");
+    if (next === from) return this.#beginLarge(from, chosen);
     let bytes = 0;
     for (const watcher of chosen) {
       // Watchers that are left out keep their place, and so come first in the next step.
       if (bytes >= this.#limits.stepBytesMax) break;
-      const response = responses.get(watcher);
-      bytes += this.#serve(watcher, response?.fields, response?.cutAt ?? next, revision);
+      const { fields = [], cutAt = next } = responses.get(watcher) ?? {};
+      bytes += this.#serve(watcher, fields, fields.length, cutAt, revision);
     }
+  }
+
+  /** Whether a large revision is in progress, even if its watchers have left. */
+  get holdsRevision(): boolean {
+    return this.#large !== undefined;
+  }
+
+  #beginLarge(revision: number, chosen: readonly Watcher[]): void {
+    const watchers = chosen.filter(({ nextRevision }) => nextRevision === revision);
+    const { hashSeed } = this.#states;
+    const context = { history: this.#history, limits: this.#limits, hashSeed };
+    this.#large ??= new LargeRevision(revision, watchers, context);
+    for (const watcher of watchers) this.#states.toUnsynced(watcher);
+  }
+
+  /** Reads a slice of the revision, or sends some of its responses. */
+  #stepLarge(large: LargeRevision, revision: number): void {
+    const { watchers } = large;
+    for (const watcher of watchers) if (watcher.state === "closed") watchers.delete(watcher);
+    if (watchers.size === 0 || large.revision < this.#history.compactRevision) {
+      this.#large = undefined;
+      return;
+    }
+    if (!large.isRead) return large.read();
+    const next = large.revision + 1;
+    let bytes = 0;
+    for (const { watchers: same, state, pages, eventCount } of large.responses.values()) {
+      for (const watcher of same) {
+        if (bytes >= this.#limits.stepBytesMax) return;
+        if (!watchers.delete(watcher) || watcher.state !== "unsynced") continue;
+        if (state === "wanted") bytes += this.#serve(watcher, pages, eventCount, next, revision);
+        else if (state === "tooLarge" && watcher.stream.ready) {
+          const exceededBytes = this.#limits.revisionBytesMax;
+          this.#states.cancel(watcher, { compactRevision: next, exceededBytes });
+        }
+      }
+    }
+    this.#large = undefined;
   }
 
   /** Watchers for one slice; the first has the lowest position. */
@@ -94,7 +142,7 @@ export class CatchUp {
     let from: number | undefined;
     for (const watcher of this.#states.unsynced) {
       if (scanned++ >= stepScanMax || chosen.length >= stepWatchersMax) break;
-      if (!this.#admit(watcher, revision)) continue;
+      if (this.#large?.watchers.has(watcher) || !this.#admit(watcher, revision)) continue;
       from ??= watcher.nextRevision;
       if (watcher.nextRevision >= from) chosen.push(watcher);
     }
@@ -114,16 +162,7 @@ export class CatchUp {
     }
     const compactRevision = this.#oldestFor(watcher);
     if (watcher.nextRevision >= compactRevision) return true;
-    this.#states.close(watcher);
-    stream.forget(watcher);
-    stream.compactedIds.add(watcher.id);
-    stream.deliver({
-      watchId: watcher.id,
-      revision: 0,
-      compactRevision,
-      fragment: false,
-      events: [],
-    });
+    this.#states.cancel(watcher, { compactRevision });
     return false;
   }
 
@@ -147,61 +186,77 @@ export class CatchUp {
   }
 
   /** Fragments keep the messages small, so such a watcher gets one response, as from etcd. */
-  #responseBytesMax({ options }: Watcher): number {
-    return options.fragment ? Number.POSITIVE_INFINITY : this.#limits.responseBytesMax;
+  #responseBytesMax({ options, stream }: Watcher): number {
+    const { roomBytes = Number.POSITIVE_INFINITY } = stream.sink;
+    return options.fragment ? roomBytes : Math.min(this.#limits.responseBytesMax, roomBytes);
   }
 
+  /** The responses for the whole revisions of a slice, as far as they fit; `next` follows them. */
   #gather(
     chosen: readonly Watcher[],
-    events: readonly StoredEvent[],
-  ): Map<Watcher, CatchUpResponse> {
+    { events, nextRevision }: HistorySlice,
+  ): { responses: Map<Watcher, CatchUpResponse>; next: number } {
     const responses = new Map<Watcher, CatchUpResponse>();
     const group = new WatcherGroup(this.#states.hashSeed);
-    for (const watcher of chosen) group.add(watcher);
+    if (events.length > 0) for (const watcher of chosen) group.add(watcher);
     const found: WatcherSet[] = [];
+    const { sliceBytesMax, stepWorkMax } = this.#limits;
+    let bytes = 0;
+    let work = 0;
     for (const event of events) {
+      if (event.main === nextRevision) break;
+      // Previous pairs, and the rest of a revision, were not counted when the slice was read.
+      if (bytes > sliceBytesMax || work > 2 * stepWorkMax) {
+        for (const response of responses.values()) response.cutBefore(event.main);
+        return { responses, next: event.main };
+      }
       found.length = 0;
       group.collect(event.key, found);
-      if (found.length === 0) continue;
       const outgoing = new OutgoingEvent(event, this.#history);
       for (const watchers of found) {
+        work += watchers.size;
         for (const watcher of watchers) {
           if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
-          let response = responses.get(watcher);
-          if (response === undefined) {
-            response = new CatchUpResponse(this.#responseBytesMax(watcher));
-            responses.set(watcher, response);
-          }
-          response.add(outgoing, watcher.options.withPrevious);
+          this.#responseOf(watcher, responses).add(outgoing, watcher.options.withPrevious);
         }
       }
+      bytes += outgoing.encodedBytes;
     }
-    return responses;
+    return { responses, next: nextRevision };
   }
 
-  /** Returns the bytes of events that the watcher was sent. */
+  #responseOf(watcher: Watcher, responses: Map<Watcher, CatchUpResponse>): CatchUpResponse {
+    let response = responses.get(watcher);
+    if (response === undefined) {
+      response = new CatchUpResponse(this.#responseBytesMax(watcher));
+      responses.set(watcher, response);
+    }
+    return response;
+  }
+
+  /** Sends a watcher its events before `next`, and returns their bytes. */
   #serve(
     watcher: Watcher,
-    pending: readonly Uint8Array[] | undefined,
+    fields: readonly Uint8Array[],
+    eventCount: number,
     next: number,
     revision: number,
   ): number {
     const { stream } = watcher;
     // A sink may have closed the stream meanwhile, or the slice ended before this position.
     if (watcher.state !== "unsynced" || watcher.nextRevision >= next) return 0;
-    if (pending !== undefined && !stream.ready) {
+    const bytes = bytesIn(fields);
+    if (eventCount > 0 && !stream.takes(bytes)) {
       this.#states.toVictim(watcher);
       return 0;
     }
     watcher.nextRevision = next;
     if (next > revision) this.#states.toSynced(watcher);
     else this.#states.toUnsynced(watcher);
-    if (pending === undefined) return 0;
+    if (eventCount === 0) return 0;
     this.responsesSentCount++;
-    this.#eventsSentCount += pending.length;
-    stream.deliverEvents(watcher, revision, pending);
-    let bytes = 0;
-    for (const { length } of pending) bytes += length;
+    this.#eventsSentCount += eventCount;
+    stream.deliverEvents(watcher, revision, fields);
     return bytes;
   }
 }

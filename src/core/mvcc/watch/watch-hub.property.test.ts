@@ -94,6 +94,8 @@ class World {
     limits: {
       ...DEFAULT_WATCH_LIMITS,
       notifyResponsesMax: 5,
+      notifyEventsMax: 2,
+      sliceRowsMax: 2,
       stepWatchersMax: 3,
       stepScanMax: 4,
       sliceEventsMax: 3,

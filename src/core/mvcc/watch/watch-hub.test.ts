@@ -201,7 +201,7 @@ describe("WatchHub", () => {
     const sink = new RecordingSink();
     hub.create(hub.openStream(sink), request("foo", { end: "fop", startRevision: 1 }));
     settle(hub);
-    expect(sink.take().map(({ events }) => events.length)).toEqual([4, 4, 2]);
+    expect(sink.take().map(({ events }) => events.length)).toEqual([2, 2, 2, 2, 2]);
   });
 
   it.each([false, true])(

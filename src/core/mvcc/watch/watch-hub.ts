@@ -137,7 +137,7 @@ export class WatchHub {
 
   /** Whether watchers wait for history. */
   hasWork(): boolean {
-    return this.#states.unsynced.size > 0;
+    return this.#states.unsynced.size > 0 || this.#catchUp.holdsRevision;
   }
 
   /** Does a bounded part of the waiting work. */

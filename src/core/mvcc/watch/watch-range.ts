@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { compareBytes } from "../../../base/bytes.ts";
-import type { WatchRange } from "./watcher.ts";
+import { KeySet } from "../key-set.ts";
+import type { Watcher, WatchRange } from "./watcher.ts";
 
 const LOWEST_KEY_BYTES = 1;
 
@@ -16,4 +17,13 @@ export function watchRange(key: Uint8Array, rangeEnd: Uint8Array): WatchRange | 
   if (rangeEnd.length === 1 && rangeEnd[0] === 0) return { start, end: undefined, single: false };
   if (compareBytes(start, rangeEnd) >= 0) return undefined;
   return { start, end: new Uint8Array(rangeEnd), single: false };
+}
+
+/** The keys that any of the watchers watches. */
+export function watchedKeys(watchers: readonly Watcher[]): KeySet {
+  const spans = watchers.map(({ options: { range } }) => ({
+    from: range.start,
+    to: range.single ? Buffer.concat([range.start, Buffer.of(0)]) : range.end,
+  }));
+  return new KeySet(spans);
 }

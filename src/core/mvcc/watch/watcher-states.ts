@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { invariant } from "../../../base/invariant.ts";
-import type { Watcher, WatchStream } from "./watcher.ts";
+import type { WatchDelivery, Watcher, WatchStream } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 
 /**
@@ -62,6 +62,15 @@ export class WatcherStates {
     this.#watcherCount--;
     watcher.state = "closed";
     watcher.pending = undefined;
+  }
+
+  /** Closes a watcher, and tells its client from which revision on it can watch again. */
+  cancel(watcher: Watcher, cause: Pick<WatchDelivery, "compactRevision" | "exceededBytes">): void {
+    const { id, stream } = watcher;
+    this.close(watcher);
+    stream.forget(watcher);
+    stream.compactedIds.add(id);
+    stream.deliver({ watchId: id, revision: 0, fragment: false, events: [], ...cause });
   }
 
   /** The stream has room again: its victims join the queue. */

@@ -10,9 +10,14 @@ export interface WatchDelivery {
   readonly revision: number;
   /** Above 0: the watcher is cancelled, because its history is compacted up to here. */
   readonly compactRevision: number;
+  /** With a cancel: its cause is not a compaction, but a revision with more bytes than this. */
+  readonly exceededBytes?: number;
   /** The watcher accepts a response in fragments. */
   readonly fragment: boolean;
-  /** Encoded `events` fields of the response, in order; empty for progress and cancel. */
+  /**
+   * Encoded `events` fields of the response, in order; empty for progress and cancel. In a large
+   * revision, a part holds several. The bytes never change.
+   */
   readonly events: readonly Uint8Array[];
 }
 
@@ -23,6 +28,10 @@ export interface WatchSink {
    * engine sends nothing until `WatchHub.resume`.
    */
   deliver(delivery: WatchDelivery): boolean;
+  /** The size of a response for which there is memory now; any by default. */
+  readonly roomBytes?: number;
+  /** A response did not fit: the engine sends nothing until `WatchHub.resume`. */
+  awaitRoom?(bytes: number): void;
 }
 
 /**
@@ -137,6 +146,15 @@ export class WatchStream {
     if (!this.closed) this.ready = room;
   }
 
+  /** Whether the sink takes a response of this size now; if not, the stream waits for `resume`. */
+  takes(bytes: number): boolean {
+    if (this.ready && bytes > (this.sink.roomBytes ?? bytes)) {
+      this.ready = false;
+      this.sink.awaitRoom?.(bytes);
+    }
+    return this.ready;
+  }
+
   /** Passes events for one watcher to the sink. The stream must have room. */
   deliverEvents(watcher: Watcher, revision: number, events: readonly Uint8Array[]): void {
     watcher.progressDue = false;
@@ -148,4 +166,10 @@ export class WatchStream {
 function rangeBytes(watcher: Watcher): number {
   const { start, end } = watcher.options.range;
   return start.length + (end?.length ?? 0);
+}
+
+export function bytesIn(fields: readonly Uint8Array[]): number {
+  let bytes = 0;
+  for (const { length } of fields) bytes += length;
+  return bytes;
 }

@@ -9,6 +9,7 @@ import { HeaderWriter } from "../response-header.ts";
 const TAG_WATCH_ID = 0x10;
 const TAG_CANCELED = 0x20;
 const TAG_COMPACT_REVISION = 0x28;
+const TAG_CANCEL_REASON = 0x32;
 const TAG_FRAGMENT = 0x38;
 
 /** A response to a create or cancel request, without its header. */
@@ -44,13 +45,17 @@ export class WatchEncoder {
   }
 
   /** A cancel because history up to the compact revision is gone. */
-  compacted(watchId: bigint, revision: number, compactRevision: number): Uint8Array {
+  compacted(watchId: bigint, revision: number, compactRevision: number, reason = ""): Uint8Array {
     const writer = this.#begin(revision);
     writeWatchId(writer, watchId);
     writer.uint32(TAG_CANCELED);
     writer.bool(true);
     writer.uint32(TAG_COMPACT_REVISION);
     writer.number64(compactRevision);
+    if (reason !== "") {
+      writer.uint32(TAG_CANCEL_REASON);
+      writer.string(reason);
+    }
     return writer.view();
   }
 

@@ -8,13 +8,14 @@ import {
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
-import type {
-  WatchDelivery,
-  WatchHub,
-  WatchRange,
-  WatchRefusal,
-  WatchSink,
-  WatchStream,
+import {
+  bytesIn,
+  type WatchDelivery,
+  type WatchHub,
+  type WatchRange,
+  type WatchRefusal,
+  type WatchSink,
+  type WatchStream,
 } from "../../../core/mvcc/watch/index.ts";
 import type { StreamCall } from "../../h2/index.ts";
 import type { Access } from "../auth/access.ts";
@@ -28,6 +29,7 @@ export interface WatchCall {
   write(message: Uint8Array): boolean;
   /** See `StreamCall`. */
   readonly writeShared?: StreamCall["writeShared"];
+  readonly lend?: StreamCall["lend"];
   /** Bytes taken and not yet sent. */
   readonly bufferedBytes: number;
   fail(code: number, message: string): void;
@@ -57,11 +59,18 @@ export interface StreamObserver {
   receiveFailed(): void;
 }
 
+/** The memory for the responses to all clients. */
+export interface ResponseMemory {
+  readonly bytesMax: number;
+  freeBytes(): number;
+}
+
 /** The common parts of all streams of the service. */
 export interface SessionContext {
   readonly hub: WatchHub;
   readonly encoder: WatchEncoder;
   readonly access: WatchAccess;
+  readonly memory: ResponseMemory;
   readonly startTimer: StartTimer;
   readonly observer: StreamObserver;
   /** Chosen again for each stream. */
@@ -79,6 +88,13 @@ export interface SessionContext {
  * later events stay in the store until the stream has drained.
  */
 export const STREAM_BUFFER_BYTES_MAX = 1024 * 1024;
+
+/** A stream may hold this much however little memory is left. */
+const RESERVED_BYTES = 32 * 1024;
+/** How often a stream that waits for memory checks for it. */
+const ROOM_CHECK_MS = 50;
+/** A longer response is sent from the memory of its events, without a copy. */
+const LENT_BYTES_MIN = 4 * 1024 * 1024;
 
 /** Longer events, and messages of at most so many, are worth being passed on once for all. */
 const SHARED_BYTES_MIN = 256;
@@ -121,6 +137,7 @@ export class WatchSession implements WatchSink {
   #caller = NOBODY;
   #closed = false;
   #stopTimer: (() => void) | undefined;
+  #stopAwaitingRoom: (() => void) | undefined;
   /** Nothing may be sent between the fragments of a response. */
   #unsent: UnsentFragments | undefined;
   /** Control responses that wait for the last fragment. */
@@ -164,6 +181,7 @@ export class WatchSession implements WatchSink {
   onDrain(): void {
     if (this.#closed) return;
     if (!this.#writeUnsent()) return;
+    this.#stopAwaitingRoom?.();
     this.#controlBytes = 0;
     const held = this.#heldControls;
     this.#heldControls = [];
@@ -193,11 +211,31 @@ export class WatchSession implements WatchSink {
     this.call.fail(error.code, error.message);
   }
 
+  /** Streams that have unsent responses leave half of the memory to other clients. */
+  get roomBytes(): number {
+    const { memory } = this.#context;
+    const { bufferedBytes } = this.call;
+    const free = memory.freeBytes() - (bufferedBytes > RESERVED_BYTES ? memory.bytesMax / 2 : 0);
+    return Math.max(free, RESERVED_BYTES - bufferedBytes);
+  }
+
+  awaitRoom(bytes: number): void {
+    this.#stopAwaitingRoom?.();
+    this.#stopAwaitingRoom = this.#context.startTimer(ROOM_CHECK_MS, () => {
+      if (this.roomBytes < bytes) return this.awaitRoom(bytes);
+      this.#stopAwaitingRoom = undefined;
+      this.#context.hub.resume(this.#stream);
+      this.#context.wake();
+    });
+  }
+
   deliver(delivery: WatchDelivery): boolean {
     const { encoder } = this.#context;
     const { watchId, revision, compactRevision, events } = delivery;
     if (compactRevision > 0) {
-      return this.#write(encoder.compacted(watchId, revision, compactRevision));
+      const reason =
+        delivery.exceededBytes && tooLarge(compactRevision - 1, delivery.exceededBytes);
+      return this.#write(encoder.compacted(watchId, revision, compactRevision, reason || ""));
     }
     if (!delivery.fragment || events.length < 2) {
       return this.#writeEvents(watchId, revision, events, false);
@@ -303,7 +341,12 @@ export class WatchSession implements WatchSink {
     more: boolean,
   ): boolean {
     const { encoder } = this.#context;
-    const { writeShared } = this.call;
+    const { call } = this;
+    if (call.lend !== undefined && bytesIn(events) >= LENT_BYTES_MIN) {
+      const head = Buffer.from(encoder.head(watchId, revision, more));
+      return this.#hasRoom(call.lend([[head, ...events]]));
+    }
+    const { writeShared } = call;
     // The number of a small event is not shorter than the event.
     const isWorthIt = events.length <= EVENTS_SHARED_MAX && events.some(isLong);
     if (writeShared === undefined || !isWorthIt) {
@@ -324,11 +367,19 @@ export class WatchSession implements WatchSink {
     if (this.#closed) return;
     this.#closed = true;
     this.#stopTimer?.();
+    this.#stopAwaitingRoom?.();
     this.#unsent = undefined;
     this.#heldControls = [];
     this.#context.hub.closeStream(this.#stream);
     this.#context.onClosed(this);
   }
+}
+
+function tooLarge(revision: number, bytesMax: number): string {
+  return (
+    `etcdx: the events of revision ${revision} exceed the limit of ${Math.round(bytesMax / 2 ** 20)} ` +
+    "MiB for one watch response (see --memory-limit): read the keys again, and watch from there"
+  );
 }
 
 /** A watched range in the form used by requests. */

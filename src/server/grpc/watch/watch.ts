@@ -7,6 +7,7 @@ import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
 import { wantsLeader } from "../gate.ts";
 import { WatchEncoder } from "./watch-encoding.ts";
 import {
+  type ResponseMemory,
   type SessionContext,
   type StartTimer,
   type StreamObserver,
@@ -39,6 +40,8 @@ export interface WatchServiceOptions {
   readonly requestBytesMax: number;
   /** `--watch-progress-notify-interval` in milliseconds; 0 for the default. */
   readonly progressIntervalMs: number;
+  /** Memory for responses to all clients; unlimited by default. */
+  readonly memory?: ResponseMemory;
   readonly random: Random;
   readonly startTimer: StartTimer;
   readonly access: WatchAccess;
@@ -71,6 +74,7 @@ export class WatchService {
       startTimer,
       observer,
       wake,
+      memory: options.memory ?? { bytesMax: 0, freeBytes: () => Number.POSITIVE_INFINITY },
       encoder: new WatchEncoder(options.clusterId, options.memberId, options.raftTerm),
       progressIntervalMs: () =>
         intervalMs + random.intBelow(Math.ceil(intervalMs / PROGRESS_JITTER_PARTS)),

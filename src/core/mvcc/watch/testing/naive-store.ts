@@ -2,7 +2,7 @@
 
 import { KeyValue } from "../../../../api/gen/mvccpb.ts";
 import type { StoredEvent } from "../../event.ts";
-import type { HistorySlice } from "../../history.ts";
+import type { HistoryQuery, HistorySlice } from "../../history.ts";
 import type { HistorySource } from "../event.ts";
 
 /** One operation of a change. */
@@ -61,21 +61,25 @@ export class NaiveStore implements HistorySource {
     this.compactRevision = revision;
   }
 
-  eventsFrom(from: number, to: number, eventsMax: number, bytesMax: number): HistorySlice {
+  eventsFrom(query: HistoryQuery): HistorySlice {
+    const { from, fromSub = 0, to, eventsMax, bytesMax, rowsMax, keys } = query;
     if (from < this.compactRevision) throw new Error("history below the compaction is gone");
     this.reads++;
     const events: StoredEvent[] = [];
     let bytes = 0;
+    let rows = 0;
     for (const { event } of this.versions) {
-      if (event.main < from) continue;
-      if (event.main > to) break;
-      const boundary = event.main !== events.at(-1)?.main;
-      const full = events.length >= eventsMax || bytes >= bytesMax;
-      if (boundary && full) return { events, nextRevision: event.main };
+      const { main, sub, key } = event;
+      if (main < from || (main === from && sub < fromSub)) continue;
+      if (main > to) break;
+      const full =
+        bytes >= bytesMax || rows++ >= rowsMax || (sub === 0 && events.length >= eventsMax);
+      if (full) return { events, nextRevision: main, nextSub: sub };
+      if (keys?.has(key, 0, key.length) === false) continue;
       events.push(event);
       bytes += event.kv.length;
     }
-    return { events, nextRevision: to + 1 };
+    return { events, nextRevision: to + 1, nextSub: 0 };
   }
 
   getAt(key: Uint8Array, revision: number): Uint8Array | undefined {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type Event, Event as EventCodec } from "../../../../api/gen/mvccpb.ts";
-import { WireReader } from "../../../../base/wire-reader.ts";
+import { WatchResponse } from "../../../../api/gen/etcdserverpb.ts";
+import type { Event } from "../../../../api/gen/mvccpb.ts";
 import type { WatchDelivery, WatchSink } from "../index.ts";
 
 /** A sink that keeps its responses and has room for a given number. */
@@ -34,9 +34,5 @@ export class RecordingSink implements WatchSink {
 
 /** The events of a response, decoded from its fields. */
 export function eventsOf(delivery: WatchDelivery): Event[] {
-  return delivery.events.map((field) => {
-    const reader = new WireReader(field);
-    reader.uint32();
-    return EventCodec.read(reader.nested());
-  });
+  return WatchResponse.decode(Buffer.concat(delivery.events)).events;
 }
