@@ -9,6 +9,7 @@ import {
   Compare_CompareTarget as CompareTarget,
   KVService,
   LeaseService,
+  WatchService,
 } from "../../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../src/api/message-codec.ts";
 
@@ -31,6 +32,9 @@ interface GreedyLoad {
 const PREFIX = { key: Buffer.from("/a/"), rangeEnd: Buffer.from("/a0") };
 const WINDOW_BYTES = 1 << 24;
 const FILL_TRIES = 20;
+const LARGE_LEASE = 77n;
+const LEASED_KEYS_MIN = 100_000;
+const WATCHERS = 10;
 const sessions: ClientHttp2Session[] = [];
 
 function session(port: number, initialWindowSize = WINDOW_BYTES): ClientHttp2Session {
@@ -80,21 +84,24 @@ const times = <T>(count: number, make: (at: number) => T): T[] =>
 
 const keyAt = (at: number): Buffer => Buffer.from(`/a/${String(at).padStart(7, "0")}`);
 
-function puts(first: number, count: number, value: Buffer): Buffer {
-  const success = times(count, (at) => ({ requestPut: { key: keyAt(first + at), value } }));
+function puts(first: number, count: number, value: Buffer, lease = 0n): Buffer {
+  const success = times(count, (at) => ({ requestPut: { key: keyAt(first + at), value, lease } }));
   return frame(KVService.txn, { success });
 }
 
-async function fill(order: LoadOrder, keys: number, valueBytes: number): Promise<void> {
+async function fill(order: LoadOrder, keys: number, valueBytes: number, lease = 0n): Promise<void> {
   const to = session(order.leaderPort);
   const each = Math.min(125, Math.floor(500_000 / valueBytes));
   let next = 0;
   const write = async (): Promise<void> => {
     while (next < keys * order.scale) {
-      const request = puts(next, each, Buffer.alloc(valueBytes, "x"));
+      const request = puts(next, each, Buffer.alloc(valueBytes, "x"), lease);
       next += each;
       for (let tries = 0; !(await call(to, KVService.txn, request)); tries++) {
-        if (tries === FILL_TRIES) throw new Error("cannot fill the store");
+        if (tries < FILL_TRIES) continue;
+        // A member accepts only as many keys for a lease as it can delete at once.
+        if (lease !== 0n && next > LEASED_KEYS_MIN * order.scale) return;
+        throw new Error("cannot fill the store");
       }
     }
   };
@@ -132,6 +139,22 @@ export const greedyLoads: Readonly<Record<string, GreedyLoad>> = {
       };
       if (await remove(PREFIX.rangeEnd)) return;
       for (const part of [1, 2, 3]) await remove(keyAt(Math.ceil((500_000 * scale * part) / 3)));
+    },
+  },
+  "revoke of a large lease, watched": {
+    prepare: async (order) => {
+      const grant = frame(LeaseService.leaseGrant, { ID: LARGE_LEASE, TTL: 3600 });
+      await call(session(order.leaderPort), LeaseService.leaseGrant, grant);
+      await fill(order, 250_000, 10, LARGE_LEASE);
+    },
+    run: async ({ leaderPort, seconds }) => {
+      const create = frame(WatchService.watch, { createRequest: { ...PREFIX, prevKv: true } });
+      const streams = times(WATCHERS, () => open(session(leaderPort), WatchService.watch.path));
+      for (const stream of streams) stream.write(create);
+      await Promise.all(streams.map((stream) => once(stream, "data")));
+      const revoke = frame(LeaseService.leaseRevoke, { ID: LARGE_LEASE });
+      await call(session(leaderPort), LeaseService.leaseRevoke, revoke);
+      await delay(seconds * 1000);
     },
   },
   "128 range compares": {

@@ -10,7 +10,8 @@ import {
 import type { Init } from "../../api/message-codec.ts";
 import { encodeText } from "../../base/byte-text.ts";
 import { goQuote } from "../../base/go-quote.ts";
-import { Client } from "../../client/index.ts";
+import { GrpcCode } from "../../base/grpc-code.ts";
+import { Client, RpcError } from "../../client/index.ts";
 import { attemptReporter, type Session, withClient } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { prefixRange } from "../key-range.ts";
@@ -19,6 +20,8 @@ import type { Terminal } from "../terminal/terminal.ts";
 
 // The unique part at the start of each key.
 const RANDOM_BYTES = 9;
+/** With the keys of these checks, a page of them is below the 4 MiB that a client accepts. */
+const DELETED_KEYS_PER_PART = 5000;
 const AFTERWARDS_MS_MAX = 30_000;
 
 export type LoadName = "s" | "m" | "l" | "xl";
@@ -100,13 +103,26 @@ export function randomPuts(
   };
 }
 
-export function deletePrefix(
+/** Deletes in parts if a member has too little memory for all keys at once. */
+export async function deletePrefix(
   client: Client,
   prefix: string,
   deadlineMs?: number,
 ): Promise<DeleteRangeResponse> {
   const options = deadlineMs === undefined ? {} : { deadlineMs };
-  return client.call(KVService.deleteRange, prefixRange(prefix), options);
+  const range = prefixRange(prefix);
+  for (;;) {
+    try {
+      return await client.call(KVService.deleteRange, range, options);
+    } catch (error) {
+      if (!(error instanceof RpcError) || error.code !== GrpcCode.resourceExhausted) throw error;
+      const page = { ...range, keysOnly: true, limit: DELETED_KEYS_PER_PART };
+      const { kvs, more } = await client.call(KVService.range, page, options);
+      const rangeEnd = kvs.at(-1)?.key;
+      if (!more || rangeEnd === undefined) throw error;
+      await client.call(KVService.deleteRange, { key: range.key, rangeEnd }, options);
+    }
+  }
 }
 
 /** Time limit for cleaning up. */

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { beforeEach, expect, test } from "vitest";
+import { beforeEach, expect, test, vi } from "vitest";
 import {
   AuthRoleGrantPermissionRequest,
   AuthUserAddRequest,
@@ -79,6 +79,25 @@ test("who attaches a key to a lease must be able to write all that it has", () =
   expect(refusal("ann", { kind: "leaseRevoke", id: 1n })).toBe(DENIED);
   expect(refusal("ann", { kind: "leaseRevoke", id: 2n })).toBeUndefined();
   expect(refusal("root", put("w", { lease: 1n }))).toBeUndefined();
+});
+
+test("of a lease, one key per permitted range is read, and a key between them is found", () => {
+  for (const prefix of ["a", "c"]) {
+    const perm = { key: bytes(`${prefix}/`), rangeEnd: bytes(`${prefix}0`), permType: 1 } as const;
+    applier.auth.roles.grantPermission(
+      AuthRoleGrantPermissionRequest.create({ name: "ann", perm }),
+    );
+    for (let at = 0; at < 50; at++) as("root", put(`${prefix}/${at}`, { lease: 2n }));
+  }
+  const revoke: Request = { kind: "leaseRevoke", id: 2n };
+  for (const denied of ["a", "a0", "b", "c0", "w\0"]) {
+    as("root", put(denied, { lease: 2n }));
+    expect(refusal("ann", revoke)).toBe(DENIED);
+    as("root", put(denied));
+  }
+  const reads = vi.spyOn(store, "nextKeyOfLease");
+  expect(refusal("ann", revoke)).toBeUndefined();
+  expect(reads).toHaveBeenCalledTimes(3);
 });
 
 test("deletions need the right to write all of the range", () => {

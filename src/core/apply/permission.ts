@@ -17,9 +17,9 @@ import type { Request } from "./request.ts";
  */
 export class Permissions {
   readonly #auth: AuthStore;
-  readonly #store: Pick<MvccStore, "keysOfLease">;
+  readonly #store: Pick<MvccStore, "nextKeyOfLease">;
 
-  constructor(auth: AuthStore, store: Pick<MvccStore, "keysOfLease">) {
+  constructor(auth: AuthStore, store: Pick<MvccStore, "nextKeyOfLease">) {
     this.#auth = auth;
     this.#store = store;
   }
@@ -67,11 +67,7 @@ export class Permissions {
   /** A caller that attaches a key to a lease, or ends the lease, may delete all its keys. */
   leaseKeys(id: bigint, access: Access, caller: Caller): AuthRefusal | undefined {
     if (this.#auth.checkAdmin(caller) === undefined) return undefined;
-    for (const key of this.#store.keysOfLease(id)) {
-      const refusal = this.#auth.checkKeys(caller, access, key, EMPTY_BYTES);
-      if (refusal !== undefined) return refusal;
-    }
-    return undefined;
+    return this.#auth.checkKeySet(caller, access, (first) => this.#store.nextKeyOfLease(id, first));
   }
 
   #operation(operation: RequestOp, caller: Caller): AuthRefusal | undefined {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Backend } from "../backend/index.ts";
 import { AuthState, ROOT_ROLE, ROOT_USER } from "./auth-state.ts";
 import type { Caller } from "./caller.ts";
@@ -103,6 +104,25 @@ export class AuthStore {
     const rights = this.#state.rightsOf(username);
     if (rights === "all") return undefined;
     return rights?.covers(access, key, rangeEnd) === true ? undefined : "permissionDenied";
+  }
+
+  /**
+   * The same for a set of keys, of which `next` returns the least from a given key on. One key of
+   * each permitted range is checked, so the time does not depend on the size of the set.
+   */
+  checkKeySet(
+    caller: Caller,
+    access: Access,
+    next: (first: Uint8Array) => Uint8Array | undefined,
+  ): AuthRefusal | undefined {
+    for (let key = next(EMPTY_BYTES); key !== undefined; ) {
+      const refusal = this.checkKeys(caller, access, key, EMPTY_BYTES);
+      if (refusal !== undefined) return refusal;
+      const rights = this.#state.rightsOf(caller.username);
+      const denied = this.isEnabled && rights !== "all" && rights?.firstDenied(access, key);
+      key = denied ? next(denied) : undefined;
+    }
+    return undefined;
   }
 
   hasRole(username: string, role: string): boolean {

@@ -20,6 +20,11 @@ export class KeyRights {
   covers(access: Access, key: Uint8Array, rangeEnd: Uint8Array): boolean {
     return (access === "read" ? this.#read : this.#write).cover(key, rangeEnd);
   }
+
+  /** The least key from `key` on that is not included; undefined if all are. */
+  firstDenied(access: Access, key: Uint8Array): Uint8Array | undefined {
+    return (access === "read" ? this.#read : this.#write).firstDenied(key);
+  }
 }
 
 /** The permissions for one kind of access. */
@@ -32,6 +37,11 @@ class Grants {
   constructor(permissions: readonly Permission[]) {
     this.#spans = permissions.map(spanOf);
     this.#joined = joined(this.#spans);
+  }
+
+  firstDenied(key: Uint8Array): Uint8Array | undefined {
+    const span = lastUpTo(this.#joined, key);
+    return span === undefined || !isBefore(key, span.end) ? key : span.end;
   }
 
   cover(key: Uint8Array, rangeEnd: Uint8Array): boolean {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { DeleteRangeRequest } from "../../api/gen/etcdserverpb.ts";
+import { DeleteRangeRequest, PutRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Request } from "../../core/apply/index.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
@@ -10,7 +10,7 @@ import type { UnaryCall } from "../h2/index.ts";
 import { Slices } from "../replica/index.ts";
 import { DeleteCheck, type DeleteCheckOptions } from "./delete-check.ts";
 
-const BYTES_MAX = 4 * 1024 * 1024;
+const BYTES_MAX = 3 * 1000 * 1000;
 
 /** Keys below `a/`, in this order. */
 const keys = (first: number, count: number, length: number): string[] =>
@@ -18,12 +18,18 @@ const keys = (first: number, count: number, length: number): string[] =>
     `a/${String(first + at).padStart(6, "0")}`.padEnd(length, "k"),
   );
 
-function storeOf(stored: readonly string[]): MvccStore {
+function storeOf(stored: readonly string[], lease = 0n): MvccStore {
   const store = new MvccStore(openMemoryBackend());
   const txn = store.write();
-  for (const key of stored) txn.put(Buffer.from(key), Buffer.of(), 0n);
+  for (const key of stored) txn.put(Buffer.from(key), Buffer.of(), lease);
   txn.end();
   return store;
+}
+
+function checkOf(store: MvccStore, options: Partial<DeleteCheckOptions> = {}): DeleteCheck {
+  const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
+  const access = { write: () => undefined };
+  return new DeleteCheck({ store, slices, access, bytesMax: BYTES_MAX, ...options });
 }
 
 /** "proposed", or the error for a delete from `first` to the end of `a/`. */
@@ -32,9 +38,7 @@ function outcome(
   first = "a/",
   options: Partial<DeleteCheckOptions> = {},
 ): Promise<string> {
-  const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
-  const access = { write: () => undefined };
-  const deletes = new DeleteCheck({ store, slices, access, bytesMax: BYTES_MAX, ...options });
+  const deletes = checkOf(store, options);
   const range = { key: Buffer.from(first), rangeEnd: Buffer.from("a0") };
   const request: Request = { kind: "deleteRange", deleteRange: DeleteRangeRequest.create(range) };
   return new Promise((resolve) => {
@@ -53,7 +57,7 @@ test("few but long keys are checked too, and a short first key does not hide the
 
 test("one long first key does not make a delete of short ones fail", async () => {
   expect(await outcome(storeOf([...keys(0, 1, 1500), ...keys(1, 4000, 20)]))).toBe("proposed");
-  expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4660 keys per request");
+  expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4615 keys per request");
 });
 
 test("permissions are left to the entry, and the size is not told without them", async () => {
@@ -81,4 +85,25 @@ test("a large delete waits for a large change in the write buffer, and a small o
   expect(holds()).toBe(true);
   waited.resolve();
   await large;
+});
+
+test("a lease takes as many keys as can be deleted at once, and its keys stay writable", () => {
+  const store = storeOf(keys(0, 3295, 20), 7n);
+  const [old = "", one = "", two = ""] = keys(3294, 3, 20);
+  const put = (key: string, lease = 7n) => PutRequest.create({ key: Buffer.from(key), lease });
+  const refusal = (...puts: PutRequest[]): string | undefined => {
+    const failure = puts.map((requestPut) => ({ requestTxn: { success: [{ requestPut }] } }));
+    const txn = TxnRequest.decode(TxnRequest.encode({ failure }));
+    const [first] = puts;
+    const request: Request =
+      puts.length === 1 && first ? { kind: "put", put: first } : { kind: "txn", txn };
+    return checkOf(store).fullLease({} as UnaryCall, request)?.message;
+  };
+  expect(refusal(put(one))).toBeUndefined();
+  expect(refusal(put(one), put(two))).toMatch(/lease 0000000000000007 has 3295 keys.* 3 MiB/);
+  const txn = store.write();
+  txn.put(Buffer.from(one), Buffer.of(), 7n);
+  txn.end();
+  expect(refusal(put(two))).toContain("has 3296 keys");
+  expect([refusal(put(old)), refusal(put(two, 8n))]).toEqual([undefined, undefined]);
 });

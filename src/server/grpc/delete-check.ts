@@ -2,10 +2,13 @@
 
 import {
   type DeleteRangeRequest,
+  type PutRequest,
   RangeRequest,
-  type RequestOp,
+  RequestOp,
+  type TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Steps } from "../../base/steps.ts";
 import { type Request, SlicedRange } from "../../core/apply/index.ts";
 import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
@@ -15,8 +18,10 @@ import type { Access } from "./auth/access.ts";
 import { refuse } from "./service.ts";
 
 /** Measured memory per deleted key until its entry is committed: this, and copies of the key. */
-const BYTES_PER_KEY = 700;
+const BYTES_PER_KEY = 450;
 const KEY_COPIES = 10;
+/** A key with a lease has one more row, and needs this much more. */
+const LEASED_EXTRA = 0.4;
 /** So many keys at the start of a range stand for the length of all. */
 const SAMPLED_KEYS = 1000;
 const ROWS_PER_STEP = 1000;
@@ -24,6 +29,9 @@ const ROWS_PER_STEP = 1000;
 const WAITING_SHARE = 1 / 4;
 /** Then it is proposed all the same: the disk may have stalled. */
 const WAIT_MS_MAX = 5000;
+
+/** No store reaches this revision. */
+const FUTURE_REVISION = Number.MAX_SAFE_INTEGER;
 
 /** Resolves once the condition holds, or after the timeout. */
 export type Until = (holds: () => boolean, timeoutMs: number) => Promise<unknown>;
@@ -41,10 +49,19 @@ export interface DeleteCheckOptions {
 /** `keyBytes`: of all keys together. */
 const bytesFor = (keys: number, keyBytes: number): number =>
   keys * BYTES_PER_KEY + KEY_COPIES * keyBytes;
+const bytesForLeased = (keys: number, keyBytes: number): number =>
+  (1 + LEASED_EXTRA) * bytesFor(keys, keyBytes);
 
 /**
- * Rejects deletes whose changes cannot fit in memory. Once proposed, such an entry would kill every
- * member, and again on replay. It is an estimate from the current state and this member's limit.
+ * Proposes the checked request. With `guard`, the check has changed its transaction: a branch that
+ * deletes too much now fails with a future revision, and the client has to get this error instead.
+ */
+export type Propose = (guard?: RpcError) => void;
+
+/**
+ * Rejects deletes whose changes cannot fit in memory, and puts that would make the revoke of their
+ * lease such a delete. Once proposed, it would kill every member, and again on replay. The size is
+ * an estimate from the current state and this member's limit.
  */
 export class DeleteCheck {
   readonly #options: DeleteCheckOptions;
@@ -55,21 +72,46 @@ export class DeleteCheck {
 
   /** Whether the request has to pass `check` before it is proposed. */
   concerns(request: Request): boolean {
-    const { store, bytesMax } = this.#options;
     if (request.kind !== "deleteRange" && request.kind !== "txn") return false;
-    if (bytesFor(store.keyCount, store.keyBytesMax) <= bytesMax) return false;
+    if (this.#fitsEverything) return false;
     return request.kind === "txn"
       ? deletesRange(request.txn.success) || deletesRange(request.txn.failure)
       : request.deleteRange.rangeEnd.length > 0;
   }
 
+  get #fitsEverything(): boolean {
+    const { store, bytesMax } = this.#options;
+    return bytesForLeased(store.keyCount, store.keyBytesMax) <= bytesMax;
+  }
+
+  /** The error for a request that attaches a key to a lease that is full. An expiry cannot fail. */
+  fullLease(call: UnaryCall, request: Request): RpcError | undefined {
+    if (request.kind !== "txn" && (request.kind !== "put" || request.put.lease === 0n)) return;
+    if (this.#fitsEverything) return;
+    const { store, access, bytesMax } = this.#options;
+    const sizes = new Map<bigint, { keys: number; keyBytes: number }>();
+    for (const { key, lease } of request.kind === "put" ? [request.put] : putsOf(request.txn)) {
+      if (lease === 0n) continue;
+      const size = sizes.get(lease) ?? { ...store.sizeOfLease(lease) };
+      sizes.set(lease, size);
+      size.keys++;
+      size.keyBytes += key.length;
+      if (bytesForLeased(size.keys, size.keyBytes) <= bytesMax) continue;
+      // As in `check`, a caller without permission is left to the entry.
+      if (store.head(key)?.lease === lease || access.write(call, request) !== undefined) continue;
+      return leaseTooLarge(lease, store.sizeOfLease(lease).keys, bytesMax);
+    }
+    return undefined;
+  }
+
   /** Counts the keys in slices; then calls `propose`, or fails the call. */
-  check(call: UnaryCall, request: Request, propose: () => void): void {
-    const { access, slices, bytesMax, store } = this.#options;
+  check(call: UnaryCall, request: Request, propose: Propose): void {
+    const { access, slices, bytesMax } = this.#options;
     // The error would show the size of a range to a caller without permission for it. The entry
     // decides on permissions: this member may not have applied a grant yet.
     if (access.write(call, request) !== undefined) return propose();
-    const steps = this.#sizeOf(request);
+    const guarded: Size[] = [];
+    const steps = this.#sizeOf(request, guarded);
     const step = (): boolean => {
       if (call.ended) {
         steps.return(NOTHING);
@@ -78,12 +120,12 @@ export class DeleteCheck {
       }
       const { done, value } = steps.next();
       if (done !== true) return false;
-      // Ranges may overlap, but no key is deleted twice.
-      const keys = Math.min(value.keys, store.keyCount);
-      const bytes = keys === 0 ? 0 : (value.bytes * keys) / value.keys;
-      if (bytes > bytesMax) refuse(call, tooLarge(keys, bytes, bytesMax));
-      else if (bytes > WAITING_SHARE * bytesMax) this.#afterLargeChange(call, propose);
-      else propose();
+      const guard = guarded[0] && tooLarge(guarded[0], bytesMax);
+      if (value.bytes > bytesMax) refuse(call, tooLarge(value, bytesMax));
+      // A guard reads, which the caller may not be permitted to do.
+      else if (guard !== undefined && access.write(call, request)) refuse(call, guard);
+      else if (value.bytes <= WAITING_SHARE * bytesMax) propose(guard);
+      else this.#afterLargeChange(call, () => propose(guard));
       return true;
     };
     if (!slices.run(step, call.peerAddress)) refuse(call, rpcErrors.requestTooManyRequests);
@@ -97,23 +139,36 @@ export class DeleteCheck {
     until(() => !store.hasLargeChange, WAIT_MS_MAX).then(goOn, goOn);
   }
 
-  *#sizeOf(request: Request): Steps<Size> {
+  *#sizeOf(request: Request, guarded: Size[]): Steps<Size> {
     if (request.kind === "deleteRange") return yield* this.#ofRange(request.deleteRange);
-    return request.kind === "txn" ? yield* this.#ofTxn(request.txn) : NOTHING;
+    return request.kind === "txn" ? yield* this.#ofTxn(request.txn, guarded) : NOTHING;
   }
 
-  /** The larger branch counts. */
-  *#ofTxn({ success, failure }: Record<"success" | "failure", readonly RequestOp[]>): Steps<Size> {
+  /**
+   * The larger of the branches that fit. Only the entry knows which branch is taken, so one that
+   * does not fit gets a guard: a range that fails the transaction before its first write, on etcd
+   * members too.
+   */
+  *#ofTxn({ success, failure }: TxnRequest, guarded: Size[]): Steps<Size> {
+    const { store, bytesMax } = this.#options;
     let largest = NOTHING;
     for (const branch of [success, failure]) {
       let sum = NOTHING;
       for (const { requestDeleteRange, requestTxn } of branch) {
         let size = NOTHING;
         if (requestDeleteRange !== undefined) size = yield* this.#ofRange(requestDeleteRange);
-        else if (requestTxn !== undefined) size = yield* this.#ofTxn(requestTxn);
-        sum = { keys: sum.keys + size.keys, bytes: sum.bytes + size.bytes };
+        else if (requestTxn !== undefined) size = yield* this.#ofTxn(requestTxn, guarded);
+        if (size.keys === 0) continue;
+        // Ranges may overlap, but no key is deleted twice.
+        const keys = Math.min(sum.keys + size.keys, Math.max(store.keyCount, size.keys));
+        const bytes = ((sum.bytes + size.bytes) * keys) / (sum.keys + size.keys);
+        sum = { keys, bytes, key: size.key };
       }
-      if (sum.bytes > largest.bytes) largest = sum;
+      if (sum.bytes > bytesMax) {
+        const requestRange = RangeRequest.create({ key: sum.key, revision: FUTURE_REVISION });
+        branch.unshift(RequestOp.create({ requestRange }));
+        guarded.push(sum);
+      } else if (sum.bytes > largest.bytes) largest = sum;
     }
     return largest;
   }
@@ -136,17 +191,27 @@ export class DeleteCheck {
     if (range.result.kind === "error")
       return yield* this.#ofRange({ key, rangeEnd, prevKv: false });
     const { count } = range.result;
-    const keyBytes = count === 0 ? 0 : (count * sample.bytes) / sample.keys;
-    return { keys: count, bytes: bytesFor(count, keyBytes) };
+    if (count === 0) return NOTHING;
+    const leased = Math.min(this.#options.store.leasedKeyCount / count, 1);
+    const bytes = bytesFor(count, (count * sample.bytes) / sample.keys);
+    return { keys: count, bytes: bytes * (1 + leased * LEASED_EXTRA), key };
   }
 }
 
 interface Size {
   readonly keys: number;
   readonly bytes: number;
+  /** The start of one of the ranges. */
+  readonly key: Uint8Array;
 }
 
-const NOTHING: Size = { keys: 0, bytes: 0 };
+const NOTHING: Size = { keys: 0, bytes: 0, key: EMPTY_BYTES };
+
+function putsOf({ success, failure }: TxnRequest): PutRequest[] {
+  return [...success, ...failure].flatMap(
+    ({ requestPut, requestTxn }) => requestPut ?? (requestTxn ? putsOf(requestTxn) : []),
+  );
+}
 
 function deletesRange(operations: readonly RequestOp[]): boolean {
   return operations.some(({ requestDeleteRange, requestTxn }) =>
@@ -156,8 +221,19 @@ function deletesRange(operations: readonly RequestOp[]): boolean {
   );
 }
 
-function tooLarge(keys: number, bytes: number, bytesMax: number): RpcError {
-  const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`;
+const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`;
+
+function leaseTooLarge(lease: bigint, keys: number, bytesMax: number): RpcError {
+  const id = BigInt.asUintN(64, lease).toString(16).padStart(16, "0");
+  return {
+    code: GrpcCode.resourceExhausted,
+    message:
+      `etcdx: lease ${id} has ${keys} keys, and with more its revoke would exceed the memory limit ` +
+      `of ${mebibytes(bytesMax)} (see --memory-limit): nothing was written; use another lease`,
+  };
+}
+
+function tooLarge({ keys, bytes }: Size, bytesMax: number): RpcError {
   return {
     code: GrpcCode.resourceExhausted,
     message:

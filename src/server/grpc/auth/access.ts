@@ -122,6 +122,13 @@ export class Access {
     });
   }
 
+  /** Why a call may not see the keys of a lease, if so. */
+  leaseKeys(call: CallIdentity, id: bigint): RpcError | undefined {
+    return this.#check(call, (caller) =>
+      caller === NOBODY ? "userEmpty" : this.#permissions.leaseKeys(id, "read", caller),
+    );
+  }
+
   /** Why a call may not renew a lease, if so: it needs write permission for all of its keys. */
   renewal(call: CallIdentity, id: bigint): RpcError | undefined {
     return this.#check(call, (caller) =>

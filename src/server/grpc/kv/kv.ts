@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, RangeRequest } from "../../../api/gen/etcdserverpb.ts";
+import { KVService, RangeRequest, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
 import type { RpcError } from "../../../api/rpc-errors.ts";
 import {
   isReadOnly,
@@ -113,11 +113,19 @@ export class KvService {
   #propose(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
     const { request } = prepared;
     if (!this.#space.admits(call, request)) return;
-    const error = checkWrite(request, this.#txnOperationsMax());
+    const error =
+      checkWrite(request, this.#txnOperationsMax()) ?? this.#deletes.fullLease(call, request);
     if (error !== undefined) return refuse(call, error);
     const waiter = new WriteWaiter(this.#answers, call, this.#replica, request, messageBytes);
     if (!this.#deletes.concerns(request)) return this.#replica.propose(prepared, waiter);
-    this.#deletes.check(call, request, () => this.#replica.propose(prepared, waiter));
+    this.#deletes.check(call, request, (guard) => {
+      if (guard === undefined || request.kind !== "txn") {
+        return this.#replica.propose(prepared, waiter);
+      }
+      waiter.futureRevisionError = guard;
+      const guarded = this.#replica.prepare("txn", TxnRequest.encode(request.txn), prepared.caller);
+      this.#replica.propose(guarded, waiter);
+    });
   }
 }
 

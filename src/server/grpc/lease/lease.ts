@@ -30,6 +30,7 @@ import { answersForLeases, type LeaderLeases } from "./leader-leases.ts";
 const TTL_UNKNOWN = -1;
 /** Leases whose keys are checked in one slice, for callers without permission for all keys. */
 const LEASES_PER_PIECE = 100;
+const KEYS_PER_PIECE = 1000;
 
 export interface LeaseOptions {
   readonly replica: ReplicaHandle;
@@ -130,13 +131,16 @@ export class LeaseService {
     const { ID, keys } = LeaseTimeToLiveRequest.decode(message);
     const answer = (found: LeaseTimeToLiveResponse | undefined): void => {
       if (call.ended) return call.release();
+      const respond = (): void => {
+        const header = responseHeader(this.#replica, this.#replica.store.currentRevision);
+        const lease = found ?? { ID, TTL: TTL_UNKNOWN };
+        call.respond(LeaseTimeToLiveResponse.encode({ ...lease, header }));
+      };
+      if (!keys) return respond();
       // Permissions are checked for the keys in the answer: another member may know more keys than
       // this one.
-      const refusal = keys ? this.#access.keys(call, found?.keys ?? []) : undefined;
-      if (refusal !== undefined) return refuse(call, refusal);
-      const header = responseHeader(this.#replica, this.#replica.store.currentRevision);
-      const lease = found ?? { ID, TTL: TTL_UNKNOWN };
-      call.respond(LeaseTimeToLiveResponse.encode({ ...lease, header }));
+      const check = (piece: readonly Uint8Array[]) => this.#access.keys(call, piece);
+      this.#ifPermitted(call, found?.keys ?? [], KEYS_PER_PIECE, check, respond);
     };
     const refused = (error: RpcError): void => refuse(call, error);
     if (this.#leader !== undefined && !answersForLeases(this.#replica)) {
@@ -168,27 +172,39 @@ export class LeaseService {
       call.respond(LeaseLeasesResponse.encode({ header, leases: ids.map((ID) => ({ ID })) }));
     };
     if (this.#access.refusal(call, "root") === undefined) return answer();
-    if (!this.#slices.run(this.#readableLeases(call, ids, answer), call.peerAddress)) {
-      refuse(call, rpcErrors.requestTooManyRequests);
-    }
+    // Listing needs read permission for all keys of all listed leases.
+    const check = (piece: readonly bigint[]): RpcError | undefined => {
+      let refusal = this.#access.refusal(call, "user");
+      for (const id of piece) refusal ??= this.#access.leaseKeys(call, id);
+      return refusal;
+    };
+    this.#ifPermitted(call, ids, LEASES_PER_PIECE, check, answer);
   };
 
-  /** Listing needs read permission for all keys of all listed leases. */
-  #readableLeases(call: UnaryCall, ids: readonly bigint[], answer: () => void): Step {
+  /** Checks the items in slices, at least once; then answers, or fails the call. */
+  #ifPermitted<T>(
+    call: UnaryCall,
+    items: readonly T[],
+    itemsPerPiece: number,
+    check: (piece: readonly T[]) => RpcError | undefined,
+    answer: () => void,
+  ): void {
     let next = 0;
-    return () => {
+    const step: Step = () => {
       if (call.ended) {
         call.release();
         return true;
       }
-      const piece = ids.slice(next, next + LEASES_PER_PIECE);
-      next += piece.length;
-      const keys = piece.flatMap((id) => this.#replica.store.keysOfLease(id));
-      const refusal = this.#access.keys(call, keys);
+      const refusal = check(items.slice(next, next + itemsPerPiece));
+      next += itemsPerPiece;
       if (refusal !== undefined) refuse(call, refusal);
-      else if (next < ids.length) return false;
+      else if (next < items.length) return false;
       else answer();
       return true;
     };
+    if (items.length <= itemsPerPiece) step();
+    else if (!this.#slices.run(step, call.peerAddress)) {
+      refuse(call, rpcErrors.requestTooManyRequests);
+    }
   }
 }

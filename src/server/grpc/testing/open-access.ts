@@ -15,7 +15,7 @@ const ALL_APPLIED: AppliedLog = {
 export function accessOf(auth: AuthStore, log = ALL_APPLIED): Access {
   const clock = { monotonicMs: () => 0, unixMs: () => 0 };
   const tokens = new SimpleTokenProvider(auth, log, clock, { intBelow: () => 0 });
-  return new Access(auth, new Permissions(auth, { keysOfLease: () => [] }), tokens);
+  return new Access(auth, new Permissions(auth, { nextKeyOfLease: () => undefined }), tokens);
 }
 
 /** Permissions while authentication is disabled: everything. */
