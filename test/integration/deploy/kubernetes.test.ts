@@ -82,6 +82,16 @@ test("the parts of the manifests fit together", () => {
   expect(container.volumeMounts.map(({ name }: { name: string }) => name)).toEqual(volumes);
 });
 
+test("the fields that an update cannot change are those of the released manifest", () => {
+  const { template: _, ...fixed } = set?.spec ?? {};
+  const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Gi" } } };
+  expect(fixed).toEqual({
+    ...{ serviceName: "etcd", replicas: 3, podManagementPolicy: "Parallel" },
+    selector: { matchLabels: { app: "etcd" } },
+    volumeClaimTemplates: [{ metadata: { name: "data" }, spec: claim }],
+  });
+});
+
 test("three pods form a cluster, and one comes back with its volume or without", async () => {
   const pods = await Promise.all(Array.from({ length: set?.spec.replicas }, makePod));
   const run = (pod: Pod) => ServiceProcess.start(commandOf(pod, pods));

@@ -55,8 +55,14 @@ describe.runIf(isHere)("in a restricted namespace", { timeout: 480_000 }, () => 
 
     await release.apply("members=3");
     expect(await release.settled(3)).toBe(id);
+    // The upgrade itself neither changes the number of pods nor restarts one.
+    await release.fail(CONTROLLER);
     await release.apply("members=5");
+    const set = await api.call("GET", "/apis/apps/v1/namespaces/scaling/statefulsets/etcd");
+    expect(set).toMatchObject({ spec: { replicas: 3 } });
+    pods.down.clear();
     expect(await release.settled(5)).toBe(id);
+    expect(pods.log).not.toContain("the volume has data");
 
     // Pod 0 was created as a cluster of one. Its loss also moves the leadership to a pod that is removed below.
     await release.fail("etcd-0");
@@ -107,7 +113,9 @@ describe.runIf(isHere)("in a restricted namespace", { timeout: 480_000 }, () => 
     expect(pods.log).toContain("other pods have data volumes");
     pods.down.clear();
     expect(await release.settled(1)).toBe(id);
-    expect(pods.log).toContain(`${CONTROLLER}: enabled authentication`);
+    // This cluster was created without a root user, so the controller has enabled authentication.
+    const put = release.ask("etcd-0", (client) => client.call(KVService.put, { key: "a" }), true);
+    await expect(put).rejects.toThrow("user name is empty");
 
     const backups = join(pods.volume("backups-etcd-0"), "etcd");
     const saved = () =>

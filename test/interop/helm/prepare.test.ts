@@ -5,8 +5,11 @@
 import { spawnSync } from "node:child_process";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { prepareVolume } from "../../../src/statefulset/index.ts";
+import { runCtl } from "../../integration/golden/run-ctl.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 import { ownProgram } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -28,10 +31,10 @@ function emptyPod(failsAt: number) {
       return state.version;
     },
   };
-  const prepare = (snapshot = "") =>
+  const prepare = (snapshot = "", passwordFile = "") =>
     prepareVolume({
       ...{ release, name: "etcd-0", peerUrl: "http://127.0.0.1:1", dataDir: join(volume, "data") },
-      ...{ backupDir: "", snapshot, passwordFile: "", bumpRevision: 1000, log: () => {} },
+      ...{ backupDir: "", snapshot, passwordFile, bumpRevision: 1000, log: () => {} },
     });
   return { volume, state, prepare };
 }
@@ -56,6 +59,27 @@ test("a snapshot that is copied only in part creates no cluster", async () => {
   writeFileSync(snapshot, new Uint8Array(4096));
   await expect(prepare(snapshot)).rejects.toThrow();
   expect([state.created, readdirSync(volume)]).toEqual([undefined, []]);
+});
+
+test("a snapshot in which root has another password creates no cluster", async () => {
+  const dir = tempDir();
+  const [snapshot, passwordFile] = [join(dir, "backup.db"), join(dir, "password")];
+  const server = await ServerProcess.start(etcdxCommand());
+  onTestFinished(() => server.dispose());
+  for (const words of [
+    ["user", "add", "root:old"],
+    ["auth", "enable"],
+    ["--user=root:old", "snapshot", "save", snapshot],
+  ]) {
+    expect(await runCtl([`--endpoints=${server.endpoint}`, ...words])).toMatchObject({ code: 0 });
+  }
+  const { volume, state, prepare } = emptyPod(0);
+  writeFileSync(passwordFile, "new");
+  await expect(prepare(snapshot, passwordFile)).rejects.toThrow("that root has in the snapshot");
+  expect(state.created).toBeUndefined();
+  writeFileSync(passwordFile, "old\r\n");
+  await prepare(snapshot, passwordFile);
+  expect(readdirSync(volume)).toEqual(["data"]);
 });
 
 test.each([
