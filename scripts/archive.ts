@@ -3,7 +3,7 @@
 /**
  * Creates `release/etcdx-<version>-linux-<amd64|arm64>.tar.gz`: the packed package with its
  * dependencies, at the versions of the lock file, and this repository's pinned Node.
- * docs/running.md lists the requirements for a machine.
+ * docs/running.md lists the requirements for a machine, and the build fails if a binary needs more.
  *
  *     node scripts/archive.ts [amd64] [arm64] [--to=<folder>]
  */
@@ -21,6 +21,7 @@ import {
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { parseArgs } from "node:util";
+import { binariesIn, checkLibraryVersions } from "./library-versions.ts";
 import { runNpm } from "./run-npm.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -60,6 +61,7 @@ function fill(folder: string, packed: string, machine: string, stage: string): v
   copyFileSync(join(node, "bin/node"), join(folder, "lib/node"));
   chmodSync(join(folder, "lib/node"), 0o755);
   copyFileSync(join(node, "LICENSE"), join(folder, "lib/node-licence.txt"));
+  checkLibraryVersions(binariesIn(folder));
 
   mkdirSync(join(folder, "bin"));
   for (const program of programs) {

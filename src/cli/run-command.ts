@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from "node:child_process";
 import { once } from "node:events";
 import { accessSync, constants, statSync } from "node:fs";
-import { join } from "node:path";
+import { delimiter, extname, join } from "node:path";
 import { type ByteText, encodeText } from "../base/byte-text.ts";
 import { goQuote } from "../base/go-quote.ts";
 import { errorCode, systemErrorText } from "../base/system-error.ts";
@@ -41,8 +41,14 @@ export async function runCommand(
   env: NodeJS.ProcessEnv,
 ): Promise<CommandEnd> {
   const [name = "", ...words] = command.map((word) => Buffer.from(encodeText(word)).toString());
-  const file = name.includes("/") ? name : programPath(name);
+  const isWindows = process.platform === "win32";
+  const file = (isWindows ? /[/\\:]/ : /\//).test(name) ? name : programPath(name);
   if (file === undefined) return { problem: notFound(name), exitCode: undefined };
+  if (isWindows && /\.(?:bat|cmd)$/i.test(file)) {
+    // cmd.exe would interpret the arguments, which only the user can allow.
+    const problem = `exec: ${goQuote(file)} is a batch file: run it with cmd /c`;
+    return { problem, exitCode: undefined };
+  }
   try {
     // Some failures are events, others are thrown, such as for words that are too long.
     const child = spawn(file, words, {
@@ -59,8 +65,14 @@ export async function runCommand(
 
 /** The program's path according to `PATH`; like Go, it finds nothing in the current directory. */
 function programPath(name: string): string | undefined {
-  const folders = (process.env["PATH"] ?? "").split(":").filter((folder) => folder !== "");
-  return folders.map((folder) => join(folder, name)).find(isProgram);
+  const folders = (process.env["PATH"] ?? "").split(delimiter).filter((folder) => folder !== "");
+  const names = process.platform === "win32" ? withExtensions(name) : [name];
+  return folders.flatMap((folder) => names.map((one) => join(folder, one))).find(isProgram);
+}
+
+function withExtensions(name: string): string[] {
+  const extensions = (process.env["PATHEXT"] || ".com;.exe;.bat;.cmd").split(";").filter(Boolean);
+  return [...(extname(name) === "" ? [] : [name]), ...extensions.map((ending) => name + ending)];
 }
 
 function isProgram(path: string): boolean {

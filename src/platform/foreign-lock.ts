@@ -126,3 +126,8 @@ export function findForeignLock(paths: readonly string[]): ForeignLock | undefin
   }
   return undefined;
 }
+
+/** Whether `findForeignLock` can find anything on this system. */
+export function canFindForeignLocks(): boolean {
+  return fs.existsSync(LOCK_TABLE);
+}

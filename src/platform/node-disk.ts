@@ -21,7 +21,9 @@ import {
   type OpenMode,
 } from "../base/contracts/disk.ts";
 import { invariant } from "../base/invariant.ts";
+import { syncOpenFlags } from "../base/sync-open-flags.ts";
 import { makeDirectories } from "./make-directories.ts";
+import { syncPath } from "./sync-path.ts";
 import { WriteThread } from "./write-thread.ts";
 
 /** One write call of `fillZeros`; also the size of the shared block of zeros. */
@@ -270,19 +272,12 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(path: string): void {
-    attempt("fsync", path, () => {
-      const descriptor = fs.openSync(path, "r");
-      try {
-        fs.fsyncSync(descriptor);
-      } finally {
-        fs.closeSync(descriptor);
-      }
-    });
+    attempt("fsync", path, () => syncPath(path));
   }
 
   async syncDirectoryAsync(path: string): Promise<void> {
     try {
-      const handle = await fs.promises.open(path, "r");
+      const handle = await fs.promises.open(path, syncOpenFlags());
       try {
         await handle.sync();
       } finally {

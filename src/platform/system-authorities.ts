@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { existsSync, readFileSync } from "node:fs";
+import tls from "node:tls";
 
 /** Where systems store their trusted authorities, in the order in which Go checks. */
 const PLACES = [
@@ -20,7 +21,13 @@ export function systemAuthorities(
   environment: Readonly<Record<string, string | undefined>> = process.env,
 ): Buffer | undefined {
   const named = environment["SSL_CERT_FILE"];
-  const path =
-    named === undefined || named === "" ? PLACES.find((place) => existsSync(place)) : named;
-  return path === undefined ? undefined : readFileSync(path);
+  if (named !== undefined && named !== "") return readFileSync(named);
+  const path = PLACES.find((place) => existsSync(place));
+  const file = path === undefined ? undefined : readFileSync(path);
+  // Node reads the macOS keychain and the Windows store from version 22.15 on.
+  const hasStore = ["darwin", "win32"].includes(process.platform) && "getCACertificates" in tls;
+  if (!hasStore) return file;
+  // It omits the keychain's built-in roots, and Windows downloads its roots only on demand.
+  const roots = file === undefined ? tls.rootCertificates : [file.toString()];
+  return Buffer.from([...roots, ...tls.getCACertificates("system")].join("\n"));
 }

@@ -2,6 +2,7 @@
 
 import fs from "node:fs";
 import { dirname } from "node:path";
+import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
@@ -83,7 +84,7 @@ export class PartFile {
 }
 
 function syncDirectory(path: string): void {
-  const descriptor = fs.openSync(path, "r");
+  const descriptor = fs.openSync(path, syncOpenFlags());
   try {
     fs.fsyncSync(descriptor);
   } finally {

@@ -76,13 +76,16 @@ function withoutAdditions(saved: Buffer, old: Uint8Array): Uint8Array {
 
 /** @throws {Error} if there is no editor, or if it fails */
 async function runEditor(environment: Editing["environment"], file: string): Promise<void> {
-  const editor = environment["VISUAL"] || environment["EDITOR"] || "vi";
+  const isWindows = process.platform === "win32";
+  const editor = environment["VISUAL"] || environment["EDITOR"] || (isWindows ? "notepad" : "vi");
   // The editor handles interrupts: the terminal sends them to both processes.
   const ignore = (): void => {};
   process.on("SIGINT", ignore);
   try {
     // The variable may contain flags, as in `code --wait`.
-    const child = spawn("sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: "inherit" });
+    const child = isWindows
+      ? spawn(`${editor} "${file}"`, { shell: true, stdio: "inherit" })
+      : spawn("sh", ["-c", `${editor} "$1"`, "sh", file], { stdio: "inherit" });
     const [code] = await once(child, "exit");
     if (code === 0) return;
     const text = `editor \`${editor}\` failed, nothing was saved; set EDITOR to use another one`;

@@ -4,7 +4,8 @@ import { spawnSync } from "node:child_process";
 import { readSync, writeSync } from "node:fs";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { blockFor } from "../../base/wait-while.ts";
-import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { readRawLine } from "./raw-line.ts";
 
 /** A command's input and output. Texts and bytes are written in order. */
 export interface Terminal {
@@ -40,7 +41,7 @@ export function processTerminal(): Terminal {
     out: (data) => writeAll(1, data),
     error: (data) => writeAll(2, data),
     read: () => readChunk(),
-    line: (hidden) => (hidden && process.stdin.isTTY ? unseen(readLine) : readLine()),
+    line: (hidden) => (hidden && process.stdin.isTTY ? readHiddenLine() : readLine()),
     input: () => process.stdin,
     // Some remote shells give a terminal no size.
     errorColumns: () =>
@@ -92,22 +93,20 @@ function readLine(): string | undefined {
 const NEWLINE = 0x0a;
 
 /**
- * Runs something while the terminal does not echo input. If a signal ends the process meanwhile,
- * Node restores the terminal.
- * @throws {CommandFailure} if echo cannot be disabled: a password must not be visible
+ * Reads a line while the terminal does not echo input. If a signal ends the process meanwhile, Node
+ * restores the terminal.
  */
-function unseen<T>(action: () => T): T {
+function readHiddenLine(): string | undefined {
   const stty = (word: string): boolean =>
     spawnSync("stty", [word], { stdio: ["inherit", "ignore", "ignore"] }).status === 0;
-  if (!stty("-echo")) {
-    const text =
-      "cannot turn off echo for the password prompt: install stty, or pass the password by flag";
-    throw badArguments(text);
-  }
+  // stty keeps the terminal's own line editing. Windows and minimal images have only raw mode.
+  const hasStty = process.platform !== "win32" && stty("-echo");
+  if (!hasStty) process.stdin.setRawMode(true);
   try {
-    return action();
+    return hasStty ? readLine() : readRawLine(() => readChunk(1)?.[0]);
   } finally {
-    stty("echo");
+    if (hasStty) stty("echo");
+    else process.stdin.setRawMode(false);
   }
 }
 

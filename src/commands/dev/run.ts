@@ -7,6 +7,7 @@ import { setTimeout as pause } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { errorText } from "../../base/error-text.ts";
+import { requireServerPlatform } from "../../base/server-platform.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { catchStopSignals } from "../../cli/terminal/stop-signals.ts";
 import { processTerminal } from "../../cli/terminal/terminal.ts";
@@ -61,6 +62,7 @@ async function inTemporaryFolder(work: (path: string) => Promise<void>): Promise
 
 async function runCluster(folder: string, port: number): Promise<void> {
   const terminal = processTerminal();
+  requireServerPlatform();
   const members = DevMember.all(folder, port);
   claimFolder(folder, members);
   const stop = catchStopSignals();

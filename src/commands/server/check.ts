@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { errorText } from "../../base/error-text.ts";
+import { requireServerPlatform } from "../../base/server-platform.ts";
 import {
   type ConfigReport,
   type ConfigRow,
@@ -11,6 +12,11 @@ import type { Finding } from "../../server/embed/index.ts";
 
 /** What only this machine and its peers show. */
 async function examine(config: ServerConfig): Promise<readonly Finding[]> {
+  try {
+    requireServerPlatform();
+  } catch (error) {
+    return [{ level: "problem", text: errorText(error) }];
+  }
   const { migrationFindings, startProblems } = await import("../../server/embed/index.ts");
   const problems = await startProblems(config);
   // Unreadable directories or certificates would fail these checks in the same way.

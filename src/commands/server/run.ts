@@ -6,6 +6,7 @@ import { resolve } from "node:path";
 import { setFlagsFromString } from "node:v8";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
+import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
@@ -78,6 +79,7 @@ export interface RunServerDependencies {
 const realDependencies: RunServerDependencies = {
   // Loaded only when a server really starts, to keep `--help` and `ctl` fast.
   start: async (config, logger) => {
+    requireServerPlatform();
     // A server should be fast right after its start. Compiling every function before it is hot
     // saves a fifth of the time in the first seconds: 3,000 puts by one client took 305 µs each
     // without, 231 µs with it.

@@ -30,6 +30,7 @@ import { closeSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
+import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { spaceLeft } from "./lmdb-space.ts";
 import { OperationLog } from "./operation-log.ts";
@@ -110,7 +111,7 @@ export class StoreCopy {
       renameSync(join(from, file), join(this.#store, file));
       this.#isPlaced = true;
     }
-    const directory = openSync(this.#store, "r");
+    const directory = openSync(this.#store, syncOpenFlags());
     try {
       fsyncSync(directory);
     } finally {

@@ -6,6 +6,7 @@
 
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import type { DirectoryOps } from "./backend.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { DATA_FILE } from "./lmdb-format.ts";
@@ -22,7 +23,7 @@ export const LOCAL_PLACES: DirectoryOps = {
 };
 
 function sync(path: string): void {
-  const descriptor = openSync(path, "r");
+  const descriptor = openSync(path, syncOpenFlags());
   try {
     fsyncSync(descriptor);
   } finally {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Logger } from "../../base/contracts/logger.ts";
+import { requireServerPlatform } from "../../base/server-platform.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -41,6 +42,7 @@ export async function startEtcd(
   logger: Logger,
   platform: Platform = systemPlatform(config),
 ): Promise<RunningEtcd> {
+  requireServerPlatform();
   logDirectory(platform.disk, config, logger);
   const ports = await Ports.open(config, logger);
   const etcd = new Etcd(config, logger, platform, ports);

@@ -5,6 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
+import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
 import {
   type DataPaths,
   dataPaths,
@@ -181,6 +182,11 @@ export class MemberRun {
     this.#cleanup.add(() => lock.leave());
     if (lock.warning !== undefined) {
       logger.log("warn", CALLER, "data directory is not locked", { warning: lock.warning });
+    }
+    if (!canFindForeignLocks() && disk.stat(paths.goDatabase) !== undefined) {
+      const text =
+        "this system cannot show whether etcd is using the data directory: it must be stopped";
+      logger.log("warn", CALLER, text, { "data-dir": paths.data });
     }
     const state = this.#rejoining?.state;
     if (state !== undefined) {

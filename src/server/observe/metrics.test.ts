@@ -138,7 +138,7 @@ test("a scrape reads each table of the kernel once, and the next one reads it an
   for (const scrapeMs of [1000, 2000]) {
     nowMs = scrapeMs;
     registry.format();
-    expect(read.splice(0).sort()).toEqual(["limits", "net/dev", "statm"]);
+    expect(read.splice(0).sort()).toEqual(["limits", "net/dev", "status"]);
   }
 });
 

@@ -7,7 +7,6 @@ import type { MetricRegistry } from "./metrics.ts";
 /** Reads a file of `/proc/self`; undefined if it does not exist. */
 export type ReadProc = (name: string) => string | undefined;
 
-const PAGE_BYTES = 4096;
 /** Longer than a scrape, shorter than the time between two. */
 const SCRAPE_MS = 200;
 
@@ -53,14 +52,15 @@ export function collectProcessMetrics(
   const openFiles = forAWhile(clock, countOpenFiles);
   const limit = (label: string): number => parseLimit(limits(), label);
   const network = (column: number): number => sumNetwork(traffic(), column);
-  const pages = (column: number): number =>
-    Number((readProc("statm") ?? "").split(" ")[column] ?? 0) * PAGE_BYTES;
+  // In kB, unlike `statm`, which counts pages of a size that differs between kernels.
+  const virtualBytes = (): number =>
+    1024 * Number(/^VmSize:\s*(\d+)/m.exec(readProc("status") ?? "")?.[1] ?? 0);
   registry.collect("process_cpu_seconds_total", () => {
     const { user, system } = process.cpuUsage();
     return (user + system) / 1e6;
   });
   registry.collect("process_resident_memory_bytes", () => process.memoryUsage.rss());
-  registry.collect("process_virtual_memory_bytes", () => pages(0));
+  registry.collect("process_virtual_memory_bytes", virtualBytes);
   registry.collect("process_virtual_memory_max_bytes", () => limit("Max address space"));
   registry.collect("process_start_time_seconds", () => startedSeconds);
   registry.collect("process_open_fds", openFiles);

@@ -156,6 +156,24 @@ describe("a Node that is too old", () => {
     expect(outcome.stderr).toMatch(/^Error: unknown command "nosuch" for "etcdctl"\n/);
   });
 
+  test("does not leave the pinned one running when it is killed", async () => {
+    const old = join(tempDir(), "old.cjs");
+    writeFileSync(old, pretend);
+    const server = createServer().listen(0, "127.0.0.1");
+    await once(server, "listening");
+    const address = server.address();
+    const endpoint = typeof address === "object" ? `127.0.0.1:${address?.port}` : "";
+    const words = [join(bin, "portable/etcdctl.js"), "--endpoints", endpoint, "watch", "a"];
+    // The child inherits the output, which therefore ends only when both have exited.
+    const parent = spawn(process.execPath, ["--require", old, ...words, "--dial-timeout=1h"]);
+    const [socket] = await once(server, "connection");
+    socket.on("error", () => {}).resume();
+    const ended = once(parent.stdout.resume(), "end");
+    parent.kill("SIGKILL");
+    await ended;
+    server.close();
+  });
+
   test("can parse the file that it starts with", () => {
     const code = readFileSync(join(bin, "etcdx"), "utf8").replace(/^\s*\/\/.*$/gm, "");
     expect(code).not.toMatch(/=>|\b(?:const|let|async|await|class|import)\b|`|\?\.|\?\?|\.\.\./);

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What other platforms need, as far as it shows here. `npm run platforms` runs on emulators.
+
+import { spawnSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { binariesIn, checkLibraryVersions } from "../../../scripts/library-versions.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const read = (path: string): string => readFileSync(join(root, path), "utf8");
+const commands: Readonly<Record<string, string>> = JSON.parse(read("package.json")).bin;
+
+test("the manual states a glibc that LMDB runs on, and an older one fails the build", () => {
+  const binaries = binariesIn(join(root, "node_modules/@lmdb"));
+  checkLibraryVersions(binaries);
+  const older = "glibc 2.9, GLIBCXX_3.4.99";
+  expect(() => checkLibraryVersions(binaries, older)).toThrow(
+    /needs GLIBC_2\.\d\d, .* states 2\.9/,
+  );
+});
+
+test("the image runs as root by default, which kubeadm's data directory needs", () => {
+  expect(read("deploy/Dockerfile")).not.toMatch(/^USER/m);
+});
+
+test("npm's commands need no shell, and give a server the malloc setting", async () => {
+  for (const path of Object.values(commands))
+    expect(read(path)).toMatch(/^#!\/usr\/bin\/env node\n/);
+  const words = ["env", "-u", "MALLOC_MMAP_THRESHOLD_", join(root, commands["etcd"] ?? "")];
+  const server = await ServerProcess.start({ ...etcdxCommand(), words }, {});
+  try {
+    expect(readFileSync(`/proc/${server.pid}/environ`, "utf8")).toContain(
+      "MALLOC_MMAP_THRESHOLD_=",
+    );
+  } finally {
+    await server.dispose();
+  }
+});
+
+test("on Windows the server says that it needs WSL", () => {
+  const cwd = tempDir();
+  const pretend = join(cwd, "windows.cjs");
+  writeFileSync(pretend, 'Object.defineProperty(process, "platform", { value: "win32" });');
+  const words = ["--require", pretend, ...etcdxCommand().words.slice(1)];
+  const { status, stderr } = spawnSync(process.execPath, words, { cwd, encoding: "utf8" });
+  expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining("WSL 2") });
+});

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The arm64 archive under qemu-user. Emulation does not show arm64's weaker memory ordering.
+
+import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
+import { join } from "node:path";
+import { freePort } from "../support/harness/free-port.ts";
+import { expectRun, native, root, startMember } from "./programs.ts";
+
+export async function checkArm64(cwd: string): Promise<void> {
+  const qemu = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu"];
+  expectRun(cwd, [...qemu, "-version"]);
+  expectRun(cwd, [process.execPath, join(root, "scripts/archive.ts"), "arm64", `--to=${cwd}`]);
+  const archive = readdirSync(cwd).find((name) => name.endsWith(".tar.gz")) ?? "";
+  expectRun(cwd, ["tar", "-xzf", archive, "--strip-components=1"]);
+  const arm = [...qemu, join(cwd, "lib/node"), join(cwd, "lib/etcdx/bin/etcdx")];
+  expectRun(cwd, [...arm, "server", "--version"], { prints: /linux\/arm64/ });
+  expectRun(cwd, [...arm, "init", `n1=127.0.0.1:${await freePort()}`, "--dir=c"]);
+
+  const config = join(cwd, "c/n1/etcdx.yml");
+  const flags = [
+    "--client-config=c/admin/client.json",
+    "--dial-timeout=1m",
+    "--command-timeout=2m",
+  ];
+  const ctl = (etcdx: readonly string[], line: string, prints = /^/): string =>
+    expectRun(cwd, [...etcdx, "ctl", ...flags, ...line.split(" ")], { prints });
+  let hash: string;
+  {
+    await using _member = await startMember(arm, config);
+    ctl(arm, "put greeting hello", /^OK$/m);
+    // bcrypt is a native module too.
+    ctl(native, "user add root:secret");
+    ctl(native, "auth enable");
+    ctl(native, `--user=root:secret put large ${"x".repeat(100_000)}`, /^OK$/m);
+    ctl(native, "defrag");
+    ctl(native, "snapshot save backup.db");
+    hash = ctl(native, "endpoint hashkv");
+  }
+  // After SIGKILL, both architectures open the directory.
+  for (const etcdx of [arm, native]) {
+    await using _member = await startMember(etcdx, config);
+    ctl(native, "--user=root:secret get greeting", /^hello$/m);
+    assert.equal(ctl(native, "endpoint hashkv"), hash);
+  }
+  expectRun(cwd, [...arm, "util", "snapshot", "restore", "backup.db", "--data-dir=restored"]);
+  expectRun(cwd, [...native, "util", "check", "--data-dir=restored"]);
+}
