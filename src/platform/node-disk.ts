@@ -21,9 +21,8 @@ import {
   type OpenMode,
 } from "../base/contracts/disk.ts";
 import { invariant } from "../base/invariant.ts";
-import { syncOpenFlags } from "../base/sync-open-flags.ts";
 import { makeDirectories } from "./make-directories.ts";
-import { syncPath } from "./sync-path.ts";
+import { syncPath, syncPathAsync } from "./sync-path.ts";
 import { WriteThread } from "./write-thread.ts";
 
 /** One write call of `fillZeros`; also the size of the shared block of zeros. */
@@ -277,12 +276,7 @@ export class NodeDisk implements Disk {
 
   async syncDirectoryAsync(path: string): Promise<void> {
     try {
-      const handle = await fs.promises.open(path, syncOpenFlags());
-      try {
-        await handle.sync();
-      } finally {
-        await handle.close();
-      }
+      await syncPathAsync(path);
     } catch (cause) {
       throw new DiskError("fsync", path, cause);
     }

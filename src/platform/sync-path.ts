@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import fs from "node:fs";
+import { promisify } from "node:util";
 import { syncOpenFlags } from "../base/sync-open-flags.ts";
 
 /** Makes a file's content, or a directory's entries, durable. */
@@ -8,6 +9,16 @@ export function syncPath(path: string): void {
   const descriptor = fs.openSync(path, syncOpenFlags());
   try {
     fs.fsyncSync(descriptor);
+  } finally {
+    fs.closeSync(descriptor);
+  }
+}
+
+/** The same, with the wait for the disk in the thread pool. */
+export async function syncPathAsync(path: string): Promise<void> {
+  const descriptor = fs.openSync(path, syncOpenFlags());
+  try {
+    await promisify(fs.fsync)(descriptor);
   } finally {
     fs.closeSync(descriptor);
   }
