@@ -14,6 +14,13 @@ export interface Workload {
   readonly text: string;
 }
 
+export interface RoundSize {
+  /** Multiplies the operations of a round. */
+  readonly scale: number;
+  /** Replaces the workload's number of concurrent callers. */
+  readonly callers?: number;
+}
+
 /** One round of a workload, without its warm-up. */
 export interface Round {
   readonly operations: number;
@@ -56,8 +63,8 @@ export class GoLoad {
   }
 
   /** Throws if a request fails or a response is wrong. */
-  async run(name: string, scale: number): Promise<Round> {
-    this.#child.stdin.write(`${JSON.stringify({ name, scale })}\n`);
+  async run(name: string, { scale, callers }: RoundSize): Promise<Round> {
+    this.#child.stdin.write(`${JSON.stringify({ name, scale, callers })}\n`);
     return JSON.parse(await this.#line()) as Round;
   }
 

@@ -6,7 +6,7 @@ import { TestAuthority } from "../../test/support/harness/certificates.ts";
 import { type SecurityFiles, TestCluster } from "../../test/support/harness/cluster.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
-import { GoLoad, type Round } from "./go-load.ts";
+import { GoLoad, type Round, type RoundSize } from "./go-load.ts";
 
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const LOG_CHARACTERS_SHOWN = 2000;
@@ -66,9 +66,9 @@ export class LoadedCluster {
     return this.#cluster.processes.map(({ pid }) => pid);
   }
 
-  async run(workload: string, scale: number): Promise<Round> {
+  async run(workload: string, size: RoundSize): Promise<Round> {
     try {
-      return await this.#load.run(workload, scale);
+      return await this.#load.run(workload, size);
     } catch (cause) {
       const logs = this.#cluster.processes.map(({ log }) => log.slice(-LOG_CHARACTERS_SHOWN));
       throw new Error(`${workload} failed on ${this.name}\n${logs.join("\n---\n")}`, { cause });

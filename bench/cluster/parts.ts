@@ -5,16 +5,14 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { processCpuMicros } from "../process-cpu.ts";
-import type { Round } from "./go-load.ts";
+import type { Round, RoundSize } from "./go-load.ts";
 import { type ClusterPlan, LoadedCluster } from "./loaded-cluster.ts";
 import type { Total, WorkloadResult } from "./report.ts";
 import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
 
-export interface Plan extends Pick<ClusterPlan, "keys" | "seed" | "parentDir"> {
+export interface Plan extends RoundSize, Pick<ClusterPlan, "keys" | "seed" | "parentDir"> {
   readonly commands: readonly ServerCommand[];
   readonly rounds: number;
-  /** Multiplies the operations of a round. */
-  readonly scale: number;
   /** Ends the run after the current round. */
   readonly signal: AbortSignal;
 }
@@ -39,13 +37,12 @@ const OTHER_WRITES_IOPS = 3000;
 /** Longer than either server delays a commit of its store. */
 const SETTLE_MS = 1500;
 const IDLE_MS = 10_000;
-/** A throttled disk has ten times the keys, and one round that spans several flushes of the index. */
-const DISK_KEYS_FACTOR = 10;
-const DISK_SCALE_FACTOR = 12;
+/** A throttled disk has more keys, and one round that is long enough for a flush of their index. */
+const DISK = { keysFactor: 4, scaleFactor: 11, callers: 256 };
 
 async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
   plan.signal.throwIfAborted();
-  const round = await cluster.run(workload, plan.scale);
+  const round = await cluster.run(workload, plan);
   const rate = (round.operations / round.seconds).toFixed(1);
   const cpu = (round.cpuMicros / round.operations).toFixed(1);
   console.error(`  ${row}, ${cluster.name}: ${rate}/s, ${cpu} µs CPU`);
@@ -121,7 +118,7 @@ export async function tlsPart(names: readonly string[], plan: Plan): Promise<Par
 /** One member, which has a disk to itself as in production. */
 export async function diskPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   const rows = names.map((name) => ({ name, rounds: [] as Round[][], values: [] as number[] }));
-  const long = { ...plan, scale: plan.scale * DISK_SCALE_FACTOR };
+  const long = { ...plan, scale: plan.scale * DISK.scaleFactor, callers: DISK.callers };
   for (const command of plan.commands) {
     await using cleanup = new AsyncDisposableStack();
     let disk: ThrottledDisk;
@@ -132,7 +129,7 @@ export async function diskPart(names: readonly string[], plan: Plan): Promise<Pa
       console.error(`Use --dir with a directory on a slow volume instead. ${error}`);
       return { workloads: [], totals: [] };
     }
-    const keys = plan.keys * DISK_KEYS_FACTOR;
+    const keys = plan.keys * DISK.keysFactor;
     const one = { ...plan, keys, members: 1, isSecure: false, parentDir: disk.directory };
     const cluster = await LoadedCluster.start(command, one, cleanup);
     for (const { name, rounds, values } of rows) {

@@ -284,6 +284,7 @@ describe.each(Object.keys(DISKS))("a %s backend", (kind) => {
     backend.indexRevision = 6;
     backend.setConsistentIndex(2, 1);
     await backend.commit();
+    await backend.indexWritten();
     expect(backend.durableIndexRevision).toBe(6);
     put(backend, "head", "c", "2");
     backend.indexRevision = 7;
@@ -313,6 +314,7 @@ describe.each(Object.keys(DISKS))("a %s backend", (kind) => {
       backend.put("key", Buffer.from(`row${index}`), half);
       backend.setConsistentIndex(index, 1);
       await backend.commit();
+      await backend.indexWritten();
       expect(backend.durableIndexRevision).toBe(durable);
     }
   });

@@ -113,6 +113,7 @@ describe("a crash", () => {
     const commit = async (entries: number): Promise<void> => {
       for (let done = 0; done < entries; done++) writeEntry(backend, ++entry);
       await backend.commit();
+      await backend.indexWritten();
     };
     await commit(700);
     await commit(100);

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { compareBytes } from "../../base/bytes.ts";
 import { AppendOverlay } from "./append-overlay.ts";
 import { HashOverlay } from "./hash-overlay.ts";
 import { OperationLog } from "./operation-log.ts";
 import type { Overlay } from "./overlay.ts";
+import type { RowPosition } from "./sorted-operations.ts";
 import { TABLE_NUMBERS, TABLES } from "./tables.ts";
 
 /** Tables that grow at their end. */
@@ -22,6 +24,25 @@ const UNORDERED_KEYS_MAX = 2048;
 export class Generation {
   readonly log = new OperationLog();
   readonly #overlays: (Overlay | undefined)[] = TABLES.map(() => undefined);
+  /** The base store has the operations before this row already. */
+  #unwritten: RowPosition = { table: 0, key: new Uint8Array(0) };
+
+  /** See `IndexFlush.advance`. */
+  advance(next: RowPosition | undefined): void {
+    this.#unwritten = next ?? { table: TABLES.length, key: new Uint8Array(0) };
+  }
+
+  /** What the operations add to the base store's count of a range; undefined if it is not known. */
+  countChange(table: number, from: Uint8Array, to: Uint8Array | undefined): number | undefined {
+    const overlay = this.#overlays[table];
+    const unwritten = this.#unwritten;
+    if (overlay === undefined || table < unwritten.table) return 0;
+    if (table > unwritten.table || compareBytes(from, unwritten.key) >= 0) {
+      return overlay.countChange(from, to);
+    }
+    const isWritten = to !== undefined && compareBytes(to, unwritten.key) <= 0;
+    return isWritten ? 0 : overlay.countChange(unwritten.key, to);
+  }
 
   /** The overlay of a table, or undefined before its first write. */
   overlay(table: number): Overlay | undefined {

@@ -12,7 +12,8 @@
  * after it. A commit that has resolved is durable; the log may be released up to its boundary.
  *
  * The index tables go to disk after the rows and less often (`INDEX_OPERATIONS`), since each change
- * of a key rewrites its index row. After a crash the missing index rows are derived from the rows,
+ * of a key rewrites its index row. They are flushed in the background, in short transactions
+ * (`index-pace.ts`) between later commits. After a crash the missing index rows are derived from the rows,
  * see `indexRevision`.
  *
  * Limits: the shell should commit at `COMMIT_OPERATIONS`, `COMMIT_BYTES` or after

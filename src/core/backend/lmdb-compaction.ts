@@ -34,6 +34,7 @@ import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { spaceLeft } from "./lmdb-space.ts";
 import { OperationLog } from "./operation-log.ts";
+import type { SortedOperations } from "./sorted-operations.ts";
 import { TABLES } from "./tables.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
@@ -95,10 +96,15 @@ export class StoreCopy {
   }
 
   /** Repeats a commit of the store, durably, for the rows that are already copied. */
-  follow(rows: readonly Uint8Array[], index: readonly Uint8Array[]): void {
-    for (const chunk of [...rows, ...index]) this.#committedBytes += chunk.byteLength;
+  follow(rows: readonly Uint8Array[]): void {
+    for (const chunk of rows) this.#committedBytes += chunk.byteLength;
     this.environment.write(rows, this.#isCopied);
-    if (index.length > 0) this.environment.writeIndex(index, this.#isCopied);
+  }
+
+  /** The same for a transaction on the index. */
+  followIndex(operations: SortedOperations, from: number, to: number): void {
+    for (let at = from; at < to; at++) this.#committedBytes += operations.bytesAt(at);
+    this.environment.writeIndex(operations, from, to, this.#isCopied);
   }
 
   /** Puts the completed copy in the place of the store. */

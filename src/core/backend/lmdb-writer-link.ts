@@ -2,11 +2,12 @@
 
 import { Worker } from "node:worker_threads";
 import { errorText } from "../../base/error-text.ts";
+import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import { BackendError, DefragmentError } from "./backend.ts";
-import type { WriterAnswer, WriterRequest } from "./lmdb-writer.ts";
+import type { IndexProgress, IndexStep, WriterAnswer, WriterRequest } from "./lmdb-writer.ts";
 import type { OperationLog } from "./operation-log.ts";
-import { OperationPacker } from "./packed-operations.ts";
+import { OperationPacker, type PackedOperations } from "./packed-operations.ts";
 
 interface Waiting {
   readonly expected: WriterAnswer["kind"];
@@ -27,6 +28,7 @@ export class WriterLink {
   /** Why the copy has ended, until the next step is requested. */
   #copyFailure: DefragmentError | undefined;
   #failure: Error | undefined;
+  #progress: IndexProgress | undefined;
 
   constructor(directory: string) {
     const url = threadUrl("lmdb-writer", import.meta.url);
@@ -46,17 +48,30 @@ export class WriterLink {
   }
 
   /** Sends chunks from `first` on, as many as one copy should take; returns the next chunk. */
-  send(lane: "rows" | "index", log: OperationLog, first: number): number {
+  sendRows(log: OperationLog, first: number): number {
     const { pack, next } = this.#packer.pack(log, first);
-    this.#post({ kind: "pack", lane, pack }, [pack.memory]);
+    this.#post({ kind: "pack", lane: "rows", pack }, [pack.memory]);
     return next;
   }
 
-  /** Writes the operations that were sent. */
+  sendIndex(pack: PackedOperations): void {
+    if (pack.usedBytes > 0) this.#post({ kind: "pack", lane: "index", pack }, [pack.memory]);
+  }
+
+  /** Writes the rows that were sent. */
   write(): Promise<void> {
     const answered = this.#expect("written");
     this.#post({ kind: "write" });
     return answered;
+  }
+
+  /** Writes the next transaction of the index operations that were sent. */
+  async writeIndex({ pages, operationsMin }: IndexStep): Promise<IndexProgress> {
+    const answered = this.#expect("written");
+    this.#post({ kind: "index", step: { pages, operationsMin } });
+    await answered;
+    invariant(this.#progress !== undefined, "a step of the index reports its progress");
+    return this.#progress;
   }
 
   /** Starts a copy without gaps; from now on writes go to both. */
@@ -136,6 +151,7 @@ export class WriterLink {
         else this.#endRequest()?.reject(new BackendError(answer.message));
         break;
       default: {
+        if (answer.kind === "written") this.#progress = answer.index;
         const waiting = this.#endRequest();
         if (answer.kind === waiting?.expected) waiting.resolve();
         else waiting?.reject(new BackendError(`unexpected ${answer.kind}`));

@@ -11,11 +11,27 @@ import { invariant } from "../../base/invariant.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
 import { type PackedOperations, spareOf } from "./packed-operations.ts";
+import { type RowPosition, SortedOperations } from "./sorted-operations.ts";
+
+/** The size of a transaction on the index, see `IndexPace`. */
+export interface IndexStep {
+  readonly pages: number;
+  readonly operationsMin: number;
+}
+
+export interface IndexProgress {
+  readonly tookMs: number;
+  readonly written: number;
+  /** The first row that is still to be written; undefined when all are. */
+  readonly next: RowPosition | undefined;
+}
 
 export type WriterRequest =
-  /** A part of the operations for the next `write`; not answered. */
+  /** A part of the operations for the next `write`, or for the next part of the index; not answered. */
   | { readonly kind: "pack"; readonly lane: "rows" | "index"; readonly pack: PackedOperations }
   | { readonly kind: "write" }
+  /** Writes the next operations on the index, in key order. */
+  | { readonly kind: "index"; readonly step: IndexStep }
   /** Answered by `copied` or `copy-failed`; requests sent meanwhile are answered first. */
   | { readonly kind: "copy"; readonly spareBytes: number }
   /** Puts the copy in place. */
@@ -26,7 +42,7 @@ export type WriterRequest =
 
 export type WriterAnswer =
   | { readonly kind: "ready" }
-  | { readonly kind: "written" }
+  | { readonly kind: "written"; readonly index?: IndexProgress }
   /** Not awaited: the memory of packs that were executed. */
   | { readonly kind: "spare"; readonly memories: readonly ArrayBuffer[] }
   | { readonly kind: "copied" }
@@ -40,7 +56,9 @@ class WriterThread {
   readonly #port: MessagePort;
   readonly #store: string;
   #environment: LmdbEnvironment;
-  #packs: Record<"rows" | "index", Uint8Array<ArrayBuffer>[]> = { rows: [], index: [] };
+  readonly #packs: Record<"rows" | "index", Uint8Array<ArrayBuffer>[]> = { rows: [], index: [] };
+  /** The part of the index that is being written. */
+  #flush: { readonly operations: SortedOperations; written: number } | undefined;
   #copy: StoreCopy | undefined;
   /** Stores that copies have replaced and that may still be read, oldest first. */
   readonly #replaced: LmdbEnvironment[] = [];
@@ -60,6 +78,8 @@ class WriterThread {
       }
       case "write":
         return this.#write();
+      case "index":
+        return this.#writeIndex(request.step);
       case "copy":
         return this.#beginCopy(request.spareBytes);
       case "swap":
@@ -77,25 +97,53 @@ class WriterThread {
   }
 
   #write(): void {
-    const { rows, index } = this.#packs;
-    this.#packs = { rows: [], index: [] };
+    const { rows } = this.#packs;
     try {
       this.#environment.write(rows);
-      if (index.length > 0) this.#environment.writeIndex(index);
       this.#answer({ kind: "written" });
     } catch (error) {
       this.#answer({ kind: "failed", message: errorText(error) });
       return;
     }
+    this.#follow((copy) => copy.follow(rows));
+    this.#free("rows");
+  }
+
+  #writeIndex({ pages, operationsMin }: IndexStep): void {
+    this.#flush ??= { operations: new SortedOperations(this.#packs.index), written: 0 };
+    const { operations, written: from } = this.#flush;
+    const beganMs = performance.now();
+    let to = Math.min(from + operationsMin, operations.length);
     try {
-      this.#copy?.follow(rows, index);
+      to = Math.max(to, this.#environment.indexStepEnd(operations, from, pages));
+      this.#environment.writeIndex(operations, from, to);
+    } catch (error) {
+      this.#answer({ kind: "failed", message: errorText(error) });
+      return;
+    }
+    this.#flush.written = to;
+    const index = { tookMs: performance.now() - beganMs, written: to, next: operations.rowAt(to) };
+    this.#answer({ kind: "written", index });
+    this.#follow((copy) => copy.followIndex(operations, from, to));
+    if (to < operations.length) return;
+    this.#flush = undefined;
+    this.#free("index");
+  }
+
+  #follow(repeat: (copy: StoreCopy) => void): void {
+    try {
+      if (this.#copy !== undefined) repeat(this.#copy);
     } catch (error) {
       this.#giveUp(error);
     }
-    const memories = spareOf([...rows, ...index]);
+  }
+
+  #free(lane: "rows" | "index"): void {
+    const packs = this.#packs[lane].splice(0);
+    const memories = spareOf(packs);
     if (memories.length > 0) this.#answer({ kind: "spare", memories }, memories);
     // This thread allocates too little for its garbage collector to run soon.
-    for (const pack of [...rows, ...index]) freeBytes(pack);
+    for (const pack of packs) freeBytes(pack);
   }
 
   #beginCopy(spareBytes: number): void {

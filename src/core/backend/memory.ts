@@ -2,7 +2,7 @@
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import type { Backend, BackendOptions, RowVisitor } from "./backend.ts";
-import type { BaseStore, BaseView } from "./base-store.ts";
+import type { BaseStore, BaseView, IndexFlush } from "./base-store.ts";
 import { BufferedBackend } from "./buffered-backend.ts";
 import { type OperationLog, visitOperations } from "./operation-log.ts";
 import { OrderedMap } from "./ordered-map.ts";
@@ -26,13 +26,18 @@ export class MemoryDisk {
   }
 
   /** The same, in order of tables, with a check before each operation. */
-  async applySingly(chunks: readonly Uint8Array[], before: () => Promise<void>): Promise<void> {
+  async applySingly(
+    chunks: readonly Uint8Array[],
+    before: () => Promise<void>,
+    advance: IndexFlush["advance"],
+  ): Promise<void> {
     const operations = new SortedOperations(chunks);
     for (let at = 0; at < operations.length; at++) {
       await before();
       operations.visit(at, (table, isPut, buffer, keyStart, valueStart, valueEnd) => {
         this.#execute(table, isPut, buffer, keyStart, valueStart, valueEnd);
       });
+      advance(operations.rowAt(at + 1));
     }
   }
 
@@ -104,12 +109,15 @@ class MemoryBase implements BaseStore {
     return key === undefined ? undefined : bytesOf(key);
   }
 
-  async write(rows: OperationLog, index: OperationLog | undefined): Promise<void> {
+  async write(rows: OperationLog): Promise<void> {
     await this.#beforeWrite();
     this.#disk.apply(rows.chunks());
-    if (index === undefined) return;
-    if (this.#beforeIndexOperation === undefined) this.#disk.apply(index.chunks());
-    else await this.#disk.applySingly(index.chunks(), this.#beforeIndexOperation);
+  }
+
+  async writeIndex({ log, advance }: IndexFlush): Promise<void> {
+    if (this.#beforeIndexOperation === undefined) this.#disk.apply(log.chunks());
+    else await this.#disk.applySingly(log.chunks(), this.#beforeIndexOperation, advance);
+    advance(undefined);
   }
 
   /** There are no gaps in memory. */

@@ -9,7 +9,7 @@ export const CHUNK_BYTES = 1 << 20;
  * as large, so that no log takes much more memory than it uses.
  */
 const FIRST_CHUNK_BYTES = 1 << 15;
-const HEADER_BYTES = 12;
+export const HEADER_BYTES = 12;
 
 const OPERATION_PUT = 1 << 8;
 const TABLE_MASK = 0xff;

@@ -1,14 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { compareSlices } from "../../base/binary-string.ts";
 import { type OperationVisitor, visitOperations } from "./operation-log.ts";
 
-/** Number of key bytes that are compared: as many as a number holds exactly. */
-const COMPARED_BYTES = 6;
+/** Sorts before every byte. */
+const END_OF_KEY = -1;
+
+/** A row of a table. */
+export interface RowPosition {
+  readonly table: number;
+  readonly key: Uint8Array;
+}
 
 /**
- * Packed operations sorted by table and almost by key: only the six bytes after the table's common
- * prefix are compared. That brings neighbours together, which is all we need the order for; there
- * is one operation per key.
+ * Packed operations sorted by table number and key, so that `indexState`, which describes the other
+ * tables, comes last. There is one operation per key.
  */
 export class SortedOperations {
   readonly length: number;
@@ -41,11 +47,6 @@ export class SortedOperations {
     this.#order = this.#sorted();
   }
 
-  /** Whether they were already in this order. */
-  get isInOrder(): boolean {
-    return this.#order.every((at, place) => at === place);
-  }
-
   /** Passes on the operation at a position of the order. */
   visit(place: number, visit: OperationVisitor): void {
     const at = this.#order[place] as number;
@@ -64,60 +65,68 @@ export class SortedOperations {
     );
   }
 
-  /** By table number, so that `indexState`, which describes the others, comes last. */
+  /** The row of the operation at a position of the order; undefined after the last one. */
+  rowAt(place: number): RowPosition | undefined {
+    if (place >= this.length) return undefined;
+    let row: RowPosition | undefined;
+    this.visit(place, (table, _isPut, buffer, keyStart, keyEnd) => {
+      row = { table, key: new Uint8Array(buffer.subarray(keyStart, keyEnd)) };
+    });
+    return row;
+  }
+
+  /** The size of an operation's key and value. */
+  bytesAt(place: number): number {
+    const offset = 3 * (this.#order[place] as number);
+    return (this.#offsets[offset + 2] as number) - (this.#offsets[offset] as number);
+  }
+
+  /** Whether an operation is in the table, and before the key if one is given. */
+  isBefore(place: number, table: number, key: Uint8Array | undefined): boolean {
+    const at = this.#order[place] as number;
+    if (this.#tables[at] !== table) return false;
+    if (key === undefined) return true;
+    const start = this.#offsets[3 * at] as number;
+    const end = this.#offsets[3 * at + 1] as number;
+    return compareSlices(this.#buffers[at] as Buffer, start, end, key, 0, key.length) < 0;
+  }
+
+  /** Three-way radix quicksort, which reads the long prefixes that keys share only once. */
   #sorted(): Uint32Array {
-    const shared = this.#sharedLengths();
-    const ranks = new Float64Array(this.length);
-    for (let at = 0; at < ranks.length; at++) {
-      ranks[at] = this.#rank(at, shared.get(this.#tables[at] as number) ?? 0);
-    }
-    const tables = this.#tables;
     const order = new Uint32Array(this.length).map((_, at) => at);
-    return order.sort(
-      (a, b) =>
-        (tables[a] as number) - (tables[b] as number) ||
-        (ranks[a] as number) - (ranks[b] as number),
-    );
-  }
-
-  /** Length of the common prefix of all keys of a table. */
-  #sharedLengths(): Map<number, number> {
-    const shared = new Map<number, number>();
-    const firsts = new Map<number, number>();
-    for (let at = 0; at < this.length; at++) {
-      const table = this.#tables[at] as number;
-      const first = firsts.get(table);
-      if (first === undefined) {
-        firsts.set(table, at);
-        shared.set(table, this.#keyLength(at));
-      } else shared.set(table, this.#commonLength(first, at, shared.get(table) ?? 0));
+    /** Ranges that are equal up to a depth, as three numbers each. */
+    const unsorted = [0, this.length, 0];
+    while (unsorted.length > 0) {
+      const depth = unsorted.pop() as number;
+      const end = unsorted.pop() as number;
+      const start = unsorted.pop() as number;
+      if (end - start < 2) continue;
+      const pivot = this.#symbol(order[(start + end) >>> 1] as number, depth);
+      let less = start;
+      let greater = end;
+      for (let place = start; place < greater; ) {
+        const at = order[place] as number;
+        const symbol = this.#symbol(at, depth);
+        if (symbol === pivot) place++;
+        else if (symbol < pivot) {
+          order[place++] = order[less] as number;
+          order[less++] = at;
+        } else {
+          order[place] = order[--greater] as number;
+          order[greater] = at;
+        }
+      }
+      unsorted.push(start, less, depth, greater, end, depth);
+      if (pivot !== END_OF_KEY) unsorted.push(less, greater, depth + 1);
     }
-    return shared;
+    return order;
   }
 
-  #keyLength(at: number): number {
-    return (this.#offsets[at * 3 + 1] as number) - (this.#offsets[at * 3] as number);
-  }
-
-  #commonLength(a: number, b: number, max: number): number {
-    const limit = Math.min(max, this.#keyLength(b));
-    const left = this.#buffers[a] as Buffer;
-    const right = this.#buffers[b] as Buffer;
-    const leftStart = this.#offsets[a * 3] as number;
-    const rightStart = this.#offsets[b * 3] as number;
-    let length = 0;
-    while (length < limit && left[leftStart + length] === right[rightStart + length]) length++;
-    return length;
-  }
-
-  #rank(at: number, skipped: number): number {
-    const buffer = this.#buffers[at] as Buffer;
-    const start = (this.#offsets[at * 3] as number) + skipped;
-    const end = this.#offsets[at * 3 + 1] as number;
-    let rank = 0;
-    for (let byte = 0; byte < COMPARED_BYTES; byte++) {
-      rank = rank * 256 + (start + byte < end ? (buffer[start + byte] as number) : 0);
-    }
-    return rank;
+  /** The table at depth 0, then the bytes of the key. */
+  #symbol(at: number, depth: number): number {
+    if (depth === 0) return this.#tables[at] as number;
+    const position = (this.#offsets[3 * at] as number) + depth - 1;
+    if (position >= (this.#offsets[3 * at + 1] as number)) return END_OF_KEY;
+    return (this.#buffers[at] as Buffer)[position] as number;
   }
 }

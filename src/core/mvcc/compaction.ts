@@ -124,7 +124,7 @@ export class Compactor {
       return undefined;
     }
     if (this.isWaiting) {
-      this.#backend.wantIndex();
+      this.#backend.wantIndex("paced");
       return undefined;
     }
     if (this.#held.some((revision) => revision < run.target)) return undefined;

@@ -8,7 +8,7 @@ import type { RowWriter } from "./row-writer.ts";
 /**
  * After a crash, adds to the index what it lacks, from the rows written after its revision. The
  * index reaches the disk in pieces, so it may already have some of these keys, or a key in both of
- * its tables. At most about `INDEX_OPERATIONS` rows are read.
+ * its tables. It reads the rows of two flushes at most, see `INDEX_SCALE_MAX`.
  */
 export function completeIndex(backend: Backend, writer: RowWriter): void {
   const from = encodeRevision(backend.indexRevision + 1, 0, false);

@@ -139,7 +139,7 @@ class Pair {
     for (let step = 0; !done; step++) {
       expect(step).toBeLessThan(10_000);
       const outcome = this.#store.compactStep({ maxOperations: 5 });
-      if (outcome.waits) await this.#commit();
+      if (outcome.waits) await this.#commitIndex();
       done = outcome.done;
     }
     this.#tables();
@@ -201,8 +201,14 @@ class Pair {
     await this.#backend.commit();
   }
 
+  async #commitIndex(): Promise<void> {
+    await this.#commit();
+    await this.#backend.indexWritten();
+  }
+
   /** A crash in the middle of a commit: all rows are on disk, but not all of the index. */
   async #tear(after: number): Promise<void> {
+    await this.#backend.indexWritten();
     this.#durable = this.#twin.clone();
     this.#wasTorn = true;
     this.#disk.indexOperationsLeft = after;
@@ -220,7 +226,7 @@ class Pair {
     const outcome = this.#twin.compact(revision);
     expect(this.#store.compact(revision)).toBe(outcome);
     for (let step = 0; step < steps; step++) {
-      if (this.#store.compactStep({ maxOperations: 3 }).waits) await this.#commit();
+      if (this.#store.compactStep({ maxOperations: 3 }).waits) await this.#commitIndex();
     }
     if (outcome !== "ok" || this.#store.isCompacting || revision < 1) return;
     const stored = this.#store.hashByRevision(revision);
@@ -340,7 +346,7 @@ describe("the key space and a naive twin of it", () => {
     };
     const disk: StoreDisk = {
       open: async () => openMemoryBackend(memory, { indexOperations: 9, beforeIndexOperation }),
-      crash: async () => {},
+      crash: (backend) => backend.indexWritten(),
       indexOperationsLeft: Number.POSITIVE_INFINITY,
     };
     return disk;

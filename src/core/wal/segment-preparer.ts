@@ -30,6 +30,7 @@ export class SegmentPreparer {
   #path = "";
   #filled = 0;
   #target = 0;
+  #skipped = 0;
   #step: Promise<void> | undefined;
   #isGivenUp = false;
   #isHeld = false;
@@ -43,9 +44,14 @@ export class SegmentPreparer {
 
   /** Continues preparing for `usedBytes` of the current segment. Does not throw. */
   advance(usedBytes: number): void {
-    this.#target = Math.min(this.#segmentBytes, usedBytes * PACE);
+    this.#target = Math.min(this.#segmentBytes, (usedBytes - this.#skipped) * PACE);
     if (this.#step !== undefined || this.#isGivenUp || this.#isHeld) return;
     if (this.#filled < this.#target) this.#step = this.#run();
+  }
+
+  /** So many bytes of the current segment are no reason to prepare the next one. */
+  skip(bytes: number): void {
+    this.#skipped += bytes;
   }
 
   /** Stops after the running step; when it settles, `take` may be called. */
@@ -65,6 +71,7 @@ export class SegmentPreparer {
     this.#file = undefined;
     this.#filled = 0;
     this.#target = 0;
+    this.#skipped = 0;
     this.#isGivenUp = false;
     this.#isHeld = false;
     return prepared;

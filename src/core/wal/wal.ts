@@ -12,6 +12,8 @@ import type { WalRepair } from "./repair.ts";
 import { type PreparedSegment, SegmentPreparer } from "./segment-preparer.ts";
 import { listSegments } from "./segments.ts";
 
+/** From this size on, zeros written ahead of a batch cost the disk more than they save its sync. */
+const LARGE_BATCH_BYTES = 64 * 1024;
 /** Zeros written at once ahead of the records, in a segment that was not prepared. */
 const FILL_AHEAD_BYTES = 256 << 10;
 
@@ -173,7 +175,9 @@ export class Wal {
     const bytes = batch.length;
     const position = this.#offset;
     this.#offset += bytes;
-    const zeros = this.#offset > this.#filledBytes ? this.#zerosAhead() : 0;
+    const isLarge = bytes >= LARGE_BATCH_BYTES;
+    if (isLarge) this.#preparer.skip(bytes);
+    const zeros = this.#offset > this.#filledBytes && !isLarge ? this.#zerosAhead() : 0;
     this.#syncsInFlight++;
     try {
       const written = this.#file.commit(batch, position, { zeros, isDurable, patienceMs, synced });

@@ -61,6 +61,7 @@ class Bench {
         },
       },
       isStoreFull: () => this.isFull,
+      indexWritten: () => Promise.resolve(),
       commit: async () => {
         this.commits++;
         if (!this.isCommitGood) return false;

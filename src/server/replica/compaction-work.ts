@@ -39,6 +39,8 @@ export interface CompactionDependencies {
   readonly isStoreFull: () => boolean;
   /** Commits the store; false if it has failed. */
   readonly commit: () => Promise<boolean>;
+  /** See `Backend.indexWritten`. */
+  readonly indexWritten: () => Promise<void>;
   readonly failed: (error: unknown) => void;
   readonly pace: BackendTuning;
 }
@@ -112,6 +114,7 @@ export class CompactionWork {
       failpoint("compactBeforeCommitBatch", () => !waits);
       if (commitsBatch(waits) && !(await this.#dependencies.commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
+      if (waits) await this.#dependencies.indexWritten();
       await this.#yield();
     }
     if (this.#stopped) return;

@@ -148,6 +148,7 @@ export class Member {
       store,
       requests: () => replica.appliedIndex + store.counters.ranges,
       isStoreFull,
+      indexWritten: () => backend.indexWritten(),
       commit,
       failed,
       pace,

@@ -136,3 +136,20 @@ test("closing commits the rest, abandoning does not", async () => {
   await vi.advanceTimersByTimeAsync(2 * COMMIT_INTERVAL_MS);
   expect(abandoned.backend.durable.consistentIndex).toBe(0);
 });
+
+test("under load, small commits follow each other after a pause", async () => {
+  const clock = new SimClock();
+  const bench = new Bench(clock);
+  const write = async (index: number): Promise<number> => {
+    bench.backend.put("auth", bytes("large"), new Uint8Array(128 * 1024));
+    bench.entry(index);
+    bench.writer.check();
+    await vi.advanceTimersByTimeAsync(0);
+    return bench.backend.durable.consistentIndex;
+  };
+  expect(await write(1)).toBe(1);
+  clock.advance(99);
+  expect(await write(2)).toBe(1);
+  clock.advance(1);
+  expect(await write(3)).toBe(3);
+});

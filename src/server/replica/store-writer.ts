@@ -5,6 +5,13 @@ import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { type Backend, COMMIT_INTERVAL_MS } from "../../core/backend/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 
+/**
+ * Under load, commits follow each other after this pause, once they have this size. The WAL's fsync
+ * waits for a commit's pages, which may be scattered: a cloud volume writes 50 in 100 ms.
+ */
+const BUSY_PAUSE_MS = 100;
+const BUSY_BYTES = 128 * 1024;
+
 export interface StoreWriterObserver {
   /** One commit of the backend took this long. */
   committed(durationMs: number): void;
@@ -23,6 +30,8 @@ export class StoreWriter {
   readonly #afterCommit: () => void;
   readonly #intervalMs: number;
   readonly #operationsMax: number;
+  readonly #busyPauseMs: number;
+  #committedAtMs = Number.NEGATIVE_INFINITY;
   #cancelWait: Cancel | undefined;
   #running: Promise<void> | undefined;
   /** A commit has failed: the state of the store is unknown, and nothing more is written to it. */
@@ -40,6 +49,7 @@ export class StoreWriter {
   }) {
     const { commitMs, commitOperations } = options.pace;
     this.#intervalMs = commitMs || COMMIT_INTERVAL_MS;
+    this.#busyPauseMs = commitMs || BUSY_PAUSE_MS;
     this.#operationsMax = commitOperations || Number.POSITIVE_INFINITY;
     this.#backend = options.backend;
     this.#clock = options.clock;
@@ -52,8 +62,13 @@ export class StoreWriter {
   /** Call this after each iteration: starts a commit if enough has gathered, else sets the timer. */
   check(): void {
     const { wantsCommit, pendingOperations } = this.#backend;
-    if (wantsCommit || pendingOperations >= this.#operationsMax) this.#start();
+    if (wantsCommit || pendingOperations >= this.#operationsMax || this.#isBusy()) this.#start();
     else if (this.#cancelWait === undefined && pendingOperations > 0) this.#wait();
+  }
+
+  #isBusy(): boolean {
+    if (this.#backend.pendingBytes < BUSY_BYTES) return false;
+    return this.#clock.monotonicMs() - this.#committedAtMs >= this.#busyPauseMs;
   }
 
   #wait(): void {
@@ -92,7 +107,8 @@ export class StoreWriter {
     const startMs = this.#clock.monotonicMs();
     try {
       await this.#backend.commit();
-      this.#observer.committed(this.#clock.monotonicMs() - startMs);
+      this.#committedAtMs = this.#clock.monotonicMs();
+      this.#observer.committed(this.#committedAtMs - startMs);
       this.#running = undefined;
       this.#afterCommit();
     } catch (error) {

@@ -8,7 +8,10 @@ import { openLmdbBackend } from "../index.ts";
 
 const ENTRIES_PER_COMMIT = 97;
 
-const backend = await openLmdbBackend(process.argv[2] ?? "", { indexOperations: 500 });
+const backend = await openLmdbBackend(process.argv[2] ?? "", {
+  indexOperations: 500,
+  indexPartBytes: 4000,
+});
 const key = Buffer.alloc(17, "_");
 const value = Buffer.alloc(300, "v");
 const putHead = (entry: number): void => {

@@ -7,6 +7,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"encoding/json"
 	"flag"
@@ -70,6 +71,8 @@ type round struct {
 type order struct {
 	Name  string  `json:"name"`
 	Scale float64 `json:"scale"`
+	// Replaces the workload's own number, unless it is 0.
+	Callers int `json:"callers"`
 }
 
 type result struct {
@@ -165,6 +168,8 @@ func main() {
 		must(0, json.Unmarshal(lines.Bytes(), &next))
 		at := slices.IndexFunc(workloads, func(each workload) bool { return each.Name == next.Name })
 		expect(at >= 0, "no workload %q", next.Name)
-		must(0, output.Encode(measure(workloads[at], next.Scale)))
+		chosen := workloads[at]
+		chosen.callers = cmp.Or(next.Callers, chosen.callers)
+		must(0, output.Encode(measure(chosen, next.Scale)))
 	}
 }
