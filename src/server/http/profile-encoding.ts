@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { HeapProfiler, Profiler, Runtime } from "node:inspector";
+import type { HeapProfiler, Profiler } from "node:inspector";
 import { Profile, StringTable } from "pprof-format";
+import { type Frame, FrameNames } from "./profile-frames.ts";
 
 const NS_PER_US = 1000;
 const NS_PER_MS = 1_000_000;
 
 /** CPU time, in the format of `go tool pprof`. */
-export function encodeCpuProfile(profile: Profiler.Profile, unixMs: number): Uint8Array {
+export async function encodeCpuProfile(
+  profile: Profiler.Profile,
+  unixMs: number,
+): Promise<Uint8Array> {
   const { nodes, samples = [], timeDeltas = [], startTime, endTime } = profile;
   const writer = new ProfileWriter();
   const took = new Map<number, [count: number, nanoseconds: number]>();
@@ -21,7 +25,12 @@ export function encodeCpuProfile(profile: Profiler.Profile, unixMs: number): Uin
   for (const { id, children = [] } of nodes) for (const child of children) parents.set(child, id);
   // A waiting process uses no CPU time.
   for (const { id, callFrame } of nodes) if (callFrame.functionName === "(idle)") took.delete(id);
-  const places = new Map(nodes.map(({ id, callFrame }) => [id, writer.place(callFrame)]));
+  const frames = new Map(nodes.map(({ id, callFrame }) => [id, callFrame]));
+  const names = await FrameNames.load(frames.values());
+  const places = new Map<number, number>();
+  for (const [id, frame] of frames) {
+    places.set(id, writer.place(names.of(frame, frames.get(parents.get(id) ?? -1))));
+  }
   for (const [id, values] of took) {
     const stack: number[] = [];
     for (let node: number | undefined = id; node !== undefined; node = parents.get(node)) {
@@ -37,16 +46,19 @@ export function encodeCpuProfile(profile: Profiler.Profile, unixMs: number): Uin
 }
 
 /** The sampled memory in use. */
-export function encodeHeapProfile(
+export async function encodeHeapProfile(
   { head }: HeapProfiler.SamplingHeapProfile,
   unixMs: number,
   bytesPerSample: number,
-): Uint8Array {
+): Promise<Uint8Array> {
+  const nodes = [head];
+  for (const { children } of nodes) nodes.push(...children);
+  const names = await FrameNames.load(nodes.map(({ callFrame }) => callFrame));
   const writer = new ProfileWriter();
   const left: [HeapProfiler.SamplingHeapProfileNode, readonly number[]][] = [[head, []]];
   for (let next = left.pop(); next !== undefined; next = left.pop()) {
     const [{ callFrame, selfSize, children }, above] = next;
-    const stack = [writer.place(callFrame), ...above];
+    const stack = [writer.place(names.of(callFrame, undefined)), ...above];
     if (selfSize > 0) writer.sample(stack, [selfSize]);
     for (const child of children) left.push([child, stack]);
   }
@@ -69,13 +81,11 @@ class ProfileWriter {
   readonly #samples: { locationId: number[]; value: number[] }[] = [];
 
   /** The number of a source position. */
-  place({ functionName, url, lineNumber }: Runtime.CallFrame): number {
-    const name = functionName === "" ? "(anonymous)" : functionName;
-    const line = lineNumber + 1;
-    const key = `${name}\0${url}`;
+  place({ name, file, line }: Frame): number {
+    const key = `${name}\0${file}`;
     let found = this.#functions.get(key);
     if (found === undefined) {
-      const [id, text, filename] = [this.#functions.size + 1, this.#text(name), this.#text(url)];
+      const [id, text, filename] = [this.#functions.size + 1, this.#text(name), this.#text(file)];
       found = { id, name: text, filename };
       this.#functions.set(key, found);
     }

@@ -30,7 +30,7 @@ export function createProfileEndpoints(): ReadonlyMap<string, Endpoint> {
   const heap: Endpoint = async (_, response) => {
     await sampling;
     const { profile } = await session.post("HeapProfiler.getSamplingProfile");
-    const bytes = encodeHeapProfile(profile, Date.now(), HEAP_BYTES_PER_SAMPLE);
+    const bytes = await encodeHeapProfile(profile, Date.now(), HEAP_BYTES_PER_SAMPLE);
     await send(response, "heap", bytes);
   };
   const foreign: Endpoint = (request, response) => {
@@ -70,7 +70,8 @@ function cpuProfile(session: Session): Endpoint {
       await session.post("Profiler.start");
       await untilOverOrGone(response, 1000 * Math.min(Math.max(asked, 0), CPU_SECONDS_MAX));
       const { profile } = await session.post("Profiler.stop");
-      if (!response.destroyed) await send(response, "profile", encodeCpuProfile(profile, beganMs));
+      if (response.destroyed) return;
+      await send(response, "profile", await encodeCpuProfile(profile, beganMs));
     } finally {
       isBusy = false;
     }
