@@ -79,6 +79,7 @@ export class Member implements SimMember {
       random,
       asyncStorageWrites: true,
       checkQuorum: true,
+      readerConfirms: true,
       preVote: tuning.preVote,
       ...raftLimits,
       maxSizePerMsg: tuning.messageBytes,

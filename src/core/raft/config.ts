@@ -49,6 +49,8 @@ export interface RaftConfig {
   /** Pre-vote: check whether an election could be won before raising the term. */
   readonly preVote?: boolean;
   readonly readOnlyOption?: ReadOnlyOption;
+  /** A leader answers a follower's read without heartbeats if the two are a quorum. */
+  readonly readerConfirms?: boolean;
   readonly logger?: RaftLogger;
   /** A follower drops proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding?: boolean;
@@ -75,6 +77,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     checkQuorum: false,
     preVote: false,
     readOnlyOption: "safe",
+    readerConfirms: false,
     logger: silentRaftLogger,
     disableProposalForwarding: false,
     disableConfChangeValidation: false,

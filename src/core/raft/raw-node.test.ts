@@ -172,6 +172,24 @@ describe("reads at a leader", () => {
     expect(leader.reads).toEqual([]);
   });
 
+  it.each([
+    ["one of three voters", [1n, 2n, 3n], 3n, true],
+    ["one of four voters", [1n, 2n, 3n, 4n], 3n, false],
+    ["a member that is no voter", [1n, 2n, 3n], 9n, false],
+  ])("of %s need heartbeats unless it is a quorum with the leader", (_, voters, from, isAtOnce) => {
+    const leader = new TestMember(voters, { readerConfirms: true }).lead();
+    leader.acknowledge();
+    leader.answer(T.MsgAppResp, { index: 2 }, 3n);
+    leader.sent.length = 0;
+    const entries = [{ type: 0, term: 0, index: 0, data: bytes("theirs") }] as const;
+    leader.answer(T.MsgReadIndex, { term: 0, entries }, from);
+    const types = new Set(leader.sent.map(({ type }) => type));
+    expect([...types]).toEqual([isAtOnce ? T.MsgReadIndexResp : T.MsgHeartbeat]);
+    leader.raft.readIndex(bytes("own"));
+    leader.work();
+    expect(leader.reads).toEqual([]);
+  });
+
   it("are not answered by a removed leader that leaves one voter behind", () => {
     const leader = new TestMember([1n, 2n]).lead();
     leader.acknowledge();
@@ -197,6 +215,17 @@ describe("reads at a follower", () => {
     follower.answer(T.MsgReadIndexResp, { index: 7, entries: request?.entries ?? [] });
     follower.answer(T.MsgReadIndexResp, { index: 8 });
     expect(follower.reads).toEqual(["7 a"]);
+  });
+
+  it("ignore the answer of a leader of an earlier term", () => {
+    const follower = new TestMember([1n, 2n, 3n]);
+    follower.answer(T.MsgHeartbeat, { term: 3 });
+    follower.raft.readIndex(bytes("a"));
+    follower.work();
+    const entries = follower.takeSent(T.MsgReadIndex)[0]?.entries ?? [];
+    follower.answer(T.MsgVote, { term: 4, logTerm: 3, index: 9 }, 3n);
+    follower.answer(T.MsgReadIndexResp, { term: 3, index: 7, entries });
+    expect(follower.reads).toEqual([]);
   });
 });
 

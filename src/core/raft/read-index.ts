@@ -27,7 +27,11 @@ function answerOrConfirm(raft: Raft, message: Message): void {
   const { voters } = raft.tracker.config;
   // A removed leader may keep leading, and does not notice when the only voter left takes over.
   const isOnlyVoter = voters.isSingleton && voters.has(raft.id);
-  if (isOnlyVoter || raft.config.readOnlyOption === "lease-based") {
+  if (
+    isOnlyVoter ||
+    isConfirmedByReader(raft, message) ||
+    raft.config.readOnlyOption === "lease-based"
+  ) {
     respondRead(raft, message, raft.log.committed);
     return;
   }
@@ -35,6 +39,17 @@ function answerOrConfirm(raft: Raft, message: Message): void {
   const number = raft.readOnly.add(message, raft.log.committed);
   raft.readOnly.acknowledge(raft.id, number);
   broadcastHeartbeat(raft);
+}
+
+/**
+ * A heartbeat's response shows that its sender had no later term at some time after the read began.
+ * The reader shows the same by accepting the answer, since it ignores messages of earlier terms. If
+ * the two are a quorum, no later leader can have been elected before the read began.
+ */
+function isConfirmedByReader(raft: Raft, { from }: Message): boolean {
+  if (!raft.config.readerConfirms || from === NONE || from === raft.id) return false;
+  const confirms = (id: bigint): boolean | undefined => id === raft.id || id === from || undefined;
+  return raft.tracker.config.voters.voteResult(confirms) === "won";
 }
 
 /** Reads that came before the first commit of the term can go on. */

@@ -86,6 +86,7 @@ export function buildEngines(
     asyncStorageWrites: true,
     ...raftLimits,
     checkQuorum: true,
+    readerConfirms: true,
     preVote: config.preVote,
     logger: observer.raft,
   });

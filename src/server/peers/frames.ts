@@ -45,7 +45,9 @@ export function frameHead(kind: StreamKind, messageBytes: number): Uint8Array {
   const isAppend = kind === "msgapp";
   const head = new Uint8Array(LENGTH_BYTES + (isAppend ? 1 : 0));
   if (isAppend) head[0] = APPEND_MESSAGE;
-  new DataView(head.buffer).setBigUint64(head.length - LENGTH_BYTES, BigInt(messageBytes));
+  for (let at = head.length - 1, rest = messageBytes; rest > 0; rest = Math.floor(rest / 256)) {
+    head[at--] = rest % 256;
+  }
   return head;
 }
 
@@ -97,9 +99,10 @@ function* appendFrames(
 }
 
 function numberOf(bytes: Uint8Array): number {
-  const value = new DataView(bytes.buffer, bytes.byteOffset, LENGTH_BYTES).getBigUint64(0);
+  let value = 0;
+  for (let at = 0; at < LENGTH_BYTES; at++) value = value * 256 + (bytes[at] as number);
   if (value > Number.MAX_SAFE_INTEGER) throw new FrameError(`the number ${value} is too large`);
-  return Number(value);
+  return value;
 }
 
 function lengthOf(bytes: Uint8Array): number {

@@ -44,7 +44,7 @@ export class LeaderClient implements LeaderLeases {
 
   renew(ID: bigint): Promise<LeaseAnswer<number>> {
     const body = LeaseKeepAliveRequest.encode({ ID });
-    return this.#ask({ path: LEASES_PATH, body }, (response) => {
+    return this.#ask({ path: LEASES_PATH, body, keepsConnection: true }, (response) => {
       if (isLeaseNotFound(response)) return { kind: "answer", answer: 0 };
       if (response.status !== 200) return undefined;
       const renewed = LeaseKeepAliveResponse.decode(response.body);
@@ -54,7 +54,7 @@ export class LeaderClient implements LeaderLeases {
 
   timeToLive(ID: bigint, keys: boolean): Promise<LeaseAnswer<LeaseTimeToLiveResponse | undefined>> {
     const body = LeaseInternalRequest.encode({ LeaseTimeToLiveRequest: { ID, keys } });
-    return this.#ask({ path: LEASES_INTERNAL_PATH, body }, (response) => {
+    return this.#ask({ path: LEASES_INTERNAL_PATH, body, keepsConnection: true }, (response) => {
       if (isLeaseNotFound(response)) return { kind: "answer", answer: undefined };
       if (response.status !== 200) return undefined;
       const { LeaseTimeToLiveResponse: found } = LeaseInternalResponse.decode(response.body);
@@ -70,7 +70,7 @@ export class LeaderClient implements LeaderLeases {
 
   /** `read` returns undefined for a response that is not a leader's; it may throw. */
   async #ask<T>(
-    question: Pick<PeerRequest, "path" | "body" | "headers">,
+    question: Pick<PeerRequest, "path" | "body" | "headers" | "keepsConnection">,
     read: (response: PeerAnswer) => T | undefined,
   ): Promise<T | Refused> {
     const { client, leaderUrls, whenLed, timeoutMs } = this.#options;

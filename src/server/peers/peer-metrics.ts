@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../base/contracts/clock.ts";
-import type { Histogram, MetricRegistry } from "../observe/index.ts";
+import type { Counter, Histogram, MetricRegistry } from "../observe/index.ts";
 import { hexId } from "./headers.ts";
 import type { TransportObserver } from "./transport.ts";
 
@@ -28,9 +28,9 @@ export function peerMetrics(registry: MetricRegistry, own: bigint, clock: Clock)
   const roundTrip = registry.labeledHistogram("etcd_network_peer_round_trip_time_seconds");
   const saved = registry.histogram("etcd_snap_db_save_total_duration_seconds");
   return {
-    sent: (to, bytes) => sent.child(hexId(to)).inc(bytes),
+    sent: byteCounter((id) => sent.child(id)),
     sendFailed: (to) => failed.child(hexId(to)).inc(),
-    received: (from, bytes) => received.child(hexId(from)).inc(bytes),
+    received: byteCounter((id) => received.child(id)),
     receiveFailed: (from) => unreceived.child(hexId(from)).inc(),
     reached: (id, isReached) => {
       active.child(local, hexId(id)).set(isReached ? 1 : 0);
@@ -39,6 +39,19 @@ export function peerMetrics(registry: MetricRegistry, own: bigint, clock: Clock)
     roundTrip: (to, milliseconds) => roundTrip.child(hexId(to)).observe(milliseconds / 1000),
     snapshotsSent: snapshotMetrics(registry, "send", clock),
     snapshotsReceived: snapshotMetrics(registry, "receive", clock, saved),
+  };
+}
+
+/** Called for each message, so it looks up a peer's counter only once. */
+function byteCounter(childOf: (id: string) => Counter): (peer: bigint, bytes: number) => void {
+  const counters = new Map<bigint, Counter>();
+  return (peer, bytes) => {
+    let counter = counters.get(peer);
+    if (counter === undefined) {
+      counter = childOf(hexId(peer));
+      counters.set(peer, counter);
+    }
+    counter.inc(bytes);
   };
 }
 

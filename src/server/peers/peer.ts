@@ -1,12 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { encoded, encodeMessage, type Message, MessageType } from "../../core/raft/index.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { encodeMessage, type Message, MessageType } from "../../core/raft/index.ts";
 import { IncomingStream } from "./incoming-stream.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
 import { Pipeline, type PostsOptions } from "./pipeline.ts";
 import { Prober, type ProberOptions } from "./prober.ts";
 import { streamLog } from "./stream-log.ts";
+
+/** More than the fields of a message or of an entry take, without their bytes. */
+const MESSAGE_FIELD_BYTES = 128;
+const ENTRY_FIELD_BYTES = 40;
 
 export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly status: PeerStatus;
@@ -45,13 +50,17 @@ export class Peer {
   /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */
   send(messages: readonly Message[]): void {
     const { failed, sent } = this.#options;
-    this.appends.cork();
-    this.messages.cork();
+    const isBatch = messages.length > 1;
+    if (isBatch) {
+      this.appends.cork();
+      this.messages.cork();
+    }
     for (const message of messages) {
-      const bytes = encoded(encodeMessage, message);
+      const bytes = encode(message);
       if (this.#way(message).send(bytes)) sent(bytes.length);
       else failed();
     }
+    if (!isBatch) return;
     this.messages.uncork();
     this.appends.uncork();
   }
@@ -73,4 +82,13 @@ export class Peer {
     this.#posts.stop();
     this.#prober.stop();
   }
+}
+
+/** Sizes the buffer once: growing and trimming it would copy the entries several times. */
+function encode(message: Message): Uint8Array {
+  let bytes = MESSAGE_FIELD_BYTES;
+  for (const { data } of message.entries) bytes += ENTRY_FIELD_BYTES + data.length;
+  const writer = new WireWriter(bytes);
+  encodeMessage(message, writer);
+  return writer.view();
 }

@@ -93,6 +93,11 @@ export class LogWriter {
     return sinceMs === undefined ? 0 : this.#clock.monotonicMs() - sinceMs;
   }
 
+  /** Whether new appends have to wait for a write or sync. */
+  get isBusy(): boolean {
+    return this.#syncing;
+  }
+
   append(effect: AppendEffect): void {
     if (!this.#dead) this.#gathered.push(effect);
   }

@@ -38,9 +38,9 @@ import type {
   SlowApplyEffect,
   Unserved,
 } from "../../core/replica/index.ts";
-import { CommitIndexCoalescer } from "./commit-index-coalescer.ts";
 import { describeEntry } from "./describe-request.ts";
 import type { LogWriter } from "./log-writer.ts";
+import { Outbox } from "./outbox.ts";
 import type {
   PreparedRequest,
   ProposalWaiter,
@@ -131,7 +131,7 @@ export class ReplicaLoop implements ReplicaHandle {
   readonly #options: LoopOptions;
   readonly #entryWriter = new WireWriter(4096);
   readonly #entries = new ByteArena();
-  readonly #news: CommitIndexCoalescer;
+  readonly #outbox: Outbox;
   #callbacks: LoopCallbacks | undefined;
   #stopTicking: Cancel = () => {};
   #nextTickMs = 0;
@@ -152,7 +152,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#logger = dependencies.logger;
     this.#proposed = dependencies.proposed;
     this.#options = options;
-    this.#news = new CommitIndexCoalescer(dependencies.clock, dependencies.timers, (messages) =>
+    this.#outbox = new Outbox(dependencies.clock, dependencies.timers, (messages) =>
       this.#callbacks?.send(messages),
     );
     this.store = dependencies.store;
@@ -283,17 +283,18 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   propose(prepared: PreparedRequest, waiter: ProposalWaiter): void {
-    const proposedMs = this.#clock.monotonicMs();
-    this.#submit({ ...prepared, answered: false, waiter, proposedMs });
+    this.#submit(prepared, waiter, false);
   }
 
   proposeAsLeader(prepared: PreparedRequest, waiter: ProposalWaiter): void {
-    const proposedMs = this.#clock.monotonicMs();
-    this.#submit({ ...prepared, isLeaders: true, answered: false, waiter, proposedMs });
+    this.#submit(prepared, waiter, true);
   }
 
-  #submit(proposal: WaitingProposal): void {
-    const { data, waiter } = proposal;
+  #submit(prepared: PreparedRequest, waiter: ProposalWaiter, isLeaders: boolean): void {
+    const { id, data, request, caller = NOBODY } = prepared;
+    const proposedMs = this.#clock.monotonicMs();
+    // A spread with further properties would take V8's slow path for each request.
+    const proposal = { id, data, request, caller, isLeaders, answered: false, waiter, proposedMs };
     if (this.#stopped) return waiter.unserved("stopped");
     if (data.length > this.#options.requestBytesMax) return waiter.unserved("tooLarge");
     const outcome = this.#replica.propose(proposal);
@@ -312,7 +313,7 @@ export class ReplicaLoop implements ReplicaHandle {
 
   /** A message of another member. */
   step(message: Message): void {
-    this.#news.heard(message);
+    this.#outbox.received(message);
     this.#replica.step(message);
     this.wake();
   }
@@ -346,7 +347,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#stopped = true;
     this.#stopTicking();
     for (const effect of this.#replica.stop()) this.#run(effect);
-    this.#news.stop();
+    this.#outbox.drain();
     for (const condition of this.#conditions) condition.end(false);
   }
 
@@ -359,6 +360,7 @@ export class ReplicaLoop implements ReplicaHandle {
       const effects = this.#replica.advance();
       failpoint("raftBeforeLeaderSend", () => effects.length > 0 && this.role !== "follower");
       for (const effect of effects) this.#run(effect);
+      this.#outbox.flush(callbacks.log.isBusy);
     } while (!this.#stopped && callbacks.log.flush());
     // The log may have failed in this iteration: then nothing more is started.
     if (this.#stopped) return;
@@ -444,12 +446,13 @@ export class ReplicaLoop implements ReplicaHandle {
         return;
       case "send":
         failpoint("raftBeforeFollowerSend", () => this.role === "follower");
-        this.#news.send(effect.messages);
+        for (const message of effect.messages) this.#outbox.add(message);
         return;
       case "sendSnapshot":
         this.#callbacks?.sendSnapshot(effect.message);
         return;
       case "members":
+        this.#outbox.drain();
         this.#callbacks?.members(effect.change);
         return;
       case "events":
