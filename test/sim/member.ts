@@ -125,7 +125,10 @@ export class Member implements SimMember {
         wrote: () => {},
         synced: () => {},
         committed: () => {
-          machine.isIndexing = false;
+          const { life } = machine;
+          void state.backend.indexWritten().then(() => {
+            if (machine.life === life) machine.isIndexing = false;
+          });
         },
       },
       proposed: () => {},

@@ -61,12 +61,12 @@ class TestMember {
     return this.sent.splice(0).filter((message) => message.type === type);
   }
 
-  /** Wins an election with the vote of member 2, if one is needed. */
+  /** Wins an election with the votes of members 2 and 3, if they are needed. */
   lead(): this {
     this.raft.campaign();
     this.work();
     const { term } = this.raft.basicStatus();
-    this.answer(T.MsgVoteResp, { term });
+    for (const from of [2n, 3n]) this.answer(T.MsgVoteResp, { term }, from);
     this.work();
     expect(this.raft.basicStatus().role).toBe("leader");
     return this;

@@ -169,7 +169,9 @@ function clusterVersionMonitor(assembly: Assembly): ClusterVersionMonitor {
       Promise.all(
         membership.members().map(async ({ id }) => {
           if (id === identity.memberId) return ETCD_VERSION;
-          return (await fetchVersions(client, peers.links.transport.urlsOf(id)))?.server;
+          // Two TLS handshakes for each check would be a fifth of an idle cluster's CPU time.
+          const urls = peers.links.transport.urlsOf(id);
+          return (await fetchVersions(client, urls, undefined, true))?.server;
         }),
       ),
     setVersion: async (ver) => {

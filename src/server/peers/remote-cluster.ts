@@ -110,8 +110,9 @@ export function fetchVersions(
   client: PeerClient,
   urls: readonly string[],
   timeoutMs = LONG_TIMEOUT_MS,
+  keepsConnection = false,
 ): Promise<RemoteVersions | undefined> {
-  return ask(client, urls, { path: "/version", timeoutMs }, (body) => {
+  return ask(client, urls, { path: "/version", timeoutMs, keepsConnection }, (body) => {
     const { etcdserver: server, etcdcluster: cluster } = JSON.parse(body);
     return typeof server === "string" ? { server, cluster: String(cluster) } : undefined;
   });
