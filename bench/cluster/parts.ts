@@ -38,7 +38,7 @@ const OTHER_WRITES_IOPS = 3000;
 const SETTLE_MS = 1500;
 const IDLE_MS = 10_000;
 /** A throttled disk has more keys, and one round that is long enough for a flush of their index. */
-const DISK = { keysFactor: 4, scaleFactor: 11, callers: 256 };
+const DISK = { keysFactor: 3, scaleFactor: 14, callers: 256 };
 
 async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
   plan.signal.throwIfAborted();

@@ -126,7 +126,7 @@ export class Member implements SimMember {
         synced: () => {},
         committed: () => {
           const { life } = machine;
-          void state.backend.indexWritten().then(() => {
+          void backend.indexWritten().then(() => {
             if (machine.life === life) machine.isIndexing = false;
           });
         },

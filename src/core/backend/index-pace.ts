@@ -4,9 +4,9 @@
 // the index is written in short transactions with pauses. See docs/adr/0035-paced-store-writes.md.
 
 /** The intended duration of one transaction. */
-const STEP_MS = 20;
-/** With fewer leaf pages, most of a transaction's writes are the pages above them. */
-export const STEP_PAGES_MIN = 24;
+const STEP_MS = 30;
+/** A transaction costs about 13 writes besides its leaf pages, which often need only a few. */
+export const STEP_PAGES_MIN = 64;
 /** Limits the wait when the disk suddenly gets slower, or the free pages more scattered. */
 export const STEP_PAGES_MAX = 512;
 const GROWTH = 1.25;
