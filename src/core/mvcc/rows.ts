@@ -21,8 +21,8 @@ export class Rows {
   }
 
   /** A row in the store's memory, valid until the next call; undefined if it was compacted. */
-  lent(main: number, sub: number): Uint8Array | undefined {
-    return this.#row(main, sub, false);
+  lent(main: number, sub: number, tombstone = false): Uint8Array | undefined {
+    return this.#row(main, sub, tombstone);
   }
 
   /** A copy of a row's KeyValue; undefined if the row was compacted. */

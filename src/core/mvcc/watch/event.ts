@@ -3,6 +3,7 @@
 import { varintBytes, writeVarint } from "../../../base/varint.ts";
 import type { StoredEvent } from "../event.ts";
 import type { HistoryQuery, HistorySlice } from "../history.ts";
+import type { KeySet } from "../key-set.ts";
 
 /**
  * What the watch engine needs of the store. All answers describe the state at the time of the call.
@@ -14,6 +15,8 @@ export interface HistorySource {
   /** If a restore skipped this revision, the next one that exists. */
   bumpAfter?(revision: number): number | undefined;
   eventsFrom(query: HistoryQuery): HistorySlice;
+  /** The same from the start of a revision, without reading other keys; undefined for too many. */
+  eventsByKey?(query: HistoryQuery & { readonly keys: KeySet }): HistorySlice | undefined;
   /**
    * The encoded `mvccpb.KeyValue` of a key as of a revision; `undefined` when the key did not
    * exist then or the revision is compacted.

@@ -29,6 +29,7 @@
  * - Live responses carry the revision of their events in the header, catch-up responses the hub's
  *   revision at the time. Progress is reported only for events already sent.
  * - An event is encoded once (once more with the previous pair) and shared by all watchers.
+ * - Watchers of few keys find their history through the key index; others share a scan.
  * - An event finds its watchers by hash or interval tree, without visiting others.
  *
  * Not here: response headers, fragments and permissions (`server/grpc/watch`), the store

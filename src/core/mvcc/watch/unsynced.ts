@@ -10,6 +10,14 @@ import { bytesIn, type Watcher } from "./watcher.ts";
 import { WatcherGroup, type WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 
+/** A scan passes this many rows in the time that the index needs to find one event. */
+const ROWS_PER_INDEXED_EVENT = 8;
+/**
+ * One scan in this many serves the watcher whose turn it is. The others serve the one that lags most,
+ * so that it reaches the others and they share the rest.
+ */
+const TURN_STEPS = 4;
+
 /** One watcher's events of a slice: whole revisions within a size limit, and at least one. */
 class CatchUpResponse {
   readonly fields: Uint8Array[] = [];
@@ -57,6 +65,7 @@ export class CatchUp {
   /** Responses with events; one that is split counts once. */
   responsesSentCount = 0;
   #eventsSentCount = 0;
+  #scans = 0;
   /** At most one at a time; other watchers that need one wait. */
   #large: LargeRevision | undefined;
 
@@ -78,12 +87,8 @@ export class CatchUp {
     const leader = chosen[0];
     if (leader === undefined) return;
     const from = leader.nextRevision;
-    const bytesMax = this.#share(chosen.length, "Bytes");
-    const slice = this.#history.eventsFrom({
-      ...{ from, to: revision, keys: watchedKeys(chosen), rowsMax: this.#limits.sliceRowsMax },
-      eventsMax: this.#share(chosen.length, "Events"),
-      bytesMax: Math.min(bytesMax, this.#responseBytesMax(leader)),
-    });
+    const slice = this.#read(leader, chosen, revision);
+    if (slice === undefined) return;
     const { responses, next } = this.#gather(chosen, slice);
     invariant(next >= from && next <= revision + 1, "a slice of history is within its bounds");
     if (next === from) return this.#beginLarge(from, chosen);
@@ -94,6 +99,26 @@ export class CatchUp {
       const { fields = [], cutAt = next } = responses.get(watcher) ?? {};
       bytes += this.#serve(watcher, fields, fields.length, cutAt, revision);
     }
+  }
+
+  /** Undefined if the watchers have to be chosen again, because some cannot use the index. */
+  #read(leader: Watcher, chosen: readonly Watcher[], to: number): HistorySlice | undefined {
+    const from = leader.nextRevision;
+    const query = {
+      ...{ from, to, keys: watchedKeys(chosen), rowsMax: this.#limits.sliceRowsMax },
+      eventsMax: this.#share(chosen.length, "Events"),
+      bytesMax: Math.min(this.#share(chosen.length, "Bytes"), this.#responseBytesMax(leader)),
+    };
+    const history = this.#history;
+    if (leader.scans || history.eventsByKey === undefined) return history.eventsFrom(query);
+    const eventsMax = this.#share(Math.ceil(chosen.length / query.keys.spans.length), "Events");
+    const slice = history.eventsByKey({ ...query, eventsMax });
+    const ranges = chosen.filter(({ options }) => !options.range.single);
+    const isDense = slice && slice.events.length * ROWS_PER_INDEXED_EVENT > slice.nextRevision - from;
+    if (slice === undefined || isDense) {
+      for (const watcher of !slice && ranges.length > 0 ? ranges : chosen) watcher.scans = true;
+    }
+    return slice;
   }
 
   /** Whether a large revision is in progress, even if its watchers have left. */
@@ -134,19 +159,24 @@ export class CatchUp {
     this.#large = undefined;
   }
 
-  /** Watchers for one slice; the first has the lowest position. */
+  /** Watchers for one slice, which all read in the same way; the first has the lowest position. */
   #choose(revision: number): Watcher[] {
     const { stepScanMax, stepWatchersMax } = this.#limits;
-    const chosen: Watcher[] = [];
+    const waiting: Watcher[] = [];
     let scanned = 0;
-    let from: number | undefined;
     for (const watcher of this.#states.unsynced) {
-      if (scanned++ >= stepScanMax || chosen.length >= stepWatchersMax) break;
+      if (scanned++ >= stepScanMax) break;
       if (this.#large?.watchers.has(watcher) || !this.#admit(watcher, revision)) continue;
-      from ??= watcher.nextRevision;
-      if (watcher.nextRevision >= from) chosen.push(watcher);
+      if (watcher.scans === (waiting[0] ?? watcher).scans) waiting.push(watcher);
+      if (waiting.length >= stepWatchersMax) break;
     }
-    return chosen;
+    let [leader] = waiting;
+    if (leader === undefined) return [];
+    if (leader.scans && ++this.#scans % TURN_STEPS !== 0) {
+      for (const other of waiting) if (other.nextRevision < leader.nextRevision) leader = other;
+    }
+    const { nextRevision: from } = leader;
+    return [leader, ...waiting.filter((each) => each !== leader && each.nextRevision >= from)];
   }
 
   /** Handles watchers that no slice can serve: changes their state or cancels them. */

@@ -81,6 +81,7 @@ export class WatcherStates {
   #enter(watcher: Watcher, state: "synced" | "unsynced" | "victim"): void {
     watcher.state = state;
     if (state === "synced") {
+      watcher.scans = false;
       this.synced.add(watcher);
       this.joined?.add(watcher);
       return;

@@ -71,6 +71,8 @@ export class Watcher {
   nextRevision: number;
   /** Fields collected for the current response; `undefined` between responses. */
   pending: Uint8Array[] | undefined;
+  /** Until it is synced, it reads all rows of history: the key index has turned out to be slower. */
+  scans = false;
   /** A periodic progress response is due, because no event was sent since the last one. */
   progressDue = true;
 
