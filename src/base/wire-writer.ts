@@ -21,8 +21,8 @@ export class WireWriter {
   #buffer: Buffer;
   #position = 0;
 
-  constructor(initialBytes: number = INITIAL_BYTES) {
-    this.#buffer = newBytes(initialBytes);
+  constructor(initial: number | Buffer = INITIAL_BYTES) {
+    this.#buffer = typeof initial === "number" ? newBytes(initial) : initial;
   }
 
   /** Bytes written so far. */
@@ -48,7 +48,8 @@ export class WireWriter {
   #reserve(size: number): void {
     const needed = this.#position + size;
     if (needed <= this.#buffer.length) return;
-    const next = newBytes(Math.max(needed, this.#buffer.length * 2));
+    // The fields after a large value must not make the buffer grow again.
+    const next = newBytes(Math.max(needed + INITIAL_BYTES, this.#buffer.length * 2));
     next.set(this.#buffer.subarray(0, this.#position));
     this.#buffer = next;
   }

@@ -5,6 +5,7 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "../../api/gen/etcdserverpb.ts";
+import { compareBytes } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
   KvView,
@@ -20,6 +21,11 @@ import { ReversedPairs, SortedPairs } from "./sorted-pairs.ts";
 
 /** A step ends after this many bytes of pairs, however few pairs they are. */
 const BYTES_PER_STEP = 512 * 1024;
+
+/** A descending list with a limit up to this reads only the end of its range. */
+const TAIL_KEYS_MAX = 10_000;
+/** Read in addition, since the store on disk may have keys that are deleted by now. */
+const TAIL_SPARE_KEYS = 32;
 
 /** Takes the pairs of a plain range as they are read, without an object for each. */
 export interface PairOutput {
@@ -44,7 +50,7 @@ export class SlicedRange {
   #total: number | undefined;
   #reader: RangeReader | undefined;
   readonly #kvs: KvView[] = [];
-  readonly #sorted: SortedPairs | ReversedPairs | undefined;
+  #sorted: SortedPairs | ReversedPairs | undefined;
   /** Pairs that were read, and those that pass the filters. */
   #read = 0;
   #passing = 0;
@@ -54,6 +60,8 @@ export class SlicedRange {
   /** The store's revision when the reading of pairs began. */
   #headerRevision = 0;
   #heldBytes = 0;
+  /** Whether only the end of the range is read, for a descending list with a limit. */
+  #readsTail = false;
 
   constructor(store: RangeStore, request: RangeRequest, output?: PairOutput) {
     this.#store = store;
@@ -70,7 +78,7 @@ export class SlicedRange {
     }
     const isWhole = this.#isPlain && projectionOf(request) !== "withoutValue";
     if (isWhole && order === undefined && !countOnly) this.#output = output;
-    const counts = countOnly || (limit > 0 && this.#isPlain);
+    const counts = countOnly || (limit > 0 && this.#isPlain) || this.#wantsTail;
     if (counts && revision <= 0 && store.canCount) this.#count = store.beginCount(key, rangeEnd);
     else this.#open();
   }
@@ -90,6 +98,7 @@ export class SlicedRange {
     }
     const reader = this.#reader;
     invariant(reader !== undefined, "a range without a reader");
+    if (reader.done && this.#readsTail && this.#read < this.#request.limit) return this.#readAll();
     if (this.#isComplete(reader)) return this.#order(this.#sorted, rowsMax);
     if (this.#isRead) this.#countLeft(reader, rowsMax);
     else this.#readOn(reader, rowsMax);
@@ -117,6 +126,23 @@ export class SlicedRange {
     return (isInOrder || sortOrder === SortOrder.NONE) && !hasFilters(this.#request);
   }
 
+  get #wantsTail(): boolean {
+    const { limit } = this.#request;
+    const isShort = limit > 0 && limit <= TAIL_KEYS_MAX;
+    return isShort && this.#sorted instanceof ReversedPairs && !hasFilters(this.#request);
+  }
+
+  /** Recent deletes have left too few keys in the tail. */
+  #readAll(): void {
+    this.#reader?.close();
+    this.#sorted = new ReversedPairs(this.#request.limit);
+    this.#readsTail = false;
+    this.#total = undefined;
+    this.#read = 0;
+    this.#passing = 0;
+    this.#open();
+  }
+
   /** How many pairs have to be read: with a limit, the count shows whether it cuts any off. */
   get #wants(): number {
     const { countOnly, limit } = this.#request;
@@ -141,8 +167,8 @@ export class SlicedRange {
     return reader.done || (this.#isRead && this.#total !== undefined);
   }
 
-  #open(): void {
-    const { key, rangeEnd, revision } = this.#request;
+  #open(key = this.#request.key): void {
+    const { rangeEnd, revision } = this.#request;
     const keysOnly = projectionOf(this.#request) === "indexOnly";
     const reader = this.#store.reader(key, rangeEnd, { revision, keysOnly, holds: true });
     if (reader === "compacted") this.result = failed("compacted");
@@ -163,7 +189,13 @@ export class SlicedRange {
     this.#store.endCount(finished);
     this.#count = undefined;
     this.#total = count;
-    if (!this.#request.countOnly) return this.#open();
+    const { key, rangeEnd, limit, countOnly } = this.#request;
+    if (!countOnly) {
+      const keys = limit + TAIL_SPARE_KEYS;
+      const tail = this.#wantsTail && count > keys && this.#store.keyBefore(rangeEnd, keys);
+      this.#readsTail = !!tail && compareBytes(tail, key) > 0;
+      return this.#open(tail && this.#readsTail ? tail : key);
+    }
     const revision = this.#store.currentRevision;
     this.result = limited(this.#request, { count, revision }, [], 0);
   }

@@ -49,6 +49,8 @@ export interface RangeStore {
     end: Uint8Array,
     options: ReadOptions,
   ): RangeReader | "compacted" | "future";
+  /** A guess at the key from which on a range with this end has so many current keys. */
+  keyBefore(end: Uint8Array, keys: number): Uint8Array | undefined;
   /** Counts the current keys of a range; `stepCount` it until it is done, then `endCount` it. */
   beginCount(key: Uint8Array, end: Uint8Array): RangeCount;
   stepCount(count: RangeCount, keysMax: number): void;

@@ -82,9 +82,9 @@ export class RowWriter {
     return new PutEvent(buffer, start, end, main, sub);
   }
 
-  /** Deletes a key; undefined if it does not exist. */
-  delete(key: Uint8Array, main: number, sub: number): StoredEvent | undefined {
-    const found = this.#follow(key, main, sub, 0);
+  /** Deletes a key; undefined if it does not exist. `head`: its head row, if that is known. */
+  delete(key: Uint8Array, main: number, sub: number, head?: Uint8Array): StoredEvent | undefined {
+    const found = this.#follow(key, main, sub, 0, head);
     if (found !== "head") return undefined;
     const backend = this.#backend;
     writeRevision(this.#tombstoneKey, main, sub, true);
@@ -195,10 +195,10 @@ export class RowWriter {
    * Looks up what a change of a key replaces, and prepares the new head row's part before the pair
    * and the marks for the trailer.
    */
-  #follow(key: Uint8Array, main: number, sub: number, flags: number): Found {
+  #follow(key: Uint8Array, main: number, sub: number, flags: number, head?: Uint8Array): Found {
     this.#writer.main = main;
     this.#writer.sub = sub;
-    let old = this.#index.heads.get(key);
+    let old = head ?? this.#index.heads.get(key);
     let found: Found = "head";
     if (old === undefined) {
       old = this.#index.graves.mayHoldRows ? this.#index.graves.get(key) : undefined;

@@ -4,7 +4,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { runSteps, type Steps } from "../../base/steps.ts";
 import type { StoredEvent } from "./event.ts";
 import type { KeyIndex } from "./key-index.ts";
-import { KvView } from "./kv-view.ts";
+import type { KvView } from "./kv-view.ts";
 import { openEnd, type RangeOptions, type RangeStore, type StoreRange } from "./range-store.ts";
 import type { RowWriter } from "./row-writer.ts";
 
@@ -122,16 +122,21 @@ export class WriteTxn {
     keys: number,
     previous: PreviousPairs | undefined,
   ): Steps<void> {
-    const budget = { rows: keys, pairs: keys, bytes: BYTES_PER_STEP };
     for (let from = first; ; yield) {
-      // Values are read only while they are wanted.
-      const content = { countOnly: false, keysOnly: previous?.isWanted !== true };
-      const state = { revision: this.revision, isCurrent: true };
-      const { kvs, next } = this.#index.slice({ from, to }, state, budget, content);
-      for (const pair of kvs) {
-        if (previous?.isWanted === true) previous.add(pair);
-        // The pair that is kept for the response does not need its fields parsed.
-        this.#delete(new KvView(pair.buffer, pair.start, pair.end).key);
+      const { rows, next } = this.#index.headRows({ from, to }, keys);
+      let bytes = 0;
+      for (const { key, row } of rows) {
+        if (bytes >= BYTES_PER_STEP) {
+          bytes = 0;
+          yield;
+        }
+        // Values are read only while they are wanted.
+        if (previous?.isWanted === true) {
+          const pair = this.#index.pairOf(row);
+          bytes += pair.end - pair.start;
+          previous.add(pair);
+        }
+        this.#delete(key, row);
       }
       if (next === undefined) return;
       from = next;
@@ -153,8 +158,8 @@ export class WriteTxn {
     }
   }
 
-  #delete(key: Uint8Array): void {
-    const event = this.#writer.delete(key, this.#begin + 1, this.#changes);
+  #delete(key: Uint8Array, head?: Uint8Array): void {
+    const event = this.#writer.delete(key, this.#begin + 1, this.#changes, head);
     if (event === undefined) return;
     this.#events.push(event);
     this.#changes++;

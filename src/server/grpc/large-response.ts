@@ -19,7 +19,7 @@ import { writeInnerHeader } from "./response-header.ts";
 
 /** Pairs encoded in one step. */
 const PAIRS_PER_STEP = 1000;
-const LARGE_BYTES = 64 * 1024;
+export const LARGE_BYTES: number = 64 * 1024;
 const FIRST_PAGE_BYTES = 1024;
 const RANGE_PAIRS_FIELD = 2;
 const DELETED_PAIRS_FIELD = 3;
@@ -83,10 +83,7 @@ export function* respondInSteps(
 /** The fields after the header; incomplete if the call has ended. */
 function* bodyOf(receiver: Receiver, result: OperationResult): Steps<readonly Uint8Array[]> {
   const { call, consequence } = receiver;
-  const pages = new AnswerPages(
-    () => new WireWriter(FIRST_PAGE_BYTES),
-    () => {},
-  );
+  const pages = new AnswerPages(() => new WireWriter(FIRST_PAGE_BYTES));
   switch (result.kind) {
     case "txn": {
       writeSucceeded(pages.writer, result.succeeded);

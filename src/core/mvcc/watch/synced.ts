@@ -117,6 +117,8 @@ export class LiveFanOut {
   }
 
   #gather(event: StoredEvent): void {
+    // Reading the key parses the event.
+    if (this.#states.synced.size === 0) return;
     const found = this.#lookUp(event.key);
     if (found.length === 0) return;
     const outgoing = new OutgoingEvent(event, this.#history);

@@ -114,7 +114,8 @@ export class CatchUp {
     const eventsMax = this.#share(Math.ceil(chosen.length / query.keys.spans.length), "Events");
     const slice = history.eventsByKey({ ...query, eventsMax });
     const ranges = chosen.filter(({ options }) => !options.range.single);
-    const isDense = slice && slice.events.length * ROWS_PER_INDEXED_EVENT > slice.nextRevision - from;
+    const isDense =
+      slice && slice.events.length * ROWS_PER_INDEXED_EVENT > slice.nextRevision - from;
     if (slice === undefined || isDense) {
       for (const watcher of !slice && ranges.length > 0 ? ranges : chosen) watcher.scans = true;
     }

@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes } from "../../../base/free-bytes.ts";
+import { freeBytes, newPage } from "../../../base/free-bytes.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 
 /** Size at which a page is complete. */
 export const PAGE_BYTES = 512 * 1024;
-/** What one step may write on top of that, for pairs of the usual size. */
-const PAGE_ROOM_BYTES = 2 * PAGE_BYTES + 64 * 1024;
 
 /**
  * An answer that may be too large to be built, or copied, in one turn. It begins in a shared writer
@@ -20,15 +18,12 @@ export class AnswerPages {
   #whole = 0;
   readonly #pages: Uint8Array[] = [];
   readonly #lend: () => WireWriter;
-  #keepLent: (() => void) | undefined;
+  /** Whether the writer is the borrowed one. */
+  #isLent = true;
 
-  /**
-   * `lend` is called for the first bytes, `keep` if the borrowed writer is needed for longer and
-   * cannot be returned.
-   */
-  constructor(lend: () => WireWriter, keep: () => void) {
+  /** `lend` is called for the first bytes. */
+  constructor(lend: () => WireWriter) {
     this.#lend = lend;
-    this.#keepLent = keep;
   }
 
   get writer(): WireWriter {
@@ -43,20 +38,24 @@ export class AnswerPages {
   /** Call this after each step: the turn may end here. Returns the bytes of completed pages. */
   turn(): number {
     if (this.#writer === undefined) return 0;
-    this.#keepLent?.();
-    this.#keepLent = undefined;
-    const { length } = this.#writer;
-    if (length < PAGE_BYTES) return 0;
-    this.#pages.push(this.#writer.view());
-    this.#whole += length;
-    this.#writer = new WireWriter(PAGE_ROOM_BYTES);
-    return length;
+    const written = this.#writer.view();
+    const isLent = this.#isLent;
+    if (!isLent && written.length < PAGE_BYTES) return 0;
+    this.#isLent = false;
+    this.#writer = new WireWriter(newPage());
+    if (isLent) {
+      this.#writer.raw(written);
+      return this.turn();
+    }
+    this.#pages.push(written);
+    this.#whole += written.length;
+    return written.length;
   }
 
   /** The answer is no longer needed. */
   discard(): void {
     for (const page of this.#pages.splice(0)) freeBytes(page);
-    if (this.#keepLent === undefined && this.#writer !== undefined) freeBytes(this.#writer.view());
+    if (!this.#isLent && this.#writer !== undefined) freeBytes(this.#writer.view());
     this.#writer = undefined;
   }
 
@@ -66,7 +65,9 @@ export class AnswerPages {
   }
 
   respond(call: UnaryCall): void {
-    if (this.#pages.length === 0) call.respond(this.writer.view());
-    else call.respondPages(this.parts);
+    if (this.#pages.length > 0) return call.respondPages(this.parts);
+    const written = this.writer.view();
+    call.respond(written);
+    if (!this.#isLent) freeBytes(written);
   }
 }

@@ -14,6 +14,7 @@ import {
   type Request,
   readsManyKeys,
 } from "../../../core/apply/index.ts";
+import type { PairSink } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import type {
   ProposalWaiter,
@@ -30,6 +31,7 @@ import {
   failApplied,
   heldBytesIn,
   isLargeResult,
+  LARGE_BYTES,
   respondInSteps,
 } from "../large-response.ts";
 import { HeaderWriter } from "../response-header.ts";
@@ -37,7 +39,7 @@ import { refuse } from "../service.ts";
 import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
 import { AnswerPages } from "./answer-pages.ts";
-import { writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
+import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import type { ListPages } from "./list-thread.ts";
 import { LongRange } from "./long-range.ts";
 import type { RangeWorker } from "./range-worker.ts";
@@ -49,7 +51,7 @@ export type KvReplica = Omit<ReplicaHandle, "leases">;
 
 const ANSWER_BUFFER_BYTES = 64 * 1024;
 /** A buffer that has grown beyond this for a large answer is not kept. */
-const ANSWER_BUFFER_BYTES_KEPT = 1024 * 1024;
+const ANSWER_BUFFER_BYTES_KEPT = 2 * 1024 * 1024;
 
 const EMPTY_RANGE: RangeResult = {
   ...{ kind: "range", kvs: [], pairs: 0, projection: "full", more: false, count: 0, revision: 0 },
@@ -111,6 +113,7 @@ export class KvAnswers {
       const lists = isWholeRange(request) ? this.#lists : undefined;
       return this.#manyKeys(call, request, times, requestBytes, lists);
     }
+    if (isWholeRange(request)) return this.#oneKey(call, request, times, requestBytes);
     const beganMs = this.now();
     const result = executeRange(this.#replica.store, request);
     this.#slow.rangeDone(result.kind === "range", beganMs);
@@ -121,6 +124,25 @@ export class KvAnswers {
     this.#finished("Range", call, times, finished, requestBytes, result);
   }
 
+  /** The usual read: the pair is copied from the store straight into the response. */
+  #oneKey(call: UnaryCall, range: RangeRequest, times: RequestTimes, requestBytes: number): void {
+    const { store } = this.#replica;
+    const beganMs = this.now();
+    const writer = this.#emptyWriter();
+    const revision = store.currentRevision;
+    this.#headers.write(writer, revision, this.#replica.status().term);
+    const count = store.headInto(range.key, this.#writePair) ? 1 : 0;
+    const result = { ...EMPTY_RANGE, revision, count, pairs: count };
+    writeRangeEnd(writer, result);
+    this.#slow.rangeDone(true, beganMs);
+    if (writer.length > LARGE_BYTES && !call.making(writer.length)) return call.release();
+    call.respond(writer.view());
+    this.#finished("Range", call, times, { kind: "range", range }, requestBytes, result);
+  }
+
+  readonly #writePair: PairSink = (buffer, start, end) =>
+    writePair(this.#writer, buffer, start, end);
+
   #manyKeys(
     call: UnaryCall,
     range: RangeRequest,
@@ -129,7 +151,7 @@ export class KvAnswers {
     lists?: RangeWorker,
   ): void {
     const request: Request = { kind: "range", range };
-    const pages = this.#pages();
+    const pages = new AnswerPages(() => this.#emptyWriter());
     const beganMs = this.now();
     const work = new LongRange({
       call,
@@ -278,14 +300,6 @@ export class KvAnswers {
     if (step() || this.#slices.run(step, call.peerAddress)) return;
     if (consequence === undefined) refuse(call, rpcErrors.requestTooManyRequests);
     else failApplied(call, "too many requests");
-  }
-
-  /** Lends the writer, or a new one while it is borrowed for longer. */
-  #pages(): AnswerPages {
-    const keep = (): void => {
-      this.#writer = new WireWriter(ANSWER_BUFFER_BYTES);
-    };
-    return new AnswerPages(() => this.#emptyWriter(), keep);
   }
 
   #emptyWriter(): WireWriter {

@@ -94,10 +94,7 @@ export class ReadTxnWork {
   /** Ends with a yield, so that a call that has failed meanwhile gets no further. */
   *#read(request: RangeRequest): Steps<readonly Uint8Array[]> {
     const { call, refuse } = this.#options;
-    const pages = new AnswerPages(
-      () => new WireWriter(FIRST_PAGE_BYTES),
-      () => {},
-    );
+    const pages = new AnswerPages(() => new WireWriter(FIRST_PAGE_BYTES));
     const range = new LongRange({
       ...{ call, request, pages, refuse },
       store: this.#snapshot,
