@@ -145,7 +145,7 @@ export const greedyLoads: Readonly<Record<string, GreedyLoad>> = {
     prepare: async (order) => {
       const grant = frame(LeaseService.leaseGrant, { ID: LARGE_LEASE, TTL: 3600 });
       await call(session(order.leaderPort), LeaseService.leaseGrant, grant);
-      await fill(order, 250_000, 10, LARGE_LEASE);
+      await fill(order, 350_000, 10, LARGE_LEASE);
     },
     run: async ({ leaderPort, seconds }) => {
       const create = frame(WatchService.watch, { createRequest: { ...PREFIX, prevKv: true } });

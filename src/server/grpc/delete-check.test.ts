@@ -10,7 +10,7 @@ import type { UnaryCall } from "../h2/index.ts";
 import { Slices } from "../replica/index.ts";
 import { DeleteCheck, type DeleteCheckOptions } from "./delete-check.ts";
 
-const BYTES_MAX = 3 * 1000 * 1000;
+const BYTES_MAX = 2_200_000;
 
 /** Keys below `a/`, in this order. */
 const keys = (first: number, count: number, length: number): string[] =>
@@ -50,14 +50,14 @@ function outcome(
 
 test("few but long keys are checked too, and a short first key does not hide them", async () => {
   const stored = storeOf(["a/", ...keys(0, 500, 1500)]);
-  expect(await outcome(stored)).toMatch(/deleting 501 keys .* about 8 MiB/);
+  expect(await outcome(stored)).toMatch(/deleting 501 keys .* about 6 MiB/);
   expect(await outcome(stored, "a/000400")).toBe("proposed");
   expect(await outcome(stored, "a/z")).toBe("proposed");
 });
 
 test("one long first key does not make a delete of short ones fail", async () => {
   expect(await outcome(storeOf([...keys(0, 1, 1500), ...keys(1, 4000, 20)]))).toBe("proposed");
-  expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4615 keys per request");
+  expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4583 keys per request");
 });
 
 test("permissions are left to the entry, and the size is not told without them", async () => {
@@ -88,8 +88,8 @@ test("a large delete waits for a large change in the write buffer, and a small o
 });
 
 test("a lease takes as many keys as can be deleted at once, and its keys stay writable", () => {
-  const store = storeOf(keys(0, 3295, 20), 7n);
-  const [old = "", one = "", two = ""] = keys(3294, 3, 20);
+  const store = storeOf(keys(0, 3054, 20), 7n);
+  const [old = "", one = "", two = ""] = keys(3053, 3, 20);
   const put = (key: string, lease = 7n) => PutRequest.create({ key: Buffer.from(key), lease });
   const refusal = (...puts: PutRequest[]): string | undefined => {
     const failure = puts.map((requestPut) => ({ requestTxn: { success: [{ requestPut }] } }));
@@ -100,10 +100,10 @@ test("a lease takes as many keys as can be deleted at once, and its keys stay wr
     return checkOf(store).fullLease({} as UnaryCall, request)?.message;
   };
   expect(refusal(put(one))).toBeUndefined();
-  expect(refusal(put(one), put(two))).toMatch(/lease 0000000000000007 has 3295 keys.* 3 MiB/);
+  expect(refusal(put(one), put(two))).toMatch(/lease 0000000000000007 has 3054 keys.* 3 MiB/);
   const txn = store.write();
   txn.put(Buffer.from(one), Buffer.of(), 7n);
   txn.end();
-  expect(refusal(put(two))).toContain("has 3296 keys");
+  expect(refusal(put(two))).toContain("has 3055 keys");
   expect([refusal(put(old)), refusal(put(two, 8n))]).toEqual([undefined, undefined]);
 });

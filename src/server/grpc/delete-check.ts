@@ -18,10 +18,10 @@ import type { Access } from "./auth/access.ts";
 import { refuse } from "./service.ts";
 
 /** Measured memory per deleted key until its entry is committed: this, and copies of the key. */
-const BYTES_PER_KEY = 450;
-const KEY_COPIES = 10;
+const BYTES_PER_KEY = 340;
+const KEY_COPIES = 7;
 /** A key with a lease has one more row, and needs this much more. */
-const LEASED_EXTRA = 0.4;
+const LEASED_EXTRA = 0.5;
 /** So many keys at the start of a range stand for the length of all. */
 const SAMPLED_KEYS = 1000;
 const ROWS_PER_STEP = 1000;

@@ -39,9 +39,9 @@ function leaveUnread({ clientUrl }: StartedMember): Promise<string | undefined> 
 
 test("a delete that cannot fit in memory is rejected before it is proposed", async () => {
   const { client } = await startMember("--memory-limit=128MiB", "--max-txn-ops=10000");
-  // 32 MiB are enough for about 11,000 such keys.
+  // 32 MiB are enough for about 15,800 such keys.
   const key = (at: number): Buffer => Buffer.from(`a/${at % 2}/${String(at).padStart(250, "0")}`);
-  for (let first = 0; first < 12_000; first += 4000) {
+  for (let first = 0; first < 16_000; first += 4000) {
     const puts = Array.from({ length: 4000 }, (_, at) => ({
       requestPut: { key: key(first + at) },
     }));
@@ -49,7 +49,7 @@ test("a delete that cannot fit in memory is rejected before it is proposed", asy
   }
   const rejected = {
     code: GrpcCode.resourceExhausted,
-    details: expect.stringMatching(/deleting 12000 keys.*32 MiB.*nothing was deleted/),
+    details: expect.stringMatching(/deleting 16000 keys.*32 MiB.*nothing was deleted/),
   };
   await expect(client.unary(KVService.deleteRange, PREFIX)).rejects.toMatchObject(rejected);
   const failure = [{ requestTxn: { success: [{ requestDeleteRange: PREFIX }] } }];
@@ -58,18 +58,18 @@ test("a delete that cannot fit in memory is rejected before it is proposed", asy
   expect(await client.unary(KVService.txn, txn)).toMatchObject({ succeeded: true });
   await expect(client.unary(KVService.txn, txn)).rejects.toMatchObject(rejected);
   const half = { ...PREFIX, rangeEnd: Buffer.from("a/1") };
-  expect(await client.unary(KVService.deleteRange, half)).toMatchObject({ deleted: 6000 });
+  expect(await client.unary(KVService.deleteRange, half)).toMatchObject({ deleted: 8000 });
   const { ID: lease } = await client.unary(LeaseService.leaseGrant, { TTL: 600 });
   const attach = (first: number) =>
     client.unary(KVService.txn, {
-      success: Array.from({ length: 4200 }, (_, at) => ({
+      success: Array.from({ length: 5400 }, (_, at) => ({
         requestPut: { key: key(first + at), lease },
       })),
     });
   await attach(0);
-  await expect(attach(4200)).rejects.toMatchObject({
+  await expect(attach(5400)).rejects.toMatchObject({
     code: GrpcCode.resourceExhausted,
-    details: expect.stringMatching(/has 4200 keys.*32 MiB.*nothing was written/),
+    details: expect.stringMatching(/has 5400 keys.*32 MiB.*nothing was written/),
   });
 });
 
