@@ -109,3 +109,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails to save or upload backups"
           runbook_url: docs/alerts.md#etcdbackupfailing
+      - alert: EtcdAuditLogFailing
+        expr: >-
+          etcdx_audit_failing == 1
+          or increase(etcdx_audit_dropped_records_total[10m]) > 0
+          or increase(etcdx_audit_rejected_requests_total[10m]) > 0
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write its audit log"
+          runbook_url: docs/alerts.md#etcdauditlogfailing

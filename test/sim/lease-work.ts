@@ -181,4 +181,6 @@ class RenewalCall implements StreamCall {
   pause(): void {}
 
   resume(): void {}
+
+  observe(): void {}
 }

@@ -243,7 +243,7 @@ export const MUTATIONS: readonly Mutation[] = [
       {
         file: "src/core/apply/lease.ts",
         find: "yield* txn.deleteKeysOf(id, keysPerStep);",
-        replace: "",
+        replace: "{ count: 0, first: [] };",
       },
     ],
   },

@@ -3,6 +3,8 @@
 import type { Command, Program } from "../../cli/command.ts";
 import { durationFlag, type Flags, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
+import { auditTools } from "./audit/index.ts";
+import { auditSearch } from "./audit/search.ts";
 import { check } from "./check.ts";
 import { completion } from "./completion.ts";
 import { dbGetHash } from "./db/get-hash.ts";
@@ -61,6 +63,8 @@ const commands: readonly Command[] = [
   walDump,
   walVerify,
   walRepair,
+  auditTools,
+  auditSearch,
   statefulSet,
   statefulSetPrepare,
   statefulSetControl,

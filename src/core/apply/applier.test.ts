@@ -403,7 +403,7 @@ describe("leases", () => {
     for (const key of ["c", "a", "b"]) world.single(put(key, "v", { lease: 7n }));
     world.put("free", "b");
     world.applier.takeEvents();
-    expect(revoked(world, 7n)).toEqual({ kind: "leaseRevoke", storeRevision: 7 });
+    expect(revoked(world, 7n)).toMatchObject({ storeRevision: 7, keys: { count: 2 } });
     const events = world.applier.takeEvents().map((e) => [e.kind, text(e.key), e.main, e.sub]);
     expect(events).toEqual([
       ["delete", "a", 7, 0],

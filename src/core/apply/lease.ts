@@ -39,10 +39,11 @@ export function* revokeLease(
 ): Steps<LeaseRevokeResult | ErrorResult> {
   if (!leases.has(id)) return failed("leaseNotFound");
   const txn = store.write();
-  yield* txn.deleteKeysOf(id, keysPerStep);
+  const keys = yield* txn.deleteKeysOf(id, keysPerStep);
   end(txn);
   leases.revoke(id);
-  return { kind: "leaseRevoke", storeRevision: store.currentRevision };
+  const result = { kind: "leaseRevoke", storeRevision: store.currentRevision } as const;
+  return keys.count === 0 ? result : { ...result, keys };
 }
 
 export function checkpointLeases(

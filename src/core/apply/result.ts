@@ -5,7 +5,7 @@ import type { Alarm } from "../alarm/index.ts";
 import type { AuthRefusal } from "../auth/index.ts";
 import type { LeaseRefusal } from "../lease/index.ts";
 import type { Member, MembershipRefusal } from "../membership/index.ts";
-import type { KvView } from "../mvcc/index.ts";
+import type { KvView, LeaseList } from "../mvcc/index.ts";
 
 /** Why a request changed nothing. `server/grpc/error-status` gives each its code and text. */
 export type ApplyError =
@@ -76,6 +76,8 @@ export interface LeaseRevokeResult {
   readonly kind: "leaseRevoke";
   /** The store's revision, with the deletes of the lease's keys. */
   readonly storeRevision: number;
+  /** The keys that were deleted; absent if there were none. */
+  readonly keys?: LeaseList;
 }
 
 export interface AlarmResult {

@@ -29,6 +29,7 @@
  * Not here: checks of requests, leases and permissions (`core/apply`), watching
  * (`core/mvcc/watch`), and when to run `compactStep` and the steps of a hash (the shell).
  */
+
 export { type CommittedPairs, readCommittedPairs } from "./committed-pairs.ts";
 export type { StoredEvent } from "./event.ts";
 export type { HashJob, StoredHash } from "./hash.ts";
@@ -39,6 +40,7 @@ export { type ImportTarget, KeyRowImporter } from "./import.ts";
 export type { PairSink, SliceBudget } from "./key-index.ts";
 export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";
+export type { LeaseList } from "./lease-keys.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
 export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";

@@ -17,6 +17,18 @@ const TABLES = {
 /** So many keys at the start of a lease stand for the length of all that it had at that time. */
 const SAMPLED_KEYS = 1000;
 
+/** A `LeaseList` names at most so many keys. */
+export const LISTED_KEYS_MAX = 1000;
+
+/** The keys of a lease, in bounded memory. */
+export interface LeaseList {
+  readonly count: number;
+  /** In byte order. */
+  readonly first: readonly Uint8Array[];
+  /** The greatest key, if it is known. */
+  readonly last?: Uint8Array | undefined;
+}
+
 export interface LeaseSize {
   readonly keys: number;
   /** Of all keys together; an estimate. */

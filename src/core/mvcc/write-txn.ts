@@ -5,6 +5,7 @@ import { runSteps, type Steps } from "../../base/steps.ts";
 import type { StoredEvent } from "./event.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KvView } from "./kv-view.ts";
+import { type LeaseList, LISTED_KEYS_MAX } from "./lease-keys.ts";
 import { openEnd, type RangeOptions, type RangeStore, type StoreRange } from "./range-store.ts";
 import type { RowWriter } from "./row-writer.ts";
 
@@ -144,14 +145,19 @@ export class WriteTxn {
   }
 
   /** Deletes the keys of a lease in byte order. */
-  *deleteKeysOf(lease: bigint, keysPerStep: number): Steps<void> {
+  *deleteKeysOf(lease: bigint, keysPerStep: number): Steps<LeaseList> {
+    const first: Uint8Array[] = [];
+    let count = 0;
     for (let from = EMPTY_BYTES; ; yield) {
       const keys = this.#index.leaseKeys.from(lease, from, keysPerStep + 1);
       const next = keys.length > keysPerStep ? keys.pop() : undefined;
       this.#operations += keys.length;
       this.#host.counters.deletes += keys.length;
-      for (const key of keys) this.#delete(key);
-      if (next === undefined) return;
+      for (const key of keys) {
+        this.#delete(key);
+        if (count++ < LISTED_KEYS_MAX) first.push(key);
+      }
+      if (next === undefined) return { count, first, last: keys.at(-1) };
       from = next;
       // Otherwise concurrent range reads would never catch up with sorting the changed keys.
       this.#index.prepareScan(keysPerStep);

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { isSecure, joinUrls, type MemberUrl, parseMemberUrls } from "../../cluster-urls/index.ts";
+import { readAudit } from "./audit-config.ts";
 import { readAuthToken } from "./auth-token.ts";
 import { readAutoCompaction } from "./auto-compaction.ts";
 import { readBackups } from "./backup-config.ts";
@@ -225,6 +226,7 @@ function readNumbers(settings: Settings) {
     maxRequestBytes: number("max-request-bytes"),
     maxTxnOps: number("max-txn-ops"),
     clientThreads: number("client-threads"),
+    audit: readAudit(settings),
     rateLimits: readRateLimits(settings),
     memoryLimitBytes: readMemoryLimit(settings),
     maxConcurrentStreams: number("max-concurrent-streams"),

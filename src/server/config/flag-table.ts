@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { FlagRow } from "./flag-row.ts";
+import { auditFlags } from "./flags-audit.ts";
 import { clusteringFlags } from "./flags-clustering.ts";
 import { memberFlags } from "./flags-member.ts";
 import { otherFlags } from "./flags-other.ts";
@@ -12,6 +13,7 @@ export const flagTable: readonly FlagRow[] = [
   ...clusteringFlags,
   ...securityFlags,
   ...otherFlags,
+  ...auditFlags,
 ];
 
 const rowsByName: ReadonlyMap<string, FlagRow> = new Map(flagTable.map((row) => [row.name, row]));

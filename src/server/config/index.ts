@@ -28,6 +28,7 @@ export {
   parseInitialCluster,
   parseMemberUrls,
 } from "../../cluster-urls/index.ts";
+export type { AuditConfig } from "./audit-config.ts";
 export { type BackendTuning, ownPace } from "./backend-tuning.ts";
 export type { BackupConfig } from "./backup-config.ts";
 export { parseByteSize } from "./byte-size.ts";

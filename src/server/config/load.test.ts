@@ -46,6 +46,7 @@ test("every option of the reference is in the table once, with its variable", ()
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
   const limits = ["space-monitor", "memory-limit", "rate-limits", "rate-limit-mode"];
   for (const name of [...own, ...backups, ...limits]) names.delete(name);
+  for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
   names.delete("bootstrap-despite-backups");
   names.delete("max-cluster-version");
   expect(names.size).toBe(128);

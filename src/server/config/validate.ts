@@ -7,6 +7,7 @@ import {
   joinUrls,
   type MemberUrl,
 } from "../../cluster-urls/index.ts";
+import { auditProblem } from "./audit-config.ts";
 import { backupProblem } from "./backup-config.ts";
 import { clusterVersionMaxProblem } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
@@ -139,6 +140,7 @@ export function* settingsProblems(
   yield* found(backupProblem(settings));
   yield* found(memoryLimitProblem(settings));
   yield* found(rateLimitProblem(settings));
+  yield* found(auditProblem(settings));
   if (settings.text("name") === DEFAULT_NAME) {
     warn(
       "it isn't recommended to use default name, please set a value for --name. " +

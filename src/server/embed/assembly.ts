@@ -2,8 +2,10 @@
 
 import { diskSpace } from "../../platform/disk-space.ts";
 import { anonymousBytes } from "../../platform/memory.ts";
+import type { Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
+import { buildAuditor } from "./audit.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
@@ -16,6 +18,7 @@ import { type CallTraces, callObservers } from "./traces.ts";
 export interface Assembly extends MemberBase {
   readonly peers: Peers;
   readonly endpoint: ClientEndpoint;
+  readonly auditor: Auditor | undefined;
 }
 
 /** Builds a member from the inside out: engines and loop, links to the others, services. */
@@ -29,6 +32,7 @@ export function assemble(
   const { loop, diskStall } = member;
   const health = new MemberHealth(loop, state.membership, storage, engines.alarms, diskStall);
   const logins = buildLogins(base);
+  const auditor = buildAuditor(base, logins);
   const peers = buildPeers(base, health, logins.access);
   const endpoint = buildEndpoint(
     base,
@@ -43,6 +47,7 @@ export function assemble(
       raft: engines.raft,
     }),
     callObservers({ traces, tracing }, loop),
+    auditor,
   );
   const { hub, grpc } = endpoint;
   collectMetrics(metrics, {
@@ -72,5 +77,5 @@ export function assemble(
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
-  return { ...base, peers, endpoint };
+  return { ...base, peers, endpoint, auditor };
 }

@@ -10,6 +10,7 @@ import {
 import { timerDelay } from "../../base/timer-delay.ts";
 import { mayHave34Members } from "../../core/membership/index.ts";
 import { DEFAULT_WATCH_LIMITS, WatchHub } from "../../core/mvcc/watch/index.ts";
+import type { Auditor } from "../audit/index.ts";
 import { Front } from "../clients/index.ts";
 import {
   ActivityService,
@@ -73,6 +74,7 @@ export function buildEndpoint(
   logins: Logins,
   endpoints: Endpoints,
   observers: readonly Observe[],
+  auditor: Auditor | undefined,
 ): ClientEndpoint {
   const { config, member, metrics, clock, timers, logger } = base;
   const { loop } = member;
@@ -87,7 +89,8 @@ export function buildEndpoint(
     ? new ActivityService({ replica: loop, slowRequests, access, clock, timers })
     : undefined;
   const { load } = base;
-  const methods = buildMethods(base, peers, logins, { slowRequests, watch, keepAlive, activity });
+  const services = { slowRequests, watch, keepAlive, activity, auditor };
+  const methods = buildMethods(base, peers, logins, services);
   const front = new Front({
     config,
     endpoints,
@@ -191,6 +194,7 @@ function buildSlowRequests(base: MemberBase): SlowRequests {
 
 interface Services extends Pick<ClientEndpoint, "watch" | "keepAlive" | "activity"> {
   readonly slowRequests: SlowRequests;
+  readonly auditor: Auditor | undefined;
 }
 
 /** All methods, each behind the gate. */
@@ -198,7 +202,7 @@ function buildMethods(
   base: MemberBase,
   peers: Peers,
   logins: Logins,
-  { slowRequests, watch, keepAlive, activity }: Services,
+  { slowRequests, watch, keepAlive, activity, auditor }: Services,
 ): Map<string, Method> {
   const { member, state, metrics, clock, logger } = base;
   const { loop } = member;
@@ -210,15 +214,18 @@ function buildMethods(
     mayHave34Members: () => mayHave34Members(state.membership),
     logger,
   });
-  const methods = gate.guarded(
+  const watching = auditor?.watched(watch.watch) ?? watch.watch;
+  const guarded = gate.guarded(
     new Map([
       ...unaryMethods(base, peers, logins, slowRequests),
       ...streamMethods(base, logins, slowRequests),
       ...unary(activity?.methods() ?? new Map()),
-      [WatchDescriptors.watch.path, { kind: "stream", handler: watch.watch }],
+      [WatchDescriptors.watch.path, { kind: "stream", handler: watching }],
       [LeaseDescriptors.leaseKeepAlive.path, { kind: "stream", handler: keepAlive.keepAlive }],
     ]),
   );
+  // Locks and elections are audited as the calls that they make.
+  const methods = auditor?.audited(guarded) ?? guarded;
   const calls = LocalCalls.of(methods, clock);
   const coordination = new Map([...electionMethods(calls), ...lockMethods(calls)]);
   const all = new Map([

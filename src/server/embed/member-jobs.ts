@@ -39,7 +39,8 @@ export function startMember(
   const { config, member, endpoint, peers, renewals, state, logger, disk, clock, timers } =
     assembly;
   const revoked = assembly.leaseExpired;
-  const expiry = new LeaseExpiry({ replica: member.loop, clock, timers, logger, revoked });
+  const ended = assembly.auditor?.expired;
+  const expiry = new LeaseExpiry({ replica: member.loop, clock, timers, logger, revoked, ended });
   cleanup.add(() => expiry.stop());
   const storageVersion = storageVersionMonitor(assembly);
   cleanup.add(() => storageVersion.stop());

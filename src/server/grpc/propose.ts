@@ -1,10 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ApplyResult } from "../../core/apply/index.ts";
+import type { RpcError } from "../../api/rpc-errors.ts";
+import type { ApplyResult, Caller } from "../../core/apply/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { PreparedRequest, ReplicaHandle } from "../replica/index.ts";
 import { applyErrorStatus, refusalStatus } from "./error-status.ts";
 import { refuse } from "./service.ts";
+
+/** A call that may want the result of its entry, even after its client has left. */
+export interface ProposingCall extends UnaryCall {
+  applied?(result: ApplyResult, error: RpcError | undefined, caller?: Caller): void;
+}
+
+export function tellApplied(call: ProposingCall, result: ApplyResult, caller?: Caller): void {
+  call.applied?.(
+    result,
+    result.kind === "error" ? applyErrorStatus[result.error] : undefined,
+    caller,
+  );
+}
 
 /** Proposes a request for a call: `answer` gets the result, unless the call fails or has ended. */
 export function proposeFor(
@@ -15,6 +29,7 @@ export function proposeFor(
 ): void {
   replica.propose(prepared, {
     applied: (result) => {
+      tellApplied(call, result, prepared.caller);
       if (call.ended) return call.release();
       if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
       else answer(result);

@@ -69,6 +69,8 @@ export interface UnaryCall extends CallInfo {
 
 /** A call with a stream of requests, of responses, or of both. */
 export interface StreamCall extends CallInfo {
+  /** See `UnaryCall`. */
+  observe(observer: CallObserver): void;
   /**
    * Sends a message; the bytes may be reused when this returns. After `false` more than the
    * stream's high mark waits: stop until `onDrain`.

@@ -4,8 +4,9 @@ import { LeaseCheckpointRequest, LeaseRevokeRequest } from "../../api/gen/etcdse
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
+import type { ApplyResult } from "../../core/apply/index.ts";
 import { EXPIRY_INTERVAL_MS, Revocations } from "../../core/lease/index.ts";
-import type { ReplicaHandle } from "../replica/index.ts";
+import type { Refusal, ReplicaHandle } from "../replica/index.ts";
 
 const CALLER = "jobs/lease-expiry.ts";
 
@@ -16,6 +17,8 @@ export interface LeaseExpiryOptions {
   readonly logger: Logger;
   /** An expired lease was revoked. */
   readonly revoked: () => void;
+  /** A proposed revoke has ended, with or without a result. */
+  readonly ended?: ((id: bigint, end: ApplyResult | Refusal) => void) | undefined;
 }
 
 /**
@@ -72,18 +75,20 @@ export class LeaseExpiry {
 
   /** False if the proposal was refused at once: the others would be too. */
   #revoke({ id, done }: { readonly id: bigint; readonly done: () => void }): boolean {
-    const { replica, logger, revoked } = this.#options;
+    const { replica, logger, revoked, ended } = this.#options;
     let isRefused = false;
     const message = LeaseRevokeRequest.encode({ ID: id });
     replica.proposeAsLeader(replica.prepare("leaseRevoke", message, replica.ownCaller()), {
       applied: (result) => {
         done();
+        ended?.(id, result);
         if (result.kind === "leaseRevoke") revoked();
         this.#pump();
       },
       unserved: (reason) => {
         isRefused = true;
         done();
+        ended?.(id, reason);
         // It is returned again after the retry time.
         const fields = { "lease-id": BigInt.asUintN(64, id).toString(16), error: reason };
         logger.log("warn", CALLER, "failed to revoke lease", fields);

@@ -10,6 +10,12 @@ const handlingBounds = [0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10]
  * only a Node server has are named `etcdx_`.
  */
 export const runtimeMetrics = {
+  etcdx_audit_records_total: counter("Lines accepted for the audit log."),
+  etcdx_audit_dropped_records_total: counter("Lines dropped because the audit buffer was full."),
+  etcdx_audit_rejected_requests_total: counter(
+    "Requests rejected because the audit log could not be written.",
+  ),
+  etcdx_audit_failing: gauge("1 while writes to the audit log fail or stall, else 0."),
   etcdx_backup_failing: gauge("1 while this member fails to save or upload backups, else 0."),
   etcdx_backup_failures_total: counter("Failed attempts to save, upload or delete a backup."),
   etcdx_backup_interval_seconds: gauge("Time between scheduled backups; 0 without them."),

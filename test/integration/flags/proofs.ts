@@ -36,6 +36,14 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "max-request-bytes": [`${cases}/header.test.ts`, "S-011"],
   "client-threads": ["test/integration/e2e/client-threads.test.ts", "--client-threads: calls"],
   "memory-limit": ["test/integration/e2e/overload.test.ts", "--memory-limit"],
+  "audit-log": ["test/integration/audit/records.test.ts", "--audit-log records"],
+  "audit-log-read-prefixes": [
+    "test/integration/audit/records.test.ts",
+    "--audit-log-read-prefixes",
+  ],
+  "audit-log-on-failure": ["test/integration/audit/files.test.ts", "--audit-log-on-failure"],
+  "audit-log-max-size": ["test/integration/audit/files.test.ts", "--audit-log-max-size"],
+  "audit-log-max-files": ["test/integration/audit/files.test.ts", "--audit-log-max-size"],
   "rate-limits": ["test/integration/e2e/rate-limits.test.ts", "--rate-limits"],
   "rate-limit-mode": ["test/integration/e2e/rate-limits.test.ts", "--rate-limit-mode"],
   "max-concurrent-streams": [

@@ -40,6 +40,9 @@ const HEALTHY: Series = {
   etcdx_backup_interval_seconds: 300,
   etcdx_last_backup_seconds: "0+60x30",
   etcdx_backup_failing: 0,
+  etcdx_audit_failing: 0,
+  etcdx_audit_dropped_records_total: 5,
+  etcdx_audit_rejected_requests_total: 5,
 };
 
 const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
@@ -76,6 +79,9 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["no backup is due yet", { etcdx_last_backup_seconds: 0, process_start_time_seconds: 600 }],
   ["backups are off", { etcdx_last_backup_seconds: 0, etcdx_backup_interval_seconds: 0 }],
   ["failing backup", { etcdx_backup_failing: 1 }, "EtcdBackupFailing"],
+  ["failing audit log", { etcdx_audit_failing: 1 }, "EtcdAuditLogFailing"],
+  ["audit drops", { etcdx_audit_dropped_records_total: "0x25 9x4" }, "EtcdAuditLogFailing"],
+  ["audit rejects", { etcdx_audit_rejected_requests_total: "0x25 9x4" }, "EtcdAuditLogFailing"],
 ];
 
 function inputOf(job: string, series: Series) {

@@ -34,6 +34,7 @@ import {
   LARGE_BYTES,
   respondInSteps,
 } from "../large-response.ts";
+import { tellApplied } from "../propose.ts";
 import { HeaderWriter } from "../response-header.ts";
 import { refuse } from "../service.ts";
 import type { ReadType, SlowRequests } from "../slow-requests.ts";
@@ -416,6 +417,7 @@ export class WriteWaiter extends WaitingCall implements ProposalWaiter {
   }
 
   applied(result: ApplyResult): void {
+    tellApplied(this.call, result);
     const request = this.#request;
     if (
       result.kind === "compaction" &&

@@ -49,6 +49,8 @@ class FakeCall implements StreamCall {
 
   pause(): void {}
   resume(): void {}
+
+  observe(): void {}
 }
 
 function put(store: MvccStore, key: string, bytes: number): void {

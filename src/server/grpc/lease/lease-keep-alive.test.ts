@@ -59,6 +59,8 @@ class FakeCall {
   resume(): void {
     this.isPaused = false;
   }
+
+  observe(): void {}
 }
 
 class Bench {

@@ -56,6 +56,8 @@ class SlowCall {
   pause(): void {}
 
   resume(): void {}
+
+  observe(): void {}
 }
 
 /** A clock that advances when something waits for it. */

@@ -1,0 +1,136 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { createReadStream, readdirSync, realpathSync, statSync } from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { pipeline, Readable } from "node:stream";
+import { createGunzip } from "node:zlib";
+import { errorCode, systemErrorText } from "../../base/system-error.ts";
+import { type AuditRecord, parseRecord, rotatedNumbers } from "../../core/audit/index.ts";
+
+/** No record is nearly as long; the rest of a longer line is not kept. */
+const LINE_LENGTH_MAX = 1024 * 1024;
+
+/** A file cannot be searched. */
+export class AuditFileError extends Error {}
+
+export interface Reading {
+  /** Sees each member's records in their order. */
+  readonly matches: (record: AuditRecord) => boolean;
+  readonly warn: (text: string) => void;
+}
+
+/** Each file after its rotated files. No file is listed twice, however the paths overlap. */
+function seriesOf(paths: readonly string[]): string[][] {
+  const seen = new Set<string>();
+  const isNew = (path: string): boolean => {
+    const { size } = seen;
+    // A pipe has no real path.
+    return seen.add(statSync(path).isFile() ? realpathSync(path) : path).size > size;
+  };
+  // A file's name sorts before those of its rotated files.
+  return paths.toSorted().map((path) => {
+    try {
+      const stats = statSync(path);
+      if (stats.isDirectory()) throw new Error("it is a directory; name the audit logs in it");
+      const names = stats.isFile() ? readdirSync(dirname(path)) : [];
+      const rotated = rotatedNumbers(basename(path), names)
+        // While a file is being compressed, both forms exist.
+        .filter(({ number }, at, all) => number !== all[at - 1]?.number)
+        .map(({ name }) => join(dirname(path), name));
+      return [...rotated, path].filter(isNew);
+    } catch (error) {
+      throw new AuditFileError(`cannot read ${path}: ${systemErrorText(error)}`);
+    }
+  });
+}
+
+/** The bytes of a file, decompressed if they are gzip. */
+async function* bytesOf(path: string): AsyncGenerator<Buffer> {
+  const chunks: AsyncIterableIterator<Buffer> = createReadStream(path)[Symbol.asyncIterator]();
+  const { done, value: first } = await chunks.next();
+  if (done === true) return;
+  const all = (async function* () {
+    yield first;
+    yield* chunks;
+  })();
+  const isGzip = first[0] === 0x1f && first[1] === 0x8b;
+  // An error also ends the last stream, whose reader gets it.
+  yield* isGzip ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
+}
+
+function encodingOf([first, second]: Buffer): string {
+  if (first === 0xff && second === 0xfe) return "utf-16le";
+  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
+}
+
+async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonly string[]> {
+  let decoder: InstanceType<typeof TextDecoder> | undefined;
+  let rest = "";
+  try {
+    for await (const chunk of bytesOf(path)) {
+      decoder ??= new TextDecoder(encodingOf(chunk));
+      const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+      rest = (lines.pop() ?? "").slice(0, LINE_LENGTH_MAX);
+      yield lines;
+    }
+  } catch (error) {
+    if (errorCode(error) !== "Z_BUF_ERROR") {
+      throw new AuditFileError(`cannot read ${path}: ${systemErrorText(error)}`);
+    }
+    warn(`${path} is an incomplete gzip file; its end is missing`);
+  }
+  yield [rest];
+}
+
+async function* matchesOf(
+  series: readonly string[],
+  reading: Reading,
+): AsyncGenerator<AuditRecord> {
+  for (const path of series) {
+    let [number, records, skipped, firstSkipped] = [0, 0, 0, 0];
+    let isForeign = false;
+    for await (const lines of linesOf(path, reading)) {
+      for (const whole of lines) {
+        number++;
+        // This also removes CR, and the byte order marks of concatenated files.
+        const line = whole.trim();
+        if (line === "") continue;
+        const record = parseRecord(line);
+        if (record !== undefined) {
+          records++;
+          if (reading.matches(record)) yield record;
+          continue;
+        }
+        skipped++;
+        firstSkipped ||= number;
+        isForeign ||= !'{"time":"'.startsWith(line.slice(0, 9));
+      }
+    }
+    if (records === 0 && isForeign) {
+      throw new AuditFileError(`${path} has no audit records; name a file written by --audit-log`);
+    }
+    if (skipped > 0) {
+      const more = skipped > 1 ? ` and ${skipped - 1} more` : "";
+      reading.warn(`${path}: skipped line ${firstSkipped}${more}: incomplete, or not a record`);
+    }
+  }
+}
+
+/** The matching records of these files and their rotated files, merged by time. */
+export async function* readRecords(
+  paths: readonly string[],
+  reading: Reading,
+): AsyncGenerator<AuditRecord> {
+  const heads = new Map<AsyncGenerator<AuditRecord>, AuditRecord>();
+  const advance = async (source: AsyncGenerator<AuditRecord>): Promise<void> => {
+    const { done, value } = await source.next();
+    if (done === true) heads.delete(source);
+    else heads.set(source, value);
+  };
+  for (const series of seriesOf(paths)) await advance(matchesOf(series, reading));
+  while (heads.size > 0) {
+    const [source, record] = [...heads].reduce((a, b) => (b[1].unixMs < a[1].unixMs ? b : a));
+    yield record;
+    await advance(source);
+  }
+}

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { decodeBytes } from "../../base/byte-text.ts";
+import { goQuote, goQuoteBytes } from "../../base/go-quote.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { type AuditRecord, escapeInvisible, type Keys, overlap } from "../../core/audit/index.ts";
+import { readRecords } from "./read-records.ts";
+
+export { OPERATIONS, RESULTS } from "../../core/audit/index.ts";
+export { AuditFileError } from "./read-records.ts";
+
+/** A record must match all that is defined. */
+export interface AuditFilter {
+  readonly keys?: Keys | undefined;
+  readonly user?: string | undefined;
+  /** With or without a port. */
+  readonly address?: string | undefined;
+  /** Operations, or their groups such as `user`. */
+  readonly ops?: readonly string[] | undefined;
+  readonly results?: readonly string[] | undefined;
+  readonly revision?: number | undefined;
+  readonly sinceMs?: number | undefined;
+  readonly untilMs?: number | undefined;
+}
+
+function isMatch({ unixMs, op, keys, fields }: AuditRecord, filter: AuditFilter): boolean {
+  const { user, address, ops, results, revision, sinceMs = unixMs, untilMs = unixMs } = filter;
+  const from = String(fields["address"]);
+  return (
+    sinceMs <= unixMs &&
+    unixMs <= untilMs &&
+    (filter.keys === undefined || (keys !== undefined && overlap(keys, filter.keys))) &&
+    (user === undefined || user === (fields["user"] ?? fields["certificate"] ?? "")) &&
+    (address === undefined ||
+      from === address ||
+      [address, `[${address}]`].includes(from.replace(/:\d+$/, ""))) &&
+    (ops === undefined || ops.some((each) => op === each || op.startsWith(`${each}.`))) &&
+    (results === undefined || results.includes(String(fields["result"]))) &&
+    (revision === undefined || revision === fields["revision"])
+  );
+}
+
+/** Finds records, and warns of the gaps in the searched time, where a match may be missing. */
+export function searchAudit(
+  paths: readonly string[],
+  filter: AuditFilter,
+  warn: (text: string) => void,
+): AsyncGenerator<AuditRecord> {
+  /** The time of each member's last record, unless that was its stop. */
+  const running = new Map<unknown, number>();
+  const gap = (fromMs: number, { unixMs, fields }: AuditRecord, what: string): void => {
+    if (unixMs < (filter.sinceMs ?? unixMs) || fromMs > (filter.untilMs ?? fromMs)) return;
+    const [from, to] = [fromMs, unixMs].map((ms) => new Date(ms).toISOString());
+    warn(escapeForTerminal(`member ${fields["member"]} ${what} between ${from} and ${to}`));
+  };
+  const matches = (record: AuditRecord): boolean => {
+    const { member, dropped } = record.fields;
+    const lastMs = running.get(member);
+    if (record.op === "audit.dropped") {
+      gap(lastMs ?? record.unixMs, record, `dropped ${dropped} records`);
+    } else if (record.op === "audit.start" && lastMs !== undefined && lastMs <= record.unixMs) {
+      gap(lastMs, record, "did not close its log: records may be missing");
+    }
+    if (record.op === "audit.stop") running.delete(member);
+    else running.set(member, record.unixMs);
+    return isMatch(record, filter);
+  };
+  return readRecords(paths, { matches, warn });
+}
+
+const BARE = /^[!#-[\]-~]+$/;
+const word = (text: string): string => (BARE.test(text) ? text : goQuote(text));
+const keyWord = (key: Uint8Array): string =>
+  BARE.test(decodeBytes(key)) ? decodeBytes(key) : goQuoteBytes(key);
+
+/** Time, operation and keys, then the other fields. */
+export function auditText({ unixMs, op, keys, fields }: AuditRecord): string {
+  const words = [new Date(unixMs).toISOString(), word(op)];
+  if (keys !== undefined) words.push(`key=${keyWord(keys.key)}`);
+  if (keys?.rangeEnd?.length) words.push(`range_end=${keyWord(keys.rangeEnd)}`);
+  for (const [name, value] of Object.entries(fields)) {
+    if (/^(time|op|member|(key|range_end)(_base64)?)$/.test(name)) continue;
+    words.push(`${word(name)}=${word(String(value))}`);
+  }
+  return [...words, `member=${word(String(fields["member"]))}`].join(" ");
+}
+
+export function auditJson({ fields }: AuditRecord): string {
+  return escapeInvisible(JSON.stringify(fields));
+}

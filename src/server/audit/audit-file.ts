@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { closeSync, openSync, statSync } from "node:fs";
+import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
+import { basename, dirname, join } from "node:path";
+import { systemErrorText } from "../../base/system-error.ts";
+import { rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
+import type { AuditConfig } from "../config/index.ts";
+
+const FILE_MODE = 0o600;
+const NEWLINE = Buffer.from("\n");
+
+type FileConfig = Pick<AuditConfig, "path" | "fileBytesMax" | "filesMax">;
+
+/** The file of the audit log and its rotated files. One `append` runs at a time. */
+export class AuditFile {
+  readonly #config: FileConfig;
+  readonly #undeleted: (error: unknown) => void;
+
+  /** Throws if the file cannot be opened. */
+  constructor(config: FileConfig, undeleted: (error: unknown) => void) {
+    this.#config = config;
+    this.#undeleted = undeleted;
+    const { path } = config;
+    try {
+      if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
+        throw new Error("it is not a regular file");
+      }
+      closeSync(openSync(path, "a+", FILE_MODE));
+    } catch (error) {
+      throw new Error(
+        `cannot open --audit-log ${path}: ${systemErrorText(error)}; name a file in an existing ` +
+          "directory that the member may write to",
+      );
+    }
+  }
+
+  /** Resolves when the lines are durable. After a failure, the same lines may be appended again. */
+  async append(lines: Uint8Array): Promise<void> {
+    const file = await open(this.#config.path, "a+", FILE_MODE);
+    if (await this.#appendIfRoom(file, lines).finally(() => file.close())) return;
+    await this.#rotate();
+    await this.append(lines);
+  }
+
+  async #appendIfRoom(file: FileHandle, lines: Uint8Array): Promise<boolean> {
+    const { path, fileBytesMax } = this.#config;
+    const { size } = await file.stat();
+    if (size > 0 && size + lines.length > fileBytesMax) return false;
+    try {
+      if (await endsInsideLine(file, size)) await file.appendFile(NEWLINE);
+      await file.appendFile(lines);
+      await file.datasync();
+      if (size === 0) await syncDirectory(dirname(path));
+    } catch (error) {
+      // If this fails too, the retry repeats some lines, which is better than losing them.
+      await file.truncate(size).catch(() => {});
+      throw error;
+    }
+    return true;
+  }
+
+  async #rotate(): Promise<void> {
+    const { path, filesMax } = this.#config;
+    const rotated = rotatedNumbers(basename(path), await readdir(dirname(path)));
+    await rename(path, rotatedName(path, (rotated.at(-1)?.number ?? 0) + 1));
+    for (const { name } of rotated.slice(0, Math.max(rotated.length + 1 - filesMax, 0))) {
+      await rm(join(dirname(path), name), { force: true }).catch(this.#undeleted);
+    }
+  }
+}
+
+async function endsInsideLine(file: FileHandle, size: number): Promise<boolean> {
+  if (size === 0) return false;
+  const { buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
+  return !buffer.equals(NEWLINE);
+}
+
+async function syncDirectory(path: string): Promise<void> {
+  // Windows flushes only handles with write access.
+  const directory = await open(path, process.platform === "win32" ? "r+" : "r");
+  await directory.sync().finally(() => directory.close());
+}
