@@ -60,9 +60,26 @@ function untilHealthy(cluster: ClusterDirectory): Step {
   return ["Wait until all members are healthy", [command]];
 }
 
-function membershipChange(title: string, command: string): Step {
-  const note = "This is rejected for five seconds after a member has started";
-  return [`${title}. ${note}`, [`until ${command}; do sleep 2; done`]];
+/**
+ * Repeats a change until the member list shows it: it may be rejected at first, or take effect
+ * although its response is lost. A member that has not started is listed by its peer URL alone.
+ */
+function membershipChange(cluster: ClusterDirectory, member: Member, isAdded: boolean): Step {
+  const [ctl, url] = [ctlAs(cluster), peerUrl(member)];
+  const title = isAdded ? "Add it to the running cluster" : "Remove it from the running cluster";
+  const isListed = `row=$(echo "$row" | grep -F ' ${url},')`;
+  // The settings that `member add` prints are in the member's file already.
+  const change = isAdded
+    ? `add ${member.name} --peer-urls='${url}' >/dev/null`
+    : `remove "\${row%%,*}"`;
+  return [
+    `${title}. This is rejected for five seconds after a member has started`,
+    [
+      `until row=$(${ctl} member list) && ${isAdded ? "" : "! "}${isListed}; do`,
+      `  ${ctl} member ${change} || sleep 2`,
+      "done",
+    ],
+  ];
 }
 
 export function createdText(cluster: ClusterDirectory, expiry: string): string {
@@ -104,15 +121,13 @@ Backups are on the members' data volumes: set backup-command in ${CONFIG_FILE} t
 
 export function addedMemberText(cluster: ClusterDirectory, member: Member): string {
   const others = cluster.members.filter(({ name }) => name !== member.name);
-  const add = `${ctlAs(cluster)} member add ${member.name} --peer-urls='${peerUrl(member)}'`;
   const steps = numbered([
     [
       "First update the other members, so that none can bootstrap a second cluster after losing " +
         "its disk. They keep running",
       install(cluster, others),
     ],
-    // The settings that it prints are in the member's file already.
-    membershipChange("Add the member to the running cluster", `${add} >/dev/null`),
+    membershipChange(cluster, member, true),
     start(cluster, [member]),
     untilHealthy(cluster),
   ]);
@@ -123,10 +138,7 @@ export function addedMemberText(cluster: ClusterDirectory, member: Member): stri
 export function removedMemberText(cluster: ClusterDirectory, member: Member): string {
   const disable = `ssh root@${member.host} systemctl disable --now etcdx`;
   const steps = numbered([
-    membershipChange(
-      "Remove it from the running cluster",
-      `${ctlAs(cluster)} member remove ${member.name}`,
-    ),
+    membershipChange(cluster, member, false),
     ["Update the other members. They keep running", install(cluster, cluster.members)],
     ["If its machine still exists, disable the service", isLocal(member) ? [] : [disable]],
   ]);

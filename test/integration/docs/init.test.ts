@@ -64,6 +64,11 @@ test.runIf(runsAll)("the first member of a grown cluster never bootstraps", opti
 
 test.runIf(runsAll)("a local member runs from a directory with any name", options, async () => {
   const book = await runbook();
-  book.add(`etcdx init n1=localhost:2379 --dir="it's \\$a: #dir"; ${EXPECT_GREETING}`);
+  const dir = `--dir="it's \\$a: #dir"`;
+  book.add(`etcdx init n1=localhost:2379 ${dir}; ${EXPECT_GREETING}`);
+  // A member that never started has no name in the cluster, and can be removed all the same.
+  book.add(`command etcdx init add-member n2=127.0.0.2:2379 ${dir} | sed -n '/until row/,/done/p' >add
+    . ./add; . ./add; [ "$(etcdx ctl member list | wc -l)" = 2 ]
+    etcdx init remove-member n2 ${dir}; [ "$(etcdx ctl member list | wc -l)" = 1 ]`);
   await book.run();
 });
