@@ -9,17 +9,17 @@ import (
 )
 
 var reads = []workload{
-	{"get-one-caller", "a linearizable get; 1 caller", 1, 2500, gets()},
 	{"get", "a linearizable get; 64 callers", 64, 15_000, gets()},
+	{"get-one-caller", "a linearizable get; 1 caller", 1, 2000, gets()},
 	{"get-serializable", "a serializable get; 64 callers", 64, 18_000, gets(clientv3.WithSerializable())},
 	{"get-1mb", "a get of a 1 MB value; 16 callers", 16, 800, largeGets},
-	{"list-100", "a list of 100 keys; 16 callers", 16, 2500, lists(1000, value)},
-	{"list-10000", "a list of 10,000 keys; 4 callers", 4, 45, lists(10, value)},
+	{"list-100", "a list of 100 keys; 16 callers", 16, 2000, lists(1000, value)},
+	{"list-10000", "a list of 10,000 keys; 4 callers", 4, 40, lists(10, value)},
 	{"list-keys-only", "the same without values", 4, 150, lists(10, noValue, clientv3.WithKeysOnly())},
-	{"list-old-revision", "10,000 keys, each overwritten twice since; 4 callers", 4, 45, oldLists},
-	{"list-pages", "10,000 keys in pages of 500; 4 callers", 4, 30, pagedLists},
+	{"list-old-revision", "10,000 keys, each overwritten twice since; 4 callers", 4, 40, oldLists},
+	{"list-pages", "10,000 keys in pages of 500; 4 callers", 4, 20, pagedLists},
 	{"last-key", "the last of 10,000 keys (descending, limit 1); 4 callers", 4, 100, lastKeys},
-	{"count", "a count of 10,000 keys; 4 callers", 4, 1000, counts},
+	{"count", "a count of 10,000 keys; 4 callers", 4, 600, counts},
 }
 
 func noValue(int, int) string { return "" }

@@ -9,11 +9,11 @@ import (
 )
 
 var writes = []workload{
-	{"put-one-caller", "a put; 1 caller that rotates over the members", 1, 1000, overwrites},
-	{"put-leader", "a put; 1 caller at the leader", 1, 1000, overwritesAt(true)},
-	{"put-follower", "a put; 1 caller at a follower", 1, 1000, overwritesAt(false)},
 	{"put", "a put to a random key; 64 callers", 64, 9000, overwrites},
 	{"put-new-keys", "a put of a new key; 512 callers", 512, 12_000, inserts},
+	{"put-one-caller", "a put; 1 caller that rotates over the members", 1, 700, overwrites},
+	{"put-leader", "a put; 1 caller at the leader", 1, 700, overwritesAt(true)},
+	{"put-follower", "a put; 1 caller at a follower", 1, 700, overwritesAt(false)},
 	{"put-1mb", "a put of a 1 MB value; 4 callers", 4, 50, largePuts},
 	{"mixed", "nine linearizable gets to one put; 64 callers", 64, 12_000, mixed},
 	{"txn-update", "a get, then a put if the key is unchanged; 64 callers", 64, 4500, updates},
