@@ -59,6 +59,17 @@ test("ascending runs between scattered keys are sorted across blocks, with scans
   }
 });
 
+test("every key is found while the table grows", () => {
+  const log = new OperationLog();
+  const overlay = new HashOverlay(log);
+  const operations: number[] = [];
+  for (let at = 0; at < 300; at++) {
+    operations.push(log.appendDelete(0, keyAt(at)));
+    overlay.add(operations[at] as number, BELOW_ABSENT);
+    expect(operations.every((each, key) => overlay.find(keyAt(key)) === each)).toBe(true);
+  }
+});
+
 /** How many of these new keys of a table a scan would have to sort. */
 function leftToScan(table: Table): number {
   const generation = new Generation();

@@ -8,6 +8,7 @@ import { compareKey, NONE, type Overlay, type OverlayCursor } from "./overlay.ts
 import { SortedEntries } from "./sorted-entries.ts";
 
 const SLOTS_MIN = 16;
+const MOVED_PER_KEY = 32;
 /** The bit of a hash that marks its key as one of the changed ones. */
 const CHANGED = 1 << 31;
 
@@ -24,6 +25,10 @@ export class HashOverlay implements Overlay {
   readonly #hashes = new NumberList(Int32Array);
   /** Open addressing: an index into the operations plus one, or zero. */
   #slots = new Int32Array(SLOTS_MIN);
+  /** The slots before the table grew. Moving a million entries at once would take 100 ms. */
+  #oldSlots: Int32Array | undefined;
+  /** The entries below this number are only in the old slots. */
+  #unmoved = 0;
   readonly #ordered: SortedEntries;
   #orderedCount = 0;
   /** Keys that at some time existed here but not below, or the other way round. */
@@ -50,15 +55,14 @@ export class HashOverlay implements Overlay {
     const start = log.keyStart(operation);
     const end = log.valueStart(operation);
     const hash = keyHash(buffer, start, end) & ~CHANGED;
-    const slot = this.#slotOf(hash, buffer, start, end);
-    let entry = (this.#slots[slot] as number) - 1;
+    let entry = this.#entryOf(hash, buffer, start, end);
     let known = below;
     if (entry === NONE) {
       entry = this.#operations.length;
-      this.#slots[slot] = entry + 1;
       this.#hashes.push(hash);
+      this.#place(entry);
       this.#operations.push(operation);
-      if (this.#operations.length * 2 > this.#slots.length) this.#grow();
+      this.#growSome();
       if (this.#operations.length - this.#orderedCount > this.#unorderedMax) this.orderSome(1);
     } else {
       const previous = this.#operations.get(entry);
@@ -74,7 +78,7 @@ export class HashOverlay implements Overlay {
   find(key: Uint8Array): number {
     if (this.#operations.length === 0) return NONE;
     const hash = keyHash(key, 0, key.length) & ~CHANGED;
-    const entry = (this.#slots[this.#slotOf(hash, key, 0, key.length)] as number) - 1;
+    const entry = this.#entryOf(hash, key, 0, key.length);
     return entry === NONE ? NONE : this.#operations.get(entry);
   }
 
@@ -117,27 +121,42 @@ export class HashOverlay implements Overlay {
     this.#changed.push(entry);
   }
 
-  /** The slot of a key: the one that holds it, or the free one for it. */
-  #slotOf(hash: number, key: Uint8Array, start: number, end: number): number {
-    const slots = this.#slots;
+  #entryOf(hash: number, key: Uint8Array, start: number, end: number): number {
+    const entry = this.#entryIn(this.#slots, hash, key, start, end);
+    if (entry !== NONE || this.#oldSlots === undefined) return entry;
+    return this.#entryIn(this.#oldSlots, hash, key, start, end);
+  }
+
+  #entryIn(slots: Int32Array, hash: number, key: Uint8Array, start: number, end: number): number {
     const mask = slots.length - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
       const entry = (slots[slot] as number) - 1;
-      if (entry === NONE) return slot;
+      if (entry === NONE) return NONE;
       if ((this.#hashes.get(entry) & ~CHANGED) !== hash) continue;
-      if (compareKey(this.#log, this.#operations.get(entry), key, start, end) === 0) return slot;
+      if (compareKey(this.#log, this.#operations.get(entry), key, start, end) === 0) return entry;
     }
   }
 
-  #grow(): void {
-    const slots = new Int32Array(this.#slots.length * 2);
+  #place(entry: number): void {
+    const slots = this.#slots;
     const mask = slots.length - 1;
-    freeBytes(this.#slots);
-    for (let entry = 0; entry < this.#hashes.length; entry++) {
-      let slot = this.#hashes.get(entry) & mask;
-      while (slots[slot] !== 0) slot = (slot + 1) & mask;
-      slots[slot] = entry + 1;
+    let slot = this.#hashes.get(entry) & mask;
+    while (slots[slot] !== 0) slot = (slot + 1) & mask;
+    slots[slot] = entry + 1;
+  }
+
+  /** Each new key moves some entries, so that all are moved long before the table is full again. */
+  #growSome(): void {
+    if (this.size * 2 > this.#slots.length) {
+      this.#oldSlots = this.#slots;
+      this.#slots = new Int32Array(this.#slots.length * 2);
+      this.#unmoved = this.size;
     }
-    this.#slots = slots;
+    if (this.#oldSlots === undefined) return;
+    const left = Math.max(this.#unmoved - MOVED_PER_KEY, 0);
+    while (this.#unmoved > left) this.#place(--this.#unmoved);
+    if (left > 0) return;
+    freeBytes(this.#oldSlots);
+    this.#oldSlots = undefined;
   }
 }

@@ -50,7 +50,7 @@ export function heldSession<Session>(session: Session, delayMs: () => number): S
       if (name === "write") return held.write.bind(held);
       if (name === "bufferedBytes") return held.bufferedBytes;
       // Messages in parts would pass the others.
-      if (name === "writeShared") return undefined;
+      if (name === "writeShared" || name === "lend") return undefined;
       const value: unknown = Reflect.get(target, name, target);
       return typeof value === "function" ? value.bind(target) : value;
     },
