@@ -167,6 +167,7 @@ async function buildMain(): Promise<Metafile> {
       // Ink uses top-level await, which CommonJS does not support.
       elsewhere(/\/top\/run\.ts$/, "./top.js"),
       // Only few commands need these, but every start would have to load them.
+      elsewhere(/\.\.\/statefulset\/index\.ts$/, "./statefulset.js"),
       elsewhere(/\/yaml-text\.ts$/, "./yaml-text.js"),
       elsewhere(/\/spinner\.ts$/, "./spinner.js"),
       elsewhere(/\/fitted-table\.ts$/, "./fitted-table.js"),
@@ -204,6 +205,7 @@ async function buildModules(): Promise<Metafile> {
       "server-programs": "src/commands/server/programs.ts",
       embed: "src/package/embed.ts",
       top: "src/top/run.ts",
+      statefulset: "src/statefulset/index.ts",
       "yaml-text": "src/cli/print/yaml-text.ts",
       spinner: "src/cli/terminal/spinner.ts",
       "fitted-table": "src/cli/print/fitted-table.ts",

@@ -56,6 +56,13 @@ test("the package holds what runs, its declarations, and nothing else", () => {
   );
 });
 
+test("the file that every command loads contains neither the server nor a cipher", () => {
+  const { sources } = JSON.parse(readFileSync(join(root, "dist/main.cjs.map"), "utf8"));
+  expect(sources.filter((path: string) => /src\/server\/embed|age-encryption/.test(path))).toEqual(
+    [],
+  );
+});
+
 test("what is bundled is not installed a second time", () => {
   const { dependencies } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   const bundled = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8").split("\n");
