@@ -109,6 +109,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails to save or upload backups"
           runbook_url: docs/alerts.md#etcdbackupfailing
+      - alert: EtcdArchiveFailing
+        expr: etcdx_archive_failing == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot write or upload its archive"
+          runbook_url: docs/alerts.md#etcdarchivefailing
       - alert: EtcdAuditLogFailing
         expr: >-
           etcdx_audit_failing == 1

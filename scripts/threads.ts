@@ -14,6 +14,8 @@ export const threads: Readonly<Record<string, string>> = {
   "sorter-thread": "src/interchange/sorter-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
+  /** Copies committed entries from the WAL to the archive. */
+  "archive-thread": "src/server/backups/archive-thread.ts",
   /** Hashes passwords. */
   "password-thread": "src/server/auth/password-thread.ts",
   /** Reads long lists. */

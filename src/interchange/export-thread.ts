@@ -3,11 +3,13 @@
 // The thread that exports one committed state of the store: it answers each request with the next
 // bytes.
 
+import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { openLmdbView } from "../core/backend/index.ts";
-import { writeDatabase } from "../core/etcd-db/index.ts";
+import { BoltReader } from "../core/bolt/index.ts";
+import { readRevisions, writeDatabase } from "../core/etcd-db/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { createSha256 } from "../platform/sha256.ts";
@@ -27,6 +29,8 @@ export interface ExportJob {
   /** The temporary file. */
   readonly path: string;
   readonly chunkBytes: number;
+  /** If there are any, the chunks are the database and its hash, encrypted to these keys of age. */
+  readonly recipients?: readonly string[] | undefined;
 }
 
 /** Requests the next chunk, after the end the end again; or ends the thread. */
@@ -36,7 +40,13 @@ export type ExportRequest =
   | { readonly kind: "close" };
 
 export type ExportAnswer =
-  | { readonly kind: "written"; readonly sizeBytes: number; readonly snapshot: Snapshot }
+  /** `revision` is 0 for an image. */
+  | {
+      readonly kind: "written";
+      readonly sizeBytes: number;
+      readonly snapshot: Snapshot;
+      readonly revision: number;
+    }
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
   /** The end: the SHA-256 of everything. */
   | { readonly kind: "end"; readonly hash: Uint8Array }
@@ -60,7 +70,52 @@ function exportDatabase(store: string, file: TemporaryFile): Exported {
   return { sizeBytes, snapshot, read: (target) => file.read(target), close: () => {} };
 }
 
-function serve({ form, store, path, chunkBytes }: ExportJob): void {
+/** Returns the next response on each call, after the end the end again. */
+type Chunks = (memory?: Uint8Array<ArrayBuffer>) => ExportAnswer | Promise<ExportAnswer>;
+
+function plainChunks(exported: Exported, chunkBytes: number) {
+  const digest = createSha256();
+  let left = exported.sizeBytes;
+  let hash: Uint8Array | undefined;
+  return (memory?: Uint8Array<ArrayBuffer>) => {
+    if (left === 0) {
+      hash ??= digest.finish();
+      return { kind: "end", hash } as const;
+    }
+    const size = Math.min(chunkBytes, left);
+    const bytes = memory?.length === size ? memory : new Uint8Array(size);
+    exported.read(bytes);
+    left -= size;
+    digest.update(bytes);
+    return { kind: "chunk", bytes } as const;
+  };
+}
+
+async function encryptedChunks(
+  plain: ReturnType<typeof plainChunks>,
+  recipients: readonly string[],
+): Promise<Chunks> {
+  const { encrypted } = await import("../platform/age.ts");
+  function* snapshot(): Generator<Uint8Array> {
+    let chunk = plain();
+    for (; chunk.kind === "chunk"; chunk = plain()) yield chunk.bytes;
+    yield chunk.hash;
+  }
+  const chunks = encrypted(snapshot(), recipients);
+  const digest = createSha256();
+  let hash: Uint8Array | undefined;
+  return async () => {
+    const { done, value } = await chunks.next();
+    if (done === true) {
+      hash ??= digest.finish();
+      return { kind: "end", hash };
+    }
+    digest.update(value);
+    return { kind: "chunk", bytes: new Uint8Array(value) };
+  };
+}
+
+async function serve({ form, store, path, chunkBytes, recipients = [] }: ExportJob): Promise<void> {
   yieldToOtherThreads();
   const port = parentPort;
   invariant(port !== null, "the export runs in a thread of its own");
@@ -69,36 +124,22 @@ function serve({ form, store, path, chunkBytes }: ExportJob): void {
   const exported =
     form === "image" ? new ImageExport(disk, store, file) : exportDatabase(store, file);
   const { sizeBytes, snapshot } = exported;
-  const answer = (message: ExportAnswer): void => port.postMessage(message);
-  const digest = createSha256();
-  let left = sizeBytes;
-  let hash: Uint8Array | undefined;
-  port.on("message", (request: ExportRequest) => {
-    if (request.kind === "close") {
-      exported.close();
-      // Requests that are still on their way get no answer.
-      port.removeAllListeners("message");
-      port.close();
-      return;
-    }
-    if (left === 0) {
-      hash ??= digest.finish();
-      answer({ kind: "end", hash });
-      return;
-    }
-    const size = Math.min(chunkBytes, left);
-    const bytes = request.room?.length === size ? request.room : new Uint8Array(size);
-    exported.read(bytes);
-    left -= size;
-    digest.update(bytes);
+  const revision = form === "image" ? 0 : readRevisions(new BoltReader(file.source)).current;
+  const plain = plainChunks(exported, chunkBytes);
+  const next = recipients.length === 0 ? plain : await encryptedChunks(plain, recipients);
+  port.postMessage({ kind: "written", sizeBytes, snapshot, revision } satisfies ExportAnswer);
+  for await (const [request] of on(port, "message") as AsyncIterable<[ExportRequest]>) {
+    if (request.kind === "close") break;
+    const response = await next(request.room);
     letOthersIn();
-    port.postMessage({ kind: "chunk", bytes } satisfies ExportAnswer, [bytes.buffer]);
-  });
-  answer({ kind: "written", sizeBytes, snapshot });
+    port.postMessage(response, response.kind === "chunk" ? [response.bytes.buffer] : []);
+  }
+  exported.close();
+  port.close();
 }
 
 try {
-  serve(workerData);
+  await serve(workerData);
 } catch (error) {
   const message = errorText(error);
   parentPort?.postMessage({ kind: "failed", message } satisfies ExportAnswer);

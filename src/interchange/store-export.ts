@@ -18,6 +18,8 @@ export interface StartedExport {
   readonly sizeBytes: number;
   /** The exported state's position in the log, with its members. */
   readonly snapshot: Snapshot;
+  /** 0 for an image. */
+  readonly revision: number;
 }
 
 /**
@@ -56,7 +58,8 @@ export class StoreExport {
     try {
       const answer = await started.#expect();
       if (answer.kind !== "written") throw new Error(`unexpected ${answer.kind}`);
-      return { export: started, sizeBytes: answer.sizeBytes, snapshot: answer.snapshot };
+      const { sizeBytes, snapshot, revision } = answer;
+      return { export: started, sizeBytes, snapshot, revision };
     } catch (error) {
       started.close();
       throw error;

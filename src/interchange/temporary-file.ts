@@ -2,7 +2,7 @@
 
 import type { Disk, DiskFile } from "../base/contracts/disk.ts";
 import { invariant } from "../base/invariant.ts";
-import type { ByteSink } from "../core/bolt/index.ts";
+import type { ByteSink, ByteSource } from "../core/bolt/index.ts";
 import { letOthersIn } from "../platform/thread-priority.ts";
 
 const FILE_MODE = 0o600;
@@ -22,6 +22,11 @@ export class TemporaryFile implements ByteSink {
   write(bytes: Uint8Array, position: number): void {
     this.#file.write(bytes, position);
     letOthersIn();
+  }
+
+  /** For reading at any position. */
+  get source(): ByteSource {
+    return this.#file;
   }
 
   /** It need not survive a crash. */

@@ -9,7 +9,7 @@ import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
 import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
 import { readRevisions, readTrailer } from "../core/etcd-db/index.ts";
 import type { BackupFile, BackupRecord } from "../core/recovery/index.ts";
-import { backupsAmong, backupTime } from "./backup-files.ts";
+import { backupsAmong, backupTime, isEncrypted } from "./backup-files.ts";
 
 const FORMAT = 1;
 const DIRECTORY_MODE = 0o700;
@@ -37,8 +37,9 @@ export function readRecord(disk: Disk, directory: string, name: string): BackupR
     const record = decodeRecord(readSmallFile(disk, recordPath(directory, name)));
     const file = disk.open(join(directory, name), "read");
     try {
-      const isSame = file.size() === record?.bytes && storedHash(file) === record.sha256;
-      return isSame ? record : undefined;
+      if (file.size() !== record?.bytes) return undefined;
+      // The name of an encrypted backup already identifies its state.
+      return isEncrypted(name) || storedHash(file) === record.sha256 ? record : undefined;
     } finally {
       file.close();
     }
@@ -73,6 +74,8 @@ function decodeRecord(text: string): BackupRecord | undefined {
     sha256: String(row.sha256),
     isUploadPending: row.isUploadPending === true,
     isSuperseded: row.isSuperseded === true,
+    ...(Number.isSafeInteger(row.index) && { index: row.index }),
+    ...(Number.isSafeInteger(row.supersededMs) && { supersededMs: row.supersededMs }),
   };
 }
 

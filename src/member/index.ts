@@ -3,7 +3,21 @@
 // The fixed properties of a member: its identity, its paths, and the first log of its cluster. The
 // server uses them to found members, the offline program to restore them.
 
-export { backupName, backupsAmong, backupTime } from "./backup-files.ts";
+export {
+  archiveDirectory,
+  archiveSegmentName,
+  listArchive,
+  type SegmentFile,
+} from "./archive-files.ts";
+export {
+  backupName,
+  backupsAmong,
+  backupTime,
+  ENCRYPTED_SUFFIX,
+  encryptedBackupName,
+  isEncrypted,
+  positionInName,
+} from "./backup-files.ts";
 export {
   listBackups,
   readRecord,

@@ -6,6 +6,8 @@ import type { BackupRecord } from "../core/recovery/index.ts";
 import {
   backupsAmong,
   backupTime,
+  isEncrypted,
+  positionInName,
   readRecord,
   snapshotRevision,
   storedHash,
@@ -31,6 +33,11 @@ export function describeBackup(disk: Disk, path: string): BackupInfo {
     unixMs: backupTime(name),
     record: readRecord(disk, dirname(resolve(path)), name),
   };
+  if (isEncrypted(name)) {
+    const bytes = disk.stat(resolve(path))?.size ?? 0;
+    const revision = positionInName(name)?.revision;
+    return { ...known, bytes, revision, sha256: known.record?.sha256 ?? "" };
+  }
   try {
     const file = disk.open(resolve(path), "read");
     try {

@@ -11,12 +11,14 @@ import {
 } from "../cluster-urls/index.ts";
 import { type DataPaths, dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
+import type { Target } from "./archive/target.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { checkHash, MISSING_HASH } from "./check/check-hash.ts";
+import { isEncryptedFile } from "./database/database-file.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
@@ -45,6 +47,10 @@ export interface RestoreRequest {
   readonly salt?: string | undefined;
   /** A stopped member, to be restored with its whole log; `snapshot` is then its directory. */
   readonly member?: DataPaths;
+  /** The point to which the archive is replayed; `snapshot` is then a backup directory. */
+  readonly target?: Target | undefined;
+  /** Private keys of age, for encrypted files. */
+  readonly identities?: readonly string[];
   /**
    * The oldest etcd that must be able to start with a directory restored from a store; 3.7 by
    * default.
@@ -136,8 +142,7 @@ export async function restoreSnapshot(
   ];
   const unfinished: UnfinishedDirectory[] = [];
   try {
-    const { member } = request;
-    const store = member === undefined ? await sourceStore(disk, snapshot, request) : undefined;
+    const source = await sourceOf(disk, snapshot, request);
     const target = await UnfinishedDirectory.open(disk, data);
     unfinished.push(target);
     const isInside = wal.startsWith(`${data}/`);
@@ -146,12 +151,10 @@ export async function restoreSnapshot(
     if (log !== undefined) unfinished.push(log);
     const inside = isInside ? target.path + wal.slice(data.length) : undefined;
     const paths = dataPaths(target.path, log?.path ?? inside);
-    const { format, name, token, skipsHashCheck, bumpRevision, storageVersion = "3.7" } = request;
-    const isStore = store !== undefined;
-    const source = { snapshot: store ?? snapshot, isStore, member, storageVersion };
-    const job = { kind: "restore", spelling, ...source, paths, format } as const;
-    const cluster = { members, name, token, skipsHashCheck, bumpRevision };
-    const isHashedConcurrently = format === "etcdx" && !skipsHashCheck;
+    const { format, name, token, bumpRevision, storageVersion = "3.7" } = request;
+    const job = { kind: "restore", spelling, ...source, storageVersion, paths, format } as const;
+    const cluster = { members, name, token, bumpRevision };
+    const isHashedConcurrently = format === "etcdx" && !source.skipsHashCheck;
     const history = { keepsHistory: request.keepsHistory ?? false, salt: request.salt };
     const whole = { ...job, ...cluster, ...history };
     if (isHashedConcurrently) await buildHashed(disk, build, whole, hooks);
@@ -193,24 +196,25 @@ async function buildHashed(
   for (const note of notes) hooks.note(note);
 }
 
-/** The file of the store to restore; undefined for a readable file that is none. */
-async function sourceStore(
-  disk: Disk,
-  snapshot: string,
-  { skipsHashCheck }: RestoreRequest,
-): Promise<string | undefined> {
+/** What kind of source a request names. A missing or unreadable file fails before anything is created. */
+async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
+  const { member, target, identities = [], skipsHashCheck } = request;
+  const plain = { snapshot, isStore: false, member, skipsHashCheck };
+  if (member !== undefined) return plain;
+  // The build checks the hash of the snapshot that it has chosen or decrypted.
+  const converted = { ...plain, skipsHashCheck: true };
+  if (target !== undefined)
+    return { ...converted, archive: { directory: request.snapshot, target, identities } };
   const store = storeAt(disk, snapshot);
-  if (store === undefined) checkReadable(disk, snapshot);
-  else await refuseUsed(store);
-  if (store !== undefined && !skipsHashCheck) throw new OfflineError(MISSING_HASH);
-  return store;
-}
-
-/** Missing and unreadable snapshots are reported before anything is created. */
-function checkReadable(disk: Disk, path: string): void {
-  const file = disk.open(path, "read");
+  if (store !== undefined) {
+    await refuseUsed(store);
+    if (!skipsHashCheck) throw new OfflineError(MISSING_HASH);
+    return { ...plain, snapshot: store, isStore: true };
+  }
+  const file = disk.open(snapshot, "read");
   try {
-    file.read(0, 1);
+    if (!isEncryptedFile(file)) return plain;
+    return { ...converted, decryption: { identities, checksHash: !skipsHashCheck } };
   } finally {
     file.close();
   }

@@ -40,6 +40,7 @@ export const importRules: readonly ImportRule[] = [
   rule("core/wal", "core/raft", "api", "base"),
   rule("core/snap", "core/raft", "api", "base"),
   ...engines.map((folder) => rule(folder, "core/backend", "api", "base")),
+  rule("core/archive", "core/apply", "core/raft", "base"),
   rule("core/recovery", "core/membership", "base"),
   rule("core/scaling", "base"),
   rule("core/audit", "base"),
@@ -60,6 +61,16 @@ export const importRules: readonly ImportRule[] = [
     "member",
     "core",
     "platform",
+    "base",
+  ),
+  rule(
+    "offline/build/replay-archive.ts",
+    "offline",
+    "server/bootstrap",
+    "interchange",
+    "core",
+    "platform",
+    "api",
     "base",
   ),
   rule("server/config", "cluster-urls", "platform", "api", "base"),
@@ -130,7 +141,7 @@ export const importRules: readonly ImportRule[] = [
     "api",
     "base",
   ),
-  rule("server/backups", "server/config", "member", "core/recovery", "base"),
+  rule("server/backups", "server/config", "member", "core", "platform", "base"),
   rule("server/jobs", "server/replica", "server/config", "core", "api", "base"),
   rule("server/gateway", "server/grpc", "server/net", "server/observe", "api", "platform", "base"),
   rule(
@@ -293,14 +304,20 @@ export interface BanRule {
 }
 
 export const banRules: readonly BanRule[] = [
-  ...[...engines, "core/raft", "core/apply", "core/replica", "core/recovery", "core/scaling"].map(
-    (folder) => ({
-      folder,
-      names: engineBans,
-      foreignImports: true,
-      except: [],
-    }),
-  ),
+  ...[
+    ...engines,
+    "core/raft",
+    "core/apply",
+    "core/replica",
+    "core/recovery",
+    "core/scaling",
+    "core/archive",
+  ].map((folder) => ({
+    folder,
+    names: engineBans,
+    foreignImports: true,
+    except: [],
+  })),
   ...stores.map((folder) => ({
     folder,
     names: storeBans,

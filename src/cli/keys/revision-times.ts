@@ -59,7 +59,10 @@ export class RevisionTimes {
    * @throws {CommandFailure} if no member knows it
    * @throws {RpcError} if none answers
    */
-  async revisionAt(unixMs: number): Promise<number> {
+  async revisionAt(
+    unixMs: number,
+    advice = "--from-rev REVISION or --snapshot FILE",
+  ): Promise<number> {
     const { answers, problem } = await this.#ask({ timesMs: [unixMs] });
     // A member that was behind has received it later than the others.
     const revision = Math.max(0, ...answers.flatMap(({ revisions }) => revisions));
@@ -67,10 +70,10 @@ export class RevisionTimes {
     if (answers.length > 0) {
       // Rounded up, so that it can be typed.
       const since = localTime(Math.min(...answers.map(({ sinceMs }) => sinceMs)) + 999);
-      throw unknown(`the members know when revisions came only since ${since}`);
+      throw unknown(`the members know when revisions came only since ${since}`, advice);
     }
     if (problem === undefined || problem.code === GrpcCode.unimplemented) {
-      throw unknown("Go etcd does not keep the times of revisions");
+      throw unknown("Go etcd does not keep the times of revisions", advice);
     }
     throw problem;
   }
@@ -101,7 +104,7 @@ interface Answers {
   readonly problem: RpcError | undefined;
 }
 
-function unknown(reason: string): CommandFailure {
-  const text = `${reason}; use --from-rev REVISION or --snapshot FILE`;
+function unknown(reason: string, advice: string): CommandFailure {
+  const text = `${reason}; use ${advice}`;
   return new CommandFailure(ExitCode.error, text);
 }

@@ -61,7 +61,7 @@ class SnapshotSource implements KeySource {
 }
 
 /** The end of a range: one zero byte means no end, an empty one only the key itself. */
-function endOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array | undefined {
+export function endOf(key: Uint8Array, rangeEnd: Uint8Array | undefined): Uint8Array | undefined {
   if (rangeEnd === undefined || rangeEnd.length === 0) return behind(key);
   return rangeEnd.length === 1 && rangeEnd[0] === 0 ? undefined : rangeEnd;
 }

@@ -6,8 +6,9 @@ import { encodeText } from "../../base/byte-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
-import { int64Flag } from "../../cli/flags/flag.ts";
+import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
+import { identityFlag } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { bringBack, hasExpired, lastVersionBefore } from "../../cli/keys/bring-back.ts";
 import { Records } from "../../cli/keys/records.ts";
@@ -17,17 +18,33 @@ export const undo = command({
   words: ["undo"],
   group: CtlGroup.keyValue,
   isOwn: true,
-  summary: "Reverts the last change of a key",
+  summary: "Reverts the last change of a key, or a mistake under a prefix",
   description:
     "Reverts the last change of a key: restores its previous value and lease, also after a deletion,\n" +
     "or deletes the key if the change created it. The revert is an ordinary write, so a second undo\n" +
-    "reverts it. Compaction removes old values; `history` shows those that remain.",
-  examples: ["undo /app/config", "undo /app/config --rev 4711 --dry-run"],
+    "reverts it. Compaction removes old values; `history` shows those that remain.\n\n" +
+    "With --prefix, it reverts the first change under the prefix after --to, or all changes up to\n" +
+    "--until. It shows what it would write, and asks. Keys that were changed later are kept, and keys\n" +
+    "whose lease has expired are skipped. An interrupted run can be repeated.",
+  examples: [
+    "undo /app/config",
+    "undo /app/config --rev 4711 --dry-run",
+    "undo --prefix /app/ --to 4711 --from /backups",
+    "undo --prefix /app/ --to 10m --until latest",
+  ],
   synopsis: "undo [options] <key>",
-  args: { key: { name: "key", required: true, description: "key" } },
+  args: { key: { name: "key", required: true, description: "key, or prefix with --prefix" } },
   flags: {
     rev: int64Flag("restore the value of this revision instead of the previous one"),
     ...restoreFlags,
+    prefix: boolFlag("revert changes of all keys with this prefix"),
+    to: textFlag(
+      "with --prefix, the last good revision or time, such as 4711, 10m or 2027-01-31T23:59",
+    ),
+    until: textFlag("with --prefix, the last revision to revert, or latest"),
+    from: textFlag("with --prefix, a backup directory with an archive, for compacted history"),
+    identity: identityFlag,
+    yes: boolFlag("with --prefix, write without asking"),
   },
   run,
 });
@@ -38,6 +55,12 @@ async function run(call: Call): Promise<number> {
   if (word === undefined || positional.length > 1) {
     throw badArguments("undo command needs one key as its argument");
   }
+  if (values.bool("prefix")) {
+    const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
+    return undoPrefix(call, word);
+  }
+  const stray = ["to", "until", "from", "identity", "yes"].find((name) => values.changed(name));
+  if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
   const revision = values.counter("rev");
   if (revision < 0)
     throw badArguments(`--rev ${revision} is negative; \`history\` lists revisions`);

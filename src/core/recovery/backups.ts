@@ -15,13 +15,17 @@ export interface BackupRecord {
   readonly clusterId: bigint;
   readonly memberId: bigint;
   readonly revision: number;
+  /** The last Raft entry that it includes. */
+  readonly index?: number;
   readonly bytes: number;
-  /** The hash at the end of the file, in hex. */
+  /** The hash at the end of the file, or of the whole file if it is encrypted, in hex. */
   readonly sha256: string;
   /** Whether `--backup-command` has yet to succeed for it. */
   readonly isUploadPending: boolean;
   /** Whether it belongs to an earlier history with the same cluster ID. */
   readonly isSuperseded: boolean;
+  /** When that was detected. */
+  readonly supersededMs?: number;
 }
 
 export interface BackupFile {

@@ -26,6 +26,12 @@ export interface RecordCursor {
   readonly end: number;
 }
 
+/** Where to continue in a segment: the start of a frame, and the chained checksum before it. */
+export interface DecoderPosition {
+  readonly offset: number;
+  readonly crc: number;
+}
+
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
 function isZero(bytes: Uint8Array, start: number, end: number): boolean {
@@ -40,7 +46,7 @@ export class SegmentDecoder {
   readonly #isLast: boolean;
   #window: Uint8Array = EMPTY;
   #windowStart = 0;
-  #offset = 0;
+  #offset: number;
   #crc: number;
   readonly #record: Writable<RecordCursor> = {
     type: 0,
@@ -54,7 +60,11 @@ export class SegmentDecoder {
   #recordCrc: number | undefined;
 
   /** `crc` is the chained value at the end of the previous segment, 0 if there is none. */
-  constructor(file: DiskFile, options: { readonly crc: number; readonly isLast: boolean }) {
+  constructor(
+    file: DiskFile,
+    options: { readonly crc: number; readonly offset?: number; readonly isLast: boolean },
+  ) {
+    this.#offset = options.offset ?? 0;
     this.#file = file;
     this.#size = file.size();
     this.#isLast = options.isLast;

@@ -26,6 +26,11 @@ export class StoppedError extends Error {
 
 /** Runs a build in a thread. Rejects with an `OfflineError` if it fails. */
 export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<void> {
+  await runInWorker(job, hooks);
+}
+
+/** The same for a job that has a result. */
+export async function runInWorker(job: BuildJob, hooks: BuildHooks): Promise<unknown> {
   const { report, note, signal } = hooks;
   if (signal.aborted) throw new StoppedError("stopped");
   const worker = new Worker(threadUrl("build-thread", import.meta.url), {
@@ -35,7 +40,7 @@ export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<v
     resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },
   });
   const ended = once(worker, "exit");
-  const done = Promise.withResolvers<void>();
+  const done = Promise.withResolvers<unknown>();
   const stop = (): void => done.reject(new StoppedError("stopped"));
   signal.addEventListener("abort", stop);
   worker.on("error", (error) => done.reject(error));
@@ -47,7 +52,7 @@ export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<v
       case "note":
         return note(answer.note);
       case "built":
-        return done.resolve();
+        return done.resolve(answer.result);
       case "refused":
         return done.reject(new OfflineError(answer.message));
       case "broken":
@@ -55,7 +60,7 @@ export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<v
     }
   });
   try {
-    await done.promise;
+    return await done.promise;
   } finally {
     signal.removeEventListener("abort", stop);
     void worker.terminate();

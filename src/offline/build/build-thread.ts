@@ -11,18 +11,20 @@ import { describeFailure, type Spelling } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
 import { buildExported, type ExportJob } from "./export-build.ts";
+import type { ChangesJob } from "./replay-archive.ts";
 import { buildRestored, type RestoreJob, type RestoreNote } from "./restore-build.ts";
 
 export type BuildJob = { readonly spelling: Spelling } & (
   | ({ readonly kind: "restore" } & RestoreJob)
   | ({ readonly kind: "export" } & ExportJob)
   | ({ readonly kind: "defragment" } & DefragmentJob)
+  | ({ readonly kind: "changes" } & ChangesJob)
 );
 
 export type BuildAnswer =
   | { readonly kind: "progress"; readonly done: number; readonly total: number }
   | { readonly kind: "note"; readonly note: RestoreNote }
-  | { readonly kind: "built" }
+  | { readonly kind: "built"; readonly result: unknown }
   /** Messages for the user. */
   | { readonly kind: "refused"; readonly message: string }
   | { readonly kind: "broken"; readonly error: unknown };
@@ -37,10 +39,13 @@ async function serve(job: BuildJob): Promise<void> {
   const note = (about: RestoreNote): void => answer({ kind: "note", note: about });
   const disk = new NodeDisk();
   try {
-    if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
+    let result: unknown;
+    if (job.kind === "changes")
+      result = await (await import("./replay-archive.ts")).archivedChanges(disk, job);
+    else if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
     else if (job.kind === "export") await buildExported(disk, job, progress);
     else buildDefragmented(disk, job, progress);
-    answer({ kind: "built" });
+    answer({ kind: "built", result });
   } catch (cause) {
     const failure = describeFailure(cause, job.spelling);
     const isForUser = failure instanceof OfflineError || failure instanceof BackendError;

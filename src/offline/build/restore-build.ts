@@ -31,8 +31,10 @@ import {
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { checkOutcome } from "../check/check-hash.ts";
+import type { ArchiveSource } from "../archive/target.ts";
+import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
+import type { Replayed } from "./replay-archive.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
 
@@ -41,7 +43,7 @@ const DIRECTORY_MODE = 0o700;
 const TERM = 1;
 /** In the data directory during the build: a member's state with its whole log applied. */
 const REPLAYED = "replayed";
-/** The same for a store converted to a database, from which it is restored. */
+/** The same for a store converted to a database, or a decrypted snapshot, from which it is restored. */
 const STORE_DATABASE = "store.db";
 
 export type DirectoryFormat = "etcdx" | "go";
@@ -54,6 +56,12 @@ export interface RestoreJob {
   readonly isStore: boolean;
   /** A stopped member, to be restored with its whole log instead of the snapshot. */
   readonly member?: DataPaths | undefined;
+  /** An archive, to be replayed instead of the snapshot. */
+  readonly archive?: ArchiveSource | undefined;
+  /** Set if the snapshot is encrypted. */
+  readonly decryption?:
+    | { readonly identities: readonly string[]; readonly checksHash: boolean }
+    | undefined;
   /** The oldest etcd that must be able to start with a directory restored from a store. */
   readonly storageVersion: StorageVersion;
   /** Where to build the member's files. These directories are empty or missing. */
@@ -75,6 +83,7 @@ export interface RestoreJob {
 export type RestoreNote =
   /** The source was a store, which has applied the WAL up to this entry. */
   | { readonly kind: "rescued"; readonly index: number }
+  | ({ readonly kind: "replayed" } & Replayed)
   | { readonly kind: "trimmed" }
   /** The revision of the new cluster. */
   | { readonly kind: "reached"; readonly revision: number }
@@ -96,19 +105,14 @@ export async function buildRestored(
   let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
-  const store = await storeOf(disk, job);
-  if (store !== undefined) {
-    const index = writeStoreDatabase(disk, store, written, job.storageVersion);
-    if (job.member === undefined) note({ kind: "rescued", index });
-    disk.removeTree(join(paths.data, REPLAYED));
-  }
-  const file = disk.open(store === undefined ? job.snapshot : written, "read");
+  const { database, salt } = await databaseOf(disk, job, written, note);
+  const file = disk.open(database, "read");
   try {
     const source = new CountedSource(file, passesOf(job), progress);
     const options = restoreOptions(job, founding);
     const build = job.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
-    founding = withClusterId(founding, file, job);
+    founding = withClusterId(founding, file, { ...job, salt });
     tell(file, job, founding, note);
   } finally {
     file.close();
@@ -132,13 +136,35 @@ function withClusterId(founding: Founding, file: ByteSource, job: RestoreJob): F
   return { ...founding, identity: { ...identity, clusterId } };
 }
 
-/** The file of the store to restore; undefined for a database. */
-async function storeOf(disk: Disk, job: RestoreJob): Promise<string | undefined> {
-  const { snapshot, isStore, member, paths } = job;
-  if (member === undefined) return isStore ? snapshot : undefined;
-  // It opens directories as a server does, with much that other builds need not load.
-  const { replayMember } = await import("./replay.ts");
-  return replayMember(disk, member, join(paths.data, REPLAYED));
+/** The database to restore: the snapshot itself, or `written`. Rarely used code is loaded on demand. */
+async function databaseOf(
+  disk: Disk,
+  job: RestoreJob,
+  written: string,
+  note: RestoreReport["note"],
+) {
+  const { snapshot, isStore, member, archive, decryption, paths, storageVersion } = job;
+  const directory = join(paths.data, REPLAYED);
+  let { salt } = job;
+  if (archive !== undefined) {
+    const { replayArchive } = await import("./replay-archive.ts");
+    const { store, replayed } = await replayArchive(disk, archive, directory);
+    writeStoreDatabase(disk, store, written, storageVersion);
+    note({ kind: "replayed", ...replayed });
+    // Members that reach one entry from different backups have the same state.
+    salt = `replayed to ${replayed.term} ${replayed.index}`;
+  } else if (member !== undefined) {
+    const { replayMember } = await import("./replay.ts");
+    writeStoreDatabase(disk, await replayMember(disk, member, directory), written, storageVersion);
+  } else if (decryption !== undefined) {
+    const { plainSnapshot } = await import("../archive/decryption.ts");
+    await plainSnapshot(disk, snapshot, decryption.identities, written);
+    if (decryption.checksHash) await checkHash(disk, written, new AbortController().signal);
+  } else if (isStore) {
+    note({ kind: "rescued", index: writeStoreDatabase(disk, snapshot, written, storageVersion) });
+  } else return { database: snapshot, salt };
+  disk.removeTree(directory);
+  return { database: written, salt };
 }
 
 /** The changes to the database, in etcd's order. */

@@ -12,6 +12,7 @@ import { findForeignLock } from "../../platform/foreign-lock.ts";
 import { OfflineError } from "../errors.ts";
 
 const LOCK_POLL_MS = 50;
+const AGE_MAGIC = Buffer.from("age-encryption.org/");
 
 export interface OpenDatabase {
   readonly disk: Disk;
@@ -30,7 +31,17 @@ export function readDatabase<T>(
   action: (reader: BoltReader) => T | Promise<T>,
 ): Promise<T> {
   const holder = async () => findForeignLock([resolve(options.path)])?.holder;
-  return readFile(options, holder, (file) => action(new BoltReader(file)));
+  return readFile(options, holder, (file) => {
+    if (!isEncryptedFile(file)) return action(new BoltReader(file));
+    const { path } = options;
+    throw new OfflineError(
+      `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
+    );
+  });
+}
+
+export function isEncryptedFile(file: DiskFile): boolean {
+  return AGE_MAGIC.equals(file.read(0, AGE_MAGIC.length));
 }
 
 /** The same for the file of our own store, which a running member keeps open. */

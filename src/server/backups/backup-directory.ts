@@ -17,15 +17,15 @@ import {
 import {
   backupName,
   backupTime,
+  encryptedBackupName,
   type Identity,
   listBackups,
   recordPath,
   recordsDirectory,
-  snapshotRevision,
-  storedHash,
   writeRecord,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
+import type { PendingUpload } from "./uploads.ts";
 
 const CALLER = "backups/backup-directory.ts";
 const READ_BYTES = 256 * 1024;
@@ -37,9 +37,11 @@ const UNFINISHED = /^(.+\.db)(?:\.([0-9a-f]+))?\.unfinished$/;
 /** Another member's unfinished file, or a record without its file, is left over after this time. */
 const LEFTOVER_MS = 3_600_000;
 
-/** A snapshot as bytes, followed by their SHA-256. */
+/** A snapshot as bytes, followed by their SHA-256. Encrypted bytes include the snapshot's own hash. */
 export interface BackupSource {
   readonly sizeBytes: number;
+  readonly revision: number;
+  readonly snapshot: { readonly metadata: { readonly index: number; readonly term: number } };
   next(): Promise<
     | { readonly kind: "chunk"; readonly bytes: Uint8Array }
     | { readonly kind: "end"; readonly hash: Uint8Array }
@@ -83,18 +85,33 @@ export class BackupDirectory {
     return ownBackups(files, this.#options.identity.clusterId);
   }
 
-  update({ name, record }: RecordedBackup, change: Partial<BackupRecord>): void {
+  #update({ name, record }: RecordedBackup, change: Partial<BackupRecord>): void {
     const { disk, identity } = this.#options;
     // The backup command may have moved the file.
     if (disk.stat(this.pathOf(name)) === undefined) disk.removeTree(recordPath(this.#path, name));
     else writeRecord(disk, this.#path, name, { ...record, ...change }, identity.memberId);
   }
 
+  /** The newest backup that awaits its upload, among those of the given writers. */
+  pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
+    const backup = this.own().findLast(
+      ({ record }) => record.isUploadPending && isResponsibleFor(record.memberId),
+    );
+    if (backup === undefined) return undefined;
+    const path = this.pathOf(backup.name);
+    const done = (): void => {
+      this.#update(backup, { isUploadPending: false });
+      this.#options.logger.log("info", CALLER, "backup command succeeded", { path });
+    };
+    return { path, done };
+  }
+
   /** Protects the backups of an earlier history. `revision` must have been read after `files`. */
-  markSuperseded(files: readonly BackupFile[], revision: number): void {
+  markSuperseded(files: readonly BackupFile[], revision: number, nowMs: number): void {
     const superseded = supersededBackups(this.own(files), revision);
     // The newest goes last: it is the evidence, should this be interrupted.
-    for (const backup of superseded) this.update(backup, { isSuperseded: true });
+    for (const backup of superseded)
+      this.#update(backup, { isSuperseded: true, supersededMs: Math.ceil(nowMs) });
     if (superseded.length === 0) return;
     const text =
       "the revision is below that of a backup; keeping all earlier backups until deleted";
@@ -161,18 +178,27 @@ export class BackupDirectory {
     signal: AbortSignal,
   ): Promise<RecordedBackup | undefined> {
     const { disk, identity, config } = this.#options;
-    const name = backupName(unixMs);
+    const { revision } = source;
+    const { index, term } = source.snapshot.metadata;
+    const isPlain = config.recipients.length === 0;
+    const name = isPlain
+      ? backupName(unixMs)
+      : encryptedBackupName(unixMs, { ...identity, term, index, revision });
     const path = this.pathOf(name);
-    const unfinished = `${path}.${identity.memberId.toString(16)}.unfinished`;
+    const unfinished = this.pathOf(
+      `${backupName(unixMs)}.${identity.memberId.toString(16)}.unfinished`,
+    );
     await this.#requireSpace(source.sizeBytes + HASH_BYTES);
     const file = disk.open(unfinished, "create", 0o600);
     try {
-      const bytes = await this.#write(source, file, signal);
+      const { length, hash } = await this.#write(source, file, signal);
+      if (isPlain) file.write(hash, length);
       await file.datasync();
-      await this.#verify(file, bytes, signal);
+      await this.#verify(file, length, isPlain ? file.read(length, HASH_BYTES) : hash, signal);
       if (disk.stat(path) !== undefined) return undefined;
       const record = {
-        ...{ ...identity, revision: snapshotRevision(file), bytes, sha256: storedHash(file) },
+        ...{ ...identity, revision, index, bytes: file.size() },
+        sha256: Buffer.from(hash).toString("hex"),
         ...{ isUploadPending: config.command !== "", isSuperseded: false },
       };
       writeRecord(disk, this.#path, name, record, identity.memberId);
@@ -193,32 +219,36 @@ export class BackupDirectory {
     );
   }
 
-  async #write(source: BackupSource, file: DiskFile, signal: AbortSignal): Promise<number> {
+  async #write(source: BackupSource, file: DiskFile, signal: AbortSignal) {
     let checkedAt = 0;
     for (let at = 0; ; ) {
       const chunk = await source.next();
       signal.throwIfAborted();
-      const bytes = chunk.kind === "end" ? chunk.hash : chunk.bytes;
+      if (chunk.kind === "end") return { length: at, hash: chunk.hash };
+      const { bytes } = chunk;
       if (at - checkedAt >= SPACE_CHECK_BYTES) {
         await this.#requireSpace(Math.max(source.sizeBytes - at, bytes.length));
         checkedAt = at;
       }
       file.write(bytes, at);
       at += bytes.length;
-      if (chunk.kind === "end") return at;
     }
   }
 
-  async #verify(file: DiskFile, length: number, signal: AbortSignal): Promise<void> {
+  async #verify(
+    file: DiskFile,
+    end: number,
+    expected: Uint8Array,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { digest, timers } = this.#options;
     const hash = digest();
-    const end = length - HASH_BYTES;
     for (let at = 0; at < end; at += READ_BYTES) {
       hash.update(file.read(at, Math.min(READ_BYTES, end - at)));
       await nextTurn(timers);
       signal.throwIfAborted();
     }
-    if (Buffer.compare(hash.finish(), file.read(end, HASH_BYTES)) === 0) return;
+    if (Buffer.compare(hash.finish(), expected) === 0) return;
     throw new Error(`${file.path} does not match its hash when it is read back: check the disk`);
   }
 }

@@ -10,6 +10,14 @@ export class BackupStatus {
   isUploadFailing = false;
   /** Failed attempts to save, upload or delete a backup. */
   failures = 0;
+  archive = {
+    /** The first entry of the unbroken run of segments that is being continued; 0 for none. */
+    chainStart: 0,
+    gaps: 0,
+    isFailing: false,
+    /** When the oldest entry that is not archived was applied. */
+    waitingSinceMs: undefined as number | undefined,
+  };
 
   get isFailing(): boolean {
     return this.isSaveFailing || this.isUploadFailing;

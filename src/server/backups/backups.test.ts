@@ -27,6 +27,8 @@ async function open(): Promise<BackupSource> {
   let at = 0;
   return {
     sizeBytes: SNAPSHOT.length - 32,
+    revision: 35,
+    snapshot: { metadata: { index: 50, term: 2 } },
     next: async () => chunks[at++] ?? chunks[1],
     close: () => {},
   };
@@ -50,7 +52,14 @@ class Site {
     const { path, clock } = this;
     const status = new BackupStatus();
     const directory = new BackupDirectory({
-      config: { directory: path, intervalMs: HOUR_MS, keep: 2, command },
+      config: {
+        directory: path,
+        intervalMs: HOUR_MS,
+        keep: 2,
+        command,
+        archiveIntervalMs: undefined,
+        recipients: [],
+      },
       identity: { clusterId, memberId },
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       ...{
@@ -77,7 +86,7 @@ class Site {
     };
     const uploads = new Uploads({
       ...common,
-      isResponsibleFor: () => true,
+      pending: () => directory.pendingUpload(() => true),
       run: (...given) => member.run(...given),
     });
     const backups: Backups = new Backups({
@@ -102,6 +111,25 @@ test("one backup is saved per interval, and the newest are kept", async () => {
   await site.member().pass(9, HOUR_MS / 2);
   const nowMs = site.clock.unixMs();
   expect(site.files).toEqual([backupName(nowMs - HOUR_MS), backupName(nowMs)]);
+});
+
+test("with an archive, each directory gets backups, and a gap gets one without waiting", async () => {
+  const site = new Site();
+  const member = site.member({ memberId: 2n });
+  member.status.archive.chainStart = 1;
+  member.peers = [{ id: 1n, lastMs: site.clock.unixMs(), isFailing: false }];
+  await member.pass(2, HOUR_MS / 4);
+  member.peers = [];
+  const saved = site.files;
+  await member.pass(1, 1000);
+  expect([saved.length, site.files]).toEqual([1, saved]);
+  member.status.archive.chainStart = 60;
+  await member.pass(1, 1000);
+  const renewed = site.files;
+  expect(renewed).toHaveLength(2);
+  // Another gap right away must not displace the older backups.
+  await member.pass(5, 1000);
+  expect(site.files).toEqual(renewed);
 });
 
 test.each([

@@ -14,6 +14,8 @@ const CALLER = "backups/backups.ts";
 const CHECKS_PER_INTERVAL = 10;
 const CHECK_MS_MIN = 500;
 const CHECK_MS_MAX = 10_000;
+/** Backups that start a new chain are this share of the interval apart, or they would displace others. */
+const NEW_CHAIN_PAUSE_SHARE = 0.1;
 
 export interface BackupsOptions {
   readonly intervalMs: number;
@@ -45,6 +47,9 @@ export class Backups {
   #dueSinceMs: number | undefined;
   #pauseMs = 0;
   #retryAtMs = 0;
+  /** The highest Raft index of the backups that are, or were, in the directory. */
+  #savedIndex = 0;
+  #newChainAtMs = 0;
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -102,30 +107,48 @@ export class Backups {
     directory.removeLeftovers(clock.unixMs(), isAlone);
     const current = await revision();
     if (current === undefined) return false;
-    directory.markSuperseded(files, current);
+    directory.markSuperseded(files, current, clock.unixMs());
     await directory.makeSpace(0);
-    const times = directory.own().map(({ unixMs }) => unixMs);
+    const own = directory.own();
+    this.#savedIndex = Math.max(this.#savedIndex, own.at(-1)?.record.index ?? 0);
+    const times = own.map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
     this.#hasReadDirectory = true;
     return true;
   }
 
+  /** Whether the archive continues no backup in the directory. */
+  get #needsNewChain(): boolean {
+    const { status, clock } = this.#options;
+    return (
+      this.#savedIndex + 1 < status.archive.chainStart && clock.monotonicMs() >= this.#newChainAtMs
+    );
+  }
+
+  /** An archive is useless without backups in its own directory, whatever other members save. */
+  get #isNeeded(): boolean {
+    const { status, clock, intervalMs } = this.#options;
+    const lastMs = status.archive.chainStart > 0 ? status.ownMs : status.latestMs;
+    return clock.unixMs() - lastMs >= intervalMs || this.#needsNewChain;
+  }
+
   #isDue(peers: readonly BackupMember[]): boolean {
     const { status, memberId, leader, clock, intervalMs } = this.#options;
-    if (clock.unixMs() - status.latestMs < intervalMs || leader() === 0n) {
+    if (!this.#isNeeded || leader() === 0n) {
       this.#dueSinceMs = undefined;
       return false;
     }
     this.#dueSinceMs ??= clock.monotonicMs();
     const own = { id: memberId, isFailing: status.isFailing };
-    return (
-      clock.monotonicMs() - this.#dueSinceMs >= backupDelayMs(own, peers, leader(), intervalMs)
-    );
+    const delayMs = backupDelayMs(own, peers, leader(), this.#needsNewChain ? 0 : intervalMs);
+    return clock.monotonicMs() - this.#dueSinceMs >= delayMs;
   }
 
   async #save(isAlone: boolean): Promise<void> {
-    const { directory, status, open, clock, logger } = this.#options;
+    const { directory, status, open, clock, intervalMs, logger } = this.#options;
     if (!(await this.#readDirectory(isAlone))) return;
+    // In a shared directory, another member may have saved it.
+    if (status.archive.chainStart > 0 && !status.isSaveFailing && !this.#isNeeded) return;
     const startedMs = Math.floor(clock.unixMs() / 1000) * 1000;
     const source = await open();
     const saved = await directory
@@ -133,6 +156,9 @@ export class Backups {
       .finally(() => source.close());
     if (saved === undefined) return;
     Object.assign(status, { ownMs: startedMs, latestMs: startedMs, isSaveFailing: false });
+    if (this.#needsNewChain && this.#savedIndex > 0)
+      this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
+    this.#savedIndex = source.snapshot.metadata.index;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;
     this.#options.uploads?.added();

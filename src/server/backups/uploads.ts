@@ -3,7 +3,6 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import type { BackupDirectory } from "./backup-directory.ts";
 import type { BackupStatus } from "./backup-status.ts";
 
 const CALLER = "backups/uploads.ts";
@@ -13,19 +12,24 @@ const RETRY_MS_MAX = 5 * 60_000;
 /** A command that runs for longer than the interval, and than this, is reported as failing. */
 const SLOW_MS_MIN = 10_000;
 
+export interface PendingUpload {
+  readonly path: string;
+  /** Records the success. */
+  done(): void;
+}
+
 export interface UploadsOptions {
-  readonly directory: BackupDirectory;
-  readonly status: BackupStatus;
+  /** The next file to upload. */
+  readonly pending: () => PendingUpload | undefined;
+  readonly status: Pick<BackupStatus, "isUploadFailing" | "failures">;
   readonly intervalMs: number;
-  /** Whether this member uploads what that one has saved: its own, and those of former members. */
-  readonly isResponsibleFor: (memberId: bigint) => boolean;
   /** Runs `--backup-command` for a file; rejects if it fails. */
   readonly run: (path: string, signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Runs the backup command for each backup until it succeeds: one at a time, the newest first. */
+/** Runs the backup command for each file until it succeeds, one at a time. */
 export class Uploads {
   readonly #options: UploadsOptions;
   readonly #abort = new AbortController();
@@ -39,7 +43,7 @@ export class Uploads {
     this.#options = options;
   }
 
-  /** There is a new backup. Otherwise the directory is not read, since it may be a slow mount. */
+  /** There is a new file. Otherwise the directory is not read, since it may be a slow mount. */
   added(): void {
     this.#mayHavePending = true;
   }
@@ -70,21 +74,17 @@ export class Uploads {
   }
 
   async #uploadAll(): Promise<void> {
-    const { directory, status, isResponsibleFor, run, clock, logger } = this.#options;
+    const { pending, status, run, clock } = this.#options;
     const { signal } = this.#abort;
     while (!signal.aborted) {
-      const backup = directory
-        .own()
-        .findLast(({ record }) => record.isUploadPending && isResponsibleFor(record.memberId));
-      this.#mayHavePending = backup !== undefined;
-      if (backup === undefined) break;
-      const path = directory.pathOf(backup.name);
+      const upload = pending();
+      this.#mayHavePending = upload !== undefined;
+      if (upload === undefined) break;
       this.#startedMs = clock.monotonicMs();
-      await run(path, signal);
-      directory.update(backup, { isUploadPending: false });
+      await run(upload.path, signal);
+      upload.done();
       this.#pauseMs = 0;
       status.isUploadFailing = false;
-      logger.log("info", CALLER, "backup command succeeded", { path });
     }
     status.isUploadFailing = false;
   }

@@ -23,5 +23,5 @@ export { type Beginning, type OpenedMember, openMember, openReceivedStore } from
 export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
-export { replayEntries } from "./replay-entries.ts";
+export { EntryReplayer, replayEntries } from "./replay-entries.ts";
 export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { resolve } from "node:path";
+import { ageKeyKind } from "../../platform/age-keys.ts";
 import type { Settings } from "./settings.ts";
 
 /** Regular backups. */
@@ -11,6 +12,10 @@ export interface BackupConfig {
   readonly keep: number;
   /** Runs in a shell for each new file; empty for none. */
   readonly command: string;
+  /** Undefined without `--archive`. */
+  readonly archiveIntervalMs: number | undefined;
+  /** Public keys of age to which all files are encrypted; empty for no encryption. */
+  readonly recipients: readonly string[];
 }
 
 /** Undefined without `--backup-dir`. */
@@ -22,14 +27,32 @@ export function readBackups(settings: Settings): BackupConfig | undefined {
     intervalMs: settings.durationMs("backup-interval"),
     keep: Number(settings.integer("backup-keep")) || Number.POSITIVE_INFINITY,
     command: settings.text("backup-command"),
+    archiveIntervalMs: settings.bool("archive")
+      ? settings.durationMs("archive-interval")
+      : undefined,
+    recipients: settings.list("backup-recipients").map((text) => text.trim()),
   };
 }
 
 export function backupProblem(settings: Settings): string | undefined {
   const backups = readBackups(settings);
-  if (backups === undefined && settings.isSet("backup-command")) {
-    return "--backup-command needs --backup-dir";
+  if (settings.isSet("archive-interval") && !settings.isSet("archive"))
+    return "--archive-interval needs --archive";
+  if (backups === undefined) {
+    const flag = settings.bool("archive")
+      ? "archive"
+      : ["backup-command", "backup-recipients"].find((name) => settings.isSet(name));
+    return flag && `--${flag} needs --backup-dir`;
   }
-  if (backups === undefined || backups.intervalMs >= 1000) return undefined;
-  return "--backup-interval must be 1s or more";
+  if (backups.intervalMs < 1000) return "--backup-interval must be 1s or more";
+  if ((backups.archiveIntervalMs ?? 100) < 100) return "--archive-interval must be 100ms or more";
+  // An unset shell variable must not turn encryption off.
+  const isEmpty = settings.isSet("backup-recipients") && backups.recipients.length === 0;
+  // The value is not repeated: it may be a private key.
+  const wrong = isEmpty ? 0 : backups.recipients.findIndex((text) => ageKeyKind(text) !== "public");
+  if (wrong < 0) return undefined;
+  return (
+    `--backup-recipients: value ${wrong + 1} is not a public X25519 key of age (age1...); ` +
+    "print one with age-keygen -y KEY_FILE"
+  );
 }

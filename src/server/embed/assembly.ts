@@ -67,6 +67,12 @@ export function assemble(
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
   metrics.collect("etcdx_backup_failures_total", () => backupStatus.failures);
+  metrics.collect("etcdx_archive_failing", () => Number(backupStatus.archive.isFailing));
+  metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
+  metrics.collect("etcdx_archive_lag_seconds", () => {
+    const nowMs = clock.unixMs();
+    return Math.max(nowMs - (backupStatus.archive.waitingSinceMs ?? nowMs), 0) / 1000;
+  });
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
   metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { reserveBytes } from "../../core/recovery/index.ts";
-import { diskSpace, isSameVolume } from "../../platform/disk-space.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { runInShell } from "../../platform/shell.ts";
-import { BackupDirectory, Backups, Uploads } from "../backups/index.ts";
+import { Archive, BackupDirectory, Backups, backupSpace, Uploads } from "../backups/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { fetchLastBackup } from "../peers/index.ts";
 import type { Assembly } from "./assembly.ts";
@@ -18,15 +16,16 @@ export function buildBackups(assembly: Assembly, config: BackupConfig): Backups 
   const { intervalMs, command } = config;
   let isOnDataVolume = false;
   const spareBytes = (): number => {
-    isOnDataVolume = [paths.member, paths.wal].some((path) => isSameVolume(path, config.directory));
-    return spareBytesIn(config.directory, isOnDataVolume ? storage.sizeInUseBytes() : undefined);
+    const space = backupSpace(config.directory, paths, storage.sizeInUseBytes());
+    isOnDataVolume = space.isOnDataVolume;
+    return space.spareBytes;
   };
   const files = { config, identity, spareBytes, digest: createSha256 };
   const directory = new BackupDirectory({ ...files, disk, timers, logger });
   const common = { directory, status: assembly.backupStatus, intervalMs, clock, logger };
   const uploads = new Uploads({
     ...common,
-    isResponsibleFor: (id) => id === memberId || membership.member(id) === undefined,
+    pending: () => directory.pendingUpload((id) => id === memberId || !membership.member(id)),
     run: (path, signal) => runInShell(command, { BACKUP: path }, signal),
   });
   const others = async () => {
@@ -47,16 +46,22 @@ export function buildBackups(assembly: Assembly, config: BackupConfig): Backups 
     uploads: command === "" ? undefined : uploads,
     isOnDataVolume: () => isOnDataVolume,
     leader: () => member.loop.status().leader,
-    open: () => assembly.exportStore("database"),
+    open: () => assembly.exportStore("database", config.recipients),
   });
 }
 
-/** `storeBytes` is undefined on a volume without the store and the WAL, which needs no reserve. */
-function spareBytesIn(directory: string, storeBytes: number | undefined): number {
-  const { usedBytes, limitBytes } = diskSpace(directory);
-  // Some network file systems report no size.
-  if (limitBytes === 0) return Number.POSITIVE_INFINITY;
-  return (
-    limitBytes - usedBytes - (storeBytes === undefined ? 0 : reserveBytes(limitBytes, storeBytes))
-  );
+/** Starts the archive, if it is configured. */
+export function startArchive(assembly: Assembly): Archive | undefined {
+  const { state, paths, backend, engines, storage, clock, timers, logger } = assembly;
+  const config = assembly.config.backups;
+  if (config?.archiveIntervalMs === undefined) return undefined;
+  return new Archive({
+    job: { config, intervalMs: config.archiveIntervalMs, identity: state.identity, paths },
+    appliedIndex: () => backend.boundary.consistentIndex,
+    revision: () => engines.store.currentRevision,
+    storeBytes: () => storage.sizeInUseBytes(),
+    memberIds: () => state.membership.members().map(({ id }) => id),
+    status: assembly.backupStatus,
+    ...{ clock, timers, logger },
+  });
 }

@@ -25,7 +25,7 @@ import {
 import { fetchVersions, unnamedVotersLog } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
-import { buildBackups } from "./backups.ts";
+import { buildBackups, startArchive } from "./backups.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
@@ -48,6 +48,8 @@ export function startMember(
   cleanup.add(() => clusterVersion.stop());
   const futureVoters = futureVotersOf(assembly);
   cleanup.add(() => futureVoters.stop());
+  const archive = startArchive(assembly);
+  cleanup.add(() => archive?.stop());
   const warnOfUnnamed = unnamedVotersLog(config, logger);
   warnOfUnnamed(state.membership.members());
   const follow = (): void => {
@@ -77,6 +79,7 @@ export function startMember(
       storageVersion.onTurn();
       clusterVersion.onTurn();
       renewals.onTurn();
+      archive?.onTurn();
       endpoint.publishLoad();
       endpoint.activity?.onTurn();
     },

@@ -24,9 +24,9 @@ function install(book: Runbook, machine: number, config: string): void {
   book.add("mkdir -p /etc/etcdx /var/lib/etcdx", machine);
 }
 
-async function tlsCluster(): Promise<Runbook> {
+async function tlsCluster(settings = ""): Promise<Runbook> {
   const book = await Runbook.create();
-  for (const machine of [1, 2, 3]) install(book, machine, configOf(machine));
+  for (const machine of [1, 2, 3]) install(book, machine, configOf(machine) + settings);
   book.follow("tls.md", "Create certificates");
   book.follow("clusters.md", "Set up a cluster with your own CA");
   book.add("etcdx ctl put a 1");
@@ -64,6 +64,27 @@ test.runIf(runsAll)("a cluster recovers from quorum loss", options, async () => 
   for (const machine of [2, 3]) loseDisk(book, machine);
   book.follow("disaster-recovery.md", "Recover from quorum loss");
   book.add(`etcdx ctl put b 1\n${expectKeys("https", "a b")}`);
+  await book.run();
+});
+
+test.runIf(runsAll)("a prefix, then the cluster, returns to a revision", options, async () => {
+  const page = "point-in-time-recovery.md";
+  const book = await tlsCluster("archive: true\narchive-interval: 100ms\n");
+  book.add("until ls /var/lib/etcdx/backups/*.db; do sleep 0.2; done", 1);
+  book.add("etcdx ctl put /app/db 1; etcdx ctl put /app/flag 1; REVISION=4");
+  book.add("etcdx ctl del --prefix /app/; etcdx ctl put /app/flag 2; etcdx ctl compaction 6");
+  book.add(
+    "until etcdx util snapshot list /var/lib/etcdx/backups | grep 'revision 6'; do sleep 0.2; done",
+    1,
+  );
+  book.follow(page, "Undo a mistake under a prefix");
+  book.add(`etcdx ctl put lost 1\n${expectKeys("https", "/app/db /app/flag a lost")}`);
+  for (const machine of [1, 2, 3])
+    book.add(`cp -r $MACHINES/n1/var/*/etcdx/backups /var/lib/etcdx/recovery`, machine);
+  book.follow("backup.md", "Restore a cluster", 1, [1, 2]);
+  book.follow(page, "Restore a cluster to a point in time");
+  book.follow("backup.md", "Restore a cluster", 1, [3]);
+  book.add(expectKeys("https", "/app/db /app/flag a"));
   await book.run();
 });
 

@@ -7,10 +7,22 @@ import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { offlineNow } from "../../../cli/util/database.ts";
 import { reportFormat } from "../../../cli/util/report.ts";
+import { readCatalog } from "../../../offline/archive/catalog.ts";
+import { pointText } from "../../../offline/archive/target.ts";
 import { type BackupInfo, backupsIn } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
-const TITLES = ["file", "saved", "age", "cluster ID", "revision", "size", "sha256", "state"];
+const TITLES = [
+  "file",
+  "saved",
+  "age",
+  "cluster ID",
+  "revision",
+  "size",
+  "sha256",
+  "state",
+  "recoverable to",
+];
 const HASH_DIGITS = 12;
 
 export const list = command({
@@ -20,7 +32,10 @@ export const list = command({
   description: `Lists the backups that --backup-dir saved in a directory, the newest first.
 
 The state is ok, upload pending, superseded (an earlier history with the same cluster ID), no record
-(saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.`,
+(saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.
+
+With an archive, every point from a backup to the one in the last column can be restored, provided
+that the segments are intact.`,
   examples: ["snapshot list /backups -w table"],
   synopsis: "list <directory>",
   args: {
@@ -36,7 +51,7 @@ async function run(call: Call): Promise<number> {
     throw badArguments("snapshot list requires exactly one argument");
   }
   const format = reportFormat(call);
-  const backups = offlineNow(() => backupsIn(new NodeDisk(), directory));
+  const backups = offlineNow(() => listed(directory));
   const [rows, objects] = [backups.map(cellsOf), backups.map(objectOf)];
   if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
   else if (format === "table") terminal.out(drawTable({ titles: TITLES, rows }));
@@ -48,6 +63,27 @@ async function run(call: Call): Promise<number> {
   return ExitCode.success;
 }
 
+interface Listed extends BackupInfo {
+  readonly clusterId: bigint | undefined;
+  /** The end of its chain; undefined if the archive does not continue it. */
+  readonly window: { readonly revision: number; readonly unixMs: number } | undefined;
+}
+
+function listed(directory: string): Listed[] {
+  const disk = new NodeDisk();
+  const backups = backupsIn(disk, directory);
+  const { bases } = readCatalog(disk, directory, backups);
+  return backups.map((backup) => {
+    const base = bases.find(({ path }) => path === backup.path);
+    const window = base && base.window.index > base.index ? base.window : undefined;
+    return {
+      ...backup,
+      window,
+      clusterId: backup.record?.clusterId ?? (base?.clusterId || undefined),
+    };
+  });
+}
+
 function stateOf({ revision, record }: BackupInfo): string {
   if (revision === undefined) return "unreadable";
   if (record === undefined) return "no record";
@@ -55,9 +91,9 @@ function stateOf({ revision, record }: BackupInfo): string {
   return record.isUploadPending ? "upload pending" : "ok";
 }
 
-function cellsOf(backup: BackupInfo): string[] {
-  const { path, unixMs = 0, record, revision, bytes, sha256 } = backup;
-  const cluster = record?.clusterId.toString(16) ?? "-";
+function cellsOf(backup: Listed): string[] {
+  const { path, unixMs = 0, window, revision, bytes, sha256 } = backup;
+  const cluster = backup.clusterId?.toString(16) ?? "-";
   const hash = sha256.slice(0, HASH_DIGITS) || "-";
   const when = [utcText(unixMs), ageText(unixMs)];
   return [
@@ -68,12 +104,13 @@ function cellsOf(backup: BackupInfo): string[] {
     formatSize(bytes),
     hash,
     stateOf(backup),
+    window === undefined ? "-" : pointText(window),
   ];
 }
 
-function objectOf(backup: BackupInfo) {
-  const { path, unixMs = 0, record, revision = null, bytes, sha256 } = backup;
-  const clusterId = record?.clusterId.toString(16) ?? null;
+function objectOf(backup: Listed) {
+  const { path, unixMs = 0, window, revision = null, bytes, sha256 } = backup;
+  const clusterId = backup.clusterId?.toString(16) ?? null;
   return {
     path,
     saved: utcText(unixMs),
@@ -82,5 +119,9 @@ function objectOf(backup: BackupInfo) {
     bytes,
     sha256,
     state: stateOf(backup),
+    recoverableTo:
+      window === undefined
+        ? null
+        : { revision: window.revision, time: new Date(window.unixMs).toISOString() },
   };
 }

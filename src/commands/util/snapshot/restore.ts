@@ -7,6 +7,7 @@ import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
+import { identityFlag, recoveryTarget } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { sourceText } from "../../../cli/util/backup-text.ts";
@@ -14,6 +15,9 @@ import { chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
+import { readCatalog } from "../../../offline/archive/catalog.ts";
+import { readIdentities } from "../../../offline/archive/identities.ts";
+import { pointText } from "../../../offline/archive/target.ts";
 import { describeBackup, highestRevisionNextTo } from "../../../offline/backups.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
@@ -42,6 +46,7 @@ of a snapshot, with --skip-hash-check.`,
   examples: [
     "snapshot restore backup.db --data-dir restored",
     "snapshot restore --from /backups --at 2027-01-31T23:59 --data-dir restored",
+    "snapshot restore --from /backups --to 4711 --identity key.txt --data-dir restored",
   ],
   synopsis: "restore <filename> --data-dir {output dir} [options]",
   args: {
@@ -71,6 +76,10 @@ of a snapshot, with --skip-hash-check.`,
   ownFlags: {
     from: textFlag("directory of regular backups: restore the newest instead of a named file"),
     at: backupTimeFlag,
+    to: textFlag(
+      "with --from, replay the archive to a revision, a time such as 2027-01-31T23:59, or latest",
+    ),
+    identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +
         "compaction error; 0 disables",
@@ -105,12 +114,16 @@ async function run(call: Call): Promise<number> {
   offlineNow(() => checkTargets(disk, request));
   const isHelped = isPersonHelped(call.program, terminal);
   const fields = describeRestore(request, values);
-  if (call.program.isExact !== true)
-    printSource(disk, request, (text) => (isHelped ? terminal.out(text) : terminal.error(text)));
+  const print = (text: string): void => (isHelped ? terminal.out(text) : terminal.error(text));
+  if (call.program.isExact !== true && request.target === undefined) {
+    printSource(disk, request, print);
+    printArchiveHint(disk, values.ownText("from"), request.snapshot, print);
+  }
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
   const note = (about: RestoreNote): void => {
     if (about.kind === "reached") revision = about.revision;
+    if (about.kind === "replayed") print(`Replayed ${about.backup} to ${pointText(about)}\n`);
     // The other steps are the same each time.
     if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
   };
@@ -144,6 +157,20 @@ function printSource(disk: NodeDisk, request: RestoreRequest, print: (text: stri
   }
 }
 
+function printArchiveHint(
+  disk: NodeDisk,
+  directory: string,
+  snapshot: string,
+  print: (text: string) => void,
+): void {
+  if (directory === "") return;
+  const base = offlineNow(() => readCatalog(disk, directory)).bases.find(
+    ({ path }) => path === snapshot,
+  );
+  if (base === undefined || base.window.revision === base.revision) return;
+  print(`The archive continues it to ${pointText(base.window)}, but is used only with --to\n`);
+}
+
 /** What there is now, and how it is started. */
 function resultOf(
   { dataDir, walDir, name }: RestoreRequest,
@@ -163,6 +190,7 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
     case "rescued":
       return logRescued(terminal, "util/snapshot/restore.ts", note.index);
     case "reached":
+    case "replayed":
       return;
     case "trimmed": {
       const text = "Trimming membership information from the backend...";
@@ -193,7 +221,8 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
 }
 
 function restoreRequest({ values, positional, program }: Call): RestoreRequest {
-  const chosen = chosenBackup(values);
+  const target = targetOf(values);
+  const chosen = target === undefined ? chosenBackup(values) : values.ownText("from");
   const [snapshot = chosen] = positional;
   if (snapshot === undefined || positional.length > (chosen === undefined ? 1 : 0)) {
     const text = "snapshot restore requires exactly one argument";
@@ -202,6 +231,8 @@ function restoreRequest({ values, positional, program }: Call): RestoreRequest {
   const name = values.text("name");
   return {
     snapshot,
+    target,
+    identities: offlineNow(() => readIdentities(new NodeDisk(), values.ownText("identity"))),
     dataDir: values.text("data-dir") || `${name}.etcd`,
     walDir: values.text("wal-dir"),
     format: directoryFormat(values, program.isExact === true),
@@ -212,6 +243,20 @@ function restoreRequest({ values, positional, program }: Call): RestoreRequest {
     skipsHashCheck: values.bool("skip-hash-check"),
     ...revisionOptions(values, program.isExact === true),
   };
+}
+
+function targetOf(values: FlagValues): RestoreRequest["target"] {
+  const to = values.ownText("to");
+  // An unset shell variable must not restore another state.
+  if (to === "" && values.changed("to"))
+    throw badArguments("--to needs a revision, a time or latest");
+  if (to === "") return undefined;
+  if (values.ownText("from") === "") throw badArguments("--to needs --from with a directory");
+  if (values.ownText("at") !== "")
+    throw badArguments("--at chooses a backup, --to a point in the archive; set only one");
+  if (values.bool("skip-hash-check"))
+    throw badArguments("--to always checks hashes; omit --skip-hash-check");
+  return recoveryTarget(to);
 }
 
 /** Under etcdutl's name, the result is in etcdutl's format, from which both servers can start. */

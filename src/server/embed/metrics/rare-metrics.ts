@@ -3,7 +3,6 @@
 // Metrics of rare events, and names that only etcd uses: dashboards expect them.
 
 import type { Clock } from "../../../base/contracts/clock.ts";
-import type { ExportForm } from "../../../interchange/index.ts";
 import type { DatabaseStream, MembersOutcome } from "../../grpc/index.ts";
 import type { Counter, Histogram, MetricRegistry } from "../../observe/index.ts";
 import type { SnapshotDependencies } from "../../replica/index.ts";
@@ -127,15 +126,15 @@ export function timedFiles(
 }
 
 /** Measures how long an export of the store takes. */
-export function timedExports<Stream extends DatabaseStream>(
+export function timedExports<Given extends unknown[], Stream extends DatabaseStream>(
   registry: MetricRegistry,
   clock: Clock,
-  open: (form?: ExportForm) => Promise<Stream>,
-): (form?: ExportForm) => Promise<Stream> {
+  open: (...given: Given) => Promise<Stream>,
+): (...given: Given) => Promise<Stream> {
   const duration = registry.histogram("etcd_disk_backend_snapshot_duration_seconds");
-  return async (form) => {
+  return async (...given) => {
     const beganMs = clock.monotonicMs();
-    const stream = await open(form);
+    const stream = await open(...given);
     const close = stream.close.bind(stream);
     let isOpen = true;
     return {

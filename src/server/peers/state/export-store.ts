@@ -17,19 +17,23 @@ const TEMPORARY_PREFIX = "tmp-export";
 export function storeExporter(
   paths: DataPaths,
   member: Member,
-): (form?: ExportForm) => Promise<StateStream> {
+): (
+  form?: ExportForm,
+  recipients?: readonly string[],
+) => Promise<StateStream & { readonly revision: number }> {
   let exports = 0;
-  return async (form = "database") => {
+  return async (form = "database", recipients = []) => {
     exports++;
     const path = join(paths.snap, `${TEMPORARY_PREFIX}-${exports}`);
     await member.commitStore();
     const chunkBytes = form === "image" ? IMAGE_CHUNK_BYTES : CHUNK_BYTES;
-    const job = { form, store: paths.store, path, chunkBytes };
+    const job = { form, store: paths.store, path, chunkBytes, recipients };
     const started = await StoreExport.start(job);
     return {
       isImage: form === "image",
       sizeBytes: started.sizeBytes,
       snapshot: started.snapshot,
+      revision: started.revision,
       next: () => started.export.next(),
       close: () => started.export.close(),
     };

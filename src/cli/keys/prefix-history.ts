@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What has happened to a prefix since a point in time: from the cluster's history, and before that
+// from the archive.
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { KVService } from "../../api/gen/etcdserverpb.ts";
+import type { CallOptions, Client } from "../../client/index.ts";
+import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
+import { type ArchiveSource, pointText, type Target } from "../../offline/archive/target.ts";
+import { runInWorker } from "../../offline/build/build-in-worker.ts";
+import type { ArchivedChanges } from "../../offline/build/replay-archive.ts";
+import type { Call } from "../command.ts";
+import type { Session } from "../connect.ts";
+import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import type { KeyRange } from "../key-range.ts";
+import { offlineNow } from "../util/database.ts";
+import { longWork } from "../util/long-work.ts";
+import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
+import { RevisionTimes } from "./revision-times.ts";
+import { endOf } from "./snapshot-source.ts";
+
+const DELETE = 1;
+
+export interface HistoryQuery {
+  readonly call: Call;
+  readonly session: Session;
+  readonly client: Client;
+  readonly options: () => CallOptions;
+  readonly range: KeyRange;
+  readonly target: Exclude<Target, { kind: "latest" }>;
+  /** 0 for the first change after the target. */
+  readonly untilRevision: number;
+  /** Undefined to use only the cluster's history. */
+  readonly archive: Omit<ArchiveSource, "target"> | undefined;
+}
+
+export interface PrefixHistory extends KeyChanges {
+  readonly targetRevision: number;
+  /** Set if the changes between the archive and the cluster's history are unknown. */
+  readonly warning: string | undefined;
+}
+
+export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory> {
+  const { client, range, options, archive, untilRevision } = query;
+  const reading = { ...options(), repeatable: true };
+  const { header } = await client.call(KVService.range, { key: range.key }, reading);
+  const oldest = await oldestRevision(client, range.key, options());
+  if (archive === undefined) {
+    const targetRevision = await liveTarget(query, oldest, header?.revision ?? 0);
+    const changes = { untilRevision, keys: new Map(), bytes: 0 };
+    await addLiveChanges(query, changes, targetRevision);
+    return { ...changes, targetRevision, warning: undefined };
+  }
+  const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
+  if (target.clusterId !== 0n && target.clusterId !== header?.clusterId) {
+    throw failure(
+      `${pointText(target)} in ${archive.directory} is of cluster ${target.clusterId.toString(16)}, ` +
+        `but this is cluster ${header?.clusterId.toString(16)}; check --endpoints and --from`,
+    );
+  }
+  const history = { ...changes, targetRevision: target.revision, warning: undefined };
+  if (problem === undefined) {
+    await addLiveChanges(query, history, lastRevision);
+    return history;
+  }
+  const unknown = `the changes in revisions ${lastRevision + 1} to ${oldest} are unknown: ${problem}`;
+  if (changes.untilRevision === 0 || changes.untilRevision > lastRevision)
+    throw failure(`${unknown}; try again after the next segment, or with another member's archive`);
+  await addLiveChanges(query, history, oldest);
+  return { ...history, warning: `${unknown}; a key that was deleted again in them is restored` };
+}
+
+async function liveTarget({ target, session }: HistoryQuery, oldest: number, current: number) {
+  const advice = "--to REVISION or --from BACKUP_DIRECTORY";
+  const revision =
+    target.kind === "revision"
+      ? target.revision
+      : await RevisionTimes.with(session.options, (times) =>
+          times.revisionAt(target.unixMs, advice),
+        );
+  if (revision > current)
+    throw failure(`revision ${revision} is after the current one, ${current}`);
+  if (revision >= oldest) return revision;
+  throw failure(
+    `revision ${revision} has been compacted; the oldest one available is ${oldest}; ` +
+      "set --from to a backup directory with an archive",
+  );
+}
+
+async function fromArchive(
+  { call, range, target, untilRevision }: HistoryQuery,
+  archive: Omit<ArchiveSource, "target">,
+  liveRevision: number,
+): Promise<ArchivedChanges> {
+  const wanted = { key: range.key, end: endOf(range.key, range.rangeEnd), untilRevision };
+  const source = { ...archive, target };
+  let result: unknown;
+  await longWork(call, { isOfEtcd: false }, async (hooks) => {
+    const directory = mkdtempSync(join(tmpdir(), "etcdx-undo-"));
+    const job = { kind: "changes", spelling: [], source, directory, liveRevision } as const;
+    try {
+      result = await runInWorker({ ...job, ...wanted }, hooks);
+    } finally {
+      rmSync(directory, { recursive: true, force: true });
+    }
+  });
+  return result as ArchivedChanges;
+}
+
+async function addLiveChanges(query: HistoryQuery, changes: KeyChanges, after: number) {
+  const { client, range, options } = query;
+  const request = { ...range, startRevision: after + 1, prevKv: true };
+  for await (const { events, compactRevision } of watchPast(client, request, options())) {
+    if (compactRevision !== 0) throw compactedMeanwhile(compactRevision);
+    for (const { type, kv, prevKv } of events) {
+      if (kv === undefined) continue;
+      const change = { key: kv.key, revision: kv.modRevision, isDeleted: type === DELETE };
+      const previous = () => {
+        // A compaction removes it without an error.
+        if (prevKv === undefined && kv.version !== 1) throw compactedMeanwhile(kv.modRevision);
+        return prevKv;
+      };
+      offlineNow(() => addChange(changes, change, previous));
+    }
+  }
+}
+
+function failure(text: string): CommandFailure {
+  return new CommandFailure(ExitCode.error, text);
+}

@@ -1,0 +1,188 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { readIdentities } from "../../offline/archive/identities.ts";
+import type { KeyChange } from "../../offline/archive/key-changes.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import type { Call } from "../command.ts";
+import { commandDeadline, openSession, withClient } from "../connect.ts";
+import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
+import { recoveryTarget } from "../flags/recovery-flags.ts";
+import { prefixRange } from "../key-range.ts";
+import { offlineNow } from "../util/database.ts";
+import { bringBack, hasExpired } from "./bring-back.ts";
+import { clusterSource, readingOptions } from "./cluster-source.ts";
+import { eachPair } from "./key-source.ts";
+import { type HistoryQuery, type PrefixHistory, prefixHistory } from "./prefix-history.ts";
+import { Records } from "./records.ts";
+
+/** Writes in flight. */
+const WRITERS = 16;
+
+type Action = "restore" | "delete" | "keep" | "skip";
+
+interface Step {
+  readonly name: string;
+  readonly before: KeyChange["before"];
+  /** The guard of the write; 0 for a key that does not exist. */
+  readonly modRevision: number;
+  action: Action;
+  reason: string | undefined;
+}
+
+/** `undo --prefix`: previews, asks, and then writes each key if it has not changed since. */
+export async function undoPrefix(call: Call, prefix: string): Promise<number> {
+  const { values, terminal } = call;
+  const wanted = { ...wantedBy(call), range: prefixRange(prefix) };
+  const session = await openSession(call);
+  const records = await Records.open(call, session.format);
+  const isDryRun = values.bool("dry-run");
+  const options = () => ({ deadlineMs: commandDeadline(values) });
+  await withClient(readingOptions(session.options), async (client) => {
+    const query = { ...wanted, call, session, client, options };
+    const history = await prefixHistory(query);
+    if (history.warning !== undefined) terminal.error(`Warning: ${history.warning}\n`);
+    const steps = await plan(query, history);
+    const writes = steps.filter(isWrite);
+    preview(records, history, steps);
+    if (!isDryRun && writes.length > 0) {
+      confirm(call, writes.length);
+      await write(query, writes);
+      for (const step of writes) if (!isWrite(step)) records.tell(lineOf(step));
+      records.tell([`Done: ${totals(steps, ["restored", "deleted", "kept", "skipped"])}\n`]);
+    }
+    for (const { name, action, reason } of steps) {
+      const members = { key: bytesOf(name), action, reason, dry_run: isDryRun };
+      if (!records.isText)
+        records.write(
+          () => members,
+          () => [],
+        );
+    }
+  }).finally(() => records.flush());
+  return ExitCode.success;
+}
+
+function wantedBy({ values }: Call): Pick<HistoryQuery, "target" | "untilRevision" | "archive"> {
+  const [to, until, directory] = [values.text("to"), values.text("until"), values.text("from")];
+  if ((to !== "") === values.changed("rev"))
+    throw badArguments("undo --prefix needs one point to return to: --to REVISION or --to TIME");
+  const target = recoveryTarget(to || String(values.counter("rev")));
+  if (target.kind === "latest") throw badArguments("--to must be a revision or a time");
+  if (!/^(|latest|[1-9]\d*)$/.test(until))
+    throw badArguments("--until must be a revision or latest");
+  const untilRevision = until === "latest" ? Number.POSITIVE_INFINITY : Number(until);
+  if (target.kind === "revision" && until !== "" && untilRevision <= target.revision)
+    throw badArguments("--until must be after --to");
+  const identity = values.text("identity");
+  if (identity !== "" && directory === "") throw badArguments("--identity needs --from");
+  const identities = offlineNow(() => readIdentities(new NodeDisk(), identity));
+  return { target, untilRevision, archive: directory ? { directory, identities } : undefined };
+}
+
+/** What to do with each key that differs from the target, in key order. */
+async function plan(query: HistoryQuery, history: PrefixHistory): Promise<Step[]> {
+  const { call, client, range, options } = query;
+  const unseen = new Map(history.keys);
+  const steps: Step[] = [];
+  const expired = new Map([[0n, false]]);
+  const add = async (name: string, change: KeyChange, now?: KeyValue): Promise<void> => {
+    const lease = change.before?.lease ?? 0n;
+    if (!expired.has(lease)) expired.set(lease, await hasExpired(client, lease, options()));
+    const isExpired = expired.get(lease) === true;
+    const dropsLease = isExpired && call.values.bool("drop-expired-leases");
+    const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
+    const decision = decide({ ...change, before }, now, history, isExpired && !dropsLease);
+    if (decision) steps.push({ name, before, modRevision: now?.modRevision ?? 0, ...decision });
+  };
+  const patienceMs = commandDeadline(call.values) - Date.now();
+  const source = await clusterSource({ client, range, revision: 0, patienceMs });
+  for await (const now of eachPair(source, range)) {
+    const name = binaryString(now.key);
+    const change = unseen.get(name);
+    unseen.delete(name);
+    if (change !== undefined) await add(name, change, now);
+    else if (now.modRevision > history.targetRevision)
+      await add(name, { existed: false, before: undefined, revision: 0, isDeleted: false }, now);
+  }
+  for (const [name, change] of unseen) await add(name, change);
+  return steps.sort((a, b) => (a.name < b.name ? -1 : 1));
+}
+
+/** Undefined for a key that already is as it was, such as after an interrupted run. */
+function decide(
+  { before, existed, revision, isDeleted }: KeyChange,
+  now: KeyValue | undefined,
+  { untilRevision }: PrefixHistory,
+  isLeaseExpired: boolean,
+): Pick<Step, "action" | "reason"> | undefined {
+  if (now === undefined && !existed) return undefined;
+  if (now && before && now.lease === before.lease && equalBytes(now.value, before.value))
+    return undefined;
+  if (now !== undefined && (now.modRevision !== revision || revision > untilRevision))
+    return { action: "keep", reason: `written at revision ${now.modRevision}` };
+  if (now === undefined && (!isDeleted || revision > untilRevision))
+    return { action: "keep", reason: `deleted ${isDeleted ? "at" : "after"} revision ${revision}` };
+  if (isLeaseExpired) return { action: "skip", reason: "its lease has expired" };
+  return { action: before === undefined ? "delete" : "restore", reason: undefined };
+}
+
+function isWrite({ action }: Step): boolean {
+  return action === "restore" || action === "delete";
+}
+
+function lineOf({ name, action, reason }: Step) {
+  return [action.padEnd(8), bytesOf(name), reason === undefined ? "\n" : ` (${reason})\n`];
+}
+
+function totals(steps: readonly Step[], words: readonly string[]): string {
+  const count = (action: string): number => steps.filter((step) => step.action === action).length;
+  return ["restore", "delete", "keep", "skip"]
+    .map((each, at) => `${count(each)} ${words[at]}`)
+    .join(", ");
+}
+
+function preview(records: Records, history: PrefixHistory, steps: readonly Step[]): void {
+  const { targetRevision, untilRevision } = history;
+  for (const step of steps) records.tell(lineOf(step));
+  const scope =
+    untilRevision === 0
+      ? `No changes after revision ${targetRevision}`
+      : Number.isFinite(untilRevision)
+        ? `Changes after revision ${targetRevision}, up to revision ${untilRevision}`
+        : `All changes after revision ${targetRevision}`;
+  records.tell([`${scope}: ${totals(steps, ["to restore", "to delete", "to keep", "to skip"])}\n`]);
+  if (steps.some(({ action }) => action === "keep"))
+    records.tell(["Later changes are kept; --until REVISION undoes them too, up to that one.\n"]);
+  records.flush();
+}
+
+function confirm({ values, terminal }: Call, count: number): void {
+  if (values.bool("yes")) return;
+  if (!terminal.inIsTerminal())
+    throw new CommandFailure(ExitCode.error, "not changed: without a terminal, confirm with --yes");
+  terminal.error(`Write ${count === 1 ? "1 key" : `${count} keys`}? [y/N] `);
+  if (!/^y(es)?$/i.test(terminal.line(false)?.trim() ?? ""))
+    throw new CommandFailure(ExitCode.error, "not changed");
+}
+
+/** Changes the action of each step that could not be written. */
+async function write({ call, client, options }: HistoryQuery, steps: readonly Step[]) {
+  let next = 0;
+  const writer = async (): Promise<void> => {
+    for (let step = steps[next++]; step !== undefined; step = steps[next++]) {
+      const outcome = await bringBack(client, bytesOf(step.name), step, step.before, options());
+      if (outcome === "changed")
+        Object.assign(step, { action: "keep", reason: "changed just now" });
+      if (outcome === "leaseExpired")
+        Object.assign(step, { action: "skip", reason: "its lease has expired" });
+    }
+  };
+  await Promise.all(Array.from({ length: WRITERS }, writer)).catch((error: unknown) => {
+    next = steps.length;
+    call.terminal.error("Some keys may have been written; repeat the command to finish.\n");
+    throw error;
+  });
+}

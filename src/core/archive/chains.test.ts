@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { type Base, chainStart, expiredSegments, Marks, type Segment, windowOf } from "./index.ts";
+
+/** Each entry is a put, and takes a millisecond. */
+function segment(firstIndex: number, lastIndex: number, change: Partial<Segment> = {}): Segment {
+  const ids = { clusterId: 1n, memberId: 1n, fingerprint: 1 };
+  return { ...ids, firstIndex, lastIndex, revision: lastIndex, unixMs: lastIndex, ...change };
+}
+
+const base = (index: number, change: Partial<Base> = {}): Base => ({
+  ...{ clusterId: 1n, index, revision: index, unixMs: index },
+  ...change,
+});
+
+test.each([
+  ["no segments", [], 10],
+  ["adjacent and overlapping ones", [segment(5, 12), segment(11, 20), segment(21, 30)], 30],
+  ["a gap", [segment(5, 12), segment(14, 20)], 12],
+  ["another cluster's", [segment(11, 20, { clusterId: 2n })], 10],
+  ["a revision that the entries cannot reach", [segment(11, 20, { revision: 21 })], 10],
+  ["a revision that went back", [segment(11, 20, { revision: 9 })], 10],
+  ["an unknown revision at the end", [segment(11, 20), segment(21, 30, { revision: 0 })], 20],
+  ["an unknown revision before", [segment(11, 20, { revision: 0 }), segment(21, 30)], 30],
+])("the window of a backup with %s", (_, segments, revision) => {
+  expect(windowOf(base(10), segments).revision).toBe(revision);
+});
+
+test("a chain starts after the last gap", () => {
+  const segments = [segment(1, 5), segment(8, 9), segment(10, 20)];
+  expect(chainStart(segment(10, 20), segments)).toBe(8);
+});
+
+test("retention keeps every window, and only what some backup needs", () => {
+  const segments = Array.from({ length: 10 }, (_, at) => segment(10 * at + 1, 10 * at + 10));
+  const expired = (...kept: Base[]) =>
+    expiredSegments(segments, kept).map((each) => each.lastIndex);
+  expect(expired()).toEqual([]);
+  expect(expired(base(30), base(75))).toEqual([10, 20]);
+  expect(expired(base(15, { supersededMs: 40 }), base(75))).toEqual([10, 50, 60, 70]);
+  // After a restore, the index of the old backups is ahead of the new segments.
+  expect(expired(base(500, { unixMs: 25 }))).toEqual([10, 20]);
+});
+
+test("marks are bounded, and the newest stays", () => {
+  const marks = new Marks();
+  for (let index = 1; index <= 200_000; index++) marks.add({ index, revision: 1, unixMs: index });
+  expect(marks.all.length).toBeLessThanOrEqual(65_536);
+  expect(marks.take(200_000).at(-1)?.index).toBe(200_000);
+  expect(marks.all).toEqual([]);
+});

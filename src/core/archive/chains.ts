@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A chain is a backup and the segments that continue it without a gap. Only file names are used here.
+
+import type { Segment } from "./segment.ts";
+
+/** The state after an entry. */
+export interface Position {
+  readonly index: number;
+  readonly revision: number;
+}
+
+/** A backup as the start of a chain. */
+export interface Base extends Position {
+  readonly clusterId: bigint;
+  readonly unixMs: number;
+  /** When a later history with the same cluster ID was detected. */
+  readonly supersededMs?: number | undefined;
+}
+
+/** The end of what a backup and the archive can restore. */
+export interface Window extends Position {
+  readonly unixMs: number;
+}
+
+/** Whether a segment has the entry after this position. An entry adds at most one revision. */
+export function continues({ index, revision }: Position, segment: Segment): boolean {
+  if (segment.firstIndex > index + 1 || segment.lastIndex <= index) return false;
+  const added = segment.revision - revision;
+  return segment.revision === 0 || (added >= 0 && added <= segment.lastIndex - index);
+}
+
+/** `segments` are ordered by their first index. */
+export function windowOf(base: Base, segments: readonly Segment[]): Window {
+  const { clusterId, supersededMs = Number.POSITIVE_INFINITY } = base;
+  let end: Window = { index: base.index, revision: base.revision, unixMs: base.unixMs };
+  let reached = base.index;
+  for (const segment of segments) {
+    if (segment.firstIndex > reached + 1) break;
+    const { lastIndex: index, revision, unixMs } = segment;
+    if (segment.clusterId !== clusterId || unixMs > supersededMs || index <= reached) continue;
+    if (!continues(end, { ...segment, firstIndex: 0 })) continue;
+    reached = index;
+    if (revision !== 0) end = { index, revision, unixMs };
+  }
+  return end;
+}
+
+/** The first entry of the unbroken run of `segments`, ordered as above, that includes `last`. */
+export function chainStart(last: Segment, segments: readonly Segment[]): number {
+  return segments.reduceRight(
+    (start, { firstIndex, lastIndex }) =>
+      lastIndex + 1 >= start ? Math.min(start, firstIndex) : start,
+    last.firstIndex,
+  );
+}
+
+/** The segments of a cluster that none of its kept backups needs; none if it has no backups. */
+export function expiredSegments<S extends Segment>(
+  segments: readonly S[],
+  kept: readonly Base[],
+): S[] {
+  // A backup that is being saved needs the newest, whatever their index is after a restore.
+  const newestMs = kept.reduce((latest, { unixMs }) => Math.max(latest, unixMs), 0);
+  const isNeededBy = (segment: S, base: Base): boolean =>
+    segment.lastIndex >= base.index && segment.unixMs <= (base.supersededMs ?? segment.unixMs);
+  return segments.filter(
+    (segment) => segment.unixMs < newestMs && !kept.some((base) => isNeededBy(segment, base)),
+  );
+}

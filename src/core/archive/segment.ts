@@ -1,0 +1,97 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { equalBytes } from "../../base/bytes.ts";
+import type { CreateDigest } from "../../base/contracts/digest.ts";
+import { crc32c } from "../../base/crc32c.ts";
+import { WireReader } from "../../base/wire-reader.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { decodeRequest } from "../apply/index.ts";
+import {
+  decodeConfChange,
+  decodeEntry,
+  type Entry,
+  EntryType,
+  encodeEntry,
+} from "../raft/index.ts";
+import type { Mark } from "./marks.ts";
+
+const FORMAT = "etcdx archive 1";
+const HASH_BYTES = 32;
+
+/** What the name of a segment says. Time, revision and fingerprint are those of its last entry. */
+export interface Segment {
+  readonly unixMs: number;
+  readonly clusterId: bigint;
+  readonly memberId: bigint;
+  readonly firstIndex: number;
+  readonly lastIndex: number;
+  /** 0 if no mark is at that entry. */
+  readonly revision: number;
+  readonly fingerprint: number;
+}
+
+export interface SegmentBody {
+  /** The fingerprint of the entry before the first; 0 if unknown. */
+  readonly previous: number;
+  readonly marks: readonly Mark[];
+  readonly entries: readonly Entry[];
+}
+
+/** The file is not the segment that its name promises. */
+export class SegmentError extends Error {
+  override readonly name = "SegmentError";
+}
+
+/** Tells apart entries of two histories at one index, without revealing their contents. Never 0. */
+export function fingerprintOf({ type, term, data }: Entry): number {
+  const writer = new WireWriter();
+  writer.number64(term);
+  if (type === EntryType.confChange) writer.bigint64(decodeConfChange(data).id);
+  else if (type === EntryType.normal && data.length > 0) writer.bigint64(decodeRequest(data).id);
+  return crc32c(writer.view()) || 1;
+}
+
+export function encodeSegment(name: string, body: SegmentBody, digest: CreateDigest): Uint8Array {
+  const { previous, marks, entries } = body;
+  const dataBytes = entries.reduce((sum, { data }) => sum + data.length, 0);
+  const writer = new WireWriter(dataBytes + 32 * (entries.length + marks.length + 16));
+  writer.string(FORMAT);
+  writer.string(name);
+  writer.uint32(previous);
+  writer.uint32(marks.length);
+  for (const { index, revision, unixMs } of marks)
+    for (const number of [index, revision, unixMs]) writer.number64(number);
+  for (const entry of entries) {
+    const start = writer.open();
+    encodeEntry(entry, writer);
+    writer.close(start);
+  }
+  writer.raw(hashOf(writer.view(), digest));
+  return writer.view();
+}
+
+/** @throws {SegmentError} */
+export function decodeSegment(name: string, bytes: Uint8Array, digest: CreateDigest): SegmentBody {
+  const end = bytes.length - HASH_BYTES;
+  if (end <= 0 || !equalBytes(hashOf(bytes.subarray(0, end), digest), bytes.subarray(end)))
+    throw new SegmentError("its checksum is wrong");
+  const reader = new WireReader(bytes, 0, end);
+  if (reader.string() !== FORMAT) throw new SegmentError("it has the format of another release");
+  const written = reader.string();
+  if (written !== name) throw new SegmentError(`it was written as ${written}`);
+  const previous = reader.uint32();
+  const marks = Array.from({ length: reader.uint32() }, () => ({
+    index: reader.uint64Number(),
+    revision: reader.uint64Number(),
+    unixMs: reader.uint64Number(),
+  }));
+  const entries: Entry[] = [];
+  while (reader.position < end) entries.push(decodeEntry(reader.nested()));
+  return { previous, marks, entries };
+}
+
+function hashOf(bytes: Uint8Array, digest: CreateDigest): Uint8Array {
+  const hash = digest();
+  hash.update(bytes);
+  return hash.finish();
+}

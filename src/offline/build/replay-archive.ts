@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { join } from "node:path";
+import { KeyValue } from "../../api/gen/mvccpb.ts";
+import { compareBytes } from "../../base/bytes.ts";
+import type { Disk } from "../../base/contracts/disk.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { fingerprintOf } from "../../core/archive/index.ts";
+import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
+import { BoltReader } from "../../core/bolt/index.ts";
+import type { StoredEvent } from "../../core/mvcc/index.ts";
+import { importRows } from "../../interchange/index.ts";
+import { systemClock } from "../../platform/system-clock.ts";
+import { EntryReplayer } from "../../server/bootstrap/index.ts";
+import { type Catalog, type ChainBase, databasePosition, readCatalog } from "../archive/catalog.ts";
+import type { Applied, ChainPart } from "../archive/chain-reader.ts";
+import { type Chain, chooseChain, unreachable } from "../archive/choose-base.ts";
+import { plainSnapshot } from "../archive/decryption.ts";
+import { addChange, type KeyChanges } from "../archive/key-changes.ts";
+import type { ArchiveSource, Target } from "../archive/target.ts";
+import { checkHash } from "../check/check-hash.ts";
+import { OfflineError } from "../errors.ts";
+
+const DIRECTORY_MODE = 0o700;
+const COMPACTION_STEP = { maxOperations: 10_000 };
+
+/** The state that a replay has reached. */
+export interface Replayed extends Applied {
+  readonly backup: string;
+  readonly clusterId: bigint;
+}
+
+export interface ChangesJob {
+  readonly source: ArchiveSource;
+  /** An empty directory for the store. */
+  readonly directory: string;
+  readonly key: Uint8Array;
+  /** Undefined for no end. */
+  readonly end: Uint8Array | undefined;
+  readonly untilRevision: number;
+  /** The running cluster has the changes after this revision. */
+  readonly liveRevision: number;
+}
+
+export interface ArchivedChanges {
+  readonly target: Replayed;
+  readonly changes: KeyChanges;
+  readonly lastRevision: number;
+  /** Why the changes end before `liveRevision`, if they do. */
+  readonly problem: string | undefined;
+}
+
+/** Builds the state at the target as a store in a new directory, and returns the store's file. */
+export async function replayArchive(disk: Disk, source: ArchiveSource, directory: string) {
+  const replayed = await withReplay(disk, source, directory, async (replay) => replay.reached);
+  return { replayed, store: join(directory, lmdbFormat.DATA_FILE) };
+}
+
+/** The changes of a key range after the target. */
+export function archivedChanges(disk: Disk, job: ChangesJob): Promise<ArchivedChanges> {
+  const { source, directory, key: from, end, untilRevision, liveRevision } = job;
+  return withReplay(disk, source, directory, async (replay) => {
+    const target = replay.reached;
+    const changes: KeyChanges = { untilRevision, keys: new Map(), bytes: 0 };
+    const take = ({ key, kind, main: revision }: StoredEvent): void => {
+      if (compareBytes(key, from) < 0 || (end && compareBytes(key, end) >= 0)) return;
+      addChange(changes, { key, revision, isDeleted: kind === "delete" }, () => {
+        const bytes = replay.store.getAt(key, revision - 1);
+        return bytes && KeyValue.decode(bytes);
+      });
+    };
+    const problem = await replay.to({ kind: "revision", revision: liveRevision }, take);
+    return { target, changes, lastRevision: replay.reached.revision, problem };
+  });
+}
+
+async function withReplay<T>(
+  disk: Disk,
+  source: ArchiveSource,
+  directory: string,
+  work: (replay: Replay) => Promise<T>,
+): Promise<T> {
+  const catalog: Catalog = readCatalog(disk, source.directory);
+  const chain = await chooseChain(disk, catalog, source);
+  await importBase(disk, chain.base, source.identities, directory);
+  const backend = await openLmdbBackend(directory);
+  try {
+    const replay = new Replay(backend, chain);
+    const problem = await replay.to(source.target);
+    if (problem !== undefined) throw unreachable(catalog, source.target, problem, replay.reached);
+    const result = await work(replay);
+    await backend.commit();
+    return result;
+  } finally {
+    await backend.close();
+  }
+}
+
+async function importBase(
+  disk: Disk,
+  base: ChainBase,
+  identities: readonly string[],
+  directory: string,
+): Promise<void> {
+  disk.makeDirectory(directory, DIRECTORY_MODE);
+  const copy = join(directory, "decrypted.db");
+  const path = await plainSnapshot(disk, base.path, identities, copy);
+  await checkHash(disk, path, new AbortController().signal).catch((cause: unknown) => {
+    if (!(cause instanceof OfflineError)) throw cause;
+    const text = `${base.path} is corrupt: its hash is wrong; move it away to use an earlier backup`;
+    throw new OfflineError(text, { cause });
+  });
+  const file = disk.open(path, "read");
+  try {
+    const reader = new BoltReader(file);
+    const { term, index, revision } = databasePosition(reader);
+    if (term !== base.term || index !== base.index || revision !== base.revision)
+      throw new OfflineError(`${base.path} has revision ${revision}, not what its name says`);
+    const options = { boundary: { consistentIndex: index, term }, withMembership: true };
+    await importRows(disk, directory, reader, options, {
+      clock: systemClock,
+      logger: silentLogger,
+    });
+  } finally {
+    file.close();
+    disk.removeTree(copy);
+  }
+}
+
+/** Applies a chain to the store of its backup, one segment in memory at a time. */
+class Replay {
+  readonly #backend: Backend;
+  readonly #chain: Chain;
+  readonly #replayer: EntryReplayer;
+  #at: Applied;
+
+  constructor(backend: Backend, chain: Chain) {
+    this.#backend = backend;
+    this.#chain = chain;
+    this.#replayer = new EntryReplayer(backend);
+    this.#at = chain.start;
+  }
+
+  get store() {
+    return this.#replayer.store;
+  }
+
+  get reached(): Replayed {
+    const { index, term, revision, fingerprint, unixMs } = this.#at;
+    const { path: backup, clusterId } = this.#chain.base;
+    return { index, term, revision, fingerprint, unixMs, backup, clusterId };
+  }
+
+  /** Returns why the target was not reached, if it was not. */
+  async to(target: Target, take?: (event: StoredEvent) => void): Promise<string | undefined> {
+    const untilMs = target.kind === "time" ? target.unixMs : Number.POSITIVE_INFINITY;
+    const revision = target.kind === "revision" ? target.revision : Number.POSITIVE_INFINITY;
+    while (this.#at.revision < revision) {
+      const part = await this.#chain.reader.next(this.#at, untilMs);
+      if (part.kind === "later") break;
+      if (part.kind !== "entries")
+        return part.kind === "end" && target.kind === "latest" ? undefined : part.reason;
+      const problem = await this.#apply(part, revision, take);
+      if (problem !== undefined) return problem;
+    }
+    return undefined;
+  }
+
+  async #apply(
+    { file, entries, marks }: Extract<ChainPart, { kind: "entries" }>,
+    untilRevision: number,
+    take: ((event: StoredEvent) => void) | undefined,
+  ): Promise<string | undefined> {
+    const { store } = this;
+    let next = 0;
+    for (const entry of entries) {
+      const events = this.#replayer.apply(entry);
+      if (take !== undefined) for (const event of events) take(event);
+      const revision = store.currentRevision;
+      const mark = marks[next];
+      if (mark?.index === entry.index && marks[next++]?.revision !== revision)
+        return `${file.path} has revision ${mark.revision} where its replay gives ${revision}`;
+      if (store.isCompacting || this.#backend.isFull) await this.#catchUp();
+      if (revision < untilRevision && entry !== entries.at(-1)) continue;
+      const { index, term } = entry;
+      const { unixMs } = mark ?? file;
+      this.#at = { index, term, revision, unixMs, fingerprint: fingerprintOf(entry) };
+      break;
+    }
+    return undefined;
+  }
+
+  /** Compactions are finished immediately: the history between two backups may exceed the quota. */
+  async #catchUp(): Promise<void> {
+    do {
+      const { waits } = this.store.compactStep(COMPACTION_STEP);
+      if (waits) this.#backend.wantIndex();
+      if (waits || this.#backend.isFull) await this.#backend.commit();
+    } while (this.store.isCompacting);
+  }
+}

@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { basename } from "node:path";
+import { expect, test } from "vitest";
+import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { decodeSegment } from "../../core/archive/index.ts";
+import { listSegments, Wal } from "../../core/wal/index.ts";
+import { listArchive } from "../../member/index.ts";
+import { createSha256 } from "../../platform/sha256.ts";
+import { ArchiveWriter } from "./archive-writer.ts";
+
+const [WAL, ARCHIVE] = ["/m/wal", "/backups/archive"];
+const upTo = (last: number, first = 1) =>
+  Array.from({ length: last - first + 1 }, (_, at) => first + at);
+
+/** A WAL with these committed entries. */
+function walOf(count: number, term = 1, disk = new SimDisk()): SimDisk {
+  const wal = Wal.create(disk, WAL, Buffer.from("metadata"), { segmentBytes: 1024 });
+  for (const index of upTo(count)) {
+    wal.append({ term, vote: 0n, commit: index }, [
+      { type: 0, term, index, data: new Uint8Array() },
+    ]);
+    wal.syncNow();
+  }
+  wal.close();
+  return disk;
+}
+
+function writerOn(disk: SimDisk, spareBytes = () => 1e9) {
+  const config = { directory: "/backups", intervalMs: 1000, keep: 2, command: "upload" };
+  const writer = new ArchiveWriter({
+    config: { ...config, archiveIntervalMs: 100, recipients: [] },
+    identity: { clusterId: 1n, memberId: 2n },
+    walDirectory: WAL,
+    encrypt: () => expect.unreachable(),
+    ...{ disk, spareBytes, digest: createSha256, logger: silentLogger },
+  });
+  const write = (index: number, unixMs = index): Promise<void> => {
+    writer.mark({ index, revision: 1, unixMs });
+    return writer.write();
+  };
+  return { writer, write };
+}
+
+/** Throws if a segment is corrupt. */
+function archived(disk: SimDisk): number[] {
+  return listArchive(disk, ARCHIVE).flatMap(({ path }) =>
+    decodeSegment(basename(path), disk.readFile(path), createSha256).entries.map(
+      ({ index }) => index,
+    ),
+  );
+}
+
+test("after a power failure at any step, each entry is archived once and uploaded", async () => {
+  const uploadAll = (writer: ArchiveWriter, uploaded: Set<string>): void => {
+    for (
+      let next = writer.pendingUpload(() => true);
+      next;
+      next = writer.pendingUpload(() => true)
+    ) {
+      uploaded.add(next.path);
+      next.done();
+    }
+  };
+  const steps = await crashEverywhere(
+    {
+      prepare: async () => {
+        const disk = walOf(30);
+        await writerOn(disk).write(1);
+        return { disk, uploaded: new Set<string>() };
+      },
+      run: async ({ disk, uploaded }) => {
+        const { writer, write } = writerOn(disk);
+        for (const index of [10, 20]) {
+          await write(index);
+          uploadAll(writer, uploaded);
+        }
+      },
+      check: async ({ disk, uploaded }) => {
+        const { writer, write } = writerOn(disk);
+        // The store may be behind the archive after a crash.
+        await write(5, 25);
+        await write(30);
+        uploadAll(writer, uploaded);
+        expect([archived(disk), writer.gaps, writer.chainStart]).toEqual([upTo(30), 0, 1]);
+        expect(listArchive(disk, ARCHIVE).filter(({ path }) => !uploaded.has(path))).toEqual([]);
+        expect(disk.list(`${ARCHIVE}/.pending`)).toEqual([]);
+      },
+    },
+    { seeds: 3 },
+  );
+  expect(steps).toBeGreaterThan(10);
+});
+
+test("a full volume loses nothing until the WAL is purged; then a new chain starts", async () => {
+  const disk = walOf(100);
+  let spareBytes = 1e9;
+  const { writer, write } = writerOn(disk, () => spareBytes);
+  await write(1);
+  spareBytes = 0;
+  await expect(write(3)).rejects.toThrow("lower --backup-keep");
+  await expect(write(4)).rejects.toThrow();
+  expect(writer.waitingSinceMs).toBe(3);
+  spareBytes = 1e9;
+  await write(5);
+  expect([archived(disk), writer.gaps, writer.waitingSinceMs]).toEqual([upTo(5), 0, undefined]);
+  const [first, second] = listSegments(disk, WAL);
+  disk.removeFile(`${WAL}/${first?.name}`);
+  await write(100);
+  expect(archived(disk)).toEqual([...upTo(5), ...upTo(100, second?.index)]);
+  expect([writer.gaps, writer.chainStart]).toEqual([1, second?.index]);
+});
+
+test.each([5, 50])(
+  "a WAL of another history, with %i entries, starts a new chain",
+  async (count) => {
+    const disk = walOf(10);
+    await writerOn(disk).write(10);
+    disk.removeTree(WAL);
+    const { writer, write } = writerOn(walOf(count, 2, disk));
+    await write(4, 100);
+    expect([archived(disk), writer.gaps, writer.chainStart]).toEqual([[4, 10], 1, 4]);
+  },
+);

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { basename, join } from "node:path";
+import type { CreateDigest } from "../../base/contracts/digest.ts";
+import type { Disk } from "../../base/contracts/disk.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { makeDurableDirectory } from "../../base/durable-directory.ts";
+import {
+  chainStart,
+  encodeSegment,
+  expiredSegments,
+  fingerprintOf,
+  type Mark,
+  Marks,
+} from "../../core/archive/index.ts";
+import type { Entry } from "../../core/raft/index.ts";
+import { WalTail } from "../../core/wal/index.ts";
+import {
+  archiveDirectory,
+  archiveSegmentName,
+  backupsAmong,
+  ENCRYPTED_SUFFIX,
+  type Identity,
+  listArchive,
+  listBackups,
+  type SegmentFile,
+} from "../../member/index.ts";
+import type { BackupConfig } from "../config/index.ts";
+import type { PendingUpload } from "./uploads.ts";
+
+const CALLER = "backups/archive-writer.ts";
+/** A segment is built in memory; one entry may exceed this. */
+const SEGMENT_BYTES_MAX = 8 * 1024 * 1024;
+const DIRECTORY_MODE = 0o700;
+const FILE_MODE = 0o600;
+
+export interface ArchiveWriterOptions {
+  readonly config: BackupConfig;
+  readonly identity: Identity;
+  readonly walDirectory: string;
+  /** Free space beyond what the store, the WAL and the next backup need; may be negative. */
+  readonly spareBytes: () => number;
+  readonly encrypt: (bytes: Uint8Array) => AsyncIterable<Uint8Array>;
+  readonly digest: CreateDigest;
+  readonly disk: Disk;
+  readonly logger: Logger;
+}
+
+/** Copies a member's committed entries from its WAL into segments. Blocks on the disk. */
+export class ArchiveWriter {
+  /** The first entry of the unbroken run of segments that is being continued; 0 before there is one. */
+  chainStart = 0;
+  gaps = 0;
+  readonly #options: ArchiveWriterOptions;
+  readonly #path: string;
+  /** Has an empty file for each segment that awaits its upload. */
+  readonly #pendingPath: string;
+  readonly #marks = new Marks();
+  #tail: WalTail | undefined;
+  #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
+  /** Read from the WAL, but not yet in a segment. */
+  #entries: readonly Entry[] = [];
+  #prunedFor = "";
+
+  constructor(options: ArchiveWriterOptions) {
+    this.#options = options;
+    this.#path = archiveDirectory(options.config.directory);
+    this.#pendingPath = join(this.#path, ".pending");
+  }
+
+  mark(mark: Mark): void {
+    this.#marks.add(mark);
+  }
+
+  /** When the oldest entry that is not archived was applied; undefined if there is none. */
+  get waitingSinceMs(): number | undefined {
+    const archived = this.#last?.lastIndex ?? 0;
+    return this.#marks.all.find(({ index }) => index > archived)?.unixMs;
+  }
+
+  /** Whether the WAL grows so fast that waiting for the interval could lose entries to its purge. */
+  get isUrgent(): boolean {
+    return (this.#tail?.filesBehind ?? 0) > 1;
+  }
+
+  /** Archives all marked entries. After a failure, the next call continues. */
+  async write(): Promise<void> {
+    const { disk } = this.#options;
+    makeDurableDirectory(disk, this.#pendingPath, DIRECTORY_MODE);
+    this.#tail ??= this.#resume();
+    for (;;) {
+      if (this.#entries.length === 0)
+        this.#entries = this.#tail.read(this.#marks.lastIndex, SEGMENT_BYTES_MAX);
+      const [first, last] = [this.#entries[0], this.#entries.at(-1)];
+      if (first === undefined || last === undefined) return;
+      await this.#writeSegment(first, last);
+      this.#entries = [];
+    }
+  }
+
+  /** Continues after this member's last segment if the WAL has the same entry, else starts now. */
+  #resume(): WalTail {
+    const { disk, walDirectory, identity } = this.#options;
+    const own = this.#segments().filter(({ memberId }) => memberId === identity.memberId);
+    const last = own.toSorted((a, b) => a.unixMs - b.unixMs).at(-1);
+    if (last !== undefined) {
+      const tail = new WalTail(disk, walDirectory, last.lastIndex);
+      const [entry] = tail.read(last.lastIndex, 1);
+      if (entry?.index === last.lastIndex && fingerprintOf(entry) === last.fingerprint) {
+        this.#last = last;
+        this.chainStart = chainStart(last, own);
+        return tail;
+      }
+      this.#gap(last.lastIndex);
+    }
+    return new WalTail(disk, walDirectory, this.#marks.all[0]?.index ?? 1);
+  }
+
+  #gap(lastIndex: number): void {
+    this.gaps++;
+    const text = "the WAL does not continue the archive; starting a new chain";
+    this.#options.logger.log("warn", CALLER, text, { "last-archived-index": lastIndex });
+  }
+
+  async #writeSegment(first: Entry, last: Entry): Promise<void> {
+    const { identity, digest } = this.#options;
+    const all = this.#marks.all;
+    const end = all.find(({ index }) => index >= last.index);
+    const segment = {
+      ...identity,
+      unixMs: end?.unixMs ?? 0,
+      firstIndex: first.index,
+      lastIndex: last.index,
+      revision: end?.index === last.index ? end.revision : 0,
+      fingerprint: fingerprintOf(last),
+    };
+    const before = this.#last;
+    const isLinked = before?.lastIndex === first.index - 1;
+    const body = {
+      previous: isLinked ? before.fingerprint : 0,
+      marks: all.filter(({ index }) => index >= first.index && index <= last.index),
+      entries: this.#entries,
+    };
+    const name = archiveSegmentName(segment);
+    await this.#store(name, encodeSegment(name, body, digest));
+    if (!isLinked) this.chainStart = first.index;
+    if (!isLinked && before !== undefined) this.#gap(before.lastIndex);
+    this.#last = segment;
+    this.#marks.take(last.index);
+  }
+
+  async #store(plainName: string, bytes: Uint8Array): Promise<void> {
+    const { disk, config, identity, spareBytes, encrypt } = this.#options;
+    const lacking = bytes.length - spareBytes();
+    if (lacking > 0) {
+      throw new Error(
+        `${this.#path} lacks ${lacking} bytes, after the reserve for the store, the WAL and the ` +
+          "next backup: lower --backup-keep, or use a larger or separate volume",
+      );
+    }
+    const isPlain = config.recipients.length === 0;
+    const name = isPlain ? plainName : plainName + ENCRYPTED_SUFFIX;
+    // One name per member, so that a crash leaves nothing that the next segment does not replace.
+    const unfinished = join(this.#path, `${identity.memberId.toString(16)}.unfinished`);
+    const file = disk.open(unfinished, "create", FILE_MODE);
+    try {
+      let at = 0;
+      for await (const chunk of isPlain ? [bytes] : encrypt(bytes)) {
+        file.write(chunk, at);
+        at += chunk.length;
+      }
+      file.datasyncNow();
+      if (config.command !== "") {
+        disk.open(join(this.#pendingPath, name), "create", FILE_MODE).close();
+        disk.syncDirectory(this.#pendingPath);
+      }
+      disk.rename(unfinished, join(this.#path, name));
+      disk.syncDirectory(this.#path);
+    } finally {
+      file.close();
+      disk.removeTree(unfinished);
+    }
+  }
+
+  #segments(path = this.#path): SegmentFile[] {
+    const { disk, identity } = this.#options;
+    return listArchive(disk, path).filter(({ clusterId }) => clusterId === identity.clusterId);
+  }
+
+  /** The oldest segment that awaits its upload, among those of the given writers. */
+  pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
+    const { disk, identity } = this.#options;
+    for (const { path: marker, memberId, lastIndex } of this.#segments(this.#pendingPath)) {
+      if (!isResponsibleFor(memberId)) continue;
+      const path = join(this.#path, basename(marker));
+      const done = (): void => disk.removeTree(marker);
+      if (disk.stat(path) !== undefined) return { path, done };
+      // A crash came before the rename, or after a command that moves the file.
+      if (memberId !== identity.memberId || lastIndex <= (this.#last?.lastIndex ?? 0)) done();
+    }
+    return undefined;
+  }
+
+  /** Deletes the segments that no backup needs, if the backups have changed. */
+  prune(): void {
+    const { disk, config, identity } = this.#options;
+    const names = backupsAmong(disk.list(config.directory)).join();
+    if (names === this.#prunedFor) return;
+    const kept = listBackups(disk, config.directory).flatMap(({ record, unixMs }) =>
+      record?.clusterId === identity.clusterId && record.index !== undefined
+        ? [{ ...record, index: record.index, unixMs }]
+        : [],
+    );
+    const pending = new Set(config.command === "" ? [] : disk.list(this.#pendingPath));
+    for (const { path } of expiredSegments(this.#segments(), kept)) {
+      if (pending.has(basename(path))) continue;
+      disk.removeTree(path);
+      disk.removeTree(join(this.#pendingPath, basename(path)));
+    }
+    this.#prunedFor = names;
+  }
+}
