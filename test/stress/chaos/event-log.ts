@@ -66,6 +66,18 @@ export class EventLog {
     }
   }
 
+  /** The last put of each key that existed at this revision. */
+  stateAt(revision: number): string[] {
+    const state = new Map<string, string>();
+    for (const [at, text] of this.#texts.entries()) {
+      if ((this.#revisions[at] ?? 0) > revision) break;
+      const [, type, key = ""] = text.split(" ");
+      if (type === "put") state.set(key, text);
+      else state.delete(key);
+    }
+    return [...state.values()];
+  }
+
   #textsOf(revision: number): string[] {
     let [low, high] = [0, this.#revisions.length];
     while (low < high) {

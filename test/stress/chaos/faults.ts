@@ -60,6 +60,13 @@ const inflicted: Readonly<Record<FaultKind, (strike: Strike) => Promise<unknown>
   "slow disk": ({ members: { hosts }, at, forMs, strength }) =>
     each(at, async (one) => hosts[one]?.disk?.beSlow(forMs, STALL_MS_MAX * strength)),
   "full disk": fillDisk,
+  "full archive disk": async ({ members: { archive }, forMs }) => {
+    await archive?.disk?.fill();
+    await delay(forMs);
+    archive?.disk?.free();
+  },
+  "leader change": ({ members, strength }) =>
+    members.lead(Math.floor(strength * members.hosts.length)),
   "clock jumps": async ({ members: { hosts }, at, forMs, strength }) => {
     for (const one of at) hosts[one]?.setClock(Math.round((strength - 0.5) * 2 * JUMP_MS_MAX));
     await delay(forMs);

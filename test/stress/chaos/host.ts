@@ -48,6 +48,7 @@ export class Host {
         "disk stands still",
         "slow disk",
         "full disk",
+        "full archive disk",
         "power failure",
         "power failure with a lost disk",
       ],

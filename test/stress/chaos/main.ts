@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--only "a fault"]
+// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--archive] [--only "a fault"]
 
 import { parseArgs } from "node:util";
 import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
@@ -13,6 +13,7 @@ const { values } = parseArgs({
     members: { type: "string", default: "3" },
     mixed: { type: "boolean", default: false },
     shipped: { type: "boolean", default: false },
+    archive: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [...faultKinds] },
   },
 });
@@ -41,6 +42,7 @@ try {
     commands,
     kinds,
     isShipped: values.shipped,
+    hasArchive: values.archive,
     signal: interrupt.signal,
     say: (line) => {
       story.push(line);

@@ -41,6 +41,13 @@ const FLAGS = [
   "--trusted-ca-file=",
 ];
 
+const ARCHIVE_FLAGS = [
+  "--archive",
+  "--archive-interval=1s",
+  "--backup-interval=20s",
+  "--backup-keep=0",
+];
+
 /** A member that has joined again may not do so earlier; a little more, since it counts in seconds. */
 const REJOIN_PAUSE_MS = 10 * 60_000 + 5_000;
 
@@ -51,6 +58,8 @@ const EXCUSES = /^SIGKILL|ENOSPC|no space left/;
 export class Members {
   readonly cluster: TestCluster;
   readonly hosts: readonly Host[];
+  /** The machine with the backup directory that all members share, if they archive. */
+  archive: Host | undefined;
   readonly #files: RenewableFiles;
   readonly #authorities: [TestAuthority, TestAuthority];
   readonly #isMixed: boolean;
@@ -78,6 +87,7 @@ export class Members {
     hosts: readonly Host[],
     commands: readonly ServerCommand[],
     isShipped: boolean,
+    archive: Host | undefined,
   ): Promise<Members> {
     const authorities: [TestAuthority, TestAuthority] = [
       await TestAuthority.create("first", directory),
@@ -99,6 +109,9 @@ export class Members {
               ? shippedFlags(hosts[at]?.directory ?? "")
               : ["--rejoin"]
             : []),
+          ...(archive && isOurs(commands[at])
+            ? [...ARCHIVE_FLAGS, `--backup-dir=${archive.directory}`]
+            : []),
         ],
         prepare: async (members) => {
           for (const [at, member] of members.entries()) {
@@ -109,6 +122,7 @@ export class Members {
     );
     const isMixed = new Set(commands).size > 1;
     const members = new Members(cluster, hosts, files, authorities, isMixed);
+    members.archive = archive;
     await members.#addUsers();
     return members;
   }

@@ -15,6 +15,8 @@ const reaches = {
   "disk stands still": "all",
   "slow disk": "all",
   "full disk": "one",
+  "full archive disk": "cluster",
+  "leader change": "cluster",
   "clock jumps": "all",
   "little memory": "all",
   "new certificates": "cluster",

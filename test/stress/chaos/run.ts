@@ -15,6 +15,7 @@ import { holdLeases, LeaseBook } from "./leases.ts";
 import { takeLocks } from "./locks.ts";
 import { Members } from "./members.ts";
 import { type FaultKind, type PlannedFault, planRounds } from "./plan.ts";
+import { checkRestores } from "./restores.ts";
 import { tryDoors } from "./rights.ts";
 import type { Stage } from "./stage.ts";
 import { Tally } from "./tally.ts";
@@ -29,6 +30,8 @@ export interface ChaosOptions {
   readonly kinds: readonly FaultKind[];
   /** Runs our members with the settings of `deploy/etcdx.yml`, and with client threads. */
   readonly isShipped?: boolean;
+  /** Our members archive to a shared directory, from which random revisions are restored at the end. */
+  readonly hasArchive?: boolean;
   /** Ends the run early. */
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
@@ -43,12 +46,18 @@ const KEPT_REVISIONS = 200;
 export async function runChaos(options: ChaosOptions): Promise<Tally> {
   const directory = mkdtempSync(join(tmpdir(), "etcdx-chaos-"));
   const hosts: Host[] = [];
+  let archive: Host | undefined;
   let isKept = false;
   try {
     for (const at of options.commands.keys()) {
-      hosts.push(await Host.open(directory, `n${at + 1}`, options.kinds));
+      const kinds = options.kinds.filter((kind) => kind !== "full archive disk");
+      hosts.push(await Host.open(directory, `n${at + 1}`, kinds));
     }
-    const impossible = new Map(hosts.flatMap((host) => [...host.impossible]));
+    if (options.hasArchive) archive = await Host.open(directory, "archive", ["full archive disk"]);
+    const impossible = new Map(
+      [...hosts, archive].flatMap((host) => [...(host?.impossible ?? [])]),
+    );
+    if (archive === undefined) impossible.set("full archive disk", "it needs --archive");
     for (const [kind, reason] of impossible) options.say(`left out: ${kind}: ${reason}`);
     const kinds = options.kinds.filter((kind) => !impossible.has(kind));
     const members = await Members.start(
@@ -56,19 +65,28 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
       hosts,
       options.commands,
       options.isShipped === true,
+      archive,
     );
     try {
-      return await new Run(members, { ...options, kinds }).run();
+      const run = new Run(members, { ...options, kinds });
+      const tally = await run.run();
+      if (archive === undefined) return tally;
+      for (const at of hosts.keys()) await members.cluster.kill(at);
+      const random = new SeededRandom(options.seed);
+      options.say(
+        await checkRestores(archive.directory, join(directory, "restored"), run.log, random),
+      );
+      return tally;
     } catch (error) {
       isKept = true;
-      for (const host of hosts) await host.keep();
+      for (const host of [...hosts, archive]) await host?.keep();
       options.say(`logs and data are in ${directory}`);
       throw error;
     } finally {
       await members.close();
     }
   } finally {
-    for (const host of hosts) await host.close();
+    for (const host of [...hosts, archive]) await host?.close();
     if (!isKept) rmSync(directory, { recursive: true });
   }
 }
@@ -78,7 +96,7 @@ class Run {
   readonly #options: ChaosOptions;
   readonly #end = new AbortController();
   readonly #leases = new LeaseBook();
-  readonly #log = new EventLog(({ type, key }) => {
+  readonly log = new EventLog(({ type, key }) => {
     if (type === "delete") this.#leases.ended(key, performance.now());
   });
   readonly #tally = new Tally();
@@ -94,7 +112,7 @@ class Run {
     const members = this.#members;
     const stage: Stage = {
       signal: this.#end.signal,
-      log: this.#log,
+      log: this.log,
       tally: this.#tally,
       random: new SeededRandom(this.#options.seed),
       members: members.hosts.length,
@@ -106,7 +124,7 @@ class Run {
     };
     // One watcher at each member, and one that goes wherever there is an answer.
     const clients = [...members.hosts.map((_, at) => stage.connect(at)), stage.connect()];
-    const watching = watchAll(this.#log, clients);
+    const watching = watchAll(this.log, clients);
     const loads = [shareKeys, pulse, takeLocks, tryDoors].map((load) => load(stage));
     const load = Promise.all([...loads, holdLeases(stage, this.#leases)]);
     const faults = this.#inflictAll();
@@ -141,8 +159,8 @@ class Run {
       const seconds = ((performance.now() - this.#startMs) / 1000).toFixed(1).padStart(7);
       const what = happened.length === 0 ? "that could not happen yet" : "all is well";
       say(`${seconds} s  ${what}; ${Math.round(gapMs)} ms without a write`);
-      this.#log.checkAnswered();
-      await members.compact(this.#log.seenByAll - KEPT_REVISIONS);
+      this.log.checkAnswered();
+      await members.compact(this.log.seenByAll - KEPT_REVISIONS);
     }
   }
 
@@ -163,8 +181,8 @@ class Run {
   async #settle(): Promise<void> {
     const etcd = this.#members.connect();
     const last = await etcd.put("last", "", { timeoutMs: SETTLE_MS_MAX });
-    await this.#until("watcher sees the last change", async () => this.#log.seenByAll >= last);
-    this.#log.checkAnswered();
+    await this.#until("watcher sees the last change", async () => this.log.seenByAll >= last);
+    this.log.checkAnswered();
     await this.#until("lease ends", async () => (await etcd.count({ prefix: "lease/" })) === 0);
     await this.#members.checkAll();
     etcd.close();
