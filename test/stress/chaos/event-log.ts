@@ -24,6 +24,7 @@ interface Living {
  */
 export class EventLog {
   readonly #texts: string[] = [];
+  readonly #keys: string[] = [];
   readonly #revisions: number[] = [];
   readonly #living = new Map<string, Living>();
   readonly #onNew: (change: SeenChange) => void;
@@ -71,8 +72,8 @@ export class EventLog {
     const state = new Map<string, string>();
     for (const [at, text] of this.#texts.entries()) {
       if ((this.#revisions[at] ?? 0) > revision) break;
-      const [, type, key = ""] = text.split(" ");
-      if (type === "put") state.set(key, text);
+      const key = this.#keys[at] ?? "";
+      if (text.split(" ")[1] === "put") state.set(key, text);
       else state.delete(key);
     }
     return [...state.values()];
@@ -101,6 +102,7 @@ export class EventLog {
     }
     this.#checkVersion(name, seen, change);
     this.#texts.push(seen);
+    this.#keys.push(key);
     this.#revisions.push(revision);
     this.#onNew(change);
   }
