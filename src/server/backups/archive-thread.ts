@@ -2,6 +2,7 @@
 //
 // The thread that writes, uploads and deletes segments, so that a slow volume blocks only itself.
 
+import { on } from "node:events";
 import { parentPort, workerData } from "node:worker_threads";
 import type { LogFields, Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -51,7 +52,7 @@ const logger: Logger = {
   log: (level, caller, message, fields = {}) => logs.push([level, caller, message, fields]),
 };
 let member: Pick<ArchiveRequest, "storeBytes" | "memberIds"> = { storeBytes: 0, memberIds: [] };
-let failure: string | undefined;
+let isFailing = false;
 
 const writer = new ArchiveWriter({
   ...{ config, identity, logger, walDirectory: paths.wal },
@@ -71,21 +72,26 @@ const uploads = new Uploads({
   ...{ intervalMs, logger },
 });
 
+/** Logs the first of a run of failures. */
+function failed(error: unknown): void {
+  if (!isFailing)
+    logger.log("error", CALLER, "failed to write the archive", { error: errorText(error) });
+  isFailing = true;
+}
+
 async function write(kind: ArchiveRequest["kind"]): Promise<void> {
   try {
-    if (kind === "marks" && (failure !== undefined || !writer.isUrgent)) return;
+    if (kind === "marks" && (isFailing || !writer.isUrgent)) return;
     // Deleting frees space for the write, but must not prevent it.
     try {
       writer.prune();
     } finally {
       await writer.write();
     }
-    if (failure !== undefined) logger.log("info", CALLER, "the archive is written again");
-    failure = undefined;
+    if (isFailing) logger.log("info", CALLER, "the archive is written again");
+    isFailing = false;
   } catch (error) {
-    if (failure === undefined)
-      logger.log("error", CALLER, "failed to write the archive", { error: errorText(error) });
-    failure = errorText(error);
+    failed(error);
   }
   uploads.added();
 }
@@ -96,11 +102,11 @@ async function serve({ marks, kind, ...rest }: ArchiveRequest): Promise<ArchiveR
   const { gaps } = writer;
   await write(kind);
   if (kind === "last") await uploads.stop();
-  else if (config.command !== "") void uploads.check();
+  else if (config.command !== "") uploads.check().catch(failed);
   return {
     chainStart: writer.chainStart,
     newGaps: writer.gaps - gaps,
-    isFailing: failure !== undefined || uploadStatus.isUploadFailing,
+    isFailing: isFailing || uploadStatus.isUploadFailing,
     waitingSinceMs: writer.waitingSinceMs,
     logs: logs.splice(0),
   };
@@ -108,4 +114,4 @@ async function serve({ marks, kind, ...rest }: ArchiveRequest): Promise<ArchiveR
 
 const port = parentPort;
 invariant(port !== null, "the archive is written by a worker thread");
-port.on("message", async (request: ArchiveRequest) => port.postMessage(await serve(request)));
+for await (const [request] of on(port, "message")) port.postMessage(await serve(request));

@@ -67,7 +67,8 @@ export class Archive {
     const cancel = this.#options.timers.after(STOP_MS_MAX, timeout.resolve);
     const finish = async (): Promise<void> => {
       await this.#request?.done.promise;
-      await this.#send("last");
+      this.#send("last");
+      await this.#request?.done.promise;
     };
     await Promise.race([finish(), timeout.promise]);
     cancel();
@@ -77,7 +78,7 @@ export class Archive {
   #check(): void {
     const { status, clock, job } = this.#options;
     if (this.#request === undefined) {
-      void this.#send(this.#isDue ? "due" : "marks");
+      this.#send(this.#isDue ? "due" : "marks");
       this.#isDue = false;
       return;
     }
@@ -85,7 +86,7 @@ export class Archive {
     if (silentMs > Math.max(job.intervalMs, SLOW_MS_MIN)) status.archive.isFailing = true;
   }
 
-  #send(kind: ArchiveRequest["kind"]): Promise<void> {
+  #send(kind: ArchiveRequest["kind"]): void {
     const { status, clock, storeBytes, memberIds } = this.#options;
     const marks = this.#marks.take(Number.POSITIVE_INFINITY);
     status.archive.waitingSinceMs ??= marks[0]?.unixMs;
@@ -93,7 +94,6 @@ export class Archive {
     this.#worker ??= this.#startWorker();
     const request = { kind, marks, storeBytes: storeBytes(), memberIds: memberIds() };
     this.#worker.postMessage(request satisfies ArchiveRequest);
-    return this.#request.done.promise;
   }
 
   #startWorker(): Worker {
