@@ -67,7 +67,8 @@ export class Auditor {
   /** Records new watchers. Goes inside the gate, which holds a stream until its token is known. */
   watched(handler: StreamHandler): StreamHandler {
     return (call) =>
-      this.#screened(call, handler(call), (message) => {
+      // Clients create their watchers again after this code.
+      this.#screened(call, handler(call), GrpcCode.unavailable, (message) => {
         const request = wellFormed(WatchRequest.decode, message)?.createRequest;
         if (request === undefined) return true;
         const { key, rangeEnd } = request;
@@ -135,17 +136,18 @@ export class Auditor {
       });
       const listener = handler(call);
       if (!this.#subjects.has(path)) return listener;
-      return this.#screened(call, listener, (message) => {
+      return this.#screened(call, listener, GrpcCode.resourceExhausted, (message) => {
         subject = describe(message);
         return !this.#rejects(subject);
       });
     };
   }
 
-  /** Ends the stream at the first request that is not admitted. Clients retry on this code. */
+  /** Ends the stream at the first request that is not admitted. */
   #screened(
     call: StreamCall,
     listener: StreamListener,
+    code: number,
     admits: (message: Uint8Array) => boolean,
   ): StreamListener {
     const { onUnreadable } = listener;
@@ -153,7 +155,7 @@ export class Auditor {
       onMessage: (message) => {
         if (call.ended || admits(message)) return listener.onMessage(message);
         listener.onCancel("cancelled");
-        call.fail(GrpcCode.unavailable, REJECTED);
+        call.fail(code, REJECTED);
       },
       onHalfClose: () => listener.onHalfClose(),
       onCancel: (reason) => listener.onCancel(reason),

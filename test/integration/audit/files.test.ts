@@ -36,7 +36,7 @@ test("--audit-log-on-failure=reject stops writes, but not probes or renewals", a
   await expect(client.unary(Kv.put, { key: "a" })).rejects.toMatchObject(rejection);
   await expect(client.unary(Kv.range, { key: "a" })).rejects.toMatchObject(rejection);
   const stream = client.serverStream(Kv.rangeStream, { key: "a" });
-  await expect(stream.toArray()).rejects.toMatchObject({ code: GrpcCode.unavailable });
+  await expect(stream.toArray()).rejects.toMatchObject(rejection);
   await client.unary(Kv.range, { key: "health" });
   expect((await fetch(`${member.clientUrl}/health`)).status).toBe(200);
   const renewals = client.bidi(Lease.leaseKeepAlive);
