@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { parseArgs } from "node:util";
 import { resolveServer, type ServerCommand } from "../../test/support/harness/server-command.ts";
 import { smokeNotice } from "../table.ts";
+import { archive } from "./archive.ts";
 import { clientThreads } from "./client-threads.ts";
 import { compaction } from "./compaction.ts";
 import { defragment } from "./defragment.ts";
@@ -36,6 +37,7 @@ const scenarios: readonly Scenario[] = [
   clientThreads,
   overload,
   overloadThreads,
+  archive,
   watchMany,
   leaseStorm,
   compaction,
