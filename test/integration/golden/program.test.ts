@@ -174,6 +174,18 @@ describe("a Node that is too old", () => {
     server.close();
   });
 
+  test("passes on a descriptor that an argument names, as does a new Node", async () => {
+    const folder = tempDir();
+    const [old, config] = [join(folder, "old.cjs"), join(folder, "config.yml")];
+    writeFileSync(old, pretend);
+    writeFileSync(config, "name: inherited\n");
+    const shell = ["/bin/sh", "-c", 'exec "$@" 3<"$0"', config, process.execPath];
+    const check = [join(bin, "portable/etcd.js"), "--check-config", "--config-file=/dev/fd/3"];
+    for (const options of [["--require", old], []]) {
+      expect((await runOther(shell, [...options, ...check])).stdout).toContain("inherited");
+    }
+  });
+
   test("can parse the file that it starts with", () => {
     const code = readFileSync(join(bin, "etcdx"), "utf8").replace(/^\s*\/\/.*$/gm, "");
     expect(code).not.toMatch(/=>|\b(?:const|let|async|await|class|import)\b|`|\?\.|\?\?|\.\.\./);
