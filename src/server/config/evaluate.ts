@@ -16,6 +16,7 @@ import { checkLogging, lacksAdvertised, settingsProblems } from "./validate.ts";
 const CALLER = "config/evaluate.ts";
 export const WITHOUT_MEANING =
   "these options have no effect: they tune a part of etcd that etcdx does not have";
+const REMOVED_IGNORED = "all experimental variables and keys are ignored, because one is invalid";
 const REPEATED = "set more than once; only one of them takes effect";
 const DEPRECATIONS: Readonly<Record<string, string>> = {
   "max-snapshots": "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
@@ -83,11 +84,48 @@ export function* evaluate(
   line: CommandLine,
   environment: Environment,
   readFile: ReadFile,
+  surroundings: Surroundings,
+): Generator<Finding, Evaluated> {
+  // The file may be a pipe, which can be read only once.
+  let contents: ReturnType<ReadFile> | undefined;
+  const readOnce: ReadFile = (path) => {
+    contents ??= readFile(path);
+    return contents;
+  };
+  const accepting = (removed: readonly FlagRow[]) =>
+    evaluateWith(removed, line, environment, readOnce, surroundings);
+  const removed = removedFlagsOf(surroundings.programName);
+  if (removed.length === 0) return yield* accepting(removed);
+  let chosen = completed(accepting(removed));
+  // Version 0.1.0 ignored removed variables and keys, so they must not prevent a start.
+  const error = chosen.errors.join("; ");
+  const without = error === "" ? undefined : completed(accepting([]));
+  if (without?.errors.length === 0) {
+    chosen = without;
+    chosen.findings.push(...told([note("warn", `${REMOVED_IGNORED}: ${error}`)]));
+  }
+  yield* chosen.findings;
+  return chosen.evaluated;
+}
+
+function completed(evaluation: Generator<Finding, Evaluated>) {
+  const findings: Finding[] = [];
+  let step = evaluation.next();
+  for (; step.done !== true; step = evaluation.next()) findings.push(step.value);
+  const errors = findings.flatMap((finding) => (finding.kind === "problem" ? finding.error : []));
+  return { findings, errors, evaluated: step.value };
+}
+
+/** @param removed options of earlier versions that are accepted as variables and keys */
+function* evaluateWith(
+  removed: readonly FlagRow[],
+  line: CommandLine,
+  environment: Environment,
+  readFile: ReadFile,
   { programName, detectHost, isForPerson }: Surroundings,
 ): Generator<Finding, Evaluated> {
   const file =
     new Settings(line.values).text("config-file") || (environment["ETCD_CONFIG_FILE"] ?? "");
-  const removed = removedFlagsOf(programName);
   const given = withSuccessors(
     yield* file === ""
       ? readFlags(line, environment, removed)

@@ -63,3 +63,16 @@ test("max-cluster-version may be unquoted in a file, and must be a known version
   expect(check([], {}, "max-cluster-version: 3.5").config?.clusterVersionMax).toBe("3.5.0");
   expect(check(["--max-cluster-version=3.4"]).problems.join()).toContain("must be one of 3.5");
 });
+
+test("an invalid variable or key, which 0.1.0 ignored, does not prevent a start", () => {
+  for (const { config, problems, warnings } of [
+    check([], { ETCD_EXPERIMENTAL_CORRUPT_CHECK_TIME: "240" }),
+    check([], { ETCD_EXPERIMENTAL_ENABLE_LEASE_CHECKPOINT_PERSIST: "true" }),
+    check([], {}, "experimental-watch-progress-notify-interval: soon"),
+  ]) {
+    expect(problems).toEqual([]);
+    expect(config).toEqual(check([]).config);
+    expect(warnings.join()).toContain("are ignored, because one is invalid");
+  }
+  expect(check(["--experimental-enable-lease-checkpoint-persist"]).problems).toHaveLength(1);
+});
