@@ -44,8 +44,9 @@ test("every option of the reference is in the table once, with its variable", ()
   // Ours.
   const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
+  const archive = ["archive", "archive-interval", "backup-recipients"];
   const limits = ["space-monitor", "memory-limit", "rate-limits", "rate-limit-mode"];
-  for (const name of [...own, ...backups, ...limits]) names.delete(name);
+  for (const name of [...own, ...backups, ...archive, ...limits]) names.delete(name);
   for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
   names.delete("bootstrap-despite-backups");
   names.delete("max-cluster-version");
