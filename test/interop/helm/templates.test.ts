@@ -38,6 +38,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{ tls: { serverSecret: "a" } }, "set both"],
     [{ tls: { serverSecret: "a", peerSecret: "a" } }, "peer-cert-allowed-cn"],
     [{ flags: { "initial-cluster-state": "new" } }, "remove flags.initial-cluster-state"],
+    [{ env: [{ name: "ETCD_FORCE_NEW_CLUSTER", value: "true" }] }, "remove ETCD_FORCE_NEW_CLUSTER"],
   ])("reject %j", async (values, text) => {
     await expect(render(values)).rejects.toMatchObject({ stderr: expect.stringContaining(text) });
   });

@@ -9,13 +9,18 @@
 {{- if and $tls.serverSecret $tls.certManager.enabled }}
 {{- fail "set either the TLS secrets or tls.certManager.enabled" }}
 {{- end }}
-{{- if and $tls.serverSecret (eq $tls.serverSecret $tls.peerSecret) (not (hasKey .Values.flags "peer-cert-allowed-cn")) }}
+{{- if and $tls.serverSecret (eq $tls.serverSecret $tls.peerSecret) (not (hasKey (.Values.flags | default dict) "peer-cert-allowed-cn")) }}
 {{- fail "with one CA for clients and peers, every client could act as a member: use two secrets, or set flags.peer-cert-allowed-cn" }}
 {{- end }}
 {{- $own := "^(name|config-file|(data|wal|backup)-dir|initial-(cluster.*|advertise-peer-urls)|(listen|advertise)-.*|rejoin|add-as-learner|max-learners|strict-reconfig-check|force-new-cluster|discovery.*)$" }}
 {{- range $flag, $_ := .Values.flags }}
 {{- if regexMatch $own $flag }}
 {{- fail (printf "remove flags.%s: safe scaling depends on the chart's own setting" $flag) }}
+{{- end }}
+{{- end }}
+{{- range .Values.env }}
+{{- if and (hasPrefix "ETCD_" .name) (regexMatch $own (trimPrefix "ETCD_" .name | trimPrefix "EXPERIMENTAL_" | lower | replace "_" "-")) }}
+{{- fail (printf "remove %s from env: safe scaling depends on the chart's own setting" .name) }}
 {{- end }}
 {{- end }}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
