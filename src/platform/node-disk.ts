@@ -271,10 +271,12 @@ export class NodeDisk implements Disk {
   }
 
   syncDirectory(path: string): void {
+    if (this.#shared.neverSyncs) return;
     attempt("fsync", path, () => syncPath(path));
   }
 
   async syncDirectoryAsync(path: string): Promise<void> {
+    if (this.#shared.neverSyncs) return;
     try {
       await syncPathAsync(path);
     } catch (cause) {

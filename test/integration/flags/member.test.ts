@@ -145,8 +145,11 @@ test("--unsafe-no-fsync leaves the log to the system", async () => {
   ] as const) {
     const sync = vi.spyOn(fs, "fdatasyncSync");
     const aside = vi.spyOn(fs, "fdatasync");
+    const ofDirectory = vi.spyOn(fs, "fsyncSync");
     const { client } = await startMember(flag);
     await client.unary(KVService.put, { key: bytes("k"), value: bytes("v") });
+    expect(ofDirectory.mock.calls.length > 0).toBe(isSynced);
+    ofDirectory.mockRestore();
     expect(sync.mock.calls.length + aside.mock.calls.length > 0).toBe(isSynced);
     sync.mockRestore();
     aside.mockRestore();
