@@ -223,3 +223,12 @@ test("members and URLs are held to etcd's rules, in its words", async () => {
     "--initial-cluster has default=http://localhost:2 but missing from",
   );
 });
+
+test("a missing member/snap/db points to the store beside it", async () => {
+  const { goDatabase, store } = dataPaths(tempDir(), undefined);
+  mkdirSync(store, { recursive: true });
+  const request = requestIn(tempDir(), { snapshot: goDatabase, skipsHashCheck: true });
+  await expect(restoreSnapshot(disk, request, [], outside)).rejects.toThrow(
+    `no such file or directory; this member's store is ${store}`,
+  );
+});

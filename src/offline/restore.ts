@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { relative, resolve, sep } from "node:path";
+import { dirname, join, relative, resolve, sep } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { goQuote } from "../base/go-quote.ts";
 import {
@@ -211,6 +211,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
     if (!skipsHashCheck) throw new OfflineError(MISSING_HASH);
     return { ...plain, snapshot: store, isStore: true };
   }
+  refuseReplacedDatabase(disk, snapshot, request.snapshot);
   const file = disk.open(snapshot, "read");
   try {
     if (!isEncryptedFile(file)) return plain;
@@ -218,6 +219,17 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   } finally {
     file.close();
   }
+}
+
+/** Procedures for etcd name `member/snap/db`, which a member of etcdx does not have. */
+function refuseReplacedDatabase(disk: Disk, path: string, asGiven: string): void {
+  const { goDatabase, store, snap } = dataPaths(join(path, "../../.."), undefined);
+  if (path !== goDatabase || disk.stat(path) !== undefined || !disk.stat(store)) return;
+  const instead = join(dirname(asGiven), relative(snap, store));
+  throw new OfflineError(
+    `open ${asGiven}: no such file or directory; this member's store is ${instead}: stop the ` +
+      "member, and restore that with --skip-hash-check",
+  );
 }
 
 /** The WAL is renamed first: a data directory without its WAL must never be visible. */

@@ -60,6 +60,7 @@ export async function checkWindows(cwd: string): Promise<void> {
     etcdx(["top", "--once", ...flags], { prints: /n1/ });
     program("etcdctl")(["version"], { prints: /etcdctl version: 3\.7/ });
     program("etcdutl")(["snapshot", "status", "backup.db"]);
+    program("etcdutl")(["snapshot", "restore", "backup.db"], { code: 1, prints: /in WSL 2/ });
     writeFileSync(join(cwd, "library.mjs"), LIBRARY_PROGRAM);
     const url = `https://127.0.0.1:${port}`;
     wine(["node/bin/node.exe", "library.mjs", url], { prints: /^from Windows$/m });

@@ -3,7 +3,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { type Call, command } from "../../../cli/command.ts";
-import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
+import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
@@ -30,6 +30,8 @@ import {
 import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
+const NEEDS_WSL =
+  "snapshot restore does not run on Windows: run it on the member's machine, or in WSL 2 (wsl --install)";
 const MAP_BYTES = 10_737_418_240n;
 
 export const restore = command({
@@ -94,6 +96,8 @@ const CALLER = "snapshot/v3_snapshot.go";
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const request = restoreRequest(call);
+  // Restoring locks the new directory with LMDB, in either format.
+  if (process.platform === "win32") throw new CommandFailure(ExitCode.error, NEEDS_WSL);
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
