@@ -3,7 +3,7 @@
 // The directory of `etcdx init`. ADR 37 has its invariants.
 
 import { type KeyObject, randomBytes } from "node:crypto";
-import { existsSync, readdirSync } from "node:fs";
+import { existsSync, readdirSync, statSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { errorText } from "../../base/error-text.ts";
 import { readJsonObject, readTextFile } from "../../cli/json-file.ts";
@@ -86,6 +86,9 @@ export class ClusterDirectory {
 
   static async create(path: string, members: readonly Member[], issue: Issue) {
     checkMembers(members);
+    if (existsSync(path) && !statSync(path).isDirectory()) {
+      throw new Error(`${path} is not a directory: set --dir to a new directory`);
+    }
     if (existsSync(path) && readdirSync(path).length > 0) {
       const advice = existsSync(join(path, STATE_FILE))
         ? "change that cluster with etcdx init add-member, add-client or renew, or set --dir"

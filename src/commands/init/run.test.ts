@@ -157,3 +157,13 @@ test("the generated unit is the one in deploy", () => {
   const shipped = readFileSync(join(import.meta.dirname, "../../../deploy/etcdx.service"), "utf8");
   expect(shipped.slice(shipped.indexOf("[Unit]"))).toBe(SYSTEMD_UNIT);
 });
+
+test("a file in place of the directory is reported, and kept", async () => {
+  const { dir, read } = workspace();
+  writeFileSync(join(dir, "file"), "kept");
+  const errors: unknown[] = [];
+  const terminal = { out: () => {}, error: (text: unknown) => void errors.push(text) };
+  expect(await runInit(["n1=a", `--dir=${join(dir, "file")}`], terminal)).toBe(1);
+  expect(errors.join()).toContain("is not a directory: set --dir");
+  expect(read("file")).toBe("kept");
+});
