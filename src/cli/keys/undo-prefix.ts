@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
+import { RpcError } from "../../client/index.ts";
 import { readIdentities } from "../../offline/archive/identities.ts";
 import type { KeyChange } from "../../offline/archive/key-changes.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -20,6 +22,7 @@ import { Records } from "./records.ts";
 
 /** Writes in flight. */
 const WRITERS = 16;
+const LEASE_DENIED = "permission denied for it, or for another key of its lease";
 
 type Action = "restore" | "delete" | "keep" | "skip";
 
@@ -47,6 +50,10 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
     const steps = await plan(query, history);
     const writes = steps.filter(isWrite);
     preview(records, history, steps);
+    // Repeated later, `--to 10m` could take a good write, or this run's, for the mistake.
+    if (wanted.target.kind === "time" && writes.length > 0)
+      records.tell([`To repeat this, use --to ${history.targetRevision} instead of the time.\n`]);
+    records.flush();
     if (!isDryRun && writes.length > 0) {
       confirm(call, writes.length);
       await write(query, writes);
@@ -60,6 +67,10 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
           () => members,
           () => [],
         );
+    }
+    if (steps.some(({ reason }) => reason === LEASE_DENIED)) {
+      const text = "some keys with leases were skipped: permission denied; repeat this as root";
+      throw new CommandFailure(ExitCode.error, text);
     }
   }).finally(() => records.flush());
   return ExitCode.success;
@@ -156,7 +167,6 @@ function preview(records: Records, history: PrefixHistory, steps: readonly Step[
   records.tell([`${scope}: ${totals(steps, ["to restore", "to delete", "to keep", "to skip"])}\n`]);
   if (steps.some(({ action }) => action === "keep"))
     records.tell(["Later changes are kept; --until REVISION undoes them too, up to that one.\n"]);
-  records.flush();
 }
 
 function confirm({ values, terminal }: Call, count: number): void {
@@ -168,12 +178,23 @@ function confirm({ values, terminal }: Call, count: number): void {
     throw new CommandFailure(ExitCode.error, "not changed");
 }
 
+function isDenied(error: unknown): boolean {
+  return error instanceof RpcError && error.details === rpcErrors.permissionDenied.message;
+}
+
 /** Changes the action of each step that could not be written. */
 async function write({ call, client, options }: HistoryQuery, steps: readonly Step[]) {
   let next = 0;
   const writer = async (): Promise<void> => {
     for (let step = steps[next++]; step !== undefined; step = steps[next++]) {
-      const outcome = await bringBack(client, bytesOf(step.name), step, step.before, options());
+      const { name, before } = step;
+      const outcome = await bringBack(client, bytesOf(name), step, before, options()).catch(
+        (error: unknown) => {
+          // A lease may have keys outside the prefix; that must not stop the other writes.
+          if (!before?.lease || !isDenied(error)) throw error;
+          Object.assign(step, { action: "skip", reason: LEASE_DENIED });
+        },
+      );
       if (outcome === "changed")
         Object.assign(step, { action: "keep", reason: "changed just now" });
       if (outcome === "leaseExpired")

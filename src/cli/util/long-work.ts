@@ -28,6 +28,12 @@ export async function longWork(
     received = signal;
     controller.abort();
   });
+  // A closed terminal must not leave a decrypted store in the temporary directory.
+  const hangUp = (): void => {
+    received ??= "SIGTERM";
+    controller.abort();
+  };
+  if (!isOfEtcd) process.on("SIGHUP", hangUp);
   const progress = new ByteProgress(terminal);
   const isHidden = isOfEtcd && program.isExact === true;
   const report = (done: number, total: number): void => {
@@ -49,5 +55,6 @@ export async function longWork(
   } finally {
     progress.finish();
     signals.release();
+    process.off("SIGHUP", hangUp);
   }
 }

@@ -94,6 +94,40 @@ test("after a power failure at any step, each entry is archived once and uploade
   expect(steps).toBeGreaterThan(10);
 });
 
+test("with a command that moves the segments away, a power failure leaves no gap", async () => {
+  const archive = async (disk: SimDisk, moved: Set<number>, index: number): Promise<number> => {
+    const { writer, write } = writerOn(disk);
+    await write(index);
+    const pending = () => writer.pendingUpload(() => true);
+    for (let next = pending(); next; next = pending()) {
+      const { entries } = decodeSegment(
+        basename(next.path),
+        disk.readFile(next.path),
+        createSha256,
+      );
+      for (const entry of entries) moved.add(entry.index);
+      disk.removeFile(next.path);
+      next.done();
+    }
+    return writer.gaps;
+  };
+  await crashEverywhere(
+    {
+      prepare: async () => {
+        const state = { disk: walOf(30), moved: new Set<number>() };
+        await archive(state.disk, state.moved, 1);
+        return state;
+      },
+      run: async ({ disk, moved }) => void (await archive(disk, moved, 10)),
+      check: async ({ disk, moved }) => {
+        expect([await archive(disk, moved, 30), [...moved]]).toEqual([0, upTo(30)]);
+        expect(disk.list(`${ARCHIVE}/.moved`)).toHaveLength(1);
+      },
+    },
+    { seeds: 2 },
+  );
+});
+
 test("a full volume loses nothing until the WAL is purged; then a new chain starts", async () => {
   const disk = walOf(100);
   let spareBytes = 1e9;

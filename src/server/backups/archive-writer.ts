@@ -55,6 +55,8 @@ export class ArchiveWriter {
   readonly #path: string;
   /** Has an empty file for each segment that awaits its upload. */
   readonly #pendingPath: string;
+  /** Has an empty file for each member's last segment that the backup command has moved away. */
+  readonly #movedPath: string;
   readonly #marks = new Marks();
   #tail: WalTail | undefined;
   #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
@@ -66,6 +68,7 @@ export class ArchiveWriter {
     this.#options = options;
     this.#path = archiveDirectory(options.config.directory);
     this.#pendingPath = join(this.#path, ".pending");
+    this.#movedPath = join(this.#path, ".moved");
   }
 
   mark(mark: Mark): void {
@@ -100,9 +103,10 @@ export class ArchiveWriter {
 
   /** Continues after this member's last segment if the WAL has the same entry, else starts now. */
   #resume(): WalTail {
-    const { disk, walDirectory, identity } = this.#options;
-    const own = this.#segments().filter(({ memberId }) => memberId === identity.memberId);
-    const last = own.toSorted((a, b) => a.unixMs - b.unixMs).at(-1);
+    const { disk, walDirectory } = this.#options;
+    const own = this.#own(this.#path);
+    const written = [...this.#own(this.#movedPath), ...own];
+    const last = written.sort((a, b) => a.unixMs - b.unixMs || a.lastIndex - b.lastIndex).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
       const [entry] = tail.read(last.lastIndex, 1);
@@ -187,16 +191,35 @@ export class ArchiveWriter {
     return listArchive(disk, path).filter(({ clusterId }) => clusterId === identity.clusterId);
   }
 
+  #own(path: string): SegmentFile[] {
+    const { identity } = this.#options;
+    return this.#segments(path).filter(({ memberId }) => memberId === identity.memberId);
+  }
+
+  /** Keeps the name, or a restart would not know where to continue. */
+  #noteMoved(name: string): void {
+    const { disk } = this.#options;
+    makeDurableDirectory(disk, this.#movedPath, DIRECTORY_MODE);
+    const earlier = this.#own(this.#movedPath).filter(({ path }) => basename(path) !== name);
+    disk.open(join(this.#movedPath, name), "create", FILE_MODE).close();
+    disk.syncDirectory(this.#movedPath);
+    for (const { path } of earlier) disk.removeTree(path);
+  }
+
   /** The oldest segment that awaits its upload, among those of the given writers. */
   pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
     const { disk, identity } = this.#options;
     for (const { path: marker, memberId, lastIndex } of this.#segments(this.#pendingPath)) {
       if (!isResponsibleFor(memberId)) continue;
       const path = join(this.#path, basename(marker));
-      const done = (): void => disk.removeTree(marker);
+      const isOwn = memberId === identity.memberId;
+      const done = (): void => {
+        if (isOwn && disk.stat(path) === undefined) this.#noteMoved(basename(path));
+        disk.removeTree(marker);
+      };
       if (disk.stat(path) !== undefined) return { path, done };
       // A crash came before the rename, or after a command that moves the file.
-      if (memberId !== identity.memberId || lastIndex <= (this.#last?.lastIndex ?? 0)) done();
+      if (!isOwn || lastIndex <= (this.#last?.lastIndex ?? 0)) disk.removeTree(marker);
     }
     return undefined;
   }

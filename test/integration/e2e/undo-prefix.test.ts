@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -107,6 +108,53 @@ test("from the cluster's history: only the first change is undone, unless --unti
   expect(await member.values("/p/")).toBe("/p/a=1 /p/b=1 /p/c=later");
   await all(member, `${undo} --until latest --yes`);
   expect(await member.values("/p/")).toBe("/p/a=1 /p/b=1 /p/c=1");
+});
+
+test("a key whose lease the user may not use is skipped, and the others are restored", async () => {
+  const member = await connected("--bcrypt-cost=4");
+  const lease = await grant(member);
+  await all(member, `put /p/a 1 --lease=${lease}`, `put /other 1 --lease=${lease}`, "put /p/b 1");
+  await all(member, "del --prefix /p/", "user add root:pw", "user grant-role root root");
+  await all(member, "role add p", "role grant-permission p --prefix readwrite /p/");
+  await all(member, "user add ann:pw", "user grant-role ann p", "auth enable");
+  const undo = "undo --prefix /p/ --to 4 --yes";
+  const { code, stdout, stderr } = await member.ctl(...undo.split(" "), "--user=ann:pw");
+  expect([code, stderr]).toEqual([1, expect.stringContaining("repeat this as root")]);
+  expect(stdout).toMatch(/skip {4}\/p\/a \(permission denied.*\nDone: 1 restored/);
+  await all(member, `${undo} --user=root:pw`);
+  expect(await member.values("/p/", "--user=ann:pw")).toBe("/p/a=1 /p/b=1");
+});
+
+test("a time is pinned to a revision, and a closed terminal leaves no copy of the store", async () => {
+  const member = await archivedMember();
+  const good = await member.etcd.put("/p/a", "1");
+  await member.archived(good);
+  const time = new Date(Date.now() + 1);
+  await vi.waitFor(() => expect(Date.now()).toBeGreaterThan(time.getTime()), PATIENCE);
+  await member.archived(await member.etcd.put("/p/a", "bad"));
+  const undo = `undo --prefix /p/ --from ${member.directory} --dry-run --to`;
+  expect(await all(member, `${undo} ${time.toISOString()}`)).toContain(`use --to ${good} instead`);
+
+  const temporary = tempDir();
+  for (const name of ["TMPDIR", "TEMP"]) vi.stubEnv(name, temporary);
+  const ended = Promise.withResolvers<string[]>();
+  const kill = vi.spyOn(process, "kill").mockImplementation(() => {
+    ended.resolve(readdirSync(temporary));
+    return true;
+  });
+  const listening = (event: string | symbol, listener: () => void): void => {
+    if (event !== "SIGHUP") return;
+    process.off("newListener", listening);
+    setImmediate(listener);
+    onTestFinished(() => void process.off("SIGHUP", listener));
+  };
+  process.on("newListener", listening);
+  onTestFinished(() => {
+    kill.mockRestore();
+    vi.unstubAllEnvs();
+  });
+  const finished = all(member, `${undo} ${good}`);
+  expect(await Promise.race([ended.promise, finished])).toEqual([]);
 });
 
 test.each([

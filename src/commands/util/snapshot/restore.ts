@@ -127,7 +127,8 @@ async function run(call: Call): Promise<number> {
   let revision = 0;
   const note = (about: RestoreNote): void => {
     if (about.kind === "reached") revision = about.revision;
-    if (about.kind === "replayed") print(`Replayed ${about.backup} to ${pointText(about)}\n`);
+    if (about.kind === "replayed")
+      print(`Replayed ${about.backup} to ${pointText(about)}, entry ${about.index}\n`);
     // The other steps are the same each time.
     if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
   };
