@@ -24,6 +24,10 @@ export class SortedEntries {
     this.#operations = operations;
   }
 
+  get blockCount(): number {
+    return this.#blocks.length;
+  }
+
   /** Adds an entry whose key is not here yet. */
   add(entry: number): void {
     const operation = this.#operations.get(entry);
@@ -36,8 +40,10 @@ export class SortedEntries {
     if (this.#at === block.length) block.push(entry);
     else block.splice(this.#at, 0, entry);
     if (block.length <= BLOCK_ENTRIES_MAX) return;
-    // A split at the end leaves a full block behind; others keep room for insertions.
-    const middle = this.#at === block.length - 1 ? this.#at : block.length >> 1;
+    // Only the greatest key leaves a full block behind. After any other full block, each of a
+    // descending run of keys would get a block of its own.
+    const isGreatest = this.#block === this.#blocks.length - 1 && this.#at === block.length - 1;
+    const middle = isGreatest ? this.#at : block.length >> 1;
     this.#blocks.splice(this.#block, 1, block.slice(0, middle), block.slice(middle));
     if (this.#at < middle) return;
     this.#block++;
