@@ -36,9 +36,13 @@ const OTHER_WRITES = [
 const OTHER_WRITES_IOPS = 3000;
 /** Longer than either server delays a commit of its store. */
 const SETTLE_MS = 1500;
+const SETTLE_PERIODS_MAX = 10;
 const IDLE_MS = 10_000;
-/** A throttled disk has more keys, and one round that is long enough for a flush of their index. */
-const DISK = { keysFactor: 3, scaleFactor: 14, callers: 256 };
+/**
+ * A throttled disk has more keys, and one round that contains a whole flush of their index. That
+ * begins after as many puts as half of the keys, so the round must be well longer.
+ */
+const DISK = { keysFactor: 2, scaleFactor: 14, callers: 256 };
 
 async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
   plan.signal.throwIfAborted();
@@ -115,6 +119,16 @@ export async function tlsPart(names: readonly string[], plan: Plan): Promise<Par
   return { workloads, totals: [{ name: "tls-idle: CPU time of all members, ms/s", values }] };
 }
 
+/** The bytes written, once the work that a round has left in the background has ended. */
+async function settledBytes(disk: ThrottledDisk, plan: Plan): Promise<number> {
+  for (let period = 0; period < SETTLE_PERIODS_MAX; period++) {
+    const before = disk.writtenBytes();
+    await delay(SETTLE_MS * Math.min(1, plan.scale));
+    if (disk.writtenBytes() === before) break;
+  }
+  return disk.writtenBytes();
+}
+
 /** One member, which has a disk to itself as in production. */
 export async function diskPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   const rows = names.map((name) => ({ name, rounds: [] as Round[][], values: [] as number[] }));
@@ -138,8 +152,7 @@ export async function diskPart(names: readonly string[], plan: Plan): Promise<Pa
       const before = disk.writtenBytes();
       if (isOther) for (const each of OTHER_WRITES) await measure(cluster, name, each, plan);
       else rounds.push([await measure(cluster, name, "put", long)]);
-      await delay(SETTLE_MS * Math.min(1, plan.scale));
-      values.push((disk.writtenBytes() - before) / 1e6);
+      values.push(((await settledBytes(disk, plan)) - before) / 1e6);
     }
   }
   return {
