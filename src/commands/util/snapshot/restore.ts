@@ -2,6 +2,7 @@
 
 import { existsSync } from "node:fs";
 import { join } from "node:path";
+import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import type { FlagValues } from "../../../cli/flags/flag.ts";
@@ -30,8 +31,6 @@ import {
 import { createHostLookup } from "../../../platform/host-lookup.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
-const NEEDS_WSL =
-  "snapshot restore does not run on Windows: run it on the member's machine, or in WSL 2 (wsl --install)";
 const MAP_BYTES = 10_737_418_240n;
 
 export const restore = command({
@@ -88,16 +87,21 @@ of a snapshot, with --skip-hash-check.`,
       BigInt(REVISIONS_AHEAD),
     ),
   },
-  run,
+  run: (call) => run(call).catch(explainOnWindows),
 });
 
 const CALLER = "snapshot/v3_snapshot.go";
 
+/** LMDB, which a restore needs in either format, is untested on Windows and fails under Wine. */
+function explainOnWindows(cause: unknown): never {
+  if (process.platform !== "win32" || cause instanceof CommandFailure) throw cause;
+  const advice = "restore on the member's machine, or in WSL 2 (wsl --install)";
+  throw new CommandFailure(ExitCode.error, `${errorText(cause)}; ${advice}`, { cause });
+}
+
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const request = restoreRequest(call);
-  // Restoring locks the new directory with LMDB, in either format.
-  if (process.platform === "win32") throw new CommandFailure(ExitCode.error, NEEDS_WSL);
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
