@@ -33,6 +33,7 @@ export const faultKinds = Object.keys(reaches) as FaultKind[];
 
 /** Nothing else may happen meanwhile. */
 const ALONE: ReadonlySet<FaultKind> = new Set([
+  "leader change",
   "old disk",
   "lost disk",
   "overlapping disk losses",
