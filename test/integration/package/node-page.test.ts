@@ -54,14 +54,15 @@ test("the README's example runs as it is", async () => {
   expect(await run(text)).toEqual({ stdout: "shop\n", stderr: "" });
 });
 
-const LOAD_MS_MAX = 100;
-
-test("the client alone loads at once", async () => {
-  // Of the processor's time: a busy machine takes longer.
-  const text = `const before = process.cpuUsage();
+test("importing the client loads neither the server nor a package", async () => {
+  const text = `import { registerHooks } from "node:module";
+    const loaded = [];
+    registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) });
     await import("etcdx/client");
-    const { user, system } = process.cpuUsage(before);
-    console.log((user + system) / 1000);`;
-  const times = [await run(text), await run(text), await run(text)];
-  expect(Math.min(...times.map(({ stdout }) => Number(stdout)))).toBeLessThan(LOAD_MS_MAX);
+    console.log(JSON.stringify(loaded));`;
+  const loaded: string[] = JSON.parse((await run(text)).stdout);
+  expect(loaded.some((url) => url.endsWith("/dist/client.js"))).toBe(true);
+  expect(loaded.filter((url) => url.startsWith("file:") && !url.includes("/dist/client"))).toEqual(
+    [],
+  );
 });
