@@ -7,7 +7,7 @@ import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { decodeSegment } from "../../core/archive/index.ts";
 import { listSegments, Wal } from "../../core/wal/index.ts";
-import { listArchive } from "../../member/index.ts";
+import { encryptedBackupName, listArchive, writeRecord } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { ArchiveWriter } from "./archive-writer.ts";
 
@@ -158,3 +158,26 @@ test.each([5, 50])(
     expect([archived(disk), writer.gaps, writer.chainStart]).toEqual([[4, 10], 1, 4]);
   },
 );
+
+test("expired segments wait for their upload, unless the volume is full", async () => {
+  const disk = walOf(30);
+  let spareBytes = 1e9;
+  const { writer, write } = writerOn(disk, () => spareBytes);
+  for (const index of [1, 10, 20, 30]) await write(index);
+  const position = { clusterId: 1n, term: 1, index: 15, revision: 1 };
+  const name = encryptedBackupName(1000, position);
+  disk.placeFile(`/backups/${name}`, new Uint8Array(1));
+  const state = { isUploadPending: true, isSuperseded: false };
+  writeRecord(
+    disk,
+    "/backups",
+    name,
+    { ...position, ...state, memberId: 2n, bytes: 1, sha256: "" },
+    2n,
+  );
+  writer.prune();
+  expect(archived(disk)).toEqual(upTo(30));
+  spareBytes = 0;
+  writer.prune();
+  expect(archived(disk)).toEqual(upTo(30, 11));
+});

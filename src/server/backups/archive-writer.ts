@@ -224,22 +224,28 @@ export class ArchiveWriter {
     return undefined;
   }
 
-  /** Deletes the segments that no backup needs, if the backups have changed. */
+  /** Deletes the segments that no backup needs; those that await their upload only for space. */
   prune(): void {
-    const { disk, config, identity } = this.#options;
+    const { disk, config, identity, spareBytes, logger } = this.#options;
+    const isFull = disk.stat(this.#path) !== undefined && spareBytes() < SEGMENT_BYTES_MAX;
     const names = backupsAmong(disk.list(config.directory)).join();
-    if (names === this.#prunedFor) return;
+    if (names === this.#prunedFor && !isFull) return;
     const kept = listBackups(disk, config.directory).flatMap(({ record, unixMs }) =>
       record?.clusterId === identity.clusterId && record.index !== undefined
         ? [{ ...record, index: record.index, unixMs }]
         : [],
     );
     const pending = new Set(config.command === "" ? [] : disk.list(this.#pendingPath));
+    let notUploaded = 0;
     for (const { path } of expiredSegments(this.#segments(), kept)) {
-      if (pending.has(basename(path))) continue;
+      const isPending = pending.has(basename(path));
+      if (isPending && !isFull) continue;
+      if (isPending) notUploaded++;
       disk.removeTree(path);
       disk.removeTree(join(this.#pendingPath, basename(path)));
     }
     this.#prunedFor = names;
+    const text = "deleted archive segments before their upload to keep disk space free";
+    if (notUploaded > 0) logger.log("warn", CALLER, text, { segments: notUploaded });
   }
 }

@@ -173,7 +173,13 @@ export const otherFlags: readonly FlagRow[] = [
     "Defragment at startup if this would free at least so many MiB; 0 = disabled.",
   ),
   row("max-learners", "int", "1", "features", "Maximum number of learners in the cluster."),
-  row("unsafe-no-fsync", "bool", "false", "unsafe", "Never fsync WAL, snapshots and backend."),
+  row(
+    "unsafe-no-fsync",
+    "bool",
+    "false",
+    "unsafe",
+    "Never fsync the WAL, snapshots or directories; the store is still flushed.",
+  ),
   row(
     "force-new-cluster",
     "bool",
