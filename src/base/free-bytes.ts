@@ -13,19 +13,6 @@ export function newBytes(length: number): Buffer {
   return Buffer.from(new ArrayBuffer(length, { maxByteLength: length }));
 }
 
-/** A page of a large response: half a megabyte, and what one more step writes. */
-const PAGE_BYTES = 1088 * 1024;
-/** Freed pages that are kept: the system needs longer to map a new one than we need to fill it. */
-const SPARE_PAGES_MAX = 8;
-/** Undefined in a thread that only frees the pages of others. */
-let sparePages: ArrayBuffer[] | undefined;
-
-/** Memory for a page of a large response, with any contents. */
-export function newPage(): Buffer {
-  sparePages ??= [];
-  return Buffer.from(sparePages.pop() ?? new ArrayBuffer(PAGE_BYTES));
-}
-
 /**
  * Frees memory at once. The garbage collector hardly notices memory outside its heap: hundreds of
  * megabytes could stay for a long time. The bytes, and others in the same buffer, must not be used
@@ -33,8 +20,5 @@ export function newPage(): Buffer {
  */
 export function freeBytes({ buffer }: ArrayBufferView): void {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength < FREED_BYTES_MIN) return;
-  const isPage = buffer.byteLength === PAGE_BYTES && !buffer.resizable;
-  if (isPage && sparePages !== undefined && sparePages.length < SPARE_PAGES_MAX) {
-    sparePages.push(buffer.transfer());
-  } else buffer.transferToFixedLength(0);
+  buffer.transferToFixedLength(0);
 }

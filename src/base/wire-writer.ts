@@ -21,8 +21,8 @@ export class WireWriter {
   #buffer: Buffer;
   #position = 0;
 
-  constructor(initial: number | Buffer = INITIAL_BYTES) {
-    this.#buffer = typeof initial === "number" ? newBytes(initial) : initial;
+  constructor(initialBytes: number = INITIAL_BYTES) {
+    this.#buffer = newBytes(initialBytes);
   }
 
   /** Bytes written so far. */

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes, newPage } from "../../../base/free-bytes.ts";
+import { freeBytes } from "../../../base/free-bytes.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 
 /** Size at which a page is complete. */
 export const PAGE_BYTES = 512 * 1024;
+/** Includes what one more step writes. Only the used part is resident, which the budget relies on. */
+const PAGE_CAPACITY_BYTES = 2 * PAGE_BYTES + 64 * 1024;
 
 /**
  * An answer that may be too large to be built, or copied, in one turn. It begins in a shared writer
@@ -42,7 +44,7 @@ export class AnswerPages {
     const isLent = this.#isLent;
     if (!isLent && written.length < PAGE_BYTES) return 0;
     this.#isLent = false;
-    this.#writer = new WireWriter(newPage());
+    this.#writer = new WireWriter(PAGE_CAPACITY_BYTES);
     if (isLent) {
       this.#writer.raw(written);
       return this.turn();
