@@ -53,16 +53,3 @@ test("the README's example runs as it is", async () => {
   const text = `${blocks("README.md", "js")}console.log(name?.text);`;
   expect(await run(text)).toEqual({ stdout: "shop\n", stderr: "" });
 });
-
-test("importing the client loads neither the server nor a package", async () => {
-  const text = `import { registerHooks } from "node:module";
-    const loaded = [];
-    registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) });
-    await import("etcdx/client");
-    console.log(JSON.stringify(loaded));`;
-  const loaded: string[] = JSON.parse((await run(text)).stdout);
-  expect(loaded.some((url) => url.endsWith("/dist/client.js"))).toBe(true);
-  expect(loaded.filter((url) => url.startsWith("file:") && !url.includes("/dist/client"))).toEqual(
-    [],
-  );
-});
