@@ -53,3 +53,20 @@ test("the README's example runs as it is", async () => {
   const text = `${blocks("README.md", "js")}console.log(name?.text);`;
   expect(await run(text)).toEqual({ stdout: "shop\n", stderr: "" });
 });
+
+test("importing the client loads neither the server nor a package", async () => {
+  const text = `import { registerHooks } from "node:module";
+    const loaded = [];
+    registerHooks({ load: (url, context, next) => (loaded.push(url), next(url, context)) });
+    await import("etcdx/client");
+    console.log(JSON.stringify(loaded));`;
+  const loaded: string[] = JSON.parse((await run(text)).stdout);
+  const files = loaded.filter((url) => url.startsWith("file:"));
+  // The two loaders require their package when it is first used.
+  expect(files.map((url) => url.split("/").slice(-2).join("/")).sort()).toEqual([
+    "dist/client.js",
+    "dist/load-grpc.cjs",
+    "dist/load-x509.cjs",
+    "dist/node-version.cjs",
+  ]);
+});
