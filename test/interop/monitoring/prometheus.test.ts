@@ -79,6 +79,7 @@ test.runIf(orLeftOut(hasPrometheus(), "prometheus is missing"))(
       `--listen-metrics-urls=http://${targets[at]}`,
       `--backup-dir=${join(dir, `backups-${at}`)}`,
       "--backup-interval=5s",
+      `--audit-log=${join(dir, `audit-${at}.log`)}`,
     ];
     const query = await startPrometheus(dir, targets);
     const etcdx = etcdxCommand();
