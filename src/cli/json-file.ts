@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { errorText } from "../base/error-text.ts";
 import { systemErrorText } from "../base/system-error.ts";
+import { encodingOf } from "../base/text-encoding.ts";
 
 /** A text file as editors save it: UTF-8, or with a byte order mark also UTF-16. */
 export function readTextFile(path: string): string {
@@ -12,10 +13,9 @@ export function readTextFile(path: string): string {
   } catch (cause) {
     throw new Error(`open ${path}: ${systemErrorText(cause)}`, { cause });
   }
-  const mark = bytes.toString("hex", 0, 2);
-  if (mark === "feff" && bytes.length % 2 === 0) bytes.swap16();
-  const encoding = mark === "fffe" || mark === "feff" ? "utf16le" : "utf8";
-  return bytes.toString(encoding).replace(/^\uFEFF/, "");
+  const encoding = encodingOf(bytes);
+  if (encoding === "utf-16be" && bytes.length % 2 === 0) bytes.swap16();
+  return bytes.toString(encoding === "utf-8" ? "utf8" : "utf16le").replace(/^\uFEFF/, "");
 }
 
 /** @throws {Error} with the path and the cause, unless the file contains a JSON object */

@@ -4,6 +4,7 @@
 
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { type ByteText, encodeText } from "../../base/byte-text.ts";
+import { encodingOf } from "../../base/text-encoding.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { inputLines } from "../terminal/line-reader.ts";
 
@@ -27,8 +28,8 @@ async function* asUtf8(input: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Ar
     if (head !== undefined) {
       head = Buffer.concat([head, chunk]);
       if (head.length < 2) continue;
-      const encoding = { fffe: "utf-16le", feff: "utf-16be" }[head.toString("hex", 0, 2)];
-      if (encoding !== undefined) decoder = new TextDecoder(encoding);
+      const encoding = encodingOf(head);
+      if (encoding !== "utf-8") decoder = new TextDecoder(encoding);
       [chunk, head] = [head, undefined];
     }
     yield decoder === undefined ? chunk : Buffer.from(decoder.decode(chunk, { stream: true }));

@@ -2,6 +2,7 @@
 
 import { resolve } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { encodingOf } from "../../base/text-encoding.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
 import { describeFailure } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
@@ -28,9 +29,7 @@ function textOf(disk: Disk, path: string): string {
     const file = disk.open(resolve(path), "read");
     try {
       const bytes = file.read(0, FILE_BYTES_MAX);
-      // Windows PowerShell redirects output as UTF-16.
-      const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
-      return new TextDecoder(encoding).decode(bytes);
+      return new TextDecoder(encodingOf(bytes)).decode(bytes);
     } finally {
       file.close();
     }

@@ -5,6 +5,7 @@ import { basename, dirname, join } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
+import { encodingOf } from "../../base/text-encoding.ts";
 import { type AuditRecord, parseRecord, rotatedNumbers } from "../../core/audit/index.ts";
 
 /** No record is nearly as long; the rest of a longer line is not kept. */
@@ -56,11 +57,6 @@ async function* bytesOf(path: string): AsyncGenerator<Buffer> {
   const isGzip = first[0] === 0x1f && first[1] === 0x8b;
   // An error also ends the last stream, whose reader gets it.
   yield* isGzip ? pipeline(Readable.from(all), createGunzip(), () => {}) : all;
-}
-
-function encodingOf([first, second]: Buffer): string {
-  if (first === 0xff && second === 0xfe) return "utf-16le";
-  return first === 0xfe && second === 0xff ? "utf-16be" : "utf-8";
 }
 
 async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonly string[]> {

@@ -8,6 +8,7 @@ import {
   visit,
   type YAMLParseError,
 } from "yaml";
+import { encodingOf } from "../../base/text-encoding.ts";
 
 export type Json = null | boolean | number | bigint | string | readonly Json[] | JsonObject;
 export interface JsonObject {
@@ -84,9 +85,8 @@ export function parseConfigYaml(given: string | Uint8Array): ConfigYaml {
 }
 
 function decode(bytes: Uint8Array): string {
-  const [first, second] = bytes;
-  if (first === 0xff && second === 0xfe) return new TextDecoder("utf-16le").decode(bytes);
-  if (first === 0xfe && second === 0xff) return new TextDecoder("utf-16be").decode(bytes);
+  const encoding = encodingOf(bytes);
+  if (encoding !== "utf-8") return new TextDecoder(encoding).decode(bytes);
   const utf8 = new TextDecoder("utf-8", { fatal: true });
   try {
     return utf8.decode(bytes);
