@@ -8,6 +8,7 @@ import { silentLogger } from "../base/contracts/logger.ts";
 import { errorText } from "../base/error-text.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
+import { readAppliedEntry } from "../core/etcd-db/index.ts";
 import { ClusterMembership } from "../core/membership/index.ts";
 import { decodeMembershipV2 } from "../core/snap/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
@@ -38,7 +39,7 @@ async function importStore(job: ImportJob): Promise<number> {
   const file = disk.open(database, "read");
   try {
     const reader = new BoltReader(file);
-    const found = numberOf(reader, META_KEYS.consistentIndex);
+    const found = readAppliedEntry(reader).index;
     if (found !== index) {
       throw new Error(`the database ends at entry ${found}, its snapshot is of entry ${index}`);
     }
@@ -68,12 +69,6 @@ async function addMembership(directory: string, dump: Uint8Array): Promise<void>
   } finally {
     await backend.close();
   }
-}
-
-function numberOf(reader: BoltReader, key: Uint8Array): number {
-  const value = reader.bucket("meta")?.get(key);
-  if (value === undefined || value.length !== 8) return 0;
-  return Number(new DataView(value.buffer, value.byteOffset, 8).getBigUint64(0));
 }
 
 async function serve(job: ImportJob): Promise<ImportAnswer> {

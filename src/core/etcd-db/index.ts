@@ -20,6 +20,7 @@
 // Not here: pages (`core/bolt`), files and hashing (`platform`), a member's use of the rows
 // (`core/mvcc`, `core/lease`, `core/auth`).
 
+export { readAppliedEntry } from "./applied-entry.ts";
 export { type BucketEdit, editedPairs } from "./bucket-edit.ts";
 export { copyDatabase, editDatabase } from "./database-copy.ts";
 export { DatabaseWriter, writeDatabase } from "./database-writer.ts";

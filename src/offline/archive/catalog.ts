@@ -3,11 +3,10 @@
 // What a backup directory can restore. Needs no key, and reads no segment.
 
 import { basename, resolve } from "node:path";
-import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { type Base, continues, type Window, windowOf } from "../../core/archive/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
-import { readRevisions } from "../../core/etcd-db/index.ts";
+import { readAppliedEntry, readRevisions } from "../../core/etcd-db/index.ts";
 import {
   archiveDirectory,
   listArchive,
@@ -66,13 +65,5 @@ function positionInFile(disk: Disk, { path, record }: BackupInfo, segments: Cata
 }
 
 export function databasePosition(reader: BoltReader) {
-  const numberAt = (key: Uint8Array): number => {
-    const value = reader.bucket("meta")?.get(key);
-    return value?.length === 8 ? Number(Buffer.from(value).readBigUInt64BE()) : 0;
-  };
-  return {
-    term: numberAt(META_KEYS.term),
-    index: numberAt(META_KEYS.consistentIndex),
-    revision: readRevisions(reader).current,
-  };
+  return { ...readAppliedEntry(reader), revision: readRevisions(reader).current };
 }

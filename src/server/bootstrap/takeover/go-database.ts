@@ -3,6 +3,7 @@
 import { META_KEYS } from "../../../api/storage-schema.ts";
 import type { DiskFile } from "../../../base/contracts/disk.ts";
 import { BoltError, BoltReader } from "../../../core/bolt/index.ts";
+import { readAppliedEntry } from "../../../core/etcd-db/index.ts";
 import { DataDirError } from "../data-dir.ts";
 
 /** The versions that this program writes; later ones may have unknown contents. */
@@ -26,13 +27,8 @@ export function openGoDatabase(file: DiskFile): GoDatabase {
     const reader = new BoltReader(file);
     const storageVersion = textOf(reader, "meta", META_KEYS.storageVersion);
     checkStorageVersion(path, storageVersion);
-    return {
-      reader,
-      path,
-      consistentIndex: numberOf(reader, META_KEYS.consistentIndex),
-      term: numberOf(reader, META_KEYS.term),
-      hasMembership: storageVersion !== undefined,
-    };
+    const { index: consistentIndex, term } = readAppliedEntry(reader);
+    return { reader, path, consistentIndex, term, hasMembership: storageVersion !== undefined };
   } catch (cause) {
     if (!(cause instanceof BoltError)) throw cause;
     throw damaged(path, cause);
@@ -62,10 +58,4 @@ function checkStorageVersion(path: string, version: string | undefined): void {
 function textOf(reader: BoltReader, bucket: string, key: Uint8Array): string | undefined {
   const value = reader.bucket(bucket)?.get(key);
   return value === undefined ? undefined : new TextDecoder().decode(value);
-}
-
-function numberOf(reader: BoltReader, key: Uint8Array): number {
-  const value = reader.bucket("meta")?.get(key);
-  if (value === undefined || value.length !== 8) return 0;
-  return Number(new DataView(value.buffer, value.byteOffset, 8).getBigUint64(0));
 }
