@@ -9,7 +9,7 @@ import type { ApplyResult } from "../../core/apply/index.ts";
 import { type Keys, overlap, textField } from "../../core/audit/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { AuditConfig } from "../config/index.ts";
-import { type Access, type Methods, refusalStatus } from "../grpc/index.ts";
+import { type Access, type Methods, refusalStatus, wrapped } from "../grpc/index.ts";
 import type {
   CallInfo,
   StreamCall,
@@ -54,14 +54,7 @@ export class Auditor {
 
   /** Goes outside the gate, to see its denials. */
   audited(methods: Methods): Methods {
-    return new Map(
-      [...methods].map(([path, method]) => [
-        path,
-        method.kind === "unary"
-          ? { kind: "unary", handler: this.#unary(path, method.handler) }
-          : { kind: "stream", handler: this.#stream(path, method.handler) },
-      ]),
-    );
+    return wrapped(methods, this.#unary.bind(this), this.#stream.bind(this));
   }
 
   /** Records new watchers. Goes inside the gate, which holds a stream until its token is known. */

@@ -21,7 +21,7 @@ import { needOf } from "./auth/auth-requirement.ts";
 import { failing } from "./failed-work.ts";
 import { HeldStream } from "./held-stream.ts";
 import { malformedRequest } from "./malformed.ts";
-import { type Methods, refuse } from "./service.ts";
+import { type Methods, refuse, wrapped } from "./service.ts";
 
 const CALLER = "grpc/gate.ts";
 /** Calls that wait until their token can be checked; further ones fail. */
@@ -63,14 +63,7 @@ export class Gate {
   }
 
   guarded(methods: Methods): Methods {
-    return new Map(
-      [...methods].map(([path, method]) => [
-        path,
-        method.kind === "unary"
-          ? { kind: "unary", handler: this.#unary(path, method.handler) }
-          : { kind: "stream", handler: this.#stream(path, method.handler) },
-      ]),
-    );
+    return wrapped(methods, this.#unary.bind(this), this.#stream.bind(this));
   }
 
   #unary(path: string, handler: UnaryHandler): UnaryHandler {

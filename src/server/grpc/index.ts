@@ -39,6 +39,6 @@ export { MaintenanceService } from "./maintenance/maintenance.ts";
 export { type DatabaseStream, SnapshotService } from "./maintenance/snapshot.ts";
 export type { MaintenanceTimes, Storage } from "./maintenance/storage.ts";
 export type { ProposingCall } from "./propose.ts";
-export { type Methods, unary } from "./service.ts";
+export { type Methods, unary, wrapped } from "./service.ts";
 export { type ReadType, SlowRequests } from "./slow-requests.ts";
 export { type StreamObserver, WatchService } from "./watch/watch.ts";
