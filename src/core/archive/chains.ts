@@ -23,9 +23,18 @@ export interface Window extends Position {
   readonly unixMs: number;
 }
 
-/** Whether a segment has the entry after this position. An entry adds at most one revision. */
-export function continues({ index, revision }: Position, segment: Segment): boolean {
-  if (segment.firstIndex > index + 1 || segment.lastIndex <= index) return false;
+/** Whether a segment has the entry after this index. */
+export function hasNext(index: number, { firstIndex, lastIndex }: Segment): boolean {
+  return firstIndex <= index + 1 && lastIndex > index;
+}
+
+/** Whether a segment has the entry after this position, and can be of the same history. */
+export function continues(position: Position, segment: Segment): boolean {
+  return hasNext(position.index, segment) && canReachEnd(position, segment);
+}
+
+/** An entry adds at most one revision. */
+function canReachEnd({ index, revision }: Position, segment: Segment): boolean {
   const added = segment.revision - revision;
   return segment.revision === 0 || (added >= 0 && added <= segment.lastIndex - index);
 }
@@ -39,7 +48,7 @@ export function windowOf(base: Base, segments: readonly Segment[]): Window {
     if (segment.firstIndex > reached + 1) break;
     const { lastIndex: index, revision, unixMs } = segment;
     if (segment.clusterId !== clusterId || unixMs > supersededMs || index <= reached) continue;
-    if (!continues(end, { ...segment, firstIndex: 0 })) continue;
+    if (!canReachEnd(end, segment)) continue;
     reached = index;
     if (revision !== 0) end = { index, revision, unixMs };
   }

@@ -11,6 +11,7 @@ export {
   chainStart,
   continues,
   expiredSegments,
+  hasNext,
   type Position,
   type Window,
   windowOf,

@@ -6,6 +6,7 @@ import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import {
   decodeSegment,
   fingerprintOf,
+  hasNext,
   type Mark,
   type Position,
   type SegmentBody,
@@ -86,11 +87,10 @@ export class ChainReader {
 
   /** The next entries that some member had applied by `untilMs`. */
   async next(at: Applied, untilMs: number): Promise<ChainPart> {
-    const hasNext = ({ firstIndex, lastIndex }: SegmentFile): boolean =>
-      firstIndex <= at.index + 1 && lastIndex > at.index;
     let problem: string | undefined;
     let isLater = false;
-    for (const file of this.#own.filter(hasNext).sort((a, b) => b.lastIndex - a.lastIndex)) {
+    const following = this.#own.filter((file) => hasNext(at.index, file));
+    for (const file of following.sort((a, b) => b.lastIndex - a.lastIndex)) {
       const body = await this.#read(file, at);
       if (typeof body === "string") {
         problem ??= body;
@@ -113,10 +113,7 @@ export class ChainReader {
       lastIndex > at.index && unixMs >= at.unixMs;
     const resumed = this.#own.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
     const foreign = this.#all.find(
-      (each) =>
-        each.clusterId !== this.#base.clusterId &&
-        each.firstIndex <= at.index + 1 &&
-        each.lastIndex > at.index,
+      (each) => each.clusterId !== this.#base.clusterId && hasNext(at.index, each),
     );
     const other = foreign === undefined ? "" : ` (${foreign.path} is of another cluster)`;
     if (resumed === undefined)
