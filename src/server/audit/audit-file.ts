@@ -3,6 +3,7 @@
 import { closeSync, openSync, statSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
 import type { AuditConfig } from "../config/index.ts";
@@ -77,7 +78,6 @@ async function endsInsideLine(file: FileHandle, size: number): Promise<boolean> 
 }
 
 async function syncDirectory(path: string): Promise<void> {
-  // Windows flushes only handles with write access.
-  const directory = await open(path, process.platform === "win32" ? "r+" : "r");
+  const directory = await open(path, syncOpenFlags());
   await directory.sync().finally(() => directory.close());
 }
