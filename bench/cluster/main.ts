@@ -97,7 +97,7 @@ async function main(): Promise<void> {
   const machine = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
   const hasSummary = names.length > 1 && plain.workloads.length > 0;
   const summary = hasSummary ? [summaryTable(plain.workloads)] : [];
-  const head = `${names.join(" / ")} on ${machine}, ${date.slice(0, 10)}.`;
+  const head = `${names.join(" / ")} on ${machine}.`;
   const overview = [head, ...summary, totalsTable(names, totals)].join("\n\n");
   const report = `${overview}\n\n${workloadTable(workloads)}`;
   console.log(`${values.smoke ? `\n${smokeNotice}\n` : ""}\n${report}`);
