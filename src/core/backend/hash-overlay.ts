@@ -23,7 +23,10 @@ export class HashOverlay implements Overlay {
   /** The latest operation of each key, in order of the keys' first appearance. */
   readonly #operations = new NumberList(Float64Array);
   readonly #hashes = new NumberList(Int32Array);
-  /** Open addressing: an index into the operations plus one, or zero. */
+  /**
+   * Open addressing: zero, or an index into the operations plus one. The bits above those of a slot's
+   * number come from the hash, so that a search passes other keys without a cache miss for each.
+   */
   #slots = new Int32Array(SLOTS_MIN);
   /** The slots before the table grew. Moving a million entries at once would take 100 ms. */
   #oldSlots: Int32Array | undefined;
@@ -130,9 +133,10 @@ export class HashOverlay implements Overlay {
   #entryIn(slots: Int32Array, hash: number, key: Uint8Array, start: number, end: number): number {
     const mask = slots.length - 1;
     for (let slot = hash & mask; ; slot = (slot + 1) & mask) {
-      const entry = (slots[slot] as number) - 1;
-      if (entry === NONE) return NONE;
-      if ((this.#hashes.get(entry) & ~CHANGED) !== hash) continue;
+      const found = slots[slot] as number;
+      if (found === 0) return NONE;
+      if (((found ^ hash) & ~mask) !== 0) continue;
+      const entry = (found & mask) - 1;
       if (compareKey(this.#log, this.#operations.get(entry), key, start, end) === 0) return entry;
     }
   }
@@ -140,9 +144,10 @@ export class HashOverlay implements Overlay {
   #place(entry: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    let slot = this.#hashes.get(entry) & mask;
+    const hash = this.#hashes.get(entry) & ~CHANGED;
+    let slot = hash & mask;
     while (slots[slot] !== 0) slot = (slot + 1) & mask;
-    slots[slot] = entry + 1;
+    slots[slot] = (hash & ~mask) | (entry + 1);
   }
 
   /** Each new key moves some entries, so that all are moved long before the table is full again. */
