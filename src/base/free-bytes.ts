@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /** Smaller memory is left to the garbage collector, and may be shared by Node's buffers. */
-const FREED_BYTES_MIN = 256 * 1024;
+export const FREED_BYTES_MIN: number = 256 * 1024;
 
 /**
  * New memory that `freeBytes` can free if it is large. Resizable buffers are mapped separately;
@@ -11,6 +11,25 @@ const FREED_BYTES_MIN = 256 * 1024;
 export function newBytes(length: number): Buffer {
   if (length < FREED_BYTES_MIN) return Buffer.allocUnsafe(length);
   return Buffer.from(new ArrayBuffer(length, { maxByteLength: length }));
+}
+
+/** A copy of these pieces in `newBytes`. */
+export function joinBytes(pieces: readonly Uint8Array[]): Buffer {
+  const joined = newBytes(pieces.reduce((sum, { length }) => sum + length, 0));
+  let at = 0;
+  for (const piece of pieces) {
+    joined.set(piece, at);
+    at += piece.length;
+  }
+  return joined;
+}
+
+/** The same, and frees the pieces; a single piece is not copied. */
+export function takeJoined(pieces: readonly Uint8Array[]): Uint8Array {
+  if (pieces.length === 1) return pieces[0] as Uint8Array;
+  const joined = joinBytes(pieces);
+  for (const piece of pieces) freeBytes(piece);
+  return joined;
 }
 
 /**

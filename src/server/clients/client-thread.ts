@@ -7,10 +7,10 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import type { HeldBytes } from "../h2/index.ts";
 import { ClientPorts } from "./client-ports.ts";
 import { Front } from "./front.ts";
 import { MainThreadHttpProxy } from "./main-thread-http-proxy.ts";
+import { PageChannel } from "./page-channel.ts";
 import { RingReader, RingWriter } from "./ring.ts";
 import { RpcForwarder } from "./rpc-forwarder.ts";
 import { SharedLoad } from "./shared-load.ts";
@@ -46,14 +46,12 @@ const endpoints = new MainThreadHttpProxy(
   () => nowMs() - heardMs,
 );
 let front: Front | undefined;
-let passed: RpcForwarder | undefined;
 let answers: RingReader | undefined;
-let held: HeldBytes | undefined;
 
 function serve({ methods, load: memory }: Extract<ToThread, { kind: "serve" }>): void {
   const load = new SharedLoad(memory);
-  held = load.held;
-  passed = new RpcForwarder(methods, requests, nowMs);
+  const pages = new PageChannel(setup.pages, load.held);
+  const passed = new RpcForwarder(methods, requests, nowMs, () => pages.receive());
   answers = new RingReader(setup.answers, passed.take, wake);
   front = new Front({
     config,
@@ -71,10 +69,6 @@ function take(message: ToThread): void {
   switch (message.kind) {
     case "serve":
       return serve(message);
-    case "pages":
-      // The main thread counted them for their way here; the connection counts them from now on.
-      held?.add(-message.pages.reduce((sum, { length }) => sum + length, 0));
-      return passed?.takePages(message.call, message.pages);
     case "http":
       return endpoints.answered(message.answer);
     case "waiting":

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { Worker } from "node:worker_threads";
+import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { threadUrl } from "../../base/thread-url.ts";
@@ -9,6 +9,7 @@ import type { LocalCalls, Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
 import type { ClientUrls } from "./client-ports.ts";
 import { answerQuestion, type ForwardedHttpRequest } from "./main-thread-http-proxy.ts";
+import { PageChannel } from "./page-channel.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import type { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
@@ -129,20 +130,24 @@ class ClientThread {
   readonly #worker: Worker;
   readonly #answers: RingWriter;
   readonly #requests: SharedArrayBuffer;
+  readonly #pages: MessagePort;
   readonly #logger: Logger;
   readonly #heard = new Map<FromThread["kind"], PromiseWithResolvers<void>>();
   #calls: WorkerRpcDispatcher | undefined;
   #reader: RingReader | undefined;
   #endpoints: Endpoints | undefined;
 
-  constructor(setup: Omit<ThreadSetup, "requests" | "answers">, logger: Logger) {
+  constructor(setup: Omit<ThreadSetup, "requests" | "answers" | "pages">, logger: Logger) {
     this.#logger = logger;
     this.#requests = newRing();
     const answers = newRing();
-    const workerData: ThreadSetup = { ...setup, requests: this.#requests, answers };
+    const { port1, port2: pages } = new MessageChannel();
+    this.#pages = port1;
+    const workerData: ThreadSetup = { ...setup, requests: this.#requests, answers, pages };
     this.#worker = new Worker(threadUrl("client-thread", import.meta.url), {
       name: "clients",
       workerData,
+      transferList: [pages],
     });
     this.#answers = new RingWriter(answers, () => this.#worker.postMessage(WAKE));
     const listening = this.#expect("listening");
@@ -168,8 +173,8 @@ class ClientThread {
     return heard;
   }
 
-  tell(message: ToThread, transfer: readonly ArrayBuffer[] = []): void {
-    this.#worker.postMessage(message, transfer);
+  tell(message: ToThread): void {
+    this.#worker.postMessage(message);
   }
 
   async ask(kind: "stop" | "drain", answer: "stopped" | "drained"): Promise<void> {
@@ -180,12 +185,8 @@ class ClientThread {
 
   serve({ calls, methods, endpoints, load, publishLoad }: Served): void {
     const all = [...methods].map(([path, { kind }]) => ({ path, kind }));
-    const sendPages = (call: number, given: readonly Uint8Array[]): void => {
-      const pages = given.map(withOwnMemory);
-      const memory = pages.map(({ buffer }) => buffer);
-      load.held.add(pages.reduce((sum, { length }) => sum + length, 0));
-      this.tell({ kind: "pages", call, pages }, memory);
-    };
+    const channel = new PageChannel(this.#pages, load.held);
+    const sendPages = (pages: readonly Uint8Array[]): void => channel.send(pages);
     const paths = all.map(({ path }) => path);
     this.#calls = new WorkerRpcDispatcher(calls, paths, this.#answers, sendPages);
     const wake = (): void => this.#worker.postMessage(WAKE);
@@ -232,14 +233,4 @@ class ClientThread {
   async close(): Promise<void> {
     await this.#worker.terminate();
   }
-}
-
-/** Memory can only be handed over whole, and small bytes share theirs with others. */
-function withOwnMemory(page: Uint8Array): Uint8Array<ArrayBuffer> {
-  const { buffer, byteLength } = page;
-  const isAlone = buffer instanceof ArrayBuffer && buffer.byteLength === byteLength;
-  if (isAlone) return new Uint8Array(buffer);
-  // Large memory is never shared, as for `freeBytes`.
-  const isLarge = buffer instanceof ArrayBuffer && buffer.resizable;
-  return isLarge ? new Uint8Array(buffer, page.byteOffset, byteLength) : new Uint8Array(page);
 }

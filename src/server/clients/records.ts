@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The records that threads exchange about calls. A call's number is free again after the record that
-// ends it: `ANSWER`, `END` or `RELEASED`.
+// ends it: `answer`, `answerPages`, `end` or `released`.
 
 /** From a client's thread to the member's. */
 export const ToMember = {
@@ -38,6 +38,9 @@ export const ToClient = {
   shared: 7,
   /** A message: `first` bytes of its own, then the numbers of shared ones. */
   parts: 8,
+  /** As `answer` and `message`, for a long one that is next in the thread's `PageChannel`. */
+  answerPages: 9,
+  messagePages: 10,
 } as const;
 
 /** Numbers of shared bytes: they wrap around after the last one. */

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { freeBytes, takeJoined } from "../../base/free-bytes.ts";
 import type {
   CallInfo,
   Metadata,
@@ -36,6 +37,7 @@ export class RpcForwarder {
   readonly methods: ReadonlyMap<string, Method>;
   readonly #requests: RingWriter;
   readonly #nowMs: () => number;
+  readonly #receivePages: () => readonly Uint8Array[];
   /** Calls by their number, and the numbers that are free. */
   readonly #open: (PassedUnary | PassedStream | undefined)[] = [];
   readonly #free: number[] = [];
@@ -46,7 +48,14 @@ export class RpcForwarder {
   readonly #numbers = new WeakMap<Metadata, number>();
   #nextCaller = 0;
 
-  constructor(methods: readonly MethodText[], requests: RingWriter, nowMs: () => number) {
+  /** @param receivePages see `PageChannel.receive` */
+  constructor(
+    methods: readonly MethodText[],
+    requests: RingWriter,
+    nowMs: () => number,
+    receivePages: () => readonly Uint8Array[],
+  ) {
+    this.#receivePages = receivePages;
     this.#requests = requests;
     this.#nowMs = nowMs;
     this.methods = new Map(
@@ -66,14 +75,17 @@ export class RpcForwarder {
       this.#shared[first] = Buffer.from(payload);
       return;
     }
+    const hasPages = kind === ToClient.answerPages || kind === ToClient.messagePages;
+    const pages = hasPages ? this.#receivePages() : undefined;
     const call = this.#open[id];
     if (call === undefined) return;
-    const isLast = kind === ToClient.answer || kind === ToClient.end || kind === ToClient.released;
-    if (isLast) {
+    const isAnswer = kind === ToClient.answer || kind === ToClient.answerPages;
+    if (isAnswer || kind === ToClient.end || kind === ToClient.released) {
       this.#open[id] = undefined;
       this.#free.push(id);
     }
-    if (kind === ToClient.parts) call.take(ToClient.message, 0, this.#joined(first, payload));
+    if (pages !== undefined) call.takePages(pages);
+    else if (kind === ToClient.parts) call.take(ToClient.message, 0, this.#joined(first, payload));
     else call.take(kind, first, payload);
   };
 
@@ -84,14 +96,6 @@ export class RpcForwarder {
       if (part !== undefined) parts.push(part);
     }
     return Buffer.concat(parts);
-  }
-
-  /** Takes a long response, whose memory it owns from now on. */
-  takePages(id: number, pages: readonly Uint8Array[]): void {
-    const call = this.#open[id];
-    this.#open[id] = undefined;
-    this.#free.push(id);
-    if (call instanceof PassedUnary) call.takePages(pages);
   }
 
   #unary(method: number, call: UnaryCall, message: Uint8Array): void {
@@ -203,12 +207,25 @@ class PassedStream implements StreamListener {
     this.#accepted = 0;
   }
 
+  #written(hasRoom: boolean): void {
+    if (!hasRoom) this.#isFull = true;
+    else if (!this.#isFull && this.#accepted >= TOLD_BYTES) this.#tellAccepted();
+  }
+
+  takePages(pages: readonly Uint8Array[]): void {
+    const call = this.#call;
+    for (const { length } of pages) this.#accepted += length;
+    if (call.writePages !== undefined && !call.ended) return this.#written(call.writePages(pages));
+    const message = takeJoined(pages);
+    this.#written(call.write(message));
+    freeBytes(message);
+  }
+
   take(kind: number, code: number, payload: Buffer): void {
     switch (kind) {
       case ToClient.message:
         this.#accepted += payload.length;
-        if (!this.#call.write(payload)) this.#isFull = true;
-        else if (!this.#isFull && this.#accepted >= TOLD_BYTES) this.#tellAccepted();
+        this.#written(this.#call.write(payload));
         break;
       case ToClient.end:
         if (code === 0) this.#call.end();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { MessagePort } from "node:worker_threads";
 import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { ClientUrls } from "./client-ports.ts";
@@ -19,6 +20,8 @@ export interface ThreadSetup {
   /** Rings of records to the main thread, and back. */
   readonly requests: SharedArrayBuffer;
   readonly answers: SharedArrayBuffer;
+  /** The receiving end of a `PageChannel`. */
+  readonly pages: MessagePort;
 }
 
 /** Besides these, `WAKE` says that there are records, or space for them. */
@@ -28,7 +31,6 @@ export type ToThread =
       readonly methods: readonly MethodText[];
       readonly load: SharedLoadMemory;
     }
-  | { readonly kind: "pages"; readonly call: number; readonly pages: readonly Uint8Array[] }
   | { readonly kind: "http"; readonly answer: HttpAnswer }
   | { readonly kind: "waiting"; readonly reason: string }
   | { readonly kind: "limitStreams"; readonly streamsMax: number }

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { MessageChannel } from "node:worker_threads";
+import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../platform/system-clock.ts";
-import { LocalCalls, Metadata, type Method, type StreamCall } from "../h2/index.ts";
+import { HeldBytes, LocalCalls, Metadata, type Method, type StreamCall } from "../h2/index.ts";
+import { PageChannel } from "./page-channel.ts";
 import { SHARED_MAX } from "./records.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import { RpcForwarder } from "./rpc-forwarder.ts";
@@ -21,12 +23,19 @@ async function openStreams(count: number) {
   const served = LocalCalls.of(new Map([["/t/Watch", watch]]), systemClock);
   const [requests, answers] = [newRing(), newRing()];
   const toClients = new RingWriter(answers, () => setImmediate(() => fromMember.read()));
-  const calls = new WorkerRpcDispatcher(served, ["/t/Watch"], toClients, () => {});
+  const held = new HeldBytes();
+  const { port1, port2 } = new MessageChannel();
+  onTestFinished(() => port1.close());
+  const [sender, receiver] = [new PageChannel(port1, held), new PageChannel(port2, held)];
+  const calls = new WorkerRpcDispatcher(served, ["/t/Watch"], toClients, (pages) =>
+    sender.send(pages),
+  );
   const fromClients = new RingReader(requests, calls.take, () => {});
   const toMember = new RingWriter(requests, () => setImmediate(() => fromClients.read()));
   const nowMs = () => systemClock.monotonicMs();
-  const passed = new RpcForwarder([{ path: "/t/Watch", kind: "stream" }], toMember, nowMs);
-  const result = { streams, got: [] as string[], crossedBytes: 0 };
+  const methods = [{ path: "/t/Watch", kind: "stream" }] as const;
+  const passed = new RpcForwarder(methods, toMember, nowMs, () => receiver.receive());
+  const result = { streams, held, got: [] as string[], crossedBytes: 0 };
   const fromMember: RingReader = new RingReader(
     answers,
     (...record) => {
@@ -73,6 +82,27 @@ test("watchers of more events than there are numbers for get each of them right"
   expect(got).toEqual([...expected, ...expected]);
 });
 
+test("long messages bypass the ring, keep their order, and count as held on their way", async () => {
+  const opened = await openStreams(2);
+  const { streams, got, held } = opened;
+  const long = "l".repeat(300_000);
+  for (const [at, stream] of streams.entries()) {
+    stream.write(Buffer.from(`before ${at}`));
+    stream.lend([[Buffer.from(`lent ${at}`), Buffer.from(long)]]);
+    stream.write(Buffer.from(`between ${at}`));
+    stream.write(Buffer.from(`${long}${at}`));
+    stream.write(Buffer.from(`after ${at}`));
+  }
+  const expected = [0, 1].flatMap((at) => [
+    ...[`before ${at}`, `lent ${at}${long}`, `between ${at}`, `${long}${at}`, `after ${at}`],
+  ]);
+  expect(held.total).toBe(4 * long.length + 2 * "lent 00".length);
+  while (got.length < expected.length) await new Promise(setImmediate);
+  expect(got).toEqual(expected);
+  expect(opened.crossedBytes).toBeLessThan(100);
+  expect(held.total).toBe(0);
+});
+
 test("a paused handler gets one window of requests, and the rest when it resumes", async () => {
   let handled = 0;
   let stream: StreamCall | undefined;
@@ -92,7 +122,12 @@ test("a paused handler gets one window of requests, and the rest when it resumes
   };
   const fromClients = new RingReader(requests, take, () => {});
   const toMember = new RingWriter(requests, () => setImmediate(() => fromClients.read()));
-  const passed = new RpcForwarder([{ path: "/t/In", kind: "stream" }], toMember, () => 0);
+  const passed = new RpcForwarder(
+    [{ path: "/t/In", kind: "stream" }],
+    toMember,
+    () => 0,
+    () => [],
+  );
   const fromMember: RingReader = new RingReader(answers, passed.take, () => {});
   const origin = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };
   const listener = { bufferedBytes: 0, onMessage: () => true, onEnd() {}, onReleased() {} };

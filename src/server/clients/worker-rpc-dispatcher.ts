@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { FREED_BYTES_MIN, joinBytes } from "../../base/free-bytes.ts";
 import {
   type AnswerListener,
   type CallOrigin,
@@ -23,8 +24,8 @@ import type { RingWriter, TakeRecord } from "./ring.ts";
 /** Bytes of a stream's response that may be in flight; beyond that the handler waits. */
 const AHEAD_BYTES = 1024 * 1024;
 
-/** Hands the memory of a long response over, which completes the call. */
-export type SendPages = (call: number, pages: readonly Uint8Array[]) => void;
+/** See `PageChannel.send`. */
+export type SendPages = (pages: readonly Uint8Array[]) => void;
 
 /** Bytes that several clients of a thread get in one iteration, such as an event: they cross over once. */
 class SharedBytes {
@@ -173,7 +174,10 @@ class RemoteClient implements AnswerListener {
   }
 
   onMessage(message: Uint8Array): boolean {
-    return this.sendMessage(ToClient.message, 0, message, message.length);
+    const { length } = message;
+    if (length < FREED_BYTES_MIN) return this.sendMessage(ToClient.message, 0, message, length);
+    this.thread.sendPages([joinBytes([message])]);
+    return this.sendMessage(ToClient.messagePages, 0, NO_BYTES, length);
   }
 
   protected sendMessage(kind: number, first: number, payload: Uint8Array, bytes: number): boolean {
@@ -223,11 +227,14 @@ class StreamClient extends RemoteClient {
 /** The client of a call with one request and one response. */
 class UnaryClient extends RemoteClient {
   override onMessage(message: Uint8Array): boolean {
-    this.endWith(ToClient.answer, 0, message);
+    if (message.length < FREED_BYTES_MIN) this.endWith(ToClient.answer, 0, message);
+    else this.onPages([joinBytes([message])]);
     return true;
   }
 
   onPages(pages: readonly Uint8Array[]): void {
-    if (this.leave()) this.thread.sendPages(this.id, pages);
+    if (!this.leave()) return;
+    this.thread.sendPages(pages);
+    this.thread.answers.write(ToClient.answerPages, this.id, 0, 0, NO_BYTES);
   }
 }

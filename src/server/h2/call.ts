@@ -81,6 +81,8 @@ export interface StreamCall extends CallInfo {
    * where that saves something.
    */
   writeShared?: ((head: Uint8Array, shared: readonly Uint8Array[]) => boolean) | undefined;
+  /** The same for a message in pages as in `UnaryCall.respondPages`, on streams of a connection. */
+  writePages?(pages: readonly Uint8Array[]): boolean;
   /**
    * Sends messages in pieces without a copy: they must stay unchanged until this has returned true
    * or, if it returned false, until `onDrain`.

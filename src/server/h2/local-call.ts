@@ -6,7 +6,7 @@
 import { lend, reclaim } from "../../base/borrowed-bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import { Fifo } from "../../base/fifo.ts";
-import { freeBytes } from "../../base/free-bytes.ts";
+import { freeBytes, joinBytes, takeJoined } from "../../base/free-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { invariant } from "../../base/invariant.ts";
 import type {
@@ -230,7 +230,11 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
   }
 
   respondPages(pages: readonly Uint8Array[]): void {
-    if (this.listener.onPages === undefined) return this.respond(joined(pages));
+    if (this.listener.onPages === undefined) {
+      const message = takeJoined(pages);
+      this.respond(message);
+      return freeBytes(message);
+    }
     const length = pages.reduce((sum, page) => sum + page.length, 0);
     if (!this.ended && this.checkSend(length)) {
       this.finish(GrpcCode.ok, "");
@@ -265,12 +269,6 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
     this.#onCancel?.(reason);
     if (!this.#isWorking) this.#released();
   }
-}
-
-function joined(pages: readonly Uint8Array[]): Uint8Array {
-  const message = Buffer.concat(pages);
-  for (const page of pages) freeBytes(page);
-  return message;
 }
 
 class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
@@ -356,7 +354,11 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
 
   lend(messages: readonly (readonly Uint8Array[])[]): boolean {
     let hasRoom = true;
-    for (const pieces of messages) hasRoom = this.write(Buffer.concat(pieces));
+    for (const pieces of messages) {
+      const message = joinBytes(pieces);
+      hasRoom = this.write(message);
+      freeBytes(message);
+    }
     return hasRoom;
   }
 

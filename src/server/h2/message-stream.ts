@@ -35,9 +35,20 @@ export class MessageStream extends ServerStream implements StreamCall {
 
   write(message: Uint8Array): boolean {
     if (this.ended || !this.checkSend(message.length, message) || !this.#checkQueue()) return false;
-    const { limits, sender } = this.host;
-    sender.message(this, message);
-    this.#wantsDrain ||= this.bufferedBytes > limits.streamQueueBytesHigh;
+    this.host.sender.message(this, message);
+    return this.#hasRoom();
+  }
+
+  writePages(pages: readonly Uint8Array[]): boolean {
+    const length = sizeOf(pages);
+    if (this.ended || !this.checkSend(length) || !this.#checkQueue()) return false;
+    this.host.sender.messagePages(this, length, pages);
+    this.host.sender.pump();
+    return this.#hasRoom();
+  }
+
+  #hasRoom(): boolean {
+    this.#wantsDrain ||= this.bufferedBytes > this.host.limits.streamQueueBytesHigh;
     return !this.#wantsDrain;
   }
 

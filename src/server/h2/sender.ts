@@ -115,8 +115,15 @@ export class Sender {
     stream.responseSent();
   }
 
-  /** The same with a long message in pages, which the queue takes over without a copy. */
+  /** The same with a long message in pages. */
   answerPages(stream: SendingStream, length: number, pages: readonly Uint8Array[]): void {
+    this.messagePages(stream, length, pages);
+    this.end(stream, GrpcCode.ok, "", NO_TRAILERS);
+    this.pump();
+  }
+
+  /** Queues a message for the next `pump`, and takes over its pages without a copy. */
+  messagePages(stream: SendingStream, length: number, pages: readonly Uint8Array[]): void {
     this.#start(stream);
     stream.pending ??= new PendingResponse();
     const { data } = stream.pending;
@@ -124,9 +131,7 @@ export class Sender {
     data.appendPrefix(length);
     for (const page of pages) data.appendGiven(page);
     this.#queued(data.bytes - before);
-    this.end(stream, GrpcCode.ok, "", NO_TRAILERS);
     if (stream.sendWindow > 0) this.#ready.add(stream);
-    this.pump();
   }
 
   /** Messages in pieces, which the queue keeps without a copy until they are sent. */
