@@ -25,6 +25,7 @@ import {
 } from "./result.ts";
 import { type SpaceQuota, spaceCost } from "./space.ts";
 import { executeTxn } from "./txn.ts";
+import { deletesRange, putsOf } from "./txn-contents.ts";
 import { checkPut, executeDeleteRange, executePut } from "./write.ts";
 
 export interface ApplierOptions {
@@ -132,6 +133,23 @@ export class Applier {
   /** Events of the request in progress; `takeEvents` returns at least one more when it has ended. */
   takeEarlyEvents(): StoredEvent[] {
     return this.#store.takeEarlyEvents();
+  }
+
+  /** Whether a request writes little more than its own bytes, if it is applied next. */
+  isSmall(request: Request): boolean {
+    switch (request.kind) {
+      case "deleteRange":
+        return request.deleteRange.rangeEnd.length === 0;
+      case "leaseRevoke":
+        return this.#store.sizeOfLease(request.id).keys <= this.#keysPerStep;
+      case "txn": {
+        const { txn } = request;
+        const copiesValues = putsOf(txn).some(({ ignoreValue }) => ignoreValue);
+        return !copiesValues && !deletesRange(txn.success) && !deletesRange(txn.failure);
+      }
+      default:
+        return true;
+    }
   }
 
   /** Executes one request without interruption, with its whole response by default. */

@@ -71,3 +71,4 @@ export {
   type ReadTxnPlan,
   readsManyKeys,
 } from "./txn.ts";
+export { deletesRange, putsOf } from "./txn-contents.ts";

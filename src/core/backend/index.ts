@@ -18,7 +18,7 @@
  *
  * Limits: the shell should commit at `COMMIT_OPERATIONS`, `COMMIT_BYTES` or after
  * `COMMIT_INTERVAL_MS`; at `BUFFER_BYTES_MAX` (`isFull`) it must stop applying until a commit has
- * resolved.
+ * resolved, except for small entries while `hasReserve` is true.
  *
  * Two implementations pass the same tests: `openLmdbBackend`, whose writes run in a separate thread
  * so that the main thread only copies bytes, and `openMemoryBackend`, whose `MemoryDisk` keeps what

@@ -87,6 +87,8 @@ export class EntryApplier<P extends Proposal> {
   #consistentIndex: number;
   #unfinished: { readonly running: Running<P>; readonly progress: InProgress } | undefined;
   #answers: Answer<P>[] = [];
+  /** The entry that waits for room in the write buffer, so that it is examined only once. */
+  #largeIndex = 0;
   /** The time after the last step. */
   #nowMs = 0;
 
@@ -98,10 +100,24 @@ export class EntryApplier<P extends Proposal> {
     this.appliedIndex = options.raft.basicStatus().applied;
   }
 
-  /** Whether `applyUntil` can do something now. A full write buffer needs a commit first. */
+  /** Whether `applyUntil` can do something now. A full write buffer takes only a few small entries. */
   get hasWork(): boolean {
     if (this.#unfinished !== undefined) return true;
-    return this.#batches.length > 0 && !this.#options.backend.isFull;
+    const { backend } = this.#options;
+    const batch = this.#batches.first;
+    if (batch === undefined) return false;
+    if (!backend.isFull) return true;
+    const next = batch.message.entries[batch.next];
+    return backend.hasReserve && next !== undefined && this.#isSmall(next);
+  }
+
+  #isSmall({ index, type, data }: Entry): boolean {
+    if (index <= this.#consistentIndex || type !== EntryType.normal || data.length === 0)
+      return true;
+    if (index === this.#largeIndex) return false;
+    if (this.#options.applier.isSmall(decodeRequest(data).request)) return true;
+    this.#largeIndex = index;
+    return false;
   }
 
   /** Whether committed entries were left over by the last slice. */

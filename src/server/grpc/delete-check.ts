@@ -2,7 +2,6 @@
 
 import {
   type DeleteRangeRequest,
-  type PutRequest,
   RangeRequest,
   RequestOp,
   type TxnRequest,
@@ -10,7 +9,7 @@ import {
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Steps } from "../../base/steps.ts";
-import { type Request, SlicedRange } from "../../core/apply/index.ts";
+import { deletesRange, putsOf, type Request, SlicedRange } from "../../core/apply/index.ts";
 import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
 import type { Slices } from "../replica/index.ts";
@@ -206,20 +205,6 @@ interface Size {
 }
 
 const NOTHING: Size = { keys: 0, bytes: 0, key: EMPTY_BYTES };
-
-function putsOf({ success, failure }: TxnRequest): PutRequest[] {
-  return [...success, ...failure].flatMap(
-    ({ requestPut, requestTxn }) => requestPut ?? (requestTxn ? putsOf(requestTxn) : []),
-  );
-}
-
-function deletesRange(operations: readonly RequestOp[]): boolean {
-  return operations.some(({ requestDeleteRange, requestTxn }) =>
-    requestTxn === undefined
-      ? requestDeleteRange !== undefined && requestDeleteRange.rangeEnd.length > 0
-      : deletesRange(requestTxn.success) || deletesRange(requestTxn.failure),
-  );
-}
 
 const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`;
 
