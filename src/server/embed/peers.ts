@@ -68,6 +68,8 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
     whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
     timeoutMs: config.requestTimeoutMs,
+    timers: base.timers,
+    clock,
   });
   const changes = memberChanges(base, links, leader);
   const port = new PeerPort({

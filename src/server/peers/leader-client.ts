@@ -7,15 +7,26 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { LeaseInternalRequest, LeaseInternalResponse } from "../../api/gen/leasepb.ts";
 import { type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
+import type { Clock } from "../../base/contracts/clock.ts";
+import type { Timers } from "../../base/contracts/timers.ts";
 import type { LeaderLeases, LeaseAnswer, MembersOutcome } from "../grpc/index.ts";
 import type { PeerAnswer, PeerClient, PeerRequest } from "./peer-request.ts";
 import { PROMOTE_PATH, promotionOutcome } from "./promotion.ts";
+import {
+  type BatchTtls,
+  decodeTtls,
+  encodeBatch,
+  LEASES_BATCH_PATH,
+  RenewalBatches,
+} from "./renewal-batches.ts";
 
 export const LEASES_PATH = "/leases";
 export const LEASES_INTERNAL_PATH = "/leases/internal";
 
 /** Interval between attempts, while the leader does not respond. */
 const RETRY_MS = 50;
+/** After a leader that takes no batches, such as etcd, renewals are sent singly for this long. */
+export const UNBATCHED_MS = 10_000;
 
 export interface LeaderClientOptions {
   readonly client: PeerClient;
@@ -24,6 +35,12 @@ export interface LeaderClientOptions {
   /** Resolves when there is a leader, or after this many milliseconds. */
   readonly whenLed: (timeoutMs: number) => Promise<unknown>;
   readonly timeoutMs: number;
+  readonly timers: Timers;
+  readonly clock: Clock;
+}
+
+interface Question extends Pick<PeerRequest, "path" | "body" | "headers" | "keepsConnection"> {
+  readonly deadlineMs?: number;
 }
 
 interface Refused {
@@ -37,14 +54,35 @@ interface Refused {
  */
 export class LeaderClient implements LeaderLeases {
   readonly #options: LeaderClientOptions;
+  readonly #batches: RenewalBatches;
+  #unbatchedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
+    this.#batches = new RenewalBatches(options.timers, (ids) => this.#renewBatch(ids));
   }
 
-  renew(ID: bigint): Promise<LeaseAnswer<number>> {
+  async renew(ID: bigint): Promise<LeaseAnswer<number>> {
+    const deadlineMs = this.#deadlineMs();
+    const isBatched = this.#options.clock.monotonicMs() >= this.#unbatchedUntilMs;
+    const ttl = isBatched ? await this.#batches.renew(ID) : undefined;
+    return ttl === undefined ? this.#renewOne(ID, deadlineMs) : { kind: "answer", answer: ttl };
+  }
+
+  async #renewBatch(ids: readonly bigint[]): Promise<BatchTtls> {
+    const question = { path: LEASES_BATCH_PATH, body: encodeBatch(ids), keepsConnection: true };
+    const outcome = await this.#ask(question, ({ status, body }) => {
+      const ttls = status === 200 ? decodeTtls(ids, body) : undefined;
+      if (ttls === undefined)
+        this.#unbatchedUntilMs = this.#options.clock.monotonicMs() + UNBATCHED_MS;
+      return { kind: "answer", ttls: ttls ?? [] } as const;
+    });
+    return outcome.kind === "answer" ? outcome.ttls : [];
+  }
+
+  #renewOne(ID: bigint, deadlineMs: number): Promise<LeaseAnswer<number>> {
     const body = LeaseKeepAliveRequest.encode({ ID });
-    return this.#ask({ path: LEASES_PATH, body, keepsConnection: true }, (response) => {
+    return this.#ask({ path: LEASES_PATH, body, keepsConnection: true, deadlineMs }, (response) => {
       if (isLeaseNotFound(response)) return { kind: "answer", answer: 0 };
       if (response.status !== 200) return undefined;
       const renewed = LeaseKeepAliveResponse.decode(response.body);
@@ -68,14 +106,17 @@ export class LeaderClient implements LeaderLeases {
     return this.#ask({ path: `${PROMOTE_PATH}${id}`, headers }, promotionOutcome);
   }
 
+  #deadlineMs(): number {
+    return performance.now() + this.#options.timeoutMs;
+  }
+
   /** `read` returns undefined for a response that is not a leader's; it may throw. */
   async #ask<T>(
-    question: Pick<PeerRequest, "path" | "body" | "headers" | "keepsConnection">,
+    { deadlineMs = this.#deadlineMs(), ...question }: Question,
     read: (response: PeerAnswer) => T | undefined,
   ): Promise<T | Refused> {
-    const { client, leaderUrls, whenLed, timeoutMs } = this.#options;
+    const { client, leaderUrls, whenLed } = this.#options;
     const headers = { "Content-Type": "application/protobuf", ...question.headers };
-    const deadlineMs = performance.now() + timeoutMs;
     for (;;) {
       const urls = leaderUrls();
       const leftMs = deadlineMs - performance.now();

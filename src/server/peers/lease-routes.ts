@@ -9,6 +9,7 @@ import { type Http1Endpoint, respond, respondError } from "../http/index.ts";
 import type { ReplicaLoop } from "../replica/index.ts";
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from "./leader-client.ts";
 import { readRequestBody } from "./read-request-body.ts";
+import { decodeBatch, encodeTtls, LEASES_BATCH_PATH } from "./renewal-batches.ts";
 import type { PeerPaths } from "./server.ts";
 
 const PROTOBUF = "application/protobuf";
@@ -23,17 +24,18 @@ export interface LeaseRouteOptions {
 export function leaseRoutes(options: LeaseRouteOptions): PeerPaths {
   return new Map([
     [LEASES_PATH, leaseRoute(options, renew)],
+    [LEASES_BATCH_PATH, leaseRoute(options, renewBatch)],
     [LEASES_INTERNAL_PATH, leaseRoute(options, timeToLive)],
   ]);
 }
 
 type LeaseHandler = (
   options: LeaseRouteOptions,
-  body: Uint8Array,
+  body: Buffer,
   response: ServerResponse,
 ) => Promise<void>;
 
-/** What both requests about leases have in common; the handler gets a body within the limit. */
+/** What all requests about leases have in common; the handler gets a body within the limit. */
 function leaseRoute(options: LeaseRouteOptions, handle: LeaseHandler): Http1Endpoint {
   return async (request, response) => {
     if (request.method !== "POST") return respondError(response, 405, "Method Not Allowed");
@@ -70,6 +72,39 @@ function renew(
     });
     response.once("close", resolve);
   });
+}
+
+/**
+ * Responds after the event-loop iteration that decides the first renewal, which usually decides all.
+ * The others must not delay it: that of an expired lease waits for the revoke.
+ */
+async function renewBatch(
+  { renewals }: LeaseRouteOptions,
+  body: Buffer,
+  response: ServerResponse,
+): Promise<void> {
+  const ids = decodeBatch(body);
+  const ttls: (number | undefined)[] = [];
+  const first = Promise.withResolvers<void>();
+  const failed = (): void => first.resolve();
+  let isOver = false;
+  for (const [at, id] of ids.entries()) {
+    renewals.renew(id, {
+      get isOver() {
+        return isOver;
+      },
+      renewed: (ttl) => {
+        ttls[at] = ttl;
+        first.resolve();
+      },
+      failed,
+    });
+  }
+  response.once("close", failed);
+  await first.promise;
+  isOver = true;
+  if (!response.destroyed)
+    respond(response, 200, "application/octet-stream", encodeTtls(ids, ttls));
 }
 
 function timeToLive(
