@@ -3,7 +3,7 @@
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import { Agent as SecureAgent, request as secureRequest } from "node:https";
 import type { Duplex } from "node:stream";
-import type { TLSSocket } from "node:tls";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
 import { socketLookup } from "../../platform/name-resolver.ts";
@@ -47,7 +47,7 @@ export class PeerClient {
   readonly #tls: OutgoingTls | undefined;
   readonly #localAddress: string | undefined;
   readonly #kept = new Agent({ keepAlive: true });
-  readonly #keptSecure = new SecureAgent({ keepAlive: true });
+  #keptSecure: SecureAgent | undefined;
 
   constructor(options: PeerClientOptions = {}) {
     this.#tls = options.tls;
@@ -91,12 +91,25 @@ export class PeerClient {
     };
     if (!isSecureUrl(url)) return request({ ...common, agent: keepsConnection && this.#kept });
     const security = this.#tls?.();
-    const agent = keepsConnection && this.#keptSecure;
+    const agent = keepsConnection && this.#secureAgent(security?.options);
     const opened = secureRequest({ ...common, ...security?.options, agent });
     opened.once("socket", (socket) => {
       if (!opened.reusedSocket) security?.watch(socket as TLSSocket);
     });
     return opened;
+  }
+
+  /**
+   * Node reuses a connection only if the check of names is the agent's own. Sessions are not resumed:
+   * that would skip the check, and the current certificates.
+   */
+  #secureAgent({ checkServerIdentity }: ConnectionOptions = {}): SecureAgent {
+    this.#keptSecure ??= new SecureAgent({
+      keepAlive: true,
+      maxCachedSessions: 0,
+      ...(checkServerIdentity && { checkServerIdentity }),
+    });
+    return this.#keptSecure;
   }
 
   /** Sends a request and reads the response. Rejects if there is none. */

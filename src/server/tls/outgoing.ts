@@ -16,7 +16,10 @@ export interface ConnectionSecurity {
   readonly watch: (socket: TLSSocket) => void;
 }
 
-/** The security of a member's outgoing connections, requested before each one. */
+/**
+ * The security of a member's outgoing connections, requested before each one. The certificates may
+ * change between calls, the check of names does not.
+ */
 export type OutgoingTls = () => ConnectionSecurity;
 
 /**
