@@ -87,22 +87,18 @@ async function renewBatch(
   const ttls: (number | undefined)[] = [];
   const first = Promise.withResolvers<void>();
   const failed = (): void => first.resolve();
-  let isOver = false;
-  for (const [at, id] of ids.entries()) {
-    renewals.renew(id, {
-      get isOver() {
-        return isOver;
-      },
-      renewed: (ttl) => {
-        ttls[at] = ttl;
-        first.resolve();
-      },
-      failed,
-    });
-  }
+  const waiters = ids.map((id, at) => {
+    const renewed = (ttl: number): void => {
+      ttls[at] = ttl;
+      first.resolve();
+    };
+    const waiter = { isOver: false, renewed, failed };
+    renewals.renew(id, waiter);
+    return waiter;
+  });
   response.once("close", failed);
   await first.promise;
-  isOver = true;
+  for (const waiter of waiters) waiter.isOver = true;
   if (!response.destroyed)
     respond(response, 200, "application/octet-stream", encodeTtls(ids, ttls));
 }
