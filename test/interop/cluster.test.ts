@@ -2,8 +2,10 @@
 //
 // Clusters of our members and genuine ones, under load, with failing members.
 
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
+import { grant, withKeepAlive } from "../integration/conformance/subjects/leases.ts";
+import { MemberCalls } from "../integration/conformance/subjects/store.ts";
 import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
 import { ClusterLoad, type LoadResult } from "../support/harness/cluster-load.ts";
 import {
@@ -115,5 +117,33 @@ test.runIf(isHere).for(sides)(
     cluster.rejoin();
     await writeSome(cluster, load, 500);
     await checkLoad(cluster, await load.stop());
+  },
+);
+
+test.runIf(isHere).for(sides)(
+  "followers forward concurrent renewals to a leader that is $side",
+  { timeout: TIMEOUT_MS },
+  async ({ leader }) => {
+    const cluster = await startCluster(mixed);
+    await cluster.lead(leader);
+    const ids = Array.from({ length: 20 }, (_, at) => BigInt(at + 1));
+    // Every other lease does not exist.
+    const ttlOf = (id: bigint): number => (id % 2n === 0n ? 600 + Number(id) : 0);
+    const followers = cluster.endpoints
+      .filter((_, at) => at !== leader)
+      .map((endpoint) => new MemberCalls(endpoint));
+    for (const follower of followers) onTestFinished(() => follower.client.close());
+    for (const [at, follower] of followers.entries()) {
+      for (const id of ids) if (at === 0 && ttlOf(id) > 0) await grant(follower, ttlOf(id), id);
+      const renewed = new Map<bigint, number>();
+      await withKeepAlive(follower, async (stream) => {
+        for (const ID of ids) stream.send({ ID });
+        for (const _ of ids) {
+          const { ID, TTL } = await stream.next();
+          renewed.set(ID, TTL);
+        }
+      });
+      expect(renewed).toEqual(new Map(ids.map((id) => [id, ttlOf(id)])));
+    }
   },
 );

@@ -74,12 +74,12 @@ describeCases("lease: keep-alive, time to live, list", () => {
 
   test("O-lease-7 thousands of renewals of unknown leases are answered in order", () =>
     withKeepAlive(store(), async (stream) => {
-      await grant(store(), 10, 1n);
+      await grant(store(), 600, 1n);
       const ids = Array.from({ length: 5000 }, (_, index) => BigInt(index + 1000));
       for (const ID of ids) stream.send({ ID });
       stream.send({ ID: 1n });
       for (const ID of ids) expect(await stream.next()).toMatchObject({ ID, TTL: 0 });
-      expect(await stream.next()).toMatchObject({ ID: 1n, TTL: 10 });
+      expect(await stream.next()).toMatchObject({ ID: 1n, TTL: 600 });
     }));
 
   test("S-237 time to live tells what is left, and the keys when asked", async () => {
