@@ -63,7 +63,7 @@ export class RenewalBatches {
   #inFlight = 0;
   #cancelWait: Cancel | undefined;
 
-  /** `send` must not reject. */
+  /** If `send` rejects, its renewals are undecided. */
   constructor(timers: Timers, send: (ids: readonly bigint[]) => Promise<BatchTtls>) {
     this.#timers = timers;
     this.#send = send;
@@ -87,10 +87,11 @@ export class RenewalBatches {
     if (batch.length === 0) return;
     this.#waiting = [];
     this.#inFlight++;
-    void this.#send(batch.map(({ id }) => id)).then((ttls) => {
+    const end = (ttls: BatchTtls): void => {
       this.#inFlight--;
       for (const [at, { resolve }] of batch.entries()) resolve(ttls[at]);
       this.#flush();
-    });
+    };
+    this.#send(batch.map(({ id }) => id)).then(end, () => end([]));
   };
 }
