@@ -4,6 +4,7 @@ import { expect, test } from "vitest";
 import { binaryString } from "../../base/binary-string.ts";
 import { Generation } from "./generation.ts";
 import { HashOverlay } from "./hash-overlay.ts";
+import { keyHash } from "./key-hash.ts";
 import { BELOW_ABSENT, OperationLog } from "./operation-log.ts";
 import { NONE } from "./overlay.ts";
 import { TABLE_NUMBERS, type Table } from "./tables.ts";
@@ -85,4 +86,12 @@ function leftToScan(table: Table): number {
 test("only writes to what is scanned within one request pay for order beyond a limit", () => {
   expect(leftToScan("head")).toBe(KEYS);
   expect(leftToScan("leaseKeys")).toBe(2048);
+});
+
+test("keys that differ only in the middle have different hashes", () => {
+  const [prefix, suffix] = ["/tenants/".repeat(10), "/settings".repeat(10)];
+  const keys = Array.from({ length: 1000 }, (_, at) =>
+    Buffer.from(`${prefix}${1000 + at}${suffix}`),
+  );
+  expect(new Set(keys.map((key) => keyHash(key, 0, key.length))).size).toBe(keys.length);
 });
