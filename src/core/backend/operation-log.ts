@@ -112,19 +112,19 @@ export class OperationLog {
   }
 
   keyStart(operation: number): number {
-    return (operation % CHUNK_BYTES) + HEADER_BYTES;
+    return offsetOf(operation) + HEADER_BYTES;
   }
 
   /** The end of the key and start of the value. */
   valueStart(operation: number): number {
     const { words } = this.#chunk(operation);
-    const offset = operation % CHUNK_BYTES;
+    const offset = offsetOf(operation);
     return offset + HEADER_BYTES + (words[(offset >> 2) + 1] as number);
   }
 
   valueEnd(operation: number): number {
     const { words } = this.#chunk(operation);
-    const offset = operation % CHUNK_BYTES;
+    const offset = offsetOf(operation);
     const word = offset >> 2;
     return offset + HEADER_BYTES + (words[word + 1] as number) + (words[word + 2] as number);
   }
@@ -151,11 +151,11 @@ export class OperationLog {
   }
 
   #flags(operation: number): number {
-    return this.#chunk(operation).words[(operation % CHUNK_BYTES) >> 2] as number;
+    return this.#chunk(operation).words[offsetOf(operation) >> 2] as number;
   }
 
   #setFlags(operation: number, flags: number): void {
-    this.#chunk(operation).words[(operation % CHUNK_BYTES) >> 2] = flags;
+    this.#chunk(operation).words[offsetOf(operation) >> 2] = flags;
   }
 
   #chunk(operation: number): Chunk {
@@ -173,6 +173,11 @@ export class OperationLog {
     this.#last = chunk;
     return chunk;
   }
+}
+
+/** A mask, since `%` of a number that came from a `Float64Array` is slow. */
+function offsetOf(operation: number): number {
+  return operation & (CHUNK_BYTES - 1);
 }
 
 /** An operation begins within the first `CHUNK_BYTES`, so that its number names its chunk. */

@@ -7,6 +7,8 @@ import type { RowStore } from "../backend/index.ts";
 import { KeyTable, type Writer } from "./key-table.ts";
 
 const LEASE_BYTES = 8;
+/** Converts an ID without the intermediate values that `Buffer.writeBigUInt64BE` allocates. */
+const ID_VIEW = new DataView(new ArrayBuffer(LEASE_BYTES));
 const NO_KEY = new Uint8Array(0);
 const TABLES = {
   direct: "leaseKeys",
@@ -152,7 +154,8 @@ function endOf(lease: bigint): Uint8Array | undefined {
 
 function rowKey(lease: bigint, key: Uint8Array): Uint8Array {
   const row = Buffer.allocUnsafe(LEASE_BYTES + key.length);
-  row.writeBigUInt64BE(BigInt.asUintN(64, lease));
+  ID_VIEW.setBigInt64(0, lease);
+  for (let at = 0; at < LEASE_BYTES; at++) row[at] = ID_VIEW.getUint8(at);
   row.set(key, LEASE_BYTES);
   return row;
 }
