@@ -168,7 +168,11 @@ function buildWatchService(
     raftTerm: () => loop.raftTerm,
     requestBytesMax: config.maxRequestBytes,
     progressIntervalMs: config.watchProgressNotifyIntervalMs,
-    memory: { bytesMax: memory.heldBytesMax, freeBytes: () => load.freeBytes },
+    memory: {
+      bytesMax: memory.heldBytesMax,
+      longBytesMax: 2 * memory.revisionBytesMax,
+      freeBytes: () => load.freeBytes,
+    },
     random,
     startTimer: (delayMs, fire) => timers.after(timerDelay(delayMs), fire),
     access,

@@ -32,7 +32,7 @@ export interface MemoryBudget {
   readonly heldBytesMax: number;
   /** The response to one write, which is held twice while it is encoded. */
   readonly writeResponseBytesMax: number;
-  /** The events of one revision for watchers; client threads need more copies of them. */
+  /** The events of one revision for watchers; client threads need a copy for each watcher. */
   readonly revisionBytesMax: number;
   /** The changes of one request, which stay in memory until it is applied completely. */
   readonly entryBytesMax: number;

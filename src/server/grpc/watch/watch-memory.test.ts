@@ -45,6 +45,24 @@ test("without free memory small events are sent, and a large one waits for it", 
   expect(eventRevisions(client.take())).toEqual([4, 5]);
 });
 
+test("responses above 4 MiB wait for their part of the memory, and shorter ones do not", () => {
+  const MIB = 1024 * KIB;
+  let held = 8 * MIB;
+  const memory = { bytesMax: 24 * MIB, longBytesMax: 12 * MIB, freeBytes: () => 24 * MIB - held };
+  const rig = new WatchRig({ memory });
+  for (const size of [3, 5]) rig.put("k", Buffer.alloc(size * MIB));
+  const client = rig.connect();
+  client.create("k", { startRevision: 2 });
+  const received = (): number[] => {
+    rig.advance(1000);
+    rig.settle();
+    return eventRevisions(client.take());
+  };
+  expect([...received(), ...received()]).toEqual([2]);
+  held = 6 * MIB;
+  expect(received()).toEqual([3]);
+});
+
 test("a revision that can never be sent cancels its watcher, naming the limit", () => {
   const limits = { ...DEFAULT_WATCH_LIMITS, sliceRowsMax: 1, revisionBytesMax: BYTES_MAX };
   const rig = new WatchRig({ limits });

@@ -62,6 +62,8 @@ export interface StreamObserver {
 /** The memory for the responses to all clients. */
 export interface ResponseMemory {
   readonly bytesMax: number;
+  /** The part that the responses for large revisions may fill; all by default. */
+  readonly longBytesMax?: number;
   freeBytes(): number;
 }
 
@@ -214,9 +216,12 @@ export class WatchSession implements WatchSink {
   /** Streams that have unsent responses leave half of the memory to other clients. */
   get roomBytes(): number {
     const { memory } = this.#context;
+    const { bytesMax, longBytesMax = bytesMax } = memory;
     const { bufferedBytes } = this.call;
-    const free = memory.freeBytes() - (bufferedBytes > RESERVED_BYTES ? memory.bytesMax / 2 : 0);
-    return Math.max(free, RESERVED_BYTES - bufferedBytes);
+    const held = bytesMax - memory.freeBytes();
+    const room = (bufferedBytes > RESERVED_BYTES ? bytesMax / 2 : bytesMax) - held;
+    const longest = Math.max(longBytesMax - held, LENT_BYTES_MIN);
+    return Math.max(Math.min(room, longest), RESERVED_BYTES - bufferedBytes);
   }
 
   awaitRoom(bytes: number): void {
