@@ -65,7 +65,9 @@ export class ServerProcess {
     const [program = "", ...words] = command.words;
     const ours = configurationFlags(command, dir.path, [...words, ...args]);
     const flags = [...words, ...listenFlags(dir.path, ports), ...ours, ...args];
-    this.#child = spawn(program, flags, { stdio: ["ignore", "pipe", "pipe"] });
+    // The shell lines of bin/etcdx set this, but Node skips them when it is given the file.
+    const env = { MALLOC_MMAP_THRESHOLD_: "262144", ...process.env };
+    this.#child = spawn(program, flags, { env, stdio: ["ignore", "pipe", "pipe"] });
     const keep = (text: string): void => {
       this.#log = (this.#log + text).slice(-logCharactersMax);
       for (const listener of this.#logListeners) listener();
