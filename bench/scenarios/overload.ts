@@ -26,6 +26,7 @@ const KEY = Buffer.from("small");
 
 interface Latencies {
   readonly p99Ms: number;
+  readonly slowestMs: number;
   readonly errors: number;
 }
 
@@ -42,7 +43,11 @@ async function repeat(over: Promise<unknown>, request: () => Promise<unknown>): 
     await delay(REQUEST_GAP_MS);
   } while (!state.isOver);
   times.sort((a, b) => a - b);
-  return { p99Ms: times[Math.floor(times.length * 0.99)] ?? 0, errors };
+  return {
+    p99Ms: times[Math.floor(times.length * 0.99)] ?? 0,
+    slowestMs: times.at(-1) ?? 0,
+    errors,
+  };
 }
 
 function smallClient(
@@ -99,6 +104,7 @@ async function measure(
       ["errors of the small client", puts.errors + reads.errors, ""],
       ["its put p99, quiet", quiet.p99Ms, "ms"],
       ["its put p99", puts.p99Ms, "ms"],
+      ["its slowest put", puts.slowestMs, "ms"],
       ["its serializable read p99", reads.p99Ms, "ms"],
       ["peak anonymous memory", peak, "MB"],
       ["longest pause", Math.max(0, ...pauses.map((each) => each?.ownTurn ?? 0)), "ms"],
