@@ -20,4 +20,5 @@ export const keyFlags: Flags = {
 export const restoreFlags: Flags = {
   "dry-run": boolFlag("show what would change, without writing"),
   "drop-expired-leases": boolFlag("restore keys whose lease has expired, as permanent keys"),
+  "include-locks": boolFlag("also restore the keys of locks and elections, named NAME/LEASE_ID"),
 };

@@ -7,12 +7,16 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
+import { binaryString } from "../../base/binary-string.ts";
 import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { oldestRevision } from "./past.ts";
 import { keyVersions } from "./versions.ts";
 
 type Caller = Pick<Client, "call">;
+
+/** A slash, a sign and 16 digits. */
+const LOCK_SUFFIX_BYTES = 18;
 
 /** What a key had before its last change, or at a revision; undefined if it did not exist. */
 export async function lastVersionBefore(
@@ -46,6 +50,17 @@ export async function hasExpired(
   if (ID === 0n) return false;
   const repeatable = { ...options, repeatable: true };
   return (await caller.call(LeaseService.leaseTimeToLive, { ID }, repeatable)).TTL < 0;
+}
+
+/**
+ * Whether a key is named like those of etcd's locks and elections: NAME/ID, with the ID of its own
+ * lease in hexadecimal. One that is created again has no holder, and blocks the others until the
+ * lease ends. A release after the key was deleted leaves no trace, so history cannot tell.
+ */
+export function isLockKey(key: Uint8Array, lease: bigint): boolean {
+  if (lease === 0n) return false;
+  const name = /\/0*(-?[0-9a-f]+)$/.exec(binaryString(key.subarray(-LOCK_SUFFIX_BYTES)))?.[1];
+  return name === lease.toString(16) || name === BigInt.asUintN(64, lease).toString(16);
 }
 
 export function isLeaseNotFound(error: unknown): boolean {

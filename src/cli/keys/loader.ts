@@ -6,7 +6,7 @@ import { GrpcCode } from "../../api/rpc-errors.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { type CallOptions, type Client, RpcError } from "../../client/index.ts";
-import { hasExpired, isLeaseNotFound } from "./bring-back.ts";
+import { hasExpired, isLeaseNotFound, isLockKey } from "./bring-back.ts";
 import type { DumpedKey } from "./dump-lines.ts";
 
 /** Maximum size of a transaction, well below the servers' default limit. */
@@ -14,15 +14,17 @@ const BATCH_BYTES = 1 << 20;
 
 /**
  * What happens to a key. `permanent`: it is written without the lease that it had, in the dump or in
- * the cluster. `skipped`: it is not written, because its lease has expired.
+ * the cluster. `skipped`: it is not written, because its lease has expired. `lock`: nor is it,
+ * because it would revive a lock.
  */
-export type LoadOutcome = "written" | "unchanged" | "permanent" | "skipped";
+export type LoadOutcome = "written" | "unchanged" | "permanent" | "skipped" | "lock";
 
 export interface LoaderOptions {
   readonly client: Client;
   readonly keysMax: number;
   readonly isDryRun: boolean;
   readonly dropsExpiredLeases: boolean;
+  readonly includesLocks: boolean;
   readonly callOptions: () => CallOptions;
   /** Called for each key once its transaction has succeeded. */
   readonly done: (key: Uint8Array, outcome: LoadOutcome) => void;
@@ -72,7 +74,7 @@ export class Loader {
   }
 
   async #plan(batch: readonly DumpedKey[]): Promise<Step[]> {
-    const { client, callOptions, dropsExpiredLeases } = this.#options;
+    const { client, callOptions, dropsExpiredLeases, includesLocks } = this.#options;
     const stored = await this.#read(batch);
     const expired = new Set<bigint>();
     const check = async (lease: bigint): Promise<void> => {
@@ -86,11 +88,11 @@ export class Loader {
       const isSame = now !== undefined && equalBytes(now.value, dumped.value);
       if (isSame && (lease === 0n || lease === now.lease))
         return { ...dumped, outcome: "unchanged" };
-      if (isExpired) {
-        if (!dropsExpiredLeases) return { ...dumped, outcome: "skipped" };
-        // A key that has a newer lease by now, like a renewed registration, keeps that one.
-        if (now?.lease) return { ...dumped, lease: now.lease, outcome: "written" };
-      }
+      if (isExpired && !dropsExpiredLeases) return { ...dumped, outcome: "skipped" };
+      if (now === undefined && !includesLocks && isLockKey(dumped.key, dumped.lease))
+        return { ...dumped, outcome: "lock" };
+      // A key that has a newer lease by now, like a renewed registration, keeps that one.
+      if (isExpired && now?.lease) return { ...dumped, lease: now.lease, outcome: "written" };
       const losesLease = lease === 0n && (isExpired || Boolean(now?.lease));
       return { ...dumped, lease, outcome: losesLease ? "permanent" : "written" };
     });

@@ -51,6 +51,7 @@ async function* watchOnce(
   { deadlineMs = Number.POSITIVE_INFINITY, ...options }: CallOptions,
 ): AsyncGenerator<WatchResponse> {
   const patienceMs = deadlineMs - Date.now();
+  let current = 0;
   if ((createRequest.startRevision ?? 0) > 1) {
     // A watch that starts in the future gets no response to a progress request.
     const request = { key: createRequest.key ?? "" };
@@ -59,7 +60,8 @@ async function* watchOnce(
       ...reading,
       repeatable: true,
     });
-    if ((header?.revision ?? 0) < (createRequest.startRevision ?? 0)) return;
+    current = header?.revision ?? 0;
+    if (current < (createRequest.startRevision ?? 0)) return;
   }
   const stop = new AbortController();
   const session = new WatchSession(client, { ...options, signal: stop.signal });
@@ -72,6 +74,8 @@ async function* watchOnce(
   try {
     for await (const answer of await session.watch(createRequest)) {
       const isPresent = answer.events.length === 0 && answer.compactRevision === 0;
+      // The watch may be on another member than the read, and that one may be behind.
+      if (isPresent && (answer.header?.revision ?? current) < current) continue;
       if (isPresent) return;
       deadlineMs = Number.POSITIVE_INFINITY;
       yield answer;

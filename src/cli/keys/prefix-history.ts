@@ -8,10 +8,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
+import { readCatalog } from "../../offline/archive/catalog.ts";
 import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
 import { type ArchiveSource, pointText, type Target } from "../../offline/archive/target.ts";
 import { runInWorker } from "../../offline/build/build-in-worker.ts";
 import type { ArchivedChanges } from "../../offline/build/replay-archive.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
@@ -24,6 +26,15 @@ import { endOf } from "./snapshot-source.ts";
 
 const DELETE = 1;
 
+type Directory = Omit<ArchiveSource, "target">;
+
+/** The cluster, and the revisions of its own history. */
+interface Live {
+  readonly clusterId: bigint;
+  readonly oldest: number;
+  readonly current: number;
+}
+
 export interface HistoryQuery {
   readonly call: Call;
   readonly session: Session;
@@ -34,7 +45,7 @@ export interface HistoryQuery {
   /** 0 for the first change after the target. */
   readonly untilRevision: number;
   /** Undefined to use only the cluster's history. */
-  readonly archive: Omit<ArchiveSource, "target"> | undefined;
+  readonly archive: Directory | undefined;
 }
 
 export interface PrefixHistory extends KeyChanges {
@@ -44,23 +55,63 @@ export interface PrefixHistory extends KeyChanges {
 }
 
 export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory> {
-  const { client, range, options, archive, untilRevision } = query;
+  const { client, range, options, archive, target } = query;
   const reading = { ...options(), repeatable: true };
   const { header } = await client.call(KVService.range, { key: range.key }, reading);
+  const { clusterId = 0n, revision: current = 0 } = header ?? {};
   const oldest = await oldestRevision(client, range.key, options());
+  const live = { clusterId, oldest, current };
   if (archive === undefined) {
-    const targetRevision = await liveTarget(query, oldest, header?.revision ?? 0);
-    const changes = { untilRevision, keys: new Map(), bytes: 0 };
-    await addLiveChanges(query, changes, targetRevision);
-    return { ...changes, targetRevision, warning: undefined };
+    const advice = "set --from to a backup directory with an archive";
+    return liveHistory(query, live, advice);
   }
-  const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
-  if (target.clusterId !== 0n && target.clusterId !== header?.clusterId) {
+  const { bases } = offlineNow(() => readCatalog(new NodeDisk(), archive.directory));
+  const own = bases.filter((base) => base.clusterId === 0n || base.clusterId === clusterId);
+  if (own.length === 0 && bases[0]) throw otherCluster(bases[0].path, bases[0].clusterId, live);
+  const isArchived = own.some(({ window }) =>
+    target.kind === "time" ? window.unixMs > target.unixMs : window.revision >= target.revision,
+  );
+  // The archive has the more precise times.
+  if (isArchived && (target.kind === "time" || target.revision < oldest))
+    return archivedHistory(query, archive, live);
+  const ends = own.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
+  const extent = ends[0] ? `reaches only ${pointText(ends[0])}` : "has no backup yet";
+  const advice =
+    `${archive.directory} ${extent}: try again after the next segment (--archive-interval), ` +
+    "or with another member's directory";
+  return liveHistory(query, live, advice);
+}
+
+/** @param advice what to do if the cluster's history does not have the target */
+async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
+  const { target, session, untilRevision } = query;
+  const { oldest, current } = live;
+  const other = query.archive
+    ? `--to REVISION; ${advice}`
+    : "--to REVISION or --from BACKUP_DIRECTORY";
+  const targetRevision =
+    target.kind === "revision"
+      ? target.revision
+      : await RevisionTimes.with(session.options, (times) =>
+          times.revisionAt(target.unixMs, other),
+        );
+  if (targetRevision > current)
+    throw failure(`revision ${targetRevision} is after the current one, ${current}`);
+  if (targetRevision < oldest) {
     throw failure(
-      `${pointText(target)} in ${archive.directory} is of cluster ${target.clusterId.toString(16)}, ` +
-        `but this is cluster ${header?.clusterId.toString(16)}; check --endpoints and --from`,
+      `revision ${targetRevision} has been compacted; the oldest one available is ${oldest}; ${advice}`,
     );
   }
+  const changes = { untilRevision, keys: new Map(), bytes: 0 };
+  await addLiveChanges(query, changes, targetRevision);
+  return { ...changes, targetRevision, warning: undefined };
+}
+
+async function archivedHistory(query: HistoryQuery, archive: Directory, live: Live) {
+  const { oldest } = live;
+  const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
+  if (target.clusterId !== 0n && target.clusterId !== live.clusterId)
+    throw otherCluster(`${pointText(target)} in ${archive.directory}`, target.clusterId, live);
   const history = { ...changes, targetRevision: target.revision, warning: undefined };
   if (problem === undefined) {
     await addLiveChanges(query, history, lastRevision);
@@ -73,26 +124,16 @@ export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory>
   return { ...history, warning: `${unknown}; a key that was deleted again in them is restored` };
 }
 
-async function liveTarget({ target, session }: HistoryQuery, oldest: number, current: number) {
-  const advice = "--to REVISION or --from BACKUP_DIRECTORY";
-  const revision =
-    target.kind === "revision"
-      ? target.revision
-      : await RevisionTimes.with(session.options, (times) =>
-          times.revisionAt(target.unixMs, advice),
-        );
-  if (revision > current)
-    throw failure(`revision ${revision} is after the current one, ${current}`);
-  if (revision >= oldest) return revision;
-  throw failure(
-    `revision ${revision} has been compacted; the oldest one available is ${oldest}; ` +
-      "set --from to a backup directory with an archive",
+function otherCluster(what: string, clusterId: bigint, live: Live): CommandFailure {
+  return failure(
+    `${what} is of cluster ${clusterId.toString(16)}, but this is cluster ` +
+      `${live.clusterId.toString(16)}; check --endpoints and --from`,
   );
 }
 
 async function fromArchive(
   { call, range, target, untilRevision }: HistoryQuery,
-  archive: Omit<ArchiveSource, "target">,
+  archive: Directory,
   liveRevision: number,
 ): Promise<ArchivedChanges> {
   const wanted = { key: range.key, end: endOf(range.key, range.rangeEnd), untilRevision };

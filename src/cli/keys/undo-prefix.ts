@@ -13,8 +13,9 @@ import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { recoveryTarget } from "../flags/recovery-flags.ts";
 import { prefixRange } from "../key-range.ts";
+import { leaseHex } from "../print/lease-hex.ts";
 import { offlineNow } from "../util/database.ts";
-import { bringBack, hasExpired } from "./bring-back.ts";
+import { bringBack, hasExpired, isLockKey } from "./bring-back.ts";
 import { clusterSource, readingOptions } from "./cluster-source.ts";
 import { eachPair } from "./key-source.ts";
 import { type HistoryQuery, type PrefixHistory, prefixHistory } from "./prefix-history.ts";
@@ -23,6 +24,7 @@ import { Records } from "./records.ts";
 /** Writes in flight. */
 const WRITERS = 16;
 const LEASE_DENIED = "permission denied for it, or for another key of its lease";
+const LOCK = "a lock or election";
 
 type Action = "restore" | "delete" | "keep" | "skip";
 
@@ -106,7 +108,13 @@ async function plan(query: HistoryQuery, history: PrefixHistory): Promise<Step[]
     const dropsLease = isExpired && call.values.bool("drop-expired-leases");
     const before = change.before && dropsLease ? { ...change.before, lease: 0n } : change.before;
     const decision = decide({ ...change, before }, now, history, isExpired && !dropsLease);
-    if (decision) steps.push({ name, before, modRevision: now?.modRevision ?? 0, ...decision });
+    if (decision === undefined) return;
+    const step = { name, before, modRevision: now?.modRevision ?? 0, ...decision };
+    // Creating such a key blocks the lock, and deleting one gives it a second holder.
+    const lockLease = now === undefined ? lease : before === undefined ? now.lease : 0n;
+    if (isWrite(step) && isLockKey(bytesOf(name), lockLease) && !call.values.bool("include-locks"))
+      steps.push({ ...step, action: "skip", reason: LOCK });
+    else steps.push(step);
   };
   const patienceMs = commandDeadline(call.values) - Date.now();
   const source = await clusterSource({ client, range, revision: 0, patienceMs });
@@ -137,7 +145,9 @@ function decide(
   if (now === undefined && (!isDeleted || revision > untilRevision))
     return { action: "keep", reason: `deleted ${isDeleted ? "at" : "after"} revision ${revision}` };
   if (isLeaseExpired) return { action: "skip", reason: "its lease has expired" };
-  return { action: before === undefined ? "delete" : "restore", reason: undefined };
+  if (before === undefined) return { action: "delete", reason: undefined };
+  const reason = before.lease === 0n ? undefined : `with lease ${leaseHex(before.lease)}`;
+  return { action: "restore", reason };
 }
 
 function isWrite({ action }: Step): boolean {
@@ -167,6 +177,10 @@ function preview(records: Records, history: PrefixHistory, steps: readonly Step[
   records.tell([`${scope}: ${totals(steps, ["to restore", "to delete", "to keep", "to skip"])}\n`]);
   if (steps.some(({ action }) => action === "keep"))
     records.tell(["Later changes are kept; --until REVISION undoes them too, up to that one.\n"]);
+  if (steps.some(({ reason }) => reason === LOCK))
+    records.tell([
+      "Keys that end in their lease's ID are locks; --include-locks undoes them too.\n",
+    ]);
 }
 
 function confirm({ values, terminal }: Call, count: number): void {

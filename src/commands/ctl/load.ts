@@ -25,7 +25,7 @@ export const load = command({
     "Imports the keys and values of a dump.\n\n" +
     "Reads the output of `dump` from a file or the standard input. Skips keys that already\n" +
     "have the same value, so it is safe to repeat. Keys get the lease that they had in the dump;\n" +
-    "those whose lease does not exist in the cluster are skipped and listed.",
+    "those whose lease does not exist in the cluster, and locks, are skipped and listed.",
   examples: ["load app.jsonl", "load app.jsonl --dry-run"],
   synopsis: "load [options] [file]",
   args: {
@@ -43,6 +43,7 @@ type Counts = Record<LoadOutcome, number>;
 const NOTICES: Partial<Record<LoadOutcome, string>> = {
   permanent: "lease dropped",
   skipped: "skipped, its lease has expired",
+  lock: "skipped, a lock or election",
 };
 
 async function run(call: Call): Promise<number> {
@@ -53,7 +54,7 @@ async function run(call: Call): Promise<number> {
   const session = await openSession(call);
   const records = await Records.open(call, session.format);
   const progress = new ByteProgress(terminal);
-  const counts: Counts = { written: 0, unchanged: 0, permanent: 0, skipped: 0 };
+  const counts: Counts = { written: 0, unchanged: 0, permanent: 0, skipped: 0, lock: 0 };
   const done = (key: Uint8Array, outcome: LoadOutcome): void => {
     counts[outcome]++;
     const notice = NOTICES[outcome];
@@ -68,6 +69,7 @@ async function run(call: Call): Promise<number> {
         keysMax: values.counter("max-txn-ops"),
         isDryRun,
         dropsExpiredLeases: values.bool("drop-expired-leases"),
+        includesLocks: values.bool("include-locks"),
         callOptions: () => ({ deadlineMs: commandDeadline(values) }),
         done,
       });
@@ -91,9 +93,9 @@ async function run(call: Call): Promise<number> {
 }
 
 function report(records: Records, counts: Counts, isDryRun: boolean): void {
-  const { unchanged, permanent, skipped } = counts;
+  const { unchanged, permanent, skipped, lock } = counts;
   const written = counts.written + permanent;
-  const fields = { skipped: skipped || undefined, dry_run: isDryRun || undefined };
+  const fields = { skipped: skipped + lock || undefined, dry_run: isDryRun || undefined };
   records.write(
     () => ({ written, unchanged, leases_left_out: permanent, ...fields }),
     () => [
@@ -103,6 +105,7 @@ function report(records: Records, counts: Counts, isDryRun: boolean): void {
         ? ""
         : `${counted(skipped, "key")} with an expired lease skipped; --drop-expired-leases ` +
           "loads them as permanent keys\n",
+      lock === 0 ? "" : `${counted(lock, "lock")} skipped; --include-locks loads them\n`,
     ],
   );
   records.flush();

@@ -10,7 +10,7 @@ import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { bringBack, hasExpired, lastVersionBefore } from "../../cli/keys/bring-back.ts";
+import { bringBack, hasExpired, isLockKey, lastVersionBefore } from "../../cli/keys/bring-back.ts";
 import { Records } from "../../cli/keys/records.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 
@@ -24,8 +24,8 @@ export const undo = command({
     "or deletes the key if the change created it. The revert is an ordinary write, so a second undo\n" +
     "reverts it. Compaction removes old values; `history` shows those that remain.\n\n" +
     "With --prefix, it reverts the first change under the prefix after --to, or all changes up to\n" +
-    "--until. It shows what it would write, and asks. Keys that were changed later are kept, and keys\n" +
-    "whose lease has expired are skipped. An interrupted run can be repeated.",
+    "--until. It shows what it would write, and asks. Keys that were changed later are kept. Locks, and\n" +
+    "keys whose lease has expired, are skipped. An interrupted run can be repeated.",
   examples: [
     "undo /app/config",
     "undo /app/config --rev 4711 --dry-run",
@@ -76,6 +76,13 @@ async function run(call: Call): Promise<number> {
       throw notChanged(
         `the key did not exist at revision ${revision}; \`history\` lists its revisions, and ` +
           "`del` deletes it",
+      );
+    }
+    const isLock = kvs.length === 0 && isLockKey(key, before?.lease ?? 0n);
+    if (isLock && !values.bool("include-locks")) {
+      throw notChanged(
+        "the key ends in its lease's ID, so it is of a lock or an election, which it would block; " +
+          "--include-locks restores it anyway",
       );
     }
     if (before !== undefined && (await hasExpired(client, before.lease, options))) {

@@ -5,7 +5,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { localTime } from "../../base/local-time.ts";
 import { failureText } from "../../cli/failures/failure-text.ts";
-import { bringBack } from "../../cli/keys/bring-back.ts";
+import { bringBack, isLockKey } from "../../cli/keys/bring-back.ts";
 import { oldestRevision } from "../../cli/keys/past.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { changesAfter, type KeyVersion, keyVersions } from "../../cli/keys/versions.ts";
@@ -144,6 +144,8 @@ export class HistoryView {
     const run = async (): Promise<string> => {
       const now = latest.bytes === undefined ? undefined : { modRevision: latest.revision };
       const earlier = await this.#versionAt(key, revision);
+      if (now === undefined && isLockKey(key, earlier?.lease ?? 0n))
+        return `not changed: ${name} is of a lock or an election (see etcdx ctl undo --help)`;
       const outcome = await bringBack(this.#access, key, now, earlier, callOptions());
       await this.read();
       this.#cursor.at = 0;

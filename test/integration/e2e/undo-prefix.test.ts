@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readdirSync } from "node:fs";
+import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { LockService } from "../../../src/api/gen/v3lockpb.ts";
+import { GrpcCode } from "../../../src/api/rpc-errors.ts";
+import { watchPast } from "../../../src/cli/keys/past.ts";
 import { runProgram } from "../../../src/cli/program.ts";
 import { Client } from "../../../src/client/index.ts";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
+import { backupsAmong } from "../../../src/member/index.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { MemoryTerminal, runOwn } from "../golden/run-ctl.ts";
 import { archivedMember, connected, PATIENCE } from "./archived-member.ts";
@@ -110,6 +114,72 @@ test("from the cluster's history: only the first change is undone, unless --unti
   expect(await member.values("/p/")).toBe("/p/a=1 /p/b=1 /p/c=1");
 });
 
+test("no lock is revived or taken away, while a registration with the same lease comes back", async () => {
+  const member = await connected();
+  const { etcd } = member;
+  const [first, second] = [await grant(member), await grant(member)];
+  const [released, held] = [`/p/lock/${first}`, `/p/lock/${second}`];
+  const lock = (name: string, lease = "") =>
+    etcd.client.call(LockService.lock, { name, lease: BigInt(`0x${lease}`) });
+  const { key } = await lock("/p/lock", first);
+  await all(member, `put /p/service up --lease=${first}`, "del --prefix /p/");
+  await etcd.client.call(LockService.unlock, { key });
+  await lock("/p/lock", second);
+  const keys = async () => (await all(member, "get --prefix /p/ --keys-only")).match(/.+/g);
+
+  const undo = "undo --prefix /p/ --to 3 --until latest --yes";
+  const output = await all(member, `${undo} --drop-expired-leases`);
+  expect(output).toContain(`skip    ${released} (a lock or election)\n`);
+  expect(output).toContain(`restore /p/service (with lease ${first})\n`);
+  expect(await keys()).toEqual([held, "/p/service"]);
+  for (const line of [`undo ${released}`, `undo ${released} --rev 2`]) {
+    const { code, stderr } = await member.ctl(...line.split(" "));
+    expect([code, stderr]).toEqual([1, expect.stringContaining("--include-locks")]);
+  }
+
+  // A lock that is still held gets its lease back, or it would never end.
+  await all(member, `put ${held} bad`, `undo ${held}`);
+  const overwritten = await etcd.put(held, "bad");
+  await all(member, `undo --prefix /p/ --to ${overwritten - 1} --yes`);
+  expect(await all(member, `lease timetolive ${second} --keys`)).toContain(`[${held}]`);
+
+  await all(member, `${undo} --include-locks`);
+  expect(await keys()).toEqual([released, "/p/service"]);
+});
+
+test("--from uses the cluster's history for what is not archived yet, or says what to do", async () => {
+  const member = await archivedMember();
+  const copy = tempDir();
+  for (const name of backupsAmong(readdirSync(member.directory)))
+    cpSync(join(member.directory, name), join(copy, name));
+  const good = await member.etcd.put("/p/a", "1");
+  await member.etcd.put("/p/a", "bad");
+  const undo = (from: string) => `undo --prefix /p/ --to ${good} --from ${from} --yes`;
+  expect(await all(member, undo(tempDir()))).toContain("Done: 1 restored");
+  expect(await all(member, undo(copy))).toContain("0 to restore");
+  expect((await member.ctl(...undo(join(copy, "typo")).split(" "))).stderr).toContain(
+    "is not a directory",
+  );
+  await all(member, `compaction ${good + 1}`);
+  expect((await member.ctl(...undo(copy).split(" "))).stderr).toMatch(
+    /has been compacted; .* reaches only revision 1 .*: try again after the next segment/,
+  );
+});
+
+test("the history of a member that is behind is not taken for the whole history", async () => {
+  const [ahead, behind] = [await connected(), await connected()];
+  await all(ahead, "put /p/a 1", "del /p/a");
+  await all(behind, "put /p/a 1");
+  const { client } = behind.etcd;
+  vi.spyOn(client, "call").mockImplementation((...given) => ahead.etcd.client.call(...given));
+  const history = watchPast(
+    client,
+    { key: "/p/a", startRevision: 2 },
+    { deadlineMs: Date.now() + 500 },
+  );
+  await expect(Array.fromAsync(history)).rejects.toMatchObject({ code: GrpcCode.deadlineExceeded });
+});
+
 test("a key whose lease the user may not use is skipped, and the others are restored", async () => {
   const member = await connected("--bcrypt-cost=4");
   const lease = await grant(member);
@@ -131,7 +201,9 @@ test("a time is pinned to a revision, and a closed terminal leaves no copy of th
   await member.archived(good);
   const time = new Date(Date.now() + 1);
   await vi.waitFor(() => expect(Date.now()).toBeGreaterThan(time.getTime()), PATIENCE);
-  await member.archived(await member.etcd.put("/p/a", "bad"));
+  const bad = await member.etcd.put("/p/a", "bad");
+  await member.archived(bad);
+  await all(member, `compaction ${bad}`);
   const undo = `undo --prefix /p/ --from ${member.directory} --dry-run --to`;
   expect(await all(member, `${undo} ${time.toISOString()}`)).toContain(`use --to ${good} instead`);
 

@@ -79,6 +79,17 @@ test("load keeps live leases, and names the keys of expired ones", async () => {
   expect(await stored("l1/lock")).toEqual({ key: "l1/lock", value: "held" });
 });
 
+test("load revives a released lock only when asked to", async () => {
+  const lease = await grant();
+  await run(`put l4/${lease} held --lease ${lease}`);
+  const dump = await run("dump l4/");
+  await run(`del l4/${lease}`);
+  expect(await load("", dump)).toContain(`skipped, a lock or election: l4/${lease}`);
+  expect(await stored("l4/")).toBeNull();
+  await load(" --include-locks", dump);
+  expect(await run("dump l4/")).toBe(dump);
+});
+
 test.each([
   ['{"key":"l2","value_base64":"***"}', "not valid base64"],
   ['{"key":"l2","value_base64":"YQ==YQ=="}', "not valid base64"],
