@@ -12,6 +12,7 @@ export class TcpRelay implements Disposable {
   /** Sockets whose bytes are dropped for good. */
   readonly #lost = new WeakSet<Socket>();
   #isBlackHole = false;
+  #onRequest: ((bytes: number, requests: Socket, responses: Socket) => void) | undefined;
 
   private constructor(target: string) {
     const [, host = "", port] = /([^/]*):(\d+)$/.exec(target) ?? [];
@@ -21,6 +22,7 @@ export class TcpRelay implements Disposable {
       if (this.#isBlackHole) return void client.resume();
       const server = connect(Number(port), host);
       this.#track(server);
+      client.on("data", ({ length }) => this.#onRequest?.(length, client, server));
       this.#forward(client, server);
       this.#forward(server, client);
     });
@@ -41,6 +43,19 @@ export class TcpRelay implements Disposable {
   blackHole(): void {
     this.#isBlackHole = true;
     for (const socket of this.#sockets) this.#lost.add(socket);
+  }
+
+  /** Resolves once clients have sent this many bytes; from then on, drops one direction. */
+  dropAfter(bytes: number, direction: "requests" | "responses"): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    let sent = 0;
+    this.#onRequest = (length, requests, responses) => {
+      sent += length;
+      if (sent <= bytes) return;
+      this.#lost.add(direction === "requests" ? requests : responses);
+      resolve();
+    };
+    return promise;
   }
 
   /** New connections work again; the black-holed ones stay silent. */
