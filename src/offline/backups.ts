@@ -74,8 +74,11 @@ export function backupsIn(disk: Disk, directory: string): BackupInfo[] {
  * The newest scheduled backup that was begun by this time. Without a time, it must also have the
  * highest revision: otherwise it is probably that of a cluster which lost its data.
  */
-export function newestBackup(disk: Disk, directory: string, untilMs: number): string {
-  const all = backupsIn(disk, directory);
+export function newestBackup(
+  all: readonly BackupInfo[],
+  directory: string,
+  untilMs: number,
+): string {
   const chosen = all.find(({ unixMs = 0 }) => unixMs <= untilMs);
   if (chosen === undefined) {
     const oldest = all.at(-1)?.path;
@@ -92,15 +95,12 @@ export function newestBackup(disk: Disk, directory: string, untilMs: number): st
   );
 }
 
-/** The highest revision of the scheduled backups next to a snapshot; 0 if there are none. */
-export function highestRevisionNextTo(disk: Disk, path: string): number {
+/** The scheduled backups next to a snapshot. */
+export function backupsNextTo(disk: Disk, path: string): BackupInfo[] {
   try {
-    return backupsIn(disk, dirname(path)).reduce(
-      (most, { revision = 0 }) => Math.max(most, revision),
-      0,
-    );
+    return backupsIn(disk, dirname(path));
   } catch {
     // A file may be readable in a directory that is not.
-    return 0;
+    return [];
   }
 }

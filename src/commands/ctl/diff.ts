@@ -126,7 +126,7 @@ async function startingPoint(
   }
   if (!isBackup) return { revision, snapshot };
   const { chosenBackup } = await import("../../cli/util/chosen-backup.ts");
-  return { revision, snapshot: chosenBackup(values) ?? "" };
+  return { revision, snapshot: chosenBackup(values)?.path ?? "" };
 }
 
 interface Comparison {

@@ -22,6 +22,7 @@ export interface ChainBase extends Base {
 }
 
 export interface Catalog {
+  readonly backups: readonly BackupInfo[];
   /** The readable backups, the newest first. */
   readonly bases: readonly ChainBase[];
   /** Of all clusters, by their first index. */
@@ -43,7 +44,7 @@ export function readCatalog(
     const base = { ...position, path, unixMs, supersededMs: record?.supersededMs };
     return [{ ...base, window: windowOf(base, segments) }];
   });
-  return { bases, segments };
+  return { backups, bases, segments };
 }
 
 /** A snapshot has no cluster ID. Without a record, it is that of the segments of its members. */

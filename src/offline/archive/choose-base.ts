@@ -25,7 +25,7 @@ export async function chooseChain(
 ): Promise<Chain> {
   const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
   const newest = newestBackup(
-    disk,
+    catalog.backups,
     directory,
     target.kind === "latest" ? Infinity : Number.MAX_VALUE,
   );

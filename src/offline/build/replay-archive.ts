@@ -23,6 +23,8 @@ import { OfflineError } from "../errors.ts";
 
 const DIRECTORY_MODE = 0o700;
 const COMPACTION_STEP = { maxOperations: 10_000 };
+/** Of writes that wait for the disk. */
+const BUFFER_BYTES_MAX = 32 * 1024 * 1024;
 
 /** The state that a replay has reached. */
 export interface Replayed extends Applied {
@@ -133,8 +135,10 @@ class Replay {
   readonly #chain: Chain;
   readonly #replayer: EntryReplayer;
   #at: Applied;
+  #committed: Promise<unknown> = Promise.resolve();
 
   constructor(backend: Backend, chain: Chain) {
+    backend.limitBuffer(BUFFER_BYTES_MAX);
     this.#backend = backend;
     this.#chain = chain;
     this.#replayer = new EntryReplayer(backend);
@@ -180,7 +184,8 @@ class Replay {
       const mark = marks[next];
       if (mark?.index === entry.index && marks[next++]?.revision !== revision)
         return `${file.path} has revision ${mark.revision} where its replay gives ${revision}`;
-      if (store.isCompacting || this.#backend.isFull) await this.#catchUp();
+      if (store.isCompacting) await this.#compact();
+      if (this.#backend.wantsCommit) await this.#commit();
       if (revision < untilRevision && entry !== entries.at(-1)) continue;
       const { index, term } = entry;
       const { unixMs } = mark ?? file;
@@ -191,11 +196,21 @@ class Replay {
   }
 
   /** Compactions are finished immediately: the history between two backups may exceed the quota. */
-  async #catchUp(): Promise<void> {
+  async #compact(): Promise<void> {
     do {
       const { waits } = this.store.compactStep(COMPACTION_STEP);
       if (waits) this.#backend.wantIndex();
-      if (waits || this.#backend.isFull) await this.#backend.commit();
+      if (waits) await this.#backend.commit();
+      else if (this.#backend.wantsCommit) await this.#commit();
     } while (this.store.isCompacting);
+  }
+
+  /** The replay continues while one commit is being written. */
+  async #commit(): Promise<void> {
+    await this.#committed;
+    this.#committed = this.#backend.commit();
+    if (this.#backend.isFull) await this.#committed;
+    // The next commit reports a failure too.
+    else this.#committed.catch(() => {});
   }
 }

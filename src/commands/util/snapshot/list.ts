@@ -9,7 +9,7 @@ import { offlineNow } from "../../../cli/util/database.ts";
 import { reportFormat } from "../../../cli/util/report.ts";
 import { readCatalog } from "../../../offline/archive/catalog.ts";
 import { pointText } from "../../../offline/archive/target.ts";
-import { type BackupInfo, backupsIn } from "../../../offline/backups.ts";
+import type { BackupInfo } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
 const TITLES = [
@@ -71,8 +71,7 @@ interface Listed extends BackupInfo {
 
 function listed(directory: string): Listed[] {
   const disk = new NodeDisk();
-  const backups = backupsIn(disk, directory);
-  const { bases } = readCatalog(disk, directory, backups);
+  const { backups, bases } = readCatalog(disk, directory);
   return backups.map((backup) => {
     const base = bases.find(({ path }) => path === backup.path);
     const window = base && base.window.index > base.index ? base.window : undefined;

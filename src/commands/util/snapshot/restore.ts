@@ -12,14 +12,14 @@ import { identityFlag, recoveryTarget } from "../../../cli/flags/recovery-flags.
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { sourceText } from "../../../cli/util/backup-text.ts";
-import { chosenBackup } from "../../../cli/util/chosen-backup.ts";
+import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
 import { readCatalog } from "../../../offline/archive/catalog.ts";
 import { readIdentities } from "../../../offline/archive/identities.ts";
 import { pointText } from "../../../offline/archive/target.ts";
-import { describeBackup, highestRevisionNextTo } from "../../../offline/backups.ts";
+import { backupsNextTo, describeBackup } from "../../../offline/backups.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   checkTargets,
@@ -101,7 +101,9 @@ function explainOnWindows(cause: unknown): never {
 
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
-  const request = restoreRequest(call);
+  const target = targetOf(values);
+  const backup = target === undefined ? chosenBackup(values) : undefined;
+  const request = restoreRequest(call, target, backup);
   const addressOf = createHostLookup({
     failed: (host, error) => {
       const fields = [
@@ -124,8 +126,8 @@ async function run(call: Call): Promise<number> {
   const fields = describeRestore(request, values);
   const print = (text: string): void => (isHelped ? terminal.out(text) : terminal.error(text));
   if (call.program.isExact !== true && request.target === undefined) {
-    printSource(disk, request, print);
-    printArchiveHint(disk, values.ownText("from"), request.snapshot, print);
+    printSource(disk, request, backup, print);
+    if (backup !== undefined) printArchiveHint(disk, values.ownText("from"), backup, print);
   }
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
@@ -145,13 +147,19 @@ async function run(call: Call): Promise<number> {
 }
 
 /** Names the snapshot, and warns where the bump cannot protect clients. */
-function printSource(disk: NodeDisk, request: RestoreRequest, print: (text: string) => void): void {
+function printSource(
+  disk: NodeDisk,
+  request: RestoreRequest,
+  chosen: ChosenBackup | undefined,
+  print: (text: string) => void,
+): void {
   const { snapshot, bumpRevision, keepsHistory, format } = request;
   if (!existsSync(snapshot)) return;
   const backup = describeBackup(disk, snapshot);
   print(`${sourceText(backup)}\n`);
   if (bumpRevision === 0 || backup.revision === undefined) return;
-  const highest = highestRevisionNextTo(disk, snapshot);
+  const others = chosen?.among ?? backupsNextTo(disk, snapshot);
+  const highest = others.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
   if (highest >= backup.revision + bumpRevision) {
     const needed = Math.ceil((highest - backup.revision) / REVISIONS_AHEAD + 1) * REVISIONS_AHEAD;
     print(
@@ -169,12 +177,11 @@ function printSource(disk: NodeDisk, request: RestoreRequest, print: (text: stri
 function printArchiveHint(
   disk: NodeDisk,
   directory: string,
-  snapshot: string,
+  chosen: ChosenBackup,
   print: (text: string) => void,
 ): void {
-  if (directory === "") return;
-  const base = offlineNow(() => readCatalog(disk, directory)).bases.find(
-    ({ path }) => path === snapshot,
+  const base = offlineNow(() => readCatalog(disk, directory, chosen.among)).bases.find(
+    ({ path }) => path === chosen.path,
   );
   if (base === undefined || base.window.revision === base.revision) return;
   print(`The archive continues it to ${pointText(base.window)}, but is used only with --to\n`);
@@ -229,9 +236,12 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
   }
 }
 
-function restoreRequest({ values, positional, program }: Call): RestoreRequest {
-  const target = targetOf(values);
-  const chosen = target === undefined ? chosenBackup(values) : values.ownText("from");
+function restoreRequest(
+  { values, positional, program }: Call,
+  target: RestoreRequest["target"],
+  backup: ChosenBackup | undefined,
+): RestoreRequest {
+  const chosen = target === undefined ? backup?.path : values.ownText("from");
   const [snapshot = chosen] = positional;
   if (snapshot === undefined || positional.length > (chosen === undefined ? 1 : 0)) {
     const text = "snapshot restore requires exactly one argument";
