@@ -12,6 +12,7 @@ import {
   type Entry,
   EntryType,
   encodeEntry,
+  entrySize,
 } from "../raft/index.ts";
 import type { Mark } from "./marks.ts";
 
@@ -62,9 +63,8 @@ export function encodeSegment(name: string, body: SegmentBody, digest: CreateDig
   for (const { index, revision, unixMs } of marks)
     for (const number of [index, revision, unixMs]) writer.number64(number);
   for (const entry of entries) {
-    const start = writer.open();
+    writer.uint32(entrySize(entry));
     encodeEntry(entry, writer);
-    writer.close(start);
   }
   writer.raw(hashOf(writer.view(), digest));
   return writer.view();

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { basename } from "node:path";
-import { buffer } from "node:stream/consumers";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import {
   decodeSegment,
@@ -126,9 +125,10 @@ export class ChainReader {
   async #read(file: SegmentFile, at: Applied): Promise<SegmentBody | string> {
     const { path } = file;
     try {
-      const bytes = await buffer(plainBytes(this.#disk, path, this.#identities));
+      const chunks: Uint8Array[] = [];
+      for await (const chunk of plainBytes(this.#disk, path, this.#identities)) chunks.push(chunk);
       const name = basename(path, ENCRYPTED_SUFFIX);
-      const body = decodeSegment(name, bytes, createSha256);
+      const body = decodeSegment(name, Buffer.concat(chunks), createSha256);
       return isOfHistory(body, file, at)
         ? body
         : `${path} is of another history of this cluster ID`;

@@ -2,6 +2,7 @@
 
 import { cpSync, readdirSync } from "node:fs";
 import { join } from "node:path";
+import { Readable } from "node:stream";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
@@ -177,7 +178,9 @@ test("the history of a member that is behind is not taken for the whole history"
     { key: "/p/a", startRevision: 2 },
     { deadlineMs: Date.now() + 500 },
   );
-  await expect(Array.fromAsync(history)).rejects.toMatchObject({ code: GrpcCode.deadlineExceeded });
+  await expect(Readable.from(history).toArray()).rejects.toMatchObject({
+    code: GrpcCode.deadlineExceeded,
+  });
 });
 
 test("a key whose lease the user may not use is skipped, and the others are restored", async () => {
