@@ -13,6 +13,7 @@ import {
   type RangeCount,
   type RangeReader,
   type RangeStore,
+  type UnreadRange,
 } from "../mvcc/index.ts";
 import { heldBytesOf } from "./apply-context.ts";
 import { hasFilters, limited, orderOf, passes, projectionOf, sortKeyOf } from "./range.ts";
@@ -103,6 +104,19 @@ export class SlicedRange {
     if (this.#isRead) this.#countLeft(reader, rowsMax);
     else this.#readOn(reader, rowsMax);
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
+  }
+
+  /** What remains to be read, if all of it goes to the output as it is stored. */
+  get unread(): UnreadRange | undefined {
+    const { limit, keysOnly } = this.#request;
+    return this.#output === undefined || limit > 0 || keysOnly ? undefined : this.#reader?.unread;
+  }
+
+  /** Ends the range, after another reader has found so many pairs in `unread`. */
+  finishWith(pairs: number): RangeResult {
+    this.#read += pairs;
+    this.#passing = this.#read;
+    return this.#finish(this.#kvs);
   }
 
   /** Memory of the pairs that were kept for the result since the last call. */
@@ -263,15 +277,17 @@ export class SlicedRange {
     if (kvs !== undefined) this.#finish(kvs);
   }
 
-  #finish(kvs: readonly KvView[]): void {
+  #finish(kvs: readonly KvView[]): RangeResult {
     const count = this.#total ?? this.#read + this.#left;
     if (this.#last !== undefined && this.#reader !== undefined && count > this.#read) {
       const { revision } = this.#reader;
       this.#store.pageCounts.note(this.#last, this.#request.rangeEnd, revision, count - this.#read);
     }
     const selected = { count, revision: this.#headerRevision };
-    this.result = limited(this.#request, selected, kvs, this.#passing);
+    const result = limited(this.#request, selected, kvs, this.#passing);
+    this.result = result;
     this.close();
+    return result;
   }
 }
 

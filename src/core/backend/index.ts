@@ -57,7 +57,7 @@ export { LmdbLoad } from "./lmdb-load.ts";
 export { markStore, readStore } from "./lmdb-mark.ts";
 export { LmdbDamage } from "./lmdb-page.ts";
 export type { LmdbTree } from "./lmdb-tree.ts";
-export { openLmdbView } from "./lmdb-view.ts";
+export { type CommittedView, openLmdbView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
 export { boundaryRows, indexRevisionOf, indexRevisionRow } from "./state-rows.ts";
 export {

@@ -1,79 +1,86 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareBytes } from "../../base/bytes.ts";
-import { indexRevisionOf, type PinnedView, type RowStore, type Table } from "../backend/index.ts";
+import { META_KEYS } from "../../api/storage-schema.ts";
+import { copyBytes } from "../../base/bytes.ts";
+import {
+  type CommittedView,
+  indexRevisionOf,
+  type RowStore,
+  type Table,
+} from "../backend/index.ts";
 import { Arena } from "./arena.ts";
 import { KeyIndex, type PairSink } from "./key-index.ts";
-import { openEnd } from "./range-store.ts";
-import { encodeRevision } from "./revision.ts";
+import type { UnreadRange } from "./range-reader.ts";
+import { encodeRevision, mainOf } from "./revision.ts";
 import { Rows } from "./rows.ts";
 
 const FIRST = Uint8Array.of(0);
 const SLICE = { rows: 10_000, pairs: 10_000, bytes: 8 * 1024 * 1024 };
 
-/** The state whose pairs were read. */
-export interface CommittedPairs {
-  readonly revision: number;
-  readonly count: number;
-}
-
 /**
- * Passes all current pairs of a range to a sink, as the store on disk has them: for threads that do
- * not own the store. Undefined, with nothing passed, if the index there is older than the rows.
+ * Passes the pairs of a range to a sink, from the store on disk: for threads that do not own the
+ * store. Returns their number; undefined, with nothing passed, if the revision cannot be read there.
  * Stops early once `wantsMore` returns false.
  */
 export function readCommittedPairs(
-  view: PinnedView,
-  from: Uint8Array,
-  end: Uint8Array,
+  view: CommittedView,
+  { from, to, revision }: UnreadRange,
   sink: PairSink,
   wantsMore: () => boolean = () => true,
-): CommittedPairs | undefined {
+): number | undefined {
+  const indexed = indexRevisionOf(view);
+  if (indexed < revision || hasRowsAfter(view, indexed) || isCompacted(view, revision)) {
+    return undefined;
+  }
   const store = new CommittedRows(view);
-  const revision = indexRevisionOf(store);
-  let isOlder = false;
-  view.scan("key", encodeRevision(revision + 1, 0, false), undefined, () => {
-    isOlder = true;
-    return false;
-  });
-  if (isOlder) return undefined;
   const index = new KeyIndex(store, new Rows(store, new Arena()), new Arena());
-  const to = openEnd(end);
-  const state = { revision, isCurrent: true };
+  const state = { revision, isCurrent: revision === indexed };
   let count = 0;
   for (let next: Uint8Array | undefined = from; next !== undefined && wantsMore(); ) {
     const slice = index.sink({ from: next, to }, state, SLICE, sink);
     count += slice.pairs;
     next = slice.next;
   }
-  return { revision, count };
+  return count;
+}
+
+/** If so, the index may hold a part of their changes. */
+function hasRowsAfter(view: CommittedView, revision: number): boolean {
+  let hasRows = false;
+  view.scan("key", encodeRevision(revision + 1, 0, false), undefined, () => {
+    hasRows = true;
+    return false;
+  });
+  return hasRows;
+}
+
+/** A reader's hold does not cover a store that a Raft snapshot has put in place of its own. */
+function isCompacted(view: CommittedView, revision: number): boolean {
+  return [META_KEYS.scheduledCompactRevision, META_KEYS.finishedCompactRevision].some((key) => {
+    const row = view.get("meta", key);
+    return row !== undefined && mainOf(row, 0) > revision;
+  });
 }
 
 /** A view as rows that are only read. */
 class CommittedRows implements RowStore {
   readonly putBuffer = new Uint8Array(0);
-  readonly #view: PinnedView;
+  readonly #view: CommittedView;
 
-  constructor(view: PinnedView) {
+  constructor(view: CommittedView) {
     this.#view = view;
   }
 
   get(table: Table, key: Uint8Array): Uint8Array | undefined {
-    let found: Uint8Array | undefined;
-    this.#view.scan(table, key, undefined, (keys, keyStart, keyEnd, values, start, end) => {
-      if (compareBytes(keys.subarray(keyStart, keyEnd), key) === 0) {
-        found = Uint8Array.prototype.slice.call(values, start, end);
-      }
-      return false;
-    });
-    return found;
+    return this.#view.get(table, key);
   }
 
   getCopy(table: Table, key: Uint8Array): Uint8Array | undefined {
-    return this.get(table, key);
+    const lent = this.get(table, key);
+    return lent && copyBytes(lent);
   }
 
-  scan(...range: Parameters<PinnedView["scan"]>): void {
+  scan(...range: Parameters<CommittedView["scan"]>): void {
     this.#view.scan(...range);
   }
 

@@ -54,6 +54,17 @@ export class AnswerPages {
     return written.length;
   }
 
+  /** Takes over pages that were filled elsewhere; call `turn` first. Returns the same as that. */
+  append(pages: readonly Uint8Array[]): number {
+    const before = this.#whole;
+    for (const page of [this.writer.view(), ...pages]) {
+      if (page.length > 0) this.#pages.push(page);
+      this.#whole += page.length;
+    }
+    this.#writer = new WireWriter();
+    return this.#whole - before;
+  }
+
   /** The answer is no longer needed. */
   discard(): void {
     for (const page of this.#pages.splice(0)) freeBytes(page);

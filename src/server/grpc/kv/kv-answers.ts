@@ -41,7 +41,6 @@ import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
 import { AnswerPages } from "./answer-pages.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
-import type { ListPages } from "./list-thread.ts";
 import { LongRange } from "./long-range.ts";
 import type { RangeWorker } from "./range-worker.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
@@ -154,14 +153,24 @@ export class KvAnswers {
     const request: Request = { kind: "range", range };
     const pages = new AnswerPages(() => this.#emptyWriter());
     const beganMs = this.now();
-    const work = new LongRange({
+    const readInSlices = (): void => {
+      if (this.#slices.run(work.step, call.peerAddress)) return;
+      work.close();
+      refuse(call, rpcErrors.requestTooManyRequests);
+    };
+    const work: LongRange = new LongRange({
       call,
       store: this.#replica.store,
       request: range,
       pages,
       writeHeader: (writer, revision) =>
         this.#headers.write(writer, revision, this.#replica.status().term),
-      handOver: lists && (() => this.#readInWorker(lists, call, range, times, requestBytes)),
+      handOver:
+        lists &&
+        ((unread) =>
+          lists.read(unread, call, (rest) => {
+            if (!work.takeBack(rest)) readInSlices();
+          })),
       refuse: ({ error }) => {
         this.#slow.rangeDone(false, beganMs);
         refuse(call, applyErrorStatus[error]);
@@ -173,43 +182,7 @@ export class KvAnswers {
         this.#finished("Range", call, times, request, requestBytes, result, length);
       },
     });
-    if (this.#slices.run(work.step, call.peerAddress)) return;
-    work.close();
-    refuse(call, rpcErrors.requestTooManyRequests);
-  }
-
-  /** Lets another thread read a long list; if it cannot, this one does. */
-  #readInWorker(
-    lists: RangeWorker,
-    call: UnaryCall,
-    range: RangeRequest,
-    times: RequestTimes,
-    requestBytes: number,
-  ): void {
-    const beganMs = this.now();
-    const answer = (list: ListPages | number | undefined): void => {
-      if (call.ended) return call.release();
-      if (typeof list === "number") {
-        // Unless memory has become free meanwhile, this fails the call.
-        if (!call.making(list)) return call.release();
-        call.making(-list);
-      }
-      if (typeof list !== "object") return this.#manyKeys(call, range, times, requestBytes);
-      const { revision, count, pages } = list;
-      const { term } = this.#replica.status();
-      const [head, end] = [new WireWriter(), new WireWriter()];
-      this.#headers.write(head, revision, term);
-      const result = { ...EMPTY_RANGE, revision, count, pairs: count };
-      writeRangeEnd(end, result);
-      const parts = [head.copy(), ...pages, end.copy()];
-      const bytes = parts.reduce((sum, { length }) => sum + length, 0);
-      if (!call.making(bytes)) return call.release();
-      call.respondPages(parts);
-      this.#slow.rangeDone(true, beganMs);
-      const request: Request = { kind: "range", range };
-      this.#finished("Range", call, times, request, requestBytes, result, bytes);
-    };
-    lists.read({ from: range.key, end: range.rangeEnd }, call, answer);
+    readInSlices();
   }
 
   /** Runs a read-only transaction on the state and answers. */

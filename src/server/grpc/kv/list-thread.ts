@@ -7,30 +7,25 @@ import { errorText } from "../../../base/error-text.ts";
 import { freeBytes } from "../../../base/free-bytes.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import { openLmdbView } from "../../../core/backend/index.ts";
-import {
-  type CommittedPairs,
-  type PairSink,
-  readCommittedPairs,
-} from "../../../core/mvcc/index.ts";
+import { type PairSink, readCommittedPairs, type UnreadRange } from "../../../core/mvcc/index.ts";
 import { PAGE_BYTES } from "./answer-pages.ts";
 import { writePair } from "./kv-encoding.ts";
 
-export interface ListJob {
-  readonly from: Uint8Array;
-  readonly end: Uint8Array;
+export interface ListJob extends UnreadRange {
   /** Reading stops after more than this. */
   readonly bytesMax: number;
 }
 
-export interface ListPages extends CommittedPairs {
+export interface ListPages {
+  readonly count: number;
   /** The encoded pairs. */
   readonly pages: readonly Uint8Array<ArrayBuffer>[];
 }
 
 export interface ListAnswer {
   /**
-   * The bytes that were read, if they exceed the limit. Undefined if the index on disk is older than
-   * the rows, or if reading failed.
+   * The bytes that were read, if they exceed the limit. Undefined if the revision cannot be read on
+   * disk, or if reading failed.
    */
   readonly list: ListPages | number | undefined;
   readonly error: string | undefined;
@@ -38,7 +33,7 @@ export interface ListAnswer {
 
 const directory: string = workerData;
 
-function read({ from, end, bytesMax }: ListJob): ListAnswer["list"] {
+function read({ bytesMax, ...range }: ListJob): ListAnswer["list"] {
   const pages: Uint8Array<ArrayBuffer>[] = [];
   const writer = new WireWriter(2 * PAGE_BYTES);
   let bytes = 0;
@@ -53,10 +48,10 @@ function read({ from, end, bytesMax }: ListJob): ListAnswer["list"] {
       writePair(writer, buffer, start, end);
       if (writer.length >= PAGE_BYTES) take();
     };
-    const found = readCommittedPairs(view, from, end, sink, () => bytes <= bytesMax);
+    const count = readCommittedPairs(view, range, sink, () => bytes <= bytesMax);
     take();
-    if (found === undefined) return undefined;
-    if (bytes <= bytesMax) return { ...found, pages };
+    if (count === undefined) return undefined;
+    if (bytes <= bytesMax) return { count, pages };
     for (const page of pages) freeBytes(page);
     return bytes;
   } finally {

@@ -5,6 +5,7 @@ import { startMember } from "../../../../test/integration/flags/started-member.t
 import { KVService, type RangeResponse } from "../../../api/gen/etcdserverpb.ts";
 import { Client } from "../../../client/index.ts";
 import { StoreWriter } from "../../replica/store-writer.ts";
+import { RangeWorker } from "./range-worker.ts";
 
 /** Together well beyond the size from which another thread reads. */
 const KEYS = 1500;
@@ -68,4 +69,56 @@ test("a long serializable list is served while the store's commit does not end",
   const { kvs } = await client.unary(KVService.range, range);
   expect(commit).toHaveBeenCalled();
   expect(kvs.filter((kv) => value.equals(kv.value))).toHaveLength(keys.length);
+});
+
+/** Starts a list of 6 MB, and stops it where the worker thread would take over. */
+async function pausedList() {
+  const { clientUrl } = await startMember();
+  const client = new Client({ endpoints: [clientUrl] });
+  onTestFinished(() => client.close());
+  const value = Buffer.alloc(100_000, "v");
+  const keys = Array.from({ length: 60 }, (_, at) => `b/${100 + at}`);
+  await Promise.all(keys.map((key) => client.call(KVService.put, { key, value })));
+  const { read } = RangeWorker.prototype;
+  const paused = Promise.withResolvers<() => Promise<unknown>>();
+  const spy = vi.spyOn(RangeWorker.prototype, "read");
+  onTestFinished(() => spy.mockRestore());
+  spy.mockImplementation(function (this: RangeWorker, range, caller, take) {
+    const resume = () =>
+      new Promise((resolve) => {
+        read.call(this, range, caller, (rest) => resolve(take(rest)));
+      });
+    paused.resolve(resume);
+  });
+  const cancel = new AbortController();
+  const range = { key: "b/", rangeEnd: "b0" };
+  const list = client.call(KVService.range, range, { signal: cancel.signal });
+  const resume = await paused.promise;
+  await client.call(KVService.put, { key: "b/158", value: "changed" });
+  await client.call(KVService.put, { key: "b/999", value: "added" });
+  const { header } = await client.call(KVService.deleteRange, { key: "b/159" });
+  const compact = (physical: boolean) =>
+    client.call(KVService.compact, { revision: header?.revision ?? 0, physical });
+  return { keys, value, list, resume, cancel, compact };
+}
+
+test.each([false, true])(
+  "a long list has one revision, despite later writes (and a compaction: %s)",
+  async (compacts) => {
+    const { keys, value, list, resume, compact } = await pausedList();
+    if (compacts) await compact(false);
+    await resume();
+    const { header, kvs, count, more } = await list;
+    expect([header?.revision, count, more]).toEqual([keys.length + 1, keys.length, false]);
+    expect(kvs.map(({ key }) => Buffer.from(key).toString())).toEqual(keys);
+    expect(kvs.filter((kv) => value.equals(kv.value))).toHaveLength(keys.length);
+  },
+);
+
+test("a list that is cancelled while it waits for the thread does not delay a compaction", async () => {
+  const { list, resume, cancel, compact } = await pausedList();
+  cancel.abort();
+  await expect(list).rejects.toThrow();
+  await compact(true);
+  await resume();
 });

@@ -5,6 +5,7 @@ import { copyBytes } from "../../../base/bytes.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { threadUrl } from "../../../base/thread-url.ts";
+import type { UnreadRange } from "../../../core/mvcc/index.ts";
 import type { ListAnswer, ListJob, ListPages } from "./list-thread.ts";
 
 const CALLER = "grpc/kv/range-worker.ts";
@@ -36,12 +37,12 @@ export class RangeWorker {
   }
 
   /**
-   * Passes all current pairs of a range to `take`, at the current revision or a later one. It gets
-   * undefined if the caller has to read them itself, or has cancelled; and a number of bytes if the list
-   * is larger than that, for which there is no memory.
+   * Passes the pairs of a range to `take`. It gets undefined if the caller has to read them itself,
+   * or has cancelled; and a number of bytes if the list is larger than that, for which there is no
+   * memory.
    */
   read(
-    range: Omit<ListJob, "bytesMax">,
+    range: UnreadRange,
     caller: { readonly ended: boolean },
     take: (list: ListPages | number | undefined) => void,
   ): void {
@@ -75,13 +76,13 @@ export class RangeWorker {
     });
   }
 
-  async #ask(range: Omit<ListJob, "bytesMax">): Promise<ListPages | number | undefined> {
+  async #ask(range: UnreadRange): Promise<ListPages | number | undefined> {
     const answered = Promise.withResolvers<ListAnswer | undefined>();
     this.#answered = answered.resolve;
     try {
       // A view would be cloned with all of its buffer.
-      const [from, end] = [copyBytes(range.from), copyBytes(range.end)];
-      const job: ListJob = { from, end, bytesMax: this.#options.freeBytes() };
+      const [from, to] = [copyBytes(range.from), range.to && copyBytes(range.to)];
+      const job: ListJob = { ...range, from, to, bytesMax: this.#options.freeBytes() };
       this.#thread().postMessage(job);
     } catch (error) {
       answered.resolve({ list: undefined, error: errorText(error) });
