@@ -10,7 +10,17 @@ export const FREED_BYTES_MIN: number = 256 * 1024;
  */
 export function newBytes(length: number): Buffer {
   if (length < FREED_BYTES_MIN) return Buffer.allocUnsafe(length);
-  return Buffer.from(new ArrayBuffer(length, { maxByteLength: length }));
+  return bufferView(new ArrayBuffer(length, { maxByteLength: length }), 0, length);
+}
+
+/**
+ * `Buffer.from` for memory that may come from `newBytes`. There, it and `subarray` give each result a
+ * new hidden class in V8, and code that has seen five is several times slower for all buffers.
+ */
+export function bufferView(memory: ArrayBufferLike, offset: number, length: number): Buffer {
+  const isResizable = memory instanceof ArrayBuffer && memory.resizable;
+  if (!isResizable) return Buffer.from(memory, offset, length);
+  return Object.setPrototypeOf(new Uint8Array(memory, offset, length), Buffer.prototype);
 }
 
 /** A copy of these pieces in `newBytes`. */

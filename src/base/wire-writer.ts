@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { copySlice } from "./bytes.ts";
-import { newBytes } from "./free-bytes.ts";
+import { bufferView, FREED_BYTES_MIN, newBytes } from "./free-bytes.ts";
 
 const TWO_32 = 0x1_0000_0000;
 const TWO_63 = 2 ** 63;
@@ -37,7 +37,9 @@ export class WireWriter {
 
   /** The written bytes, sharing memory with the writer. */
   view(): Uint8Array {
-    return this.#buffer.subarray(0, this.#position);
+    const bytes = this.#buffer;
+    if (bytes.length < FREED_BYTES_MIN) return bytes.subarray(0, this.#position);
+    return bufferView(bytes.buffer, bytes.byteOffset, this.#position);
   }
 
   /** A copy of the written bytes, independent of the writer. */

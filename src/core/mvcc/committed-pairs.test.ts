@@ -27,9 +27,9 @@ async function filledStore() {
         txn.put(key(at), Buffer.alloc(at === 105 ? 200_000 : size, `${at} ${step}`), 0n);
       }
     });
-  const commit = (): Promise<void> => {
+  const commit = async (): Promise<void> => {
     backend.wantIndex();
-    return backend.commit();
+    await backend.commit();
   };
   const read = (revision: number, to?: Uint8Array): string[] | undefined => {
     const view = openLmdbView(directory);

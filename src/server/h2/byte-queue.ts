@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes } from "../../base/free-bytes.ts";
+import { copySlice } from "../../base/bytes.ts";
+import { bufferView, freeBytes } from "../../base/free-bytes.ts";
 import { putUint32 } from "../../http2/frames.ts";
 
 /** Small pieces share chunks of at most this size. */
@@ -27,7 +28,7 @@ export class ByteQueue {
   append(source: Uint8Array, from: number, to: number): void {
     if (to <= from) return;
     const chunk = this.#room(to - from);
-    chunk.set(from === 0 && to === source.length ? source : source.subarray(from, to), this.#end);
+    copySlice(source, from, to, chunk, this.#end);
     this.#grew(to - from);
   }
 
@@ -35,9 +36,8 @@ export class ByteQueue {
   appendOwned(piece: Uint8Array): void {
     const { buffer, byteOffset, length } = piece;
     if (length === 0) return;
-    const last = this.#chunks.at(-1);
-    if (last !== undefined) this.#chunks[this.#chunks.length - 1] = last.subarray(0, this.#end);
-    this.#chunks.push(Buffer.from(buffer, byteOffset, length));
+    this.#trimLast();
+    this.#chunks.push(bufferView(buffer, byteOffset, length));
     this.#end = 0;
     this.#grew(length);
   }
@@ -108,14 +108,18 @@ export class ByteQueue {
   /** The chunk with room for `count` bytes at `#end`. */
   #room(count: number): Buffer {
     const last = this.#chunks.at(-1);
-    if (last !== undefined) {
-      if (last.length - this.#end >= count) return last;
-      this.#chunks[this.#chunks.length - 1] = last.subarray(0, this.#end);
-    }
+    if (last !== undefined && last.length - this.#end >= count) return last;
+    this.#trimLast();
     const chunk = Buffer.allocUnsafe(Math.max(count, Math.min(SHARED_CHUNK_BYTES_MAX, this.bytes)));
     this.#chunks.push(chunk);
     this.#end = 0;
     return chunk;
+  }
+
+  #trimLast(): void {
+    const last = this.#chunks.at(-1);
+    if (last === undefined || last.length === this.#end) return;
+    this.#chunks[this.#chunks.length - 1] = last.subarray(0, this.#end);
   }
 
   #grew(count: number): void {

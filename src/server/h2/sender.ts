@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { copySlice } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import {
   FLAG_END_HEADERS,
@@ -278,12 +279,9 @@ export class Sender {
         buffer[at] = 0;
         at = putUint32(buffer, at + 1, length);
       }
-      const whole = from === 0 && count === length;
-      this.#output.position = putBytes(
-        buffer,
-        at,
-        whole ? message : message.subarray(from, from + count),
-      );
+      if (count === length) putBytes(buffer, at, message);
+      else copySlice(message, from, from + count, buffer, at);
+      this.#output.position = at + count;
       sent = from + count;
       if (length === 0) break;
     }
