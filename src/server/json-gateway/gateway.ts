@@ -85,7 +85,7 @@ export class JsonGateway {
     }
     const { typeName } = route.response;
     const exchange = route.responseStream
-      ? new StreamExchange(typeName, response)
+      ? new StreamExchange(typeName, response, calls)
       : new UnaryExchange(typeName, response, calls);
     const call = calls.begin(route.path, origin, exchange);
     response.on("close", () => call.cancel()).on("drain", () => call.drained());
@@ -101,8 +101,9 @@ export class JsonGateway {
     origin: CallOrigin,
     response: HttpResponse,
   ): Promise<void> {
-    const exchange = new StreamExchange(route.response.typeName, response);
-    const call = this.#options.calls.begin(route.path, origin, exchange);
+    const { calls } = this.#options;
+    const exchange = new StreamExchange(route.response.typeName, response, calls);
+    const call = calls.begin(route.path, origin, exchange);
     response.on("close", () => call.cancel()).on("drain", () => call.drained());
     try {
       while (!exchange.isOver) {

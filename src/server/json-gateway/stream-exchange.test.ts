@@ -3,14 +3,25 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import { Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WatchResponse } from "../../api/gen/etcdserverpb.ts";
+import type { LocalCalls } from "../h2/index.ts";
 import { StreamExchange } from "./stream-exchange.ts";
+
+function counting() {
+  const held = { bytes: 0 };
+  const makingGrew = (bytes: number): boolean => {
+    held.bytes += bytes;
+    return true;
+  };
+  return { held, calls: { makingGrew } as LocalCalls };
+}
 
 test("messages that are written in one tick get one HTTP chunk each", async () => {
   const server = createServer((_, response) => {
-    const exchange = new StreamExchange(WatchResponse.typeName, response);
+    const exchange = new StreamExchange(WatchResponse.typeName, response, counting().calls);
     for (const watchId of [1n, 2n]) exchange.onMessage(WatchResponse.encode({ watchId }));
     exchange.onEnd(14, "");
   }).listen(0, "127.0.0.1");
@@ -24,4 +35,34 @@ test("messages that are written in one tick get one HTTP chunk each", async () =
     '{"result":{"watch_id":"2"}}\n',
     '{"error":{"code":14}}\n',
   ]);
+});
+
+test("unsent lines count as held until the client takes them or disconnects", async () => {
+  const { held, calls } = counting();
+  let take = (): void => {};
+  const output = new Writable({
+    write(_chunk, _encoding, done) {
+      take = done;
+    },
+  });
+  const response = Object.assign(output, { statusCode: 200, headersSent: true, setHeader() {} });
+  const exchange = new StreamExchange(WatchResponse.typeName, response, calls);
+  const cancelReason = "r".repeat(100_000);
+  const message = WatchResponse.encode({ cancelReason });
+  const lineBytes = `{"result":{"cancel_reason":"${cancelReason}"}}\n`.length;
+
+  exchange.onMessage(message);
+  expect(held.bytes).toBe(lineBytes);
+  const drained = once(response, "drain");
+  take();
+  await drained;
+  expect(held.bytes).toBe(0);
+
+  exchange.onMessage(message);
+  exchange.onMessage(message);
+  expect(held.bytes).toBe(2 * lineBytes);
+  await once(response.destroy(), "close");
+  expect(held.bytes).toBe(0);
+  exchange.onMessage(message);
+  expect(held.bytes).toBe(0);
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { GrpcCode } from "../../base/grpc-code.ts";
-import type { AnswerListener, LocalCall } from "../h2/index.ts";
+import type { AnswerListener, LocalCall, LocalCalls } from "../h2/index.ts";
 import type { HttpResponse } from "../net/index.ts";
 import { errorJson, httpStatusOf, JSON_TYPE } from "./answers.ts";
 import { JsonWriter } from "./json-writer.ts";
@@ -12,14 +12,25 @@ export class StreamExchange implements AnswerListener {
   readonly over: Promise<void>;
   readonly #typeName: string;
   readonly #response: HttpResponse;
+  readonly #calls: LocalCalls;
   readonly #isReleased: PromiseWithResolvers<void> = Promise.withResolvers();
   #ready: PromiseWithResolvers<void> | undefined;
   #isOver = false;
+  /** What this stream has added to the bytes that are held for all clients. */
+  #heldBytes = 0;
 
-  constructor(typeName: string, response: HttpResponse) {
+  constructor(typeName: string, response: HttpResponse, calls: LocalCalls) {
     this.#typeName = typeName;
     this.#response = response;
+    this.#calls = calls;
     this.over = this.#isReleased.promise;
+    const release = (): void => this.#hold(0);
+    response.on("drain", release).on("close", release);
+  }
+
+  #hold(bytes: number): void {
+    this.#calls.makingGrew(bytes - this.#heldBytes);
+    this.#heldBytes = bytes;
   }
 
   get bufferedBytes(): number {
@@ -47,10 +58,13 @@ export class StreamExchange implements AnswerListener {
       response.setHeader("Grpc-Metadata-Content-Type", "application/grpc");
       response.setHeader("Content-Type", JSON_TYPE);
     }
+    // Other threads must not take the memory for free while a long message is converted.
+    this.#hold(this.#heldBytes + message.length);
     const json = new JsonWriter(this.#typeName, message).next(Number.POSITIVE_INFINITY);
     const hasRoom = response.write(`{"result":${json}}\n`);
     // Node would join the writes of one tick into one chunk. Some clients parse chunk by chunk.
     if (response.writableCorked > 0) response.uncork();
+    this.#hold(hasRoom || response.destroyed ? 0 : response.writableLength);
     return hasRoom;
   }
 
