@@ -3,12 +3,14 @@
 import { once } from "node:events";
 import { createServer } from "node:http";
 import { type AddressInfo, connect } from "node:net";
-import { Writable } from "node:stream";
+import { PassThrough, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WatchResponse } from "../../api/gen/etcdserverpb.ts";
 import type { LocalCalls } from "../h2/index.ts";
 import { StreamExchange } from "./stream-exchange.ts";
+
+const RESPONSE_PARTS = { statusCode: 200, headersSent: true, setHeader() {} };
 
 function counting() {
   const held = { bytes: 0 };
@@ -45,7 +47,7 @@ test("unsent lines count as held until the client takes them or disconnects", as
       take = done;
     },
   });
-  const response = Object.assign(output, { statusCode: 200, headersSent: true, setHeader() {} });
+  const response = Object.assign(output, RESPONSE_PARTS);
   const exchange = new StreamExchange(WatchResponse.typeName, response, calls);
   const cancelReason = "r".repeat(100_000);
   const message = WatchResponse.encode({ cancelReason });
@@ -65,4 +67,14 @@ test("unsent lines count as held until the client takes them or disconnects", as
   expect(held.bytes).toBe(0);
   exchange.onMessage(message);
   expect(held.bytes).toBe(0);
+});
+
+test("a long message is one line with all its events", async () => {
+  const response = Object.assign(new PassThrough(), RESPONSE_PARTS);
+  const exchange = new StreamExchange(WatchResponse.typeName, response, counting().calls);
+  const values = [1, 2, 3, 4, 5].map((fill) => Buffer.alloc(150_000, fill));
+  exchange.onMessage(WatchResponse.encode({ events: values.map((value) => ({ kv: { value } })) }));
+  exchange.onEnd(0, "");
+  const events = values.map((value) => ({ kv: { value: value.toString("base64") } }));
+  expect(await text(response)).toBe(`${JSON.stringify({ result: { events } })}\n`);
 });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { FREED_BYTES_MIN, freeBytes } from "../../base/free-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import type { AnswerListener, LocalCall, LocalCalls } from "../h2/index.ts";
 import type { HttpResponse } from "../net/index.ts";
@@ -60,8 +61,7 @@ export class StreamExchange implements AnswerListener {
     }
     // Other threads must not take the memory for free while a long message is converted.
     this.#hold(this.#heldBytes + message.length);
-    const json = new JsonWriter(this.#typeName, message).next(Number.POSITIVE_INFINITY);
-    const hasRoom = response.write(`{"result":${json}}\n`);
+    const hasRoom = response.write(lineOf(this.#typeName, message));
     // Node would join the writes of one tick into one chunk. Some clients parse chunk by chunk.
     if (response.writableCorked > 0) response.uncork();
     this.#hold(hasRoom || response.destroyed ? 0 : response.writableLength);
@@ -88,4 +88,19 @@ export class StreamExchange implements AnswerListener {
     this.#ready?.resolve();
     this.#isReleased.resolve();
   }
+}
+
+/** A long line is built in pieces: as one string it would take three times its length until sent. */
+function lineOf(typeName: string, message: Uint8Array): string | Buffer {
+  const writer = new JsonWriter(typeName, message);
+  if (message.length < FREED_BYTES_MIN) {
+    return `{"result":${writer.next(Number.POSITIVE_INFINITY)}}\n`;
+  }
+  const pieces = [Buffer.from('{"result":')];
+  for (let text = writer.next(FREED_BYTES_MIN); text !== ""; text = writer.next(FREED_BYTES_MIN)) {
+    pieces.push(Buffer.from(text));
+  }
+  const line = Buffer.concat([...pieces, Buffer.from("}\n")]);
+  for (const piece of pieces) freeBytes(piece);
+  return line;
 }
