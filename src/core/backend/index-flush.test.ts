@@ -6,7 +6,7 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished } from "vitest";
 import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./index.ts";
-import { IndexPace, STEP_PAGES_MAX, STEP_PAGES_MIN } from "./index-pace.ts";
+import { BACKLOG_MAX, IndexPace, STEP_PAGES_MAX, STEP_PAGES_MIN } from "./index-pace.ts";
 import { OperationLog } from "./operation-log.ts";
 import { SortedOperations } from "./sorted-operations.ts";
 
@@ -109,7 +109,7 @@ describe("a flush of the index", () => {
 });
 
 describe("the pace of a flush", () => {
-  const report = { tookMs: 10, written: 1000, gathered: 10, isUrgent: false };
+  const report = { tookMs: 10, written: 1000, gathered: 10, backlog: 0.25, isUrgent: false };
 
   it("makes transactions as large as the disk allows, within limits", () => {
     const pace = new IndexPace();
@@ -121,11 +121,19 @@ describe("the pace of a flush", () => {
     expect(pace.pages).toBe(STEP_PAGES_MIN);
   });
 
+  it("begins with small transactions, whatever the previous flush ended with", () => {
+    const pace = new IndexPace();
+    for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 0 });
+    pace.begin();
+    expect(pace.pages).toBe(STEP_PAGES_MIN);
+  });
+
   it.each([
     ["pauses while clients write", {}, 20, 0],
     ["does not pause without writes", { gathered: 0 }, 0, 0],
     ["does not pause when a commit waits", { isUrgent: true }, 0, 0],
-    ["keeps up with writers that are ahead", { gathered: 3000 }, 0, 3000],
+    ["does not pause when writers are ahead", { gathered: 3000 }, 0, 0],
+    ["keeps up with them when the buffer fills", { gathered: 3000, backlog: BACKLOG_MAX }, 0, 3000],
   ])("%s", (_name, change, pauseMs, operationsMin) => {
     const pace = new IndexPace();
     pace.stepped({ ...report, ...change });

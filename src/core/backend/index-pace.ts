@@ -13,6 +13,8 @@ const GROWTH = 1.25;
 /** While clients write, the index takes a third of the disk's time. */
 const PAUSE_FACTOR = 2;
 const PAUSE_MS_MAX = 200;
+/** From this backlog on, a flush keeps up with the writers. The buffer then holds twice as much at most. */
+export const BACKLOG_MAX = 3 / 8;
 
 /** What has happened up to the end of a transaction. */
 export interface StepReport {
@@ -21,6 +23,8 @@ export interface StepReport {
   readonly written: number;
   /** Operations that have gathered for the next flush. */
   readonly gathered: number;
+  /** What is unwritten of this flush and the next, as a share of the buffer's limit. */
+  readonly backlog: number;
   /** Whether a commit waits for the flush. */
   readonly isUrgent: boolean;
 }
@@ -34,21 +38,22 @@ export class IndexPace {
   pauseMs = 0;
   #gathered = 0;
 
-  /** A flush begins. The size of transactions is kept, since the disk is the same. */
+  /** A flush begins. Its free pages may be far more scattered than those of the previous one. */
   begin(): void {
+    this.pages = STEP_PAGES_MIN;
     this.operationsMin = 0;
     this.#gathered = 0;
   }
 
-  stepped({ tookMs, written, gathered, isUrgent }: StepReport): void {
+  stepped({ tookMs, written, gathered, backlog, isUrgent }: StepReport): void {
     const factor = Math.min(GROWTH, Math.max(0.5, STEP_MS / tookMs));
     this.pages = Math.min(STEP_PAGES_MAX, Math.max(STEP_PAGES_MIN, Math.ceil(this.pages * factor)));
     const arrived = gathered - this.#gathered;
     this.#gathered = gathered;
-    // A flush that falls behind the writers slows them down gradually. Otherwise the buffer would
-    // fill up, and stop them until the flush is complete.
     const isBehind = gathered > written;
-    this.operationsMin = isBehind ? arrived : 0;
+    // Larger transactions delay the WAL, so they are the last means: they slow the writers down before
+    // the buffer fills up, which would stop them until the flush is complete.
+    this.operationsMin = isBehind && backlog >= BACKLOG_MAX ? arrived : 0;
     const pauses = arrived > 0 && !isBehind && !isUrgent;
     this.pauseMs = pauses ? Math.min(PAUSE_MS_MAX, PAUSE_FACTOR * tookMs) : 0;
   }
