@@ -10,7 +10,7 @@ import { type BodyLimits, JsonDocuments, TooLargeError } from "./json-documents.
 import { encodeJson } from "./json-reader.ts";
 import { JsonError } from "./json-scanner.ts";
 import { type Route, routes } from "./routes.ts";
-import { StreamExchange } from "./stream-exchange.ts";
+import { StreamExchange, sharedTurns } from "./stream-exchange.ts";
 import { UnaryExchange } from "./unary-exchange.ts";
 import { WebSockets } from "./web-socket.ts";
 
@@ -29,6 +29,7 @@ export class JsonGateway {
   readonly #options: JsonGatewayOptions;
   readonly #limits: BodyLimits;
   readonly #webSockets: WebSockets;
+  readonly #nextTurn = sharedTurns();
 
   constructor(options: JsonGatewayOptions) {
     this.#options = options;
@@ -85,10 +86,11 @@ export class JsonGateway {
     }
     const { typeName } = route.response;
     const exchange = route.responseStream
-      ? new StreamExchange(typeName, response, calls)
+      ? new StreamExchange(typeName, response, calls, this.#nextTurn)
       : new UnaryExchange(typeName, response, calls);
     const call = calls.begin(route.path, origin, exchange);
-    response.on("close", () => call.cancel()).on("drain", () => call.drained());
+    response.on("close", () => call.cancel());
+    if (exchange instanceof StreamExchange) exchange.onDrain = () => call.drained();
     call.send(message);
     call.halfClose();
     await exchange.over;
@@ -102,9 +104,10 @@ export class JsonGateway {
     response: HttpResponse,
   ): Promise<void> {
     const { calls } = this.#options;
-    const exchange = new StreamExchange(route.response.typeName, response, calls);
+    const exchange = new StreamExchange(route.response.typeName, response, calls, this.#nextTurn);
     const call = calls.begin(route.path, origin, exchange);
-    response.on("close", () => call.cancel()).on("drain", () => call.drained());
+    response.on("close", () => call.cancel());
+    exchange.onDrain = () => call.drained();
     try {
       while (!exchange.isOver) {
         const document = await documents.next();

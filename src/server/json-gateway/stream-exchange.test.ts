@@ -8,7 +8,7 @@ import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WatchResponse } from "../../api/gen/etcdserverpb.ts";
 import type { LocalCalls } from "../h2/index.ts";
-import { StreamExchange } from "./stream-exchange.ts";
+import { StreamExchange, sharedTurns } from "./stream-exchange.ts";
 
 const RESPONSE_PARTS = { statusCode: 200, headersSent: true, setHeader() {} };
 
@@ -23,7 +23,12 @@ function counting() {
 
 test("messages that are written in one tick get one HTTP chunk each", async () => {
   const server = createServer((_, response) => {
-    const exchange = new StreamExchange(WatchResponse.typeName, response, counting().calls);
+    const exchange = new StreamExchange(
+      WatchResponse.typeName,
+      response,
+      counting().calls,
+      sharedTurns(),
+    );
     for (const watchId of [1n, 2n]) exchange.onMessage(WatchResponse.encode({ watchId }));
     exchange.onEnd(14, "");
   }).listen(0, "127.0.0.1");
@@ -48,7 +53,7 @@ test("unsent lines count as held until the client takes them or disconnects", as
     },
   });
   const response = Object.assign(output, RESPONSE_PARTS);
-  const exchange = new StreamExchange(WatchResponse.typeName, response, calls);
+  const exchange = new StreamExchange(WatchResponse.typeName, response, calls, sharedTurns());
   const cancelReason = "r".repeat(100_000);
   const message = WatchResponse.encode({ cancelReason });
   const lineBytes = `{"result":{"cancel_reason":"${cancelReason}"}}\n`.length;
@@ -71,10 +76,55 @@ test("unsent lines count as held until the client takes them or disconnects", as
 
 test("a long message is one line with all its events", async () => {
   const response = Object.assign(new PassThrough(), RESPONSE_PARTS);
-  const exchange = new StreamExchange(WatchResponse.typeName, response, counting().calls);
+  const exchange = new StreamExchange(
+    WatchResponse.typeName,
+    response,
+    counting().calls,
+    sharedTurns(),
+  );
   const values = [1, 2, 3, 4, 5].map((fill) => Buffer.alloc(150_000, fill));
   exchange.onMessage(WatchResponse.encode({ events: values.map((value) => ({ kv: { value } })) }));
   exchange.onEnd(0, "");
   const events = values.map((value) => ({ kv: { value: value.toString("base64") } }));
   expect(await text(response)).toBe(`${JSON.stringify({ result: { events } })}\n`);
+});
+
+const LONG = WatchResponse.encode({
+  events: Array.from({ length: 20 }, () => ({ kv: { value: Buffer.alloc(150_000) } })),
+});
+
+test("a long message is converted one piece per turn, before later messages and the end", async () => {
+  const { held, calls } = counting();
+  const response = Object.assign(new PassThrough(), RESPONSE_PARTS);
+  let turns = 0;
+  const exchange = new StreamExchange(WatchResponse.typeName, response, calls, async () => {
+    turns++;
+  });
+  expect(exchange.onMessage(LONG)).toBe(false);
+  exchange.onMessage(WatchResponse.encode({ watchId: 7n }));
+  exchange.onEnd(14, "");
+  expect(response.writableLength).toBe(0);
+  expect(held.bytes).toBeGreaterThan(4 * LONG.length);
+  const [first = "", ...rest] = (await text(response)).split("\n");
+  expect(JSON.parse(first).result.events).toHaveLength(20);
+  expect(rest).toEqual(['{"result":{"watch_id":"7"}}', '{"error":{"code":14}}', ""]);
+  expect(turns).toBeGreaterThanOrEqual(10);
+  expect(held.bytes).toBe(0);
+});
+
+test("the stream continues once a long line is sent, and a disconnect ends its conversion", async () => {
+  const { held, calls } = counting();
+  const response = Object.assign(new PassThrough(), RESPONSE_PARTS);
+  const exchange = new StreamExchange(WatchResponse.typeName, response, calls, sharedTurns());
+  const drained = Promise.withResolvers<void>();
+  exchange.onDrain = drained.resolve;
+  exchange.onMessage(LONG);
+  response.resume();
+  await drained.promise;
+  expect(held.bytes).toBe(0);
+  exchange.onMessage(LONG);
+  response.destroy();
+  exchange.onReleased();
+  await exchange.over;
+  expect(held.bytes).toBe(0);
 });
