@@ -6,6 +6,7 @@
 import { parentPort, workerData } from "node:worker_threads";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
+import { collectGarbage } from "../../platform/memory.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ClientPorts } from "./client-ports.ts";
 import { Front } from "./front.ts";
@@ -75,6 +76,8 @@ function take(message: ToThread): void {
       return ports.reportWaiting(message.reason);
     case "limitStreams":
       return front?.grpc.limitStreams(message.streamsMax);
+    case "collect":
+      return void collectGarbage(message.shrinks);
     case "alive":
       return;
     case "stop":

@@ -104,6 +104,11 @@ export class ClientThreads {
     this.#tell({ kind: "limitStreams", streamsMax });
   }
 
+  /** See `collectGarbage`; does not wait for the threads. */
+  collectGarbage(shrinks: boolean): void {
+    this.#tell({ kind: "collect", shrinks });
+  }
+
   #tell(message: ToThread): void {
     for (const thread of this.#threads) thread.tell(message);
   }

@@ -29,11 +29,13 @@ import { buildBackups, startArchive } from "./backups.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
+import type { Ports } from "./ports.ts";
 
 /** Starts the member, with the jobs that follow its turns. */
 export function startMember(
   assembly: Assembly,
   membershipLog: MembershipLog,
+  ports: Ports,
   cleanup: Cleanup,
 ): void {
   const { config, member, endpoint, peers, renewals, state, logger, disk, clock, timers } =
@@ -85,24 +87,24 @@ export function startMember(
     },
   });
   expiry.start();
-  const release = memoryRelease(assembly);
+  const release = memoryRelease(assembly, ports);
   cleanup.add(() => release.stop());
   if (config.initialElectionTickAdvance) cleanup.add(hasten(assembly));
 }
 
-function memoryRelease({
-  memory,
-  member,
-  backend,
-  engines,
-  clock,
-  timers,
-}: Assembly): MemoryRelease {
+function memoryRelease(
+  { memory, member, backend, engines, clock, timers }: Assembly,
+  ports: Ports,
+): MemoryRelease {
   return new MemoryRelease({
     limitBytes: memory.limitBytes,
     usedBytes: anonymousBytes,
     requests: () => engines.replica.appliedIndex + engines.store.counters.ranges,
-    collect: collectGarbage,
+    collect: (shrinks) => {
+      if (!collectGarbage(shrinks)) return false;
+      ports.collectGarbage(shrinks);
+      return true;
+    },
     flush: () => {
       backend.wantIndex();
       return member.commitStore();

@@ -116,7 +116,7 @@ export class MemberRun {
       if (problem !== undefined) throw new Error(problem);
     }
     logBeginning(this.#config, state, this.#logger);
-    startMember(assembly, members, this.#cleanup);
+    startMember(assembly, members, this.#ports, this.#cleanup);
     this.#ports.peers.open((socket) => peers.port.accept(socket));
     const joined = publishWhenSafe(assembly, this.#cleanup).then(() => this.#whenVoting(assembly));
     const ended = await Promise.race([joined, this.#end.promise]);

@@ -147,6 +147,10 @@ export class Ports {
     this.#threads?.limitStreams(streamsMax);
   }
 
+  collectGarbage(shrinks: boolean): void {
+    this.#threads?.collectGarbage(shrinks);
+  }
+
   /** Accepts nothing more; resolves when every connection is closed. */
   async stop(): Promise<void> {
     await Promise.all([this.#clients.stop(), this.#threads?.stop(), this.#peers.stop()]);
