@@ -75,7 +75,7 @@ export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory>
   if (isArchived && (target.kind === "time" || target.revision < oldest))
     return archivedHistory(query, archive, live);
   const ends = own.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
-  const extent = ends[0] ? `reaches only ${pointText(ends[0])}` : "has no backup yet";
+  const extent = ends[0] ? `ends at ${pointText(ends[0])}` : "has no backup yet";
   const advice =
     `${archive.directory} ${extent}: try again after the next segment (--archive-interval), ` +
     "or with another member's directory";
