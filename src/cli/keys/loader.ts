@@ -88,9 +88,9 @@ export class Loader {
       const isSame = now !== undefined && equalBytes(now.value, dumped.value);
       if (isSame && (lease === 0n || lease === now.lease))
         return { ...dumped, outcome: "unchanged" };
-      if (isExpired && !dropsExpiredLeases) return { ...dumped, outcome: "skipped" };
       if (now === undefined && !includesLocks && isLockKey(dumped.key, dumped.lease))
         return { ...dumped, outcome: "lock" };
+      if (isExpired && !dropsExpiredLeases) return { ...dumped, outcome: "skipped" };
       // A key that has a newer lease by now, like a renewed registration, keeps that one.
       if (isExpired && now?.lease) return { ...dumped, lease: now.lease, outcome: "written" };
       const losesLease = lease === 0n && (isExpired || Boolean(now?.lease));
