@@ -103,6 +103,10 @@ test.runIf(isHere)(
     const load = new ClusterLoad(cluster.endpoints, LANES);
     for (const command of [genuine, ours, genuine, ours]) {
       const joined = await add(cluster, command);
+      // Until its automatic promotion, etcd rejects puts as a learner. Ours must not.
+      const put = () =>
+        cluster.ask(joined, (client) => client.unary(KVService.put, { key: Buffer.from("a") }));
+      if (command === genuine) await cluster.until("a put at the new member", put);
       load.include(cluster.endpoints[joined] ?? "");
       await writeSome(cluster, load, 300);
     }
