@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "./bytes.ts";
+
 /** Smaller memory is left to the garbage collector, and may be shared by Node's buffers. */
 export const FREED_BYTES_MIN: number = 256 * 1024;
 
@@ -25,7 +27,7 @@ export function bufferView(memory: ArrayBufferLike, offset: number, length: numb
 
 /** A copy of these pieces in `newBytes`. */
 export function joinBytes(pieces: readonly Uint8Array[]): Buffer {
-  const joined = newBytes(pieces.reduce((sum, { length }) => sum + length, 0));
+  const joined = newBytes(bytesIn(pieces));
   let at = 0;
   for (const piece of pieces) {
     joined.set(piece, at);

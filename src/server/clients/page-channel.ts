@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
+import { bytesIn } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { HeldBytes } from "../h2/index.ts";
 
@@ -20,7 +21,7 @@ export class PageChannel {
   /** Takes over the memory of the pages, which count as held until they are received. */
   send(given: readonly Uint8Array[]): void {
     const pages = given.map(withOwnMemory);
-    this.#held.add(sizeOf(pages));
+    this.#held.add(bytesIn(pages));
     const memory = pages.map(({ buffer }) => buffer);
     this.#port.postMessage(pages, memory);
   }
@@ -28,13 +29,9 @@ export class PageChannel {
   receive(): readonly Uint8Array[] {
     const pages: Uint8Array[] | undefined = receiveMessageOnPort(this.#port)?.message;
     invariant(pages !== undefined, "pages are sent before their record");
-    this.#held.add(-sizeOf(pages));
+    this.#held.add(-bytesIn(pages));
     return pages;
   }
-}
-
-function sizeOf(pages: readonly Uint8Array[]): number {
-  return pages.reduce((sum, { length }) => sum + length, 0);
 }
 
 /** Memory can only be handed over whole, and small bytes share theirs with others. */

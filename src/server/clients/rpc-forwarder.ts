@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../base/bytes.ts";
 import { freeBytes, takeJoined } from "../../base/free-bytes.ts";
 import type {
   CallInfo,
@@ -214,7 +215,7 @@ class PassedStream implements StreamListener {
 
   takePages(pages: readonly Uint8Array[]): void {
     const call = this.#call;
-    for (const { length } of pages) this.#accepted += length;
+    this.#accepted += bytesIn(pages);
     if (call.writePages !== undefined && !call.ended) return this.#written(call.writePages(pages));
     const message = takeJoined(pages);
     this.#written(call.write(message));

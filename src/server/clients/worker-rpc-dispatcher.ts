@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../base/bytes.ts";
 import { FREED_BYTES_MIN, joinBytes } from "../../base/free-bytes.ts";
 import {
   type AnswerListener,
@@ -219,7 +220,7 @@ class StreamClient extends RemoteClient {
     for (const [index, number] of this.thread.shared.numbersOf(shared).entries()) {
       message.writeUInt32LE(number, head.length + 4 * index);
     }
-    const bytes = shared.reduce((sum, { length }) => sum + length, head.length);
+    const bytes = head.length + bytesIn(shared);
     return this.sendMessage(ToClient.parts, head.length, message, bytes);
   }
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import type { Steps } from "../../base/steps.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
@@ -9,7 +10,6 @@ import type { UnaryCall } from "../h2/index.ts";
 import { AnswerPages, PAGE_BYTES } from "./kv/answer-pages.ts";
 import {
   framedResponse,
-  sizeOf,
   writeKv,
   writeRangeEnd,
   writeResultBody,
@@ -75,7 +75,7 @@ export function* respondInSteps(
     return 0;
   }
   const pieces = [header, ...body];
-  const bytes = sizeOf(pieces);
+  const bytes = bytesIn(pieces);
   call.respondPages(pieces);
   return bytes;
 }

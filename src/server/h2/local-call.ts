@@ -4,6 +4,7 @@
 // calls of a connection.
 
 import { lend, reclaim } from "../../base/borrowed-bytes.ts";
+import { bytesIn } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import { Fifo } from "../../base/fifo.ts";
 import { freeBytes, joinBytes, takeJoined } from "../../base/free-bytes.ts";
@@ -235,7 +236,7 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
       this.respond(message);
       return freeBytes(message);
     }
-    const length = pages.reduce((sum, page) => sum + page.length, 0);
+    const length = bytesIn(pages);
     if (!this.ended && this.checkSend(length)) {
       this.finish(GrpcCode.ok, "");
       this.listener.onPages(pages);
@@ -285,7 +286,7 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
   }
 
   readonly #writeShared = (head: Uint8Array, shared: readonly Uint8Array[]): boolean => {
-    const bytes = shared.reduce((sum, { length }) => sum + length, head.length);
+    const bytes = head.length + bytesIn(shared);
     if (this.ended || !this.checkSend(bytes) || !this.#hasRoom()) return false;
     if (this.listener.onShared?.(head, shared) === false) this.#wantsDrain = true;
     return !this.#wantsDrain;

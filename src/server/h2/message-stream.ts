@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { reclaim } from "../../base/borrowed-bytes.ts";
+import { bytesIn } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { ByteQueue } from "./byte-queue.ts";
 import type { CancelReason, StreamCall, StreamHandler, StreamListener } from "./call.ts";
@@ -40,7 +41,7 @@ export class MessageStream extends ServerStream implements StreamCall {
   }
 
   writePages(pages: readonly Uint8Array[]): boolean {
-    const length = sizeOf(pages);
+    const length = bytesIn(pages);
     if (this.ended || !this.checkSend(length) || !this.#checkQueue()) return false;
     this.host.sender.messagePages(this, length, pages);
     this.host.sender.pump();
@@ -54,7 +55,7 @@ export class MessageStream extends ServerStream implements StreamCall {
 
   lend(messages: readonly (readonly Uint8Array[])[]): boolean {
     for (const pieces of messages) {
-      if (this.ended || !this.checkSend(sizeOf(pieces))) return false;
+      if (this.ended || !this.checkSend(bytesIn(pieces))) return false;
     }
     if (!this.#checkQueue()) return false;
     this.host.sender.lend(this, messages);
@@ -164,8 +165,4 @@ export class MessageStream extends ServerStream implements StreamCall {
   protected override tell(reason: CancelReason): void {
     this.#listener?.onCancel(reason);
   }
-}
-
-function sizeOf(pieces: readonly Uint8Array[]): number {
-  return pieces.reduce((sum, piece) => sum + piece.length, 0);
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { lend, reclaim } from "../../base/borrowed-bytes.ts";
+import { bytesIn } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { MESSAGE_PREFIX_BYTES, uint32At } from "../../http2/frames.ts";
 import type { CancelReason, Trailers, UnaryCall, UnaryHandler } from "./call.ts";
@@ -50,8 +51,7 @@ export class UnaryStream extends ServerStream implements UnaryCall {
   respondPages(pages: readonly Uint8Array[]): void {
     this.release();
     if (this.ended) return;
-    let length = 0;
-    for (const page of pages) length += page.length;
+    const length = bytesIn(pages);
     if (!this.checkSend(length)) return;
     this.finish(GrpcCode.ok, "");
     this.host.sender.answerPages(this, length, pages);

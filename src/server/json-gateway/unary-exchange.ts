@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../base/bytes.ts";
 import { freeBytes, newBytes } from "../../base/free-bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import { type AnswerListener, heldTooMuch, type LocalCalls } from "../h2/index.ts";
@@ -45,7 +46,7 @@ export class UnaryExchange implements AnswerListener {
   async #sendLong(pages: readonly Uint8Array[]): Promise<void> {
     const response = this.#response;
     response.setHeader("Grpc-Metadata-Content-Type", "application/grpc");
-    const bytes = pages.reduce((sum, { length }) => sum + length, 0);
+    const bytes = bytesIn(pages);
     if (!this.#calls.makingGrew(bytes)) {
       this.#calls.makingGrew(-bytes);
       const text = heldTooMuch(this.#calls.limits);

@@ -48,10 +48,9 @@ export {
   type WatchRefusal,
   type WatchStats,
 } from "./watch-hub.ts";
-export {
-  bytesIn,
-  type WatchDelivery,
-  type WatchRange,
-  type WatchSink,
-  type WatchStream,
+export type {
+  WatchDelivery,
+  WatchRange,
+  WatchSink,
+  WatchStream,
 } from "./watcher.ts";

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../../base/bytes.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { StoredEvent } from "../event.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import type { WatchLimits } from "./limits.ts";
-import { bytesIn, type Watcher } from "./watcher.ts";
+import type { Watcher } from "./watcher.ts";
 import type { WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 

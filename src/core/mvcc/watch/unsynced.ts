@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../../base/bytes.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { HistorySlice } from "../history.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import { LargeRevision } from "./large-revision.ts";
 import type { WatchLimits } from "./limits.ts";
 import { watchedKeys } from "./watch-range.ts";
-import { bytesIn, type Watcher } from "./watcher.ts";
+import type { Watcher } from "./watcher.ts";
 import { WatcherGroup, type WatcherSet } from "./watcher-group.ts";
 import type { WatcherStates } from "./watcher-states.ts";
 

@@ -169,9 +169,3 @@ function rangeBytes(watcher: Watcher): number {
   const { start, end } = watcher.options.range;
   return start.length + (end?.length ?? 0);
 }
-
-export function bytesIn(fields: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const { length } of fields) bytes += length;
-  return bytes;
-}

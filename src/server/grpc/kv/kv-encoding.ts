@@ -3,6 +3,7 @@
 // Encodes answers of the KV service from stored bytes: pairs are copied, never decoded. Field
 // numbers are those of proto/rpc.proto.
 
+import { bytesIn } from "../../../base/bytes.ts";
 import { unreachable } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import type {
@@ -122,7 +123,7 @@ export function framedResponse(
   kind: OperationResult["kind"],
   body: readonly Uint8Array[],
 ): Uint8Array[] {
-  const bytes = sizeOf(body);
+  const bytes = bytesIn(body);
   const inner = new WireWriter();
   inner.uint32(operationTag(kind));
   inner.uint32(bytes);
@@ -130,12 +131,6 @@ export function framedResponse(
   outer.uint32(TAG_RESPONSE);
   outer.uint32(inner.length + bytes);
   return [outer.view(), inner.view(), ...body];
-}
-
-export function sizeOf(pieces: readonly Uint8Array[]): number {
-  let bytes = 0;
-  for (const { length } of pieces) bytes += length;
-  return bytes;
 }
 
 /** The field for the kind of an operation's response. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { RangeRequest, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
+import { bytesIn } from "../../../base/bytes.ts";
 import type { Steps } from "../../../base/steps.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import { type ErrorResult, planReadTxn, type ReadTxnPlan } from "../../../core/apply/index.ts";
@@ -8,7 +9,7 @@ import type { MvccStore, ReadSnapshot } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import { writeInnerHeader } from "../response-header.ts";
 import { AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
-import { framedResponse, sizeOf, writeSucceeded } from "./kv-encoding.ts";
+import { framedResponse, writeSucceeded } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
 
 /** Most ranges of a transaction are short. */
@@ -71,7 +72,7 @@ export class ReadTxnWork {
     const header = new WireWriter();
     writeHeader(header, revision);
     const pieces = [header.view(), ...body];
-    const bytes = sizeOf(pieces);
+    const bytes = bytesIn(pieces);
     if (bytes <= PAGE_BYTES) call.respond(Buffer.concat(pieces));
     else call.respondPages(pieces);
     responded(revision, plan.succeeded, bytes);

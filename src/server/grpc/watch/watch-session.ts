@@ -6,16 +6,15 @@ import {
   WatchRequest,
 } from "../../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
-import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
-import {
-  bytesIn,
-  type WatchDelivery,
-  type WatchHub,
-  type WatchRange,
-  type WatchRefusal,
-  type WatchSink,
-  type WatchStream,
+import type {
+  WatchDelivery,
+  WatchHub,
+  WatchRange,
+  WatchRefusal,
+  WatchSink,
+  WatchStream,
 } from "../../../core/mvcc/watch/index.ts";
 import type { StreamCall } from "../../h2/index.ts";
 import type { Access } from "../auth/access.ts";
