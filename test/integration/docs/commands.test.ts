@@ -11,7 +11,7 @@ import { cpSync, openSync, readdirSync, readFileSync } from "node:fs";
 import { delimiter, join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import { freePort, isFree } from "../../support/harness/free-port.ts";
+import { freeSeries } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { resolveServer } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
@@ -116,19 +116,8 @@ test.each(sampleOf(pagesWith(" stopped"), 2))(
 
 /** Ports end in the same digits as in the manual: 2379, 12379 and so on belong together. */
 async function ownPorts(script: string): Promise<string> {
-  const ends = [await freeEnd(), await freeEnd()] as const;
+  const ends = [String(await freeSeries()), String(await freeSeries())] as const;
   return script.replace(/2379\b/g, ends[0]).replace(/2380\b/g, ends[1]);
-}
-
-async function freeEnd(): Promise<string> {
-  for (;;) {
-    const end = String(await freePort()).slice(-4);
-    // From 32768 on, outgoing connections take ports. `etcdx dev` also uses the next one.
-    if (Number(end) < 1024 || Number(`3${end}`) + 1 >= 32_768) continue;
-    const ports = ["", "1", "2", "3"].map((start) => Number(start + end));
-    const free = await Promise.all(ports.flatMap((port) => [port, port + 1]).map(isFree));
-    if (free.every(Boolean)) return end;
-  }
 }
 
 test.each(sampleOf(pagesWith(" alone"), 2))(

@@ -8,7 +8,7 @@ import { readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { freePort } from "../../support/harness/free-port.ts";
+import { freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 function dev(...words: string[]) {
@@ -20,16 +20,16 @@ function dev(...words: string[]) {
 }
 
 test("it names the member whose port is taken, and where its log is", async () => {
-  const taken = await freePort();
+  const port = await freeSeries();
+  const taken = 20_000 + port;
   const blocker = createServer().listen(taken, "127.0.0.1");
   await once(blocker, "listening");
   onTestFinished(() => void blocker.close());
   const folder = tempDir();
-  const [status, , stderr] = dev(folder, `--port=${taken % 10_000}`);
+  const [status, , stderr] = dev(folder, `--port=${port}`);
   expect(status).toBe(1);
-  const name = `n${Math.floor(taken / 10_000)}`;
-  expect(stderr).toMatch(new RegExp(`^Error: ${name} does not run: .*${taken}.*in use`));
-  expect(stderr).toContain(join(folder, `${name}.log`));
+  expect(stderr).toMatch(new RegExp(`^Error: n2 does not run: .*${taken}.*in use`));
+  expect(stderr).toContain(join(folder, "n2.log"));
 }, 60_000);
 
 test("it refuses what it does not understand", () => {

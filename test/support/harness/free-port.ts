@@ -13,9 +13,13 @@ const worker = Number(process.env["VITEST_POOL_ID"] ?? 0) % workers;
 /** A port given lately may not be in use yet. */
 const recentMax = 1000;
 const recent = new Set<number>();
+/** The last four digits of the ports of `freeSeries`, which `freePort` leaves alone. */
+const seriesFirst = 2000;
+const seriesLimit = 2760;
+const SERIES_APART = 10_000;
 
 /** Whether nothing listens on a port of 127.0.0.1 now. */
-export function isFree(port: number): Promise<boolean> {
+function isFree(port: number): Promise<boolean> {
   return new Promise((resolve) => {
     const probe = createServer();
     probe.once("error", () => resolve(false));
@@ -30,10 +34,28 @@ export function isFree(port: number): Promise<boolean> {
 export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const port = portFirst + worker + workers * randomInt((portLimit - portFirst) / workers);
-    if (recent.has(port)) continue;
+    const end = port % SERIES_APART;
+    if (recent.has(port) || (end >= seriesFirst && end < seriesLimit)) continue;
     recent.add(port);
     if (recent.size > recentMax) recent.delete(recent.values().next().value ?? 0);
     if (await isFree(port)) return port;
   }
   throw new Error(`no free port on 127.0.0.1 after ${attemptsMax} attempts`);
+}
+
+/**
+ * A number such as 2380 for which 2380, 12380, 22380 and 32380 are free, and the next port after
+ * each: `etcdx dev` and the manual use ports that way.
+ */
+export async function freeSeries(): Promise<number> {
+  for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
+    const pair = worker + workers * randomInt((seriesLimit - seriesFirst) / 2 / workers);
+    const end = seriesFirst + 2 * pair;
+    if (recent.has(end)) continue;
+    recent.add(end);
+    const ports = [0, 1, 2, 3].map((at) => at * SERIES_APART + end);
+    const free = await Promise.all(ports.flatMap((port) => [port, port + 1]).map(isFree));
+    if (free.every(Boolean)) return end;
+  }
+  throw new Error(`no free series of ports on 127.0.0.1 after ${attemptsMax} attempts`);
 }
