@@ -7,6 +7,11 @@ import { completionCases } from "./completion-cases.ts";
 const formats = ["simple", "fields", "json", "protobuf", "table", "other"];
 const spellings = [...formats.map((format) => `-w ${format}`), "-w fields --hex", "--hex"];
 
+// These commands wait until their timeout. What they print shows how far they got by then, so it
+// must suffice on a busy machine: for a failed connection, or for the work of a running server.
+const DIALED = "--command-timeout 1500ms";
+const WORKED = "--command-timeout 4s";
+
 const keyValueCases: readonly CompareCase[] = [
   ...spellings.flatMap((format) => [
     at(`put a first ${format}`),
@@ -208,7 +213,7 @@ const memberCases: readonly CompareCase[] = [
   at("alarm list words"),
   at("alarm disarm words"),
   at("alarm list", { environment: { ETCDCTL_COMMAND_TIMEOUT: "1ns" } }),
-  at("alarm list --endpoints 127.0.0.1:1 --command-timeout 200ms", { bare: true }),
+  at(`alarm list --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
   // Starting a downgrade would change the cluster's version at some time during the later cases.
   ...spellings.flatMap((format) => [
     at(`downgrade validate 3.6 ${format}`),
@@ -227,11 +232,11 @@ const memberCases: readonly CompareCase[] = [
   at("downgrade enable 3.5"),
   at("downgrade enable 4.0.0"),
   at("downgrade cancel words"),
-  at("downgrade validate 3.6 --endpoints 127.0.0.1:1 --command-timeout 200ms", { bare: true }),
+  at(`downgrade validate 3.6 --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
   at("defrag words"),
   at("defrag --cluster"),
-  at("defrag --endpoints 127.0.0.1:1,@ --command-timeout 300ms", { bare: true }),
-  at("defrag --cluster --endpoints 127.0.0.1:1 --command-timeout 300ms", { bare: true }),
+  at(`defrag --endpoints 127.0.0.1:1,@ ${WORKED}`, { bare: true }),
+  at(`defrag --cluster --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
   at("move-leader"),
   at("move-leader zz"),
   at("move-leader 0x1"),
@@ -239,7 +244,7 @@ const memberCases: readonly CompareCase[] = [
   at("move-leader 1ffffffffffffffff"),
   at("move-leader 1 2"),
   at("move-leader 0"),
-  at("move-leader ff --endpoints 127.0.0.1:1,@ --command-timeout 300ms", { bare: true }),
+  at(`move-leader ff --endpoints 127.0.0.1:1,@ ${WORKED}`, { bare: true }),
   at("move-leader ff", { environment: { ETCDCTL_COMMAND_TIMEOUT: "1ns" } }),
 ];
 
@@ -325,14 +330,14 @@ const lineCases: readonly CompareCase[] = [
   at("get k1 --endpoints 127.0.0.1:1,@", { bare: true }),
   at("get k1 --endpoints http://@", { bare: true }),
   at("get k1 --endpoints 127.0.0.1:1 --endpoints @", { bare: true }),
-  at("get a --endpoints 127.0.0.1:1 --command-timeout 300ms", { bare: true }),
-  at("put a b --endpoints 127.0.0.1:1 --command-timeout 300ms", { bare: true }),
-  at("put a b --endpoints unix:///nosuch/socket --command-timeout 300ms", { bare: true }),
+  at(`get a --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
+  at(`put a b --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
+  at(`put a b --endpoints unix:///nosuch/socket ${DIALED}`, { bare: true }),
   ...[",", "a", ":1", "::1", "[::1]:1", "a:x", "127.0.0.1:1/b", "127.0.0.1:99999", "ftp://a:1"].map(
-    (list) => at(`get a --command-timeout 300ms --endpoints ${list}`, { bare: true }),
+    (list) => at(`get a ${DIALED} --endpoints ${list}`, { bare: true }),
   ),
   at("get k1 --endpoints ~@~", { bare: true }),
-  at("get k1 --endpoints https://@ --command-timeout 300ms", { bare: true }),
+  at(`get k1 --endpoints https://@ ${DIALED}`, { bare: true }),
   at("get a --command-timeout 0s"),
   at("get a --command-timeout -1s"),
   at("put a b --max-request-bytes 3"),
@@ -375,7 +380,7 @@ const environmentCases: readonly CompareCase[] = [
   at("endpoint hashkv", { environment: { ETCDCTL_CLUSTER: "true" } }),
   at("get k2", { environment: { ETCDCTL_WRITE_OUT: "" } }),
   at("endpoint health", { environment: { ETCDCTL_COMMAND_TIMEOUT: "x" } }),
-  at("get k2 --command-timeout 300ms", { environment: { ETCDCTL_INSECURE_TRANSPORT: "x" } }),
+  at(`get k2 ${WORKED}`, { environment: { ETCDCTL_INSECURE_TRANSPORT: "x" } }),
   at("get k2 --hex=false", { environment: { ETCDCTL_HEX: "" } }),
   at("watch --rev 2", { environment: { ETCDCTL_WATCH_KEY: "" } }),
 ];
@@ -385,7 +390,7 @@ const endpointCases: readonly CompareCase[] = spellings.flatMap((format) => [
   at(`endpoint status ${format}`),
   at(`endpoint hashkv ${format}`),
   at(`endpoint hashkv --rev 1 ${format}`),
-  at(`endpoint status --endpoints 127.0.0.1:1 --command-timeout 200ms ${format}`, { bare: true }),
+  at(`endpoint status --endpoints 127.0.0.1:1 ${DIALED} ${format}`, { bare: true }),
 ]);
 
 const moreEndpointCases: readonly CompareCase[] = [
@@ -393,14 +398,14 @@ const moreEndpointCases: readonly CompareCase[] = [
     at(`endpoint ${name} --cluster`),
     at(`endpoint --cluster ${name} words`),
     at(`endpoint ${name} --endpoints ''`, { bare: true }),
-    at(`endpoint ${name} --endpoints 127.0.0.1:1,@ --command-timeout 300ms`, { bare: true }),
-    at(`endpoint ${name} --cluster --endpoints 127.0.0.1:1 --command-timeout 300ms`, {
+    at(`endpoint ${name} --endpoints 127.0.0.1:1,@ ${WORKED}`, { bare: true }),
+    at(`endpoint ${name} --cluster --endpoints 127.0.0.1:1 ${DIALED}`, {
       bare: true,
     }),
   ]),
-  at("endpoint health -w json --endpoints 127.0.0.1:1,@ --command-timeout 300ms", { bare: true }),
-  at("endpoint health -w table --endpoints 127.0.0.1:1,@ --command-timeout 300ms", { bare: true }),
-  at("endpoint health -w fields --endpoints 127.0.0.1:1 --command-timeout 300ms", { bare: true }),
+  at(`endpoint health -w json --endpoints 127.0.0.1:1,@ ${WORKED}`, { bare: true }),
+  at(`endpoint health -w table --endpoints 127.0.0.1:1,@ ${WORKED}`, { bare: true }),
+  at(`endpoint health -w fields --endpoints 127.0.0.1:1 ${DIALED}`, { bare: true }),
 ];
 
 const compares = [

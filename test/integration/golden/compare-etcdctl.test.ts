@@ -7,7 +7,6 @@
  */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
@@ -107,21 +106,24 @@ describe.runIf(runs)("our etcdctl beside the genuine one", () => {
   });
 
   test.each(named)("$name", async ({ item }) => {
-    // The sizes of two stores differ although their contents agree, so commands that show a size
-    // use the same server.
-    const server = item.line.includes("endpoint") ? theirs : ours;
+    const server = needsOneServer(item) ? theirs : ours;
     const own = place(item, server);
     const genuine = place(item, theirs);
-    if (item.line.includes("--learner")) await nextSecond();
+    const running = runOther([etcdctl], genuine.words, genuine.options);
+    // Only programs that wait for their timeout run at the same time.
+    if (!item.line.includes("--command-timeout")) await running;
     const mine = await runOwn(exactProgram, own.words, own.options);
-    const expected = await runOther([etcdctl], genuine.words, genuine.options);
+    const expected = await running;
     expect(comparable(mine, server, item)).toEqual(comparable(expected, theirs, item));
   });
 });
 
-/** Etcd makes the ID of a new member from its URLs and the second. */
-function nextSecond(): Promise<void> {
-  return delay(1000 - (Date.now() % 1000));
+/**
+ * The sizes of two stores differ although their contents agree, and so do the IDs of added members,
+ * which etcd computes from the time.
+ */
+function needsOneServer({ line }: CompareCase): boolean {
+  return line.includes("endpoint") || (line.includes("member") && line.includes("list"));
 }
 
 function caseName(item: CompareCase, index: number): string {

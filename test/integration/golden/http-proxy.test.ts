@@ -100,7 +100,7 @@ describe.each(programs)("%s", (_, program) => {
   });
 
   test("says what the proxy has against it", async () => {
-    const words = ["put", "a", "b", "--endpoints", ENDPOINT, "--command-timeout", "1s"];
+    const words = ["put", "a", "b", "--endpoints", ENDPOINT, "--command-timeout", "3s"];
     const refused = await run(proxy.address, ...words);
     expect(refused.code).toBe(1);
     expect(refused.stderr).toMatch(

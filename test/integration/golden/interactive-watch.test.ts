@@ -21,8 +21,12 @@ const command = genuineCommand();
 const available = command !== undefined && existsSync(etcdctl);
 if (!available) console.log("interactive-watch: left out, test/interop/bin is not built");
 
-/** A line to type, a key to write, or a text to wait for on either output. */
-type Step = { readonly type: string } | { readonly put: string } | { readonly until: string };
+/** A line to type, a key to write, a text to wait for on either output, or the program's exit. */
+type Step =
+  | { readonly type: string }
+  | { readonly put: string }
+  | { readonly until: string }
+  | "exit";
 
 interface Scenario {
   readonly name: string;
@@ -35,6 +39,8 @@ const type = (line: string): Step => ({ type: line });
 const put = (pair: string): Step => ({ put: pair });
 const until = (text: string): Step => ({ until: text });
 
+/** Etcdctl would add an error of its own if its input ended between this text and its exit. */
+const fails = (text: string): readonly Step[] => [until(text), "exit"];
 /** Waits until the previous line's watch has started, since lines are read one after the other. */
 const settle: readonly Step[] = [type("settled?"), until("settled?")];
 
@@ -73,12 +79,12 @@ const scenarios: readonly Scenario[] = [
     name: "words in quotes",
     steps: [type('watch "q\\x71" "r"'), ...settle, put("qqq=1"), until("qqq\n1\n")],
   },
-  { name: "wrong escapes", steps: [type('watch "a\\q"'), until("Error")] },
-  { name: "an unknown flag", steps: [type("watch a --nosuch"), until("Error")] },
-  { name: "a flag with a wrong value", steps: [type("watch a --rev x"), until("Error")] },
-  { name: "help", steps: [type("watch --help"), until("Error")] },
-  { name: "a separator without a command", steps: [type("watch a --"), until("Error")] },
-  { name: "a separator alone", steps: [type("watch --"), until("Error")] },
+  { name: "wrong escapes", steps: [type('watch "a\\q"'), ...fails("Error")] },
+  { name: "an unknown flag", steps: [type("watch a --nosuch"), ...fails("Error")] },
+  { name: "a flag with a wrong value", steps: [type("watch a --rev x"), ...fails("Error")] },
+  { name: "help", steps: [type("watch --help"), ...fails("Error")] },
+  { name: "a separator without a command", steps: [type("watch a --"), ...fails("Error")] },
+  { name: "a separator alone", steps: [type("watch --"), ...fails("Error")] },
   {
     name: "each line has its own flags",
     flags: ["--prefix", "--rev", "1"],
@@ -95,7 +101,7 @@ const scenarios: readonly Scenario[] = [
   {
     name: "a format that does not exist for a watch",
     flags: ["-w", "table"],
-    steps: [type("watch j"), ...settle, put("j=1"), until("Error")],
+    steps: [type("watch j"), ...settle, put("j=1"), ...fails("Error")],
   },
   {
     name: "as JSON",
@@ -108,6 +114,7 @@ const scenarios: readonly Scenario[] = [
       until("bA=="),
       type("watch b a"),
       until("watch was canceled"),
+      until('"Canceled":true'),
     ],
   },
   {
@@ -123,16 +130,23 @@ const scenarios: readonly Scenario[] = [
   },
   {
     name: "a command that fails",
-    steps: [type('watch n -- sh -c "exit 7"'), ...settle, put("n=1"), until("exit status 7")],
+    steps: [type('watch n -- sh -c "exit 7"'), ...settle, put("n=1"), ...fails("exit status 7")],
   },
   {
     name: "a command that does not exist",
-    steps: [type("watch n -- nosuchcommand a"), ...settle, put("n=2"), until("not found")],
+    steps: [type("watch n -- nosuchcommand a"), ...settle, put("n=2"), ...fails("not found")],
   },
   {
     name: "a key from the environment",
     environment: { ETCDCTL_WATCH_KEY: "o" },
-    steps: [type("watch"), ...settle, put("o=1"), until("o\n1\n"), type("watch x"), until("Error")],
+    steps: [
+      type("watch"),
+      ...settle,
+      put("o=1"),
+      until("o\n1\n"),
+      type("watch x"),
+      ...fails("Error"),
+    ],
   },
   {
     name: "a key from the environment and a command",
@@ -142,7 +156,7 @@ const scenarios: readonly Scenario[] = [
   {
     name: "an end from the environment without a key",
     environment: { ETCDCTL_WATCH_RANGE_END: "r" },
-    steps: [until("Error")],
+    steps: [...fails("Error")],
   },
 ];
 
@@ -185,7 +199,8 @@ async function play(
   const client = new GrpcClient(server.endpoint);
   try {
     for (const step of scenario.steps) {
-      if ("type" in step) typist.type(step.type);
+      if (step === "exit") await typist.exited();
+      else if ("type" in step) typist.type(step.type);
       else if ("until" in step) await typist.until(step.until);
       else await write(client, step.put);
     }

@@ -341,7 +341,7 @@ describe("TLS", () => {
   test("a server that no known authority vouches for is not talked to", async () => {
     const files = certificate(tempDir());
     const server = await start(files);
-    const flags = ["--cert", files.cert, "--key", files.key, "--command-timeout", "500ms"];
+    const flags = ["--cert", files.cert, "--key", files.key, "--command-timeout", "3s"];
     const endpoint = `https://${server.endpoint}`;
     const outcome = await runCtl(["put", "a", "b", "--endpoints", endpoint, ...flags]);
     server.stop();

@@ -13,6 +13,9 @@ import { FakeServer } from "./fake-server.ts";
 import { type Outcome, runCtl, runOther } from "./run-ctl.ts";
 
 const etcdctl = join(import.meta.dirname, "../../interop/bin/etcdctl");
+/** The programs wait this long, and can name the cause only if a handshake has failed by then. */
+const TIMEOUT = "--command-timeout=3s";
+
 type Run = (words: readonly string[]) => Promise<Outcome>;
 const programs: (readonly [string, Run])[] = [["ours", runCtl]];
 if (existsSync(etcdctl)) programs.push(["etcd's", (words) => runOther([etcdctl], words)]);
@@ -61,7 +64,7 @@ describe.each(programs)("%s", (_, run) => {
       server.answer(KVService.put, {});
       const endpoint = `https://${server.endpoint.replace("127.0.0.1", host)}`;
       const flags = ["--endpoints", endpoint, "--cacert", authority.caFile];
-      const { code, stderr } = await run(["put", "a", "b", "--command-timeout", "700ms", ...flags]);
+      const { code, stderr } = await run(["put", "a", "b", TIMEOUT, ...flags]);
       server.stop();
       expect(code).toBe(1);
       expect(stderr).toContain(
@@ -79,7 +82,7 @@ describe.each(programs)("%s", (_, run) => {
     server.answer(KVService.put, {});
     const words = ["put", "a", "b", "--endpoints", `https://${server.endpoint}`];
     expect((await run([...words, "--cacert", certFile])).stdout).toBe("OK\n");
-    const { stderr } = await run([...words, "--command-timeout", "700ms"]);
+    const { stderr } = await run([...words, TIMEOUT]);
     server.stop();
     expect(stderr).toContain(
       "tls: failed to verify certificate: x509: certificate signed by unknown authority",

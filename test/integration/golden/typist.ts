@@ -51,6 +51,11 @@ export class Typist {
     }
   }
 
+  /** Waits for the program to exit by itself. */
+  async exited(): Promise<void> {
+    await this.#closed;
+  }
+
   /** Ends the input, sends the signal if there is one, and waits for the program to exit. */
   async end(signal?: NodeJS.Signals): Promise<Outcome> {
     this.#child.stdin.end();
