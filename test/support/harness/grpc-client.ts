@@ -7,6 +7,8 @@ export interface CallOptions {
   readonly metadata?: Readonly<Record<string, string | Buffer>>;
   /** Milliseconds until the client gives up; by default ten seconds. */
   readonly deadlineMs?: number;
+  /** Cancels a unary call. Unlike at a deadline, the server cannot end the call first. */
+  readonly signal?: AbortSignal;
 }
 
 const deadlineMsDefault = 10_000;
@@ -53,7 +55,7 @@ export class GrpcClient {
   ): Promise<R> {
     const deadline = Date.now() + (options.deadlineMs ?? deadlineMsDefault);
     return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(
+      const call = this.#client.makeUnaryRequest(
         method.path,
         serializer(method.request),
         deserializer(method.response),
@@ -66,6 +68,7 @@ export class GrpcClient {
           else resolve(response);
         },
       );
+      options.signal?.addEventListener("abort", () => call.cancel());
     });
   }
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ChildProcess, spawn } from "node:child_process";
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -178,6 +178,17 @@ export class ServerProcess {
   async kill(signal: NodeJS.Signals): Promise<ServerExit> {
     if (!this.hasExited) this.#child.kill(signal);
     return this.exited();
+  }
+
+  /** Sends SIGSTOP and waits until it has taken effect: other threads run until one has received it. */
+  async pause(): Promise<void> {
+    this.#child.kill("SIGSTOP");
+    const stat = `/proc/${this.pid}/stat`;
+    while (existsSync(stat) && !readFileSync(stat, "latin1").includes(") T ")) await delay(1);
+  }
+
+  resume(): void {
+    this.#child.kill("SIGCONT");
   }
 
   /** Stops the process and removes a data directory that it created. */

@@ -10,7 +10,7 @@ import type { CallOptions, GrpcClient } from "../../../support/harness/grpc-clie
 import { ServerProcess } from "../../../support/harness/server-process.ts";
 import { tempDir } from "../../../support/harness/temp-dir.ts";
 import { CertificatePort } from "../subjects/certificate-port.ts";
-import { expectPastDeadline, expectRefusal, refusal } from "../subjects/refusal.ts";
+import { expectRefusal, expectUnanswered, refusal } from "../subjects/refusal.ts";
 import { bytes } from "../subjects/requests.ts";
 import { Store } from "../subjects/store.ts";
 import { describeLongCases, subjectCommand } from "../subjects/subject.ts";
@@ -60,7 +60,9 @@ describeLongCases("logins", () => {
 
   test("S-308 an invented token waits for its place in the log", async () => {
     const token = `${"x".repeat(16)}.1000000000`;
-    await expectPastDeadline(read(users(), { ...withToken(token), deadlineMs: 500 }));
+    await expectUnanswered(
+      read(users(), { ...withToken(token), signal: AbortSignal.timeout(500) }),
+    );
   });
 
   test("S-310 a token ends with its password and its user", async () => {

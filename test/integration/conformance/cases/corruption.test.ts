@@ -5,7 +5,7 @@ import { execFileSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { AlarmType, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";
+import { AlarmType, KVService, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";
 import { type ClusterOptions, TestCluster } from "../../../support/harness/cluster.ts";
 import { ServerProcess } from "../../../support/harness/server-process.ts";
 import { tempDir } from "../../../support/harness/temp-dir.ts";
@@ -37,23 +37,26 @@ async function snapshotWith(directory: string, value: string): Promise<string> {
 }
 
 /** Starts members with different values of one key at the same revision. */
-async function differing(values: readonly string[], args: readonly string[]): Promise<TestCluster> {
+async function differing(
+  values: readonly string[],
+  flags: ClusterOptions = {},
+): Promise<TestCluster> {
   const parent = tempDir();
   const files = new Map<string, string>();
   for (const value of new Set(values)) files.set(value, await snapshotWith(parent, value));
   const [program = "", ...words] = offlineProgram();
   const options: ClusterOptions = {
-    args,
+    ...flags,
     prepare: async (members, list) => {
       for (const [at, { name, dataDir, ports }] of members.entries()) {
-        const flags = [
+        const place = [
           `--data-dir=${dataDir}`,
           `--name=${name}`,
           `--initial-cluster=${list}`,
           `--initial-advertise-peer-urls=http://127.0.0.1:${ports.peer}`,
         ];
         const file = files.get(values[at] ?? "") ?? "";
-        execFileSync(program, [...words, "snapshot", "restore", file, ...flags], { stdio: "pipe" });
+        execFileSync(program, [...words, "snapshot", "restore", file, ...place], { stdio: "pipe" });
       }
     },
   };
@@ -71,18 +74,35 @@ async function corruptMembers(cluster: TestCluster): Promise<(number | string)[]
   return alarms.map(({ memberID }) => (memberID === 0n ? "all" : ids.indexOf(memberID)));
 }
 
+/**
+ * Compacts, and then makes the first member the leader. A check during the compaction would leave
+ * out the members that have not finished it, and could find no majority.
+ */
 async function compact(cluster: TestCluster): Promise<void> {
-  const calls = new MemberCalls(cluster.endpoints[0] ?? "");
+  await cluster.lead(1);
+  const calls = new MemberCalls(cluster.endpoints[1] ?? "");
   await calls.put("b");
-  await calls.compact(await calls.revision(), true);
+  const revision = await calls.revision();
+  await calls.compact(revision, true);
   calls.client.close();
+  for (const at of cluster.members.keys()) {
+    await cluster.until("the hash that the compaction kept", () =>
+      cluster.ask(at, async (client) => {
+        await client.unary(KVService.range, { key: "a" });
+        const hash = await client.unary(MaintenanceService.hashKV, { revision });
+        return hash.compactRevision < revision || undefined;
+      }),
+    );
+  }
+  await cluster.lead(0);
 }
 
 describeLongCases("members with different data", () => {
-  const byCompaction = ["--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s"];
+  const checking = ["--feature-gates=CompactHashCheck=true", "--compact-hash-check-time=1s"];
+  const byCompaction: ClusterOptions = { argsOf: (at) => (at === 0 ? checking : []) };
 
   test("S-264 the periodic check finds members with different data", async () => {
-    const cluster = await differing(["x", "x", "y"], ["--corrupt-check-time=1s"]);
+    const cluster = await differing(["x", "x", "y"], { args: ["--corrupt-check-time=1s"] });
     expect(await corruptMembers(cluster)).toHaveLength(1);
     await cluster.dispose();
   });
@@ -102,7 +122,7 @@ describeLongCases("members with different data", () => {
   });
 
   test("S-267 a member that differs from its peers does not start", async () => {
-    const cluster = await differing(["x", "x", "y"], []);
+    const cluster = await differing(["x", "x", "y"]);
     await cluster.kill(2, "SIGTERM");
     const { dataDir, ports, name } = cluster.member(2);
     const args = [`--name=${name}`, "--feature-gates=InitialCorruptCheck=true"];

@@ -9,8 +9,8 @@ import { fill, listAlarms, SMALL_QUOTA_BYTES } from "../subjects/alarms.ts";
 import { sharedCluster } from "../subjects/cluster.ts";
 import { grant, withKeepAlive } from "../subjects/leases.ts";
 import {
-  expectPastDeadline,
   expectRefusal,
+  expectUnanswered,
   refusal,
   refusalOf,
   refused,
@@ -46,10 +46,7 @@ describeLongCases("members that fail", () => {
     return [leader, (leader + 1) % 3, (leader + 2) % 3];
   };
 
-  const signal = (at: number, name: NodeJS.Signals): void => {
-    process.kill(shared().cluster.member(at).process?.pid ?? 0, name);
-  };
-
+  const processAt = (at: number) => shared().cluster.member(at).process ?? expect.unreachable();
   const putMany = async (at: number): Promise<string[]> => {
     const events: string[] = [];
     for (let count = 0; count < MANY_PUTS; count++) {
@@ -104,11 +101,11 @@ describeLongCases("members that fail", () => {
   test("S-398 a write that is tried again may happen twice", async () => {
     const { cluster, at } = shared();
     const [leader, ...others] = await roles();
-    for (const other of others) signal(other, "SIGSTOP");
-    const options = { deadlineMs: 300 };
+    for (const other of others) await processAt(other).pause();
+    const options = { signal: AbortSignal.timeout(300) };
     const first = at(leader).client.unary(KVService.put, putRequest("twice", "v"), options);
-    await expectPastDeadline(first);
-    for (const other of others) signal(other, "SIGCONT");
+    await expectUnanswered(first);
+    for (const other of others) processAt(other).resume();
     await cluster.until("the first write", () => at(leader).get("twice"));
     await at(leader).put("twice", "v");
     expect((await at(leader).get("twice"))?.version).toBe(2);
@@ -119,7 +116,7 @@ describeLongCases("members that fail", () => {
     const { cluster, at } = shared();
     const [leader, follower] = await roles();
     const old = await cluster.id(leader);
-    signal(leader, "SIGSTOP");
+    await processAt(leader).pause();
     const outcomes: Promise<string>[] = [];
     await cluster.until("another leader", async () => {
       const put = at(follower).put("a", "lost");
@@ -132,7 +129,7 @@ describeLongCases("members that fail", () => {
       const { leader: next } = await cluster.status(follower);
       return (next !== 0n && next !== old) || undefined;
     });
-    return new Set(await Promise.all(outcomes).finally(() => signal(leader, "SIGCONT")));
+    return new Set(await Promise.all(outcomes).finally(() => processAt(leader).resume()));
   };
 
   test("S-393 a write that was lost with its leader is told so", async () => {
@@ -147,10 +144,10 @@ describeLongCases("members that fail", () => {
     const { at } = shared();
     const [leader, follower] = await roles();
     const { ID } = await grant(at(follower), 60);
-    signal(leader, "SIGSTOP");
+    await processAt(leader).pause();
     const late = refusal("UNAVAILABLE", "etcdserver: request timed out");
     await withKeepAlive(at(follower), (stream) => expectRefusal(stream.renew(ID), late)).finally(
-      () => signal(leader, "SIGCONT"),
+      () => processAt(leader).resume(),
     );
   });
 

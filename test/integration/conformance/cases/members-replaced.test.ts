@@ -3,6 +3,7 @@
 
 import { expect, test } from "vitest";
 import { ClusterService } from "../../../../src/api/gen/etcdserverpb.ts";
+import { JOINING } from "../../../support/harness/cluster.ts";
 import { sharedCluster } from "../subjects/cluster.ts";
 import { refusalOf } from "../subjects/refusal.ts";
 import { MemberCalls } from "../subjects/store.ts";
@@ -55,7 +56,12 @@ describeLongCases("members that are replaced", () => {
   test("S-368 a cluster outlives all of its first members", async () => {
     const { cluster, at } = shared();
     for (const by of [0, 0, 1]) {
-      const joined = await cluster.whenHealthy(() => cluster.add(subjectCommand(), { by }));
+      const joined = await cluster.whenHealthy(() => cluster.announce(subjectCommand(), { by }));
+      // The new member exits if it asks one that has not applied the change yet.
+      for (let one = 0; one < joined; one++) {
+        await expect.poll(() => cluster.memberNames(one)).toHaveLength(joined + 1);
+      }
+      await cluster.begin(joined, JOINING);
       await cluster.until("a member that has joined", () => at(joined).get("kept"));
       if (cluster.members.length > 3) await cluster.whenHealthy(() => cluster.remove(0, 1));
     }

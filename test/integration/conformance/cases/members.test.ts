@@ -138,11 +138,12 @@ describeLongCases("members that come and go", () => {
   test("S-354 a member that is added again is another one", async () => {
     const url = await freeUrl();
     const ids: (bigint | undefined)[] = [];
-    for (let second = 0; ids.length < 2; ) {
-      const now = Math.floor(Date.now() / 1000);
-      if (now === second) continue;
-      second = now;
+    const secondOf = (): number => Math.floor(Date.now() / 1000);
+    for (let added = 0; ids.length < 2; ) {
+      // The ID is computed from the second, as the server reads it at some time during the call.
+      await expect.poll(secondOf).toBeGreaterThan(added);
       const { member } = await add(url, true);
+      added = secondOf();
       ids.push(member?.ID);
       await remove(member?.ID ?? 0n);
     }

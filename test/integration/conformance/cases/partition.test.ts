@@ -13,6 +13,13 @@ const SIZE = 5;
 /** The only member that changes the membership without the strict check. */
 const LENIENT = 4;
 
+/** The IDs of the members that this one is connected to. */
+async function activePeers(endpoint = ""): Promise<Set<bigint>> {
+  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
+  const links = metrics.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".* 1$/gm);
+  return new Set([...links].map(([, id]) => BigInt(`0x${id}`)));
+}
+
 describeLongCases("five members", () => {
   const shared = sharedCluster(SIZE, {
     isGated: true,
@@ -58,6 +65,9 @@ describeLongCases("five members", () => {
     const { cluster, at } = shared();
     await Promise.all([cluster.kill(0), cluster.kill(1)]);
     await cluster.leader();
+    // The check depends on these links, which may not be back yet after the partition before.
+    const running = new Set([await cluster.id(3), await cluster.id(4)]);
+    await expect.poll(() => activePeers(cluster.endpoints[2])).toEqual(running);
     const call = at(2).client.unary(ClusterService.memberRemove, { ID: await cluster.id(3) });
     await expectRefusal(call, refusal("UNAVAILABLE", "etcdserver: unhealthy cluster"));
   });

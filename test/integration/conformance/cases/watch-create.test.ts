@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as delay } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { WatchResponse } from "../../../../src/api/gen/etcdserverpb.ts";
 import { everything } from "../subjects/requests.ts";
@@ -173,20 +172,17 @@ describeCases("canceling watchers", () => {
       if (found?.[1] === undefined) throw new Error("the gauge is not there");
       return Number(found[1]);
     };
-    const before = await gauge();
+    // The server may still be closing the streams of earlier cases.
+    await expect.poll(gauge).toBe(0);
     await watching(async (watch) => {
       for (let index = 0; index < 1000; index += 1) await watch.create(`k${index}`);
-      expect(await gauge()).toBe(before + 1000);
+      expect(await gauge()).toBe(1000);
       for (let index = 0; index < 1000; index += 1) watch.cancel(BigInt(index));
       for (let index = 0; index < 1000; index += 1) {
         expect((await watch.next()).canceled).toBe(true);
       }
     });
-    const deadline = Date.now() + 10_000;
-    while ((await gauge()) !== before) {
-      expect(Date.now(), "the gauge did not come back").toBeLessThan(deadline);
-      await delay(20);
-    }
+    await expect.poll(gauge).toBe(0);
   });
 });
 

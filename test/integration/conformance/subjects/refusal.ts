@@ -63,7 +63,15 @@ export async function expectPastDeadline(call: Promise<unknown>): Promise<void> 
   await expect(call).rejects.toThrow(/^(?:4 DEADLINE_EXCEEDED|1 CANCELLED: Call cancelled)/);
 }
 
-/** The same for concurrent calls. */
+/**
+ * Expects a call to have no answer when its signal aborts. For calls that etcd fails with an error
+ * of its own at a deadline, which may arrive before the client's.
+ */
+export function expectUnanswered(call: Promise<unknown>): Promise<void> {
+  return expectRefusal(call, refusal("CANCELLED", "Cancelled on client"));
+}
+
+/** `expectRefusal` for concurrent calls. */
 export async function expectRefusals(
   calls: readonly Promise<unknown>[],
   wanted: Refusal,
