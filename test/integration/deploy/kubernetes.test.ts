@@ -98,7 +98,9 @@ test("three pods form a cluster, and one comes back with its volume or without",
   const [first, second, third] = await Promise.all(pods.map(run));
   const [pod, other] = pods;
   if (pod === undefined || other === undefined) throw new Error("there are no pods");
-  const members = async () => (await clientOf(pod).unary(ClusterService.memberList, {})).members;
+  // A member is ready once it has applied its own start, which the others may do later.
+  const members = async () =>
+    (await clientOf(pod).unary(ClusterService.memberList, { linearizable: true })).members;
   const before = await members();
   expect(before.map(({ name }) => name).sort()).toEqual(pods.map(({ name }) => name));
 

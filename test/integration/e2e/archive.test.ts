@@ -132,7 +132,9 @@ test("an archive that cannot be written blocks no write, and catches up", async 
     "archive",
     `${segmentsIn(directory)[0]?.memberId.toString(16)}.unfinished`,
   );
-  await vi.waitFor(() => mkdirSync(obstacle), PATIENCE);
+  // A segment is listed before its write has ended, which removes whatever has this name.
+  await expect.poll(metrics).toContain("\netcdx_archive_lag_seconds 0\n");
+  mkdirSync(obstacle);
   await etcd.put("k", "2");
   await vi.waitFor(
     async () => expect(await metrics()).toContain("\netcdx_archive_failing 1\n"),

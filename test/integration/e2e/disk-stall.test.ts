@@ -60,7 +60,8 @@ test("a leader whose disk stands still keeps its lead, and can hand it over", as
     const { raftTerm } = await cluster.status(0);
     process.kill(server.pid, "SIGUSR2");
     await server.logged("the disk stands still");
-    const writing = cluster.ask(0, (client) => put(client, "meanwhile"));
+    // It may fail at any time from the change of the leader on.
+    const writing = cluster.ask(0, (client) => put(client, "meanwhile")).catch(() => {});
     await server.logged("the disk has not finished a write to the WAL");
     expect((await cluster.status(1)).raftTerm).toBe(raftTerm);
     await cluster.ask(1, (client) => client.unary(KVService.range, { key: Uint8Array.of(1) }));
@@ -68,7 +69,7 @@ test("a leader whose disk stands still keeps its lead, and can hand it over", as
     await cluster.ask(0, (client) => client.unary(MaintenanceService.moveLeader, { targetID }));
     await cluster.ask(1, (client) => put(client, "after"));
     process.kill(server.pid, "SIGUSR2");
-    await writing.catch(() => {});
+    await writing;
     await cluster.sameHash();
   } finally {
     await cluster.dispose();

@@ -71,7 +71,9 @@ test("SIGTERM under load ends in the signal, with the ports free and nothing los
   const server = await startIn(dataDir);
   const client = clientOf(server);
   const writing = writeUntilFailure(client, LANES);
-  await put(clientOf(server), "under load");
+  // A lane sends its second put when the first is acknowledged.
+  const reader = clientOf(server);
+  await expect.poll(() => storedKeys(reader)).toContain("lane0/1");
   const exit = await server.kill("SIGTERM");
   expect(exit).toEqual({ code: null, signal: "SIGTERM" });
   const { client: clientPort, peer } = server.ports;

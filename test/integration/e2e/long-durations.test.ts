@@ -38,6 +38,7 @@ test.runIf(orLeftOut(command !== undefined, "our server is not built"))(
         });
       });
       watch.write({ createRequest: { key, progressNotify: true } });
+      await expect.poll(() => seen).not.toEqual([]);
       const how = [`--keepalive-time=${LONG}`, `--keepalive-timeout=${LONG}`];
       const flags = [`--endpoints=${server.endpoint}`, `--command-timeout=${LONG}`, ...how];
       const outcome = await runOther([process.execPath, ctl], [...flags, "put", "k", "v"]);

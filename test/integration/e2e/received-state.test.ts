@@ -33,12 +33,14 @@ afterEach(async () => {
 /** Records the events of one watch. */
 class Watched {
   readonly revisions: number[] = [];
+  isCreated = false;
   cancelled: WatchResponse | undefined;
 
   constructor(client: GrpcClient, request: Init<WatchCreateRequest>) {
     const stream = client.bidi(WatchService.watch);
     stream.on("data", (response: WatchResponse) => {
       this.revisions.push(...response.events.map(({ kv }) => kv?.modRevision ?? 0));
+      if (response.created) this.isCreated = true;
       if (response.canceled) this.cancelled = response;
     });
     stream.on("error", () => {});
@@ -80,6 +82,7 @@ test("a member that receives the leader's state goes on serving", {
   };
 
   const live = new Watched(client, {});
+  await members.until("watch", async () => live.isCreated || undefined);
   await put(1);
   const first = await members.until("event", async () => live.revisions[0]);
   await behind(() => put(PUTS));

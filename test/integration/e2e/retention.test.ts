@@ -22,6 +22,7 @@ const ROUNDS = 3;
 const PUTS = 40;
 const KEEPS_ALL = ["--max-snapshots=0", "--max-wals=0"];
 const SNAPSHOTS = ["--snapshot-count=10", "--log-level=info"];
+const SAVED = "saved snapshot to disk";
 
 function filesEnding(directory: string, end: string): string[] {
   return readdirSync(directory)
@@ -33,13 +34,17 @@ const snapDirectory = (dataDir: string): string => join(dataDir, "member/snap");
 const snapshotsIn = (dataDir: string): string[] => filesEnding(snapDirectory(dataDir), ".snap");
 const segmentsIn = (dataDir: string): string[] => filesEnding(walDirectory(dataDir), ".wal");
 
-/** Starts a server, writes until it has recorded a snapshot, and stops it. */
-async function addSnapshot(dataDir: string, round: number): Promise<void> {
+/**
+ * Starts a server, writes until it has recorded a snapshot, and stops it. Returns the number of its
+ * snapshots: it takes another one for each second that the writes last.
+ */
+async function addSnapshots(dataDir: string, round: number): Promise<number> {
   const command = smallLogServer(2048);
   const server = await startIn(dataDir, { command, args: [...SNAPSHOTS, ...KEEPS_ALL] });
   await putMany(clientOf(server), `round${round}/`, PUTS);
-  await server.logged("saved snapshot to disk");
+  await server.logged(SAVED);
   await server.kill("SIGTERM");
+  return server.log.split(SAVED).length - 1;
 }
 
 const isDue = orLeftOut(isThorough, "THOROUGH=1 runs it, as a step of CI does");
@@ -47,10 +52,11 @@ test.runIf(isDue)(
   "what is beyond the limits goes at the start, and 0 keeps everything",
   async () => {
     const dataDir = freshDataDir();
-    for (let round = 0; round < ROUNDS; round++) await addSnapshot(dataDir, round);
+    let saved = 0;
+    for (let round = 0; round < ROUNDS; round++) saved += await addSnapshots(dataDir, round);
     const snapshots = snapshotsIn(dataDir);
     const segments = segmentsIn(dataDir);
-    expect(snapshots).toHaveLength(ROUNDS);
+    expect(snapshots).toHaveLength(saved);
     expect(segments.length).toBeGreaterThan(ROUNDS);
     const limits = ["--max-snapshots=2", "--max-wals=3"];
     const server = await startIn(dataDir, { args: [...limits, "--log-level=info"] });

@@ -27,7 +27,8 @@ test("--backup-dir, -interval, -keep and -command: regular backups, of which the
     `--backup-dir=${directory}`,
     "--backup-interval=1s",
     "--backup-keep=2",
-    `--backup-command=cp "$BACKUP" ${elsewhere}/`,
+    // Unlike a copy, a link is never seen half written.
+    `--backup-command=ln "$BACKUP" ${elsewhere}/`,
   );
   await client.unary(KVService.put, { key: Buffer.from("a"), value: Buffer.from("1") });
   await vi.waitFor(() => expect(readdirSync(elsewhere).length).toBeGreaterThan(3), PATIENCE);

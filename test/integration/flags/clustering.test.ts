@@ -55,9 +55,9 @@ test("--initial-cluster-state=existing wants others that know the cluster", asyn
 });
 
 /** Adds another voter, which never starts, to the member's cluster. */
-function addVoter({ client }: StartedMember, port: number): Promise<unknown> {
+function addVoter({ client }: StartedMember, port: number, options = {}): Promise<unknown> {
   const peerURLs = [`http://127.0.0.1:${port}`];
-  return client.unary(ClusterService.memberAdd, { peerURLs }, { deadlineMs: 1000 });
+  return client.unary(ClusterService.memberAdd, { peerURLs }, options);
 }
 
 test("--add-as-learner: a new voter that never starts costs no majority", async () => {
@@ -89,7 +89,9 @@ test("--strict-reconfig-check refuses a voter that could cost the majority", asy
     const strict = `--strict-reconfig-check=${isStrict}`;
     const member = await startMember(strict, "--add-as-learner=false");
     await addVoter(member, 1);
-    await expect(addVoter(member, 2)).rejects.toThrow(refusal);
+    await expect(addVoter(member, 2, isStrict ? {} : { deadlineMs: 1000 })).rejects.toThrow(
+      refusal,
+    );
   }
 });
 
