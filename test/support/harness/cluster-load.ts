@@ -119,10 +119,12 @@ export class ClusterLoad {
   }
 }
 
-/** Genuine etcd has no code for puts under way when it stops; they count as unavailable. */
+/** Genuine etcd has no code for puts under way when it stops or transfers its leadership. */
+const UNAVAILABLE_TEXTS: readonly unknown[] = ["raft: stopped", "raft proposal dropped"];
+
 function codeOf(error: unknown): number {
   const { code, details } = error as { readonly code?: unknown; readonly details?: unknown };
-  return details === "raft: stopped" ? GrpcCode.unavailable : Number(code ?? -1);
+  return UNAVAILABLE_TEXTS.includes(details) ? GrpcCode.unavailable : Number(code ?? -1);
 }
 
 /** Acknowledged keys that are missing or have another value. */
