@@ -73,7 +73,10 @@ export default defineConfig({
       }),
     ],
     globalSetup: ["test/support/harness/build-threads.ts"],
-    setupFiles: ["test/support/harness/alternate-threads.ts"],
+    setupFiles: [
+      "test/support/harness/alternate-threads.ts",
+      "test/support/harness/property-seed.ts",
+    ],
     // What hangs fails; what is slow on a busy machine does not.
     testTimeout: 120_000,
     hookTimeout: 120_000,

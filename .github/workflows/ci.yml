@@ -41,6 +41,7 @@ jobs:
       matrix:
         command:
           - for n in $(seq 100); do npm run -s sim -- --seed "$((GITHUB_RUN_NUMBER * 1000 + n))"; done
+          - PROPERTY_SEED=$GITHUB_RUN_NUMBER THOROUGH=1 npx vitest run $(grep -rl fast-check src test/sim)
           - npm run chaos -- --shipped --minutes 20
           - npm run sim:mutants
           - npm run flags:mutants
