@@ -9,6 +9,7 @@ import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, WatchService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
 import { Client } from "./client.ts";
+import { Connection } from "./connection.ts";
 import { ClientOptionsError, RpcError } from "./errors.ts";
 import type { AttemptFailure } from "./options.ts";
 import { rangeStream } from "./range-stream.ts";
@@ -112,8 +113,14 @@ describe.each(transports)("on $transport", ({ on }) => {
     });
 
     test("waits for a connection until its deadline and says why there was none", async () => {
+      vi.useFakeTimers({ toFake: ["Date", "setTimeout", "clearTimeout"] });
+      onTestFinished(() => void vi.useRealTimers());
+      const failing = vi.spyOn(Connection.prototype, "failing", "get");
+      onTestFinished(() => failing.mockRestore());
       const lonely = open(NOBODY);
       const call = lonely.call(KVService.put, { key }, { deadlineMs: Date.now() + 150 });
+      while (!failing.mock.results.some(({ value }) => value)) await new Promise(setImmediate);
+      vi.advanceTimersByTime(150);
       await expect(call).rejects.toThrow("context deadline exceeded");
       lonely.close();
       expect(failures).toHaveLength(1);

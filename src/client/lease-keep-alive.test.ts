@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { FakeServer } from "../../test/integration/golden/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, LeaseService } from "../api/gen/etcdserverpb.ts";
@@ -32,7 +32,7 @@ describe.each(transports)("on $transport", ({ on }) => {
 
   test("a lease outlasts a time without a leader", async () => {
     const { code, message: details } = rpcErrors.noLeader;
-    const answer = { ID: 7n, TTL: 2 };
+    const answer = { ID: 7n, TTL: 30 };
     server.answer(
       LeaseService.leaseKeepAlive,
       answer,
@@ -41,8 +41,12 @@ describe.each(transports)("on $transport", ({ on }) => {
       answer,
     );
     const answers = leaseKeepAlives(client, 7n);
-    for (let count = 0; count < 2; count++)
-      expect((await answers.next()).value).toMatchObject(answer);
+    expect((await answers.next()).value).toMatchObject(answer);
+    // The next renewal is due after a third of the TTL.
+    const now = performance.now.bind(performance);
+    const later = vi.spyOn(performance, "now").mockImplementation(() => now() + 10_000);
+    onTestFinished(() => later.mockRestore());
+    expect((await answers.next()).value).toMatchObject(answer);
     await answers.return(undefined);
     expect(server.take()).toHaveLength(4);
   });

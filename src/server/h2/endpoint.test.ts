@@ -8,7 +8,7 @@ import {
   Metadata,
   status,
 } from "@grpc/grpc-js";
-import { describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import type { CancelReason, GrpcEndpointOptions, Method } from "./index.ts";
 import { echo, type Served, serve as serveEndpoint } from "./testing/served-endpoint.ts";
@@ -241,10 +241,13 @@ describe("deadlines and cancelling", () => {
   test("a deadline that passes is told to the handler", async () => {
     const { method, told, reached } = stuck();
     const { client, endpoint } = await serve({ "/t.S/Stuck": method });
+    vi.useFakeTimers({ toFake: ["Date", "setTimeout", "clearTimeout"] });
+    onTestFinished(() => void vi.useRealTimers());
     const options = { deadline: Date.now() + 120 };
     const call = unary(client, "/t.S/Stuck", Buffer.alloc(0), new Metadata(), options);
-    await expect(call).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
     expect(await reached).toBeLessThan(121);
+    vi.advanceTimersByTime(120);
+    await expect(call).rejects.toMatchObject({ code: status.DEADLINE_EXCEEDED });
     expect(await told).toMatch(/^(deadline|cancelled)$/);
     expect(endpoint.openStreams).toBe(0);
   });

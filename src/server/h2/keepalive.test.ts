@@ -113,14 +113,19 @@ describe("keepalive", () => {
   });
 
   test("the server pings a silent client and closes when nothing comes back", async () => {
-    const served = await serve(undefined, { keepalive: { intervalMs: 20, timeoutMs: 30 } });
+    const clock = new ManualClock();
+    const served = await serve(undefined, { clock, keepalive: { intervalMs: 20, timeoutMs: 30 } });
     const raw = greetServed(served);
-    const [first] = await raw.until(() => {
-      const own = raw.of(FRAME_PING);
-      return own.length > 0 ? own : undefined;
-    });
-    raw.send(frame(FRAME_PING, FLAG_ACK, 0, first?.payload ?? Buffer.alloc(0)));
-    await raw.until(() => raw.of(FRAME_PING)[1]);
+    const pings = () => raw.of(FRAME_PING).filter(({ flags }) => (flags & FLAG_ACK) === 0);
+    await raw.handled();
+    clock.nowMs += 20;
+    const first = await raw.until(() => pings()[0]);
+    clock.nowMs += 1;
+    raw.send(frame(FRAME_PING, FLAG_ACK, 0, first.payload));
+    await raw.handled();
+    clock.nowMs += 30;
+    await raw.until(() => pings()[1]);
+    clock.nowMs += 30;
     await raw.untilClosed();
     await served.endpoint.drain();
     expect(served.protocolErrors).toEqual([]);
