@@ -33,6 +33,8 @@ async function tokensGoRound(authToken: string): Promise<void> {
       for (const to of [0, 1]) {
         const metadata = { token };
         await cluster.ask(to, async (client) => {
+          // etcd rejects a simple token until it has applied its login. This one is applied later.
+          await client.unary(AuthService.authenticate, ROOT);
           await client.unary(KVService.put, KEY, { metadata });
           expect((await client.unary(KVService.range, KEY, { metadata })).kvs).toHaveLength(1);
         });

@@ -3,11 +3,16 @@
 // Three members switch to another certificate authority while clients write: the files are
 // replaced, without any restart.
 
-import { readFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, symlinkSync } from "node:fs";
+import { join } from "node:path";
 import { credentials } from "@grpc/grpc-js";
 import { expect, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { RenewableFiles, TestAuthority } from "../support/harness/certificates.ts";
+import {
+  type CertificateFiles,
+  RenewableFiles,
+  TestAuthority,
+} from "../support/harness/certificates.ts";
 import { TestCluster } from "../support/harness/cluster.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
 import { etcdxCommand, type ServerCommand } from "../support/harness/server-command.ts";
@@ -43,15 +48,26 @@ function connect(files: RenewableFiles, endpoint: string): GrpcClient {
   return new GrpcClient(named(endpoint), credentials.createSsl(ca ?? null, ownKey, cert));
 }
 
+/** Replaces all files at once, as Kubernetes does: a member that sees half a change logs an error. */
+function publish(link: string, member: CertificateFiles, ...trusted: TestAuthority[]): void {
+  const folder = mkdtempSync(`${link}-`);
+  const files = new RenewableFiles(folder);
+  files.trust(...trusted);
+  files.show(member);
+  symlinkSync(folder, `${link}.new`);
+  renameSync(`${link}.new`, link);
+}
+
 test("members change their certificate authority without a restart", async () => {
   const directory = tempDir();
   const [old, next] = [
     await TestAuthority.create("old", directory),
     await TestAuthority.create("next", directory),
   ];
-  const files = new RenewableFiles(directory);
-  files.trust(old);
-  files.show(await old.issue("member"));
+  const [first, second] = [await old.issue("member"), await next.issue("member")];
+  const link = join(directory, "current");
+  const files = new RenewableFiles(link);
+  publish(link, first, old);
   const ours = etcdxCommand();
   const commands = new Array<ServerCommand>(MEMBERS).fill(ours);
   const cluster = await TestCluster.start(commands, directory, { security: files });
@@ -75,13 +91,13 @@ test("members change their certificate authority without a restart", async () =>
   };
   const writers = Array.from({ length: CLIENTS }, (_, number) => write(number));
   const steps = [
-    () => files.trust(old, next),
-    async () => files.show(await next.issue("member")),
-    () => files.trust(next),
+    () => publish(link, first, old, next),
+    () => publish(link, second, old, next),
+    () => publish(link, second, next),
   ];
   for (const step of steps) {
     await pause(STEP_MS);
-    await step();
+    step();
   }
   await pause(STEP_MS);
   isOver = true;

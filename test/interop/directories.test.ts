@@ -191,9 +191,9 @@ async function newsAfterRestore(
   try {
     const { watchId } = await watch.create("k", { startRevision: 100 });
     watch.send({ createRequest: { key: Buffer.from("k") } });
-    await put(server, "k");
     for (;;) {
-      const { canceled, compactRevision, events, ...answer } = await watch.next();
+      const { created, canceled, compactRevision, events, ...answer } = await watch.next();
+      if (created) await put(server, "k");
       if (canceled) return compactRevision > 100 ? "start again" : "another end";
       if (events.length > 0) return answer.watchId === watchId ? "an event" : "nothing";
     }

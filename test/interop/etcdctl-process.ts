@@ -53,7 +53,9 @@ export class Etcdctl {
 
   constructor(program: EtcdctlProgram, endpoint: string) {
     this.#path = program.path;
-    this.#env = { ...process.env, ETCDCTL_ENDPOINTS: endpoint };
+    // By default a login gets two seconds, which one slow fsync can take.
+    const timeouts = { ETCDCTL_DIAL_TIMEOUT: "30s", ETCDCTL_COMMAND_TIMEOUT: "30s" };
+    this.#env = { ...process.env, ...timeouts, ETCDCTL_ENDPOINTS: endpoint };
   }
 
   run(words: readonly string[], input = ""): Outcome {

@@ -21,6 +21,8 @@ const canRun = orLeftOut(
   "JSON side by side needs genuine etcd 3.7.4 and our server",
 );
 
+const SECONDS_SPENT_MAX = 100;
+
 /** Fields that differ between two servers. */
 const ownValues = new Set([
   ...["cluster_id", "member_id", "leader", "token", "hash", "dbSize", "dbSizeInUse"],
@@ -30,6 +32,13 @@ const ownValues = new Set([
 function isOwn(key: string, value: unknown): boolean {
   // IDs of members and leases chosen by the server.
   return ownValues.has(key) || (/ID$/.test(key) && String(value).length > 12);
+}
+
+/** The time left of a lease depends on the server's speed. */
+function withoutTimeLeft(value: unknown): unknown {
+  const { TTL, grantedTTL } = (value ?? {}) as { TTL?: string; grantedTTL?: string };
+  const spent = Number(grantedTTL) - Number(TTL);
+  return spent >= 0 && spent < SECONDS_SPENT_MAX ? { ...(value as object), TTL: "…" } : value;
 }
 
 class Asker {
@@ -56,7 +65,9 @@ class Asker {
     const said = await text(answer);
     const isJson = answer.headers["content-type"] === "application/json" && said !== "";
     const parsed: unknown = isJson
-      ? JSON.parse(said, (key, value: unknown) => (isOwn(key, value) ? "…" : value))
+      ? JSON.parse(said, (key, value: unknown) =>
+          isOwn(key, value) ? "…" : withoutTimeLeft(value),
+        )
       : said;
     this.#keepToken(asked, said);
     const { date: _, "content-length": __, ...fields } = answer.headers;

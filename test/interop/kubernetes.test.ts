@@ -63,7 +63,8 @@ class Writer {
 
 /** Follows all ConfigMaps like a controller: a list, then watches from where the last one ended. */
 async function follow(api: KubeApiserver, seen: Map<string, string | undefined>): Promise<void> {
-  const { metadata } = await api.call<KubeList>("GET", MAPS);
+  const { metadata, items } = await api.call<KubeList>("GET", MAPS);
+  for (const { metadata, data } of items) seen.set(metadata.name ?? "", data?.["count"]);
   let version = metadata.resourceVersion;
   for (;;) {
     const from = `watch=1&allowWatchBookmarks=true&resourceVersion=${version}`;

@@ -20,6 +20,10 @@ const isHere = etcd !== undefined;
 if (!isHere) console.log("new voters: no genuine etcd here, left out");
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
+/** How long a call is given that must succeed, and one that cannot. */
+const SUCCESS_MS_MAX = 30_000;
+const FAILURE_MS = 2000;
+
 const clusters: TestCluster[] = [];
 
 afterEach(async () => {
@@ -34,11 +38,11 @@ async function start(...commands: readonly ServerCommand[]): Promise<TestCluster
 
 const bytes = (text: string): Uint8Array => new TextEncoder().encode(text);
 
-/** Whether the first member takes a write within two seconds. */
-function writes(cluster: TestCluster): Promise<boolean> {
+/** Whether the first member takes a write in time. */
+function writes(cluster: TestCluster, deadlineMs: number): Promise<boolean> {
   const request = { key: bytes("a"), value: bytes("1") };
   return cluster.ask(0, (client) =>
-    client.unary(KVService.put, request, { deadlineMs: 2000 }).then(
+    client.unary(KVService.put, request, { deadlineMs }).then(
       () => true,
       () => false,
     ),
@@ -63,9 +67,10 @@ test.runIf(isHere).each([
   };
   const wrong = await add();
   expect(wrong?.isLearner).toBe(false);
-  expect(await writes(cluster)).toBe(goesOn);
+  const deadlineMs = goesOn ? SUCCESS_MS_MAX : FAILURE_MS;
+  expect(await writes(cluster, deadlineMs)).toBe(goesOn);
   const remove = cluster.ask(0, (client) =>
-    client.unary(ClusterService.memberRemove, { ID: wrong?.ID ?? 0n }, { deadlineMs: 2000 }),
+    client.unary(ClusterService.memberRemove, { ID: wrong?.ID ?? 0n }, { deadlineMs }),
   );
   if (!goesOn) return expect(remove).rejects.toThrow();
   await remove;
@@ -88,6 +93,6 @@ test.runIf(isHere).each([
       const all = await members(cluster);
       return (all.length === 3 && all.every(({ isLearner }) => !isLearner)) || undefined;
     });
-    expect(await writes(cluster)).toBe(true);
+    expect(await writes(cluster, SUCCESS_MS_MAX)).toBe(true);
   },
 );

@@ -39,6 +39,10 @@ async function start(leader: Program, follower: Program, options: ClusterOptions
     const logins = users.map((user) => client.unary(AuthService.authenticate, user));
     return (await Promise.all(logins)).map(({ token }) => token);
   });
+  // etcd rejects a token until it has applied its login. This one is applied later.
+  await cluster.ask(1, (client) =>
+    client.unary(AuthService.authenticate, { name: "root", password: "root" }),
+  );
   const asRoot = { metadata: { token: root } };
   let ID = 0n;
   const announce = (isLearner: boolean) => async (_: string, url: string) => {

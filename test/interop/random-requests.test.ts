@@ -84,8 +84,8 @@ async function playRound(requests: RandomRequests): Promise<void> {
     const createRequest = requests.watch(id);
     for (const watch of watches) {
       watch.send({ createRequest });
-      // What follows must find the watcher.
-      await watch.next();
+      // What follows must find the watcher. Events of earlier ones may come first.
+      while (!(await watch.next()).created);
     }
   }
   await ask(requests, REQUESTS_PER_ROUND);

@@ -41,6 +41,9 @@ const GENUINE_ALONE = [
   /^(starting|started|stopping|stopped|established|lost) .*remote peer$|^set message encoder/,
   /^added remote peer|^starting initial election tick|^prober detected|^peer became inactive/,
 ];
+/** etcd logs these only when a step is slow, or when a peer happens to be faster. */
+const TIMING = /took too long|^slow |^trace\[|^ignored out-of-date|^peer became active/;
+
 interface Line {
   readonly level: string;
   readonly msg: string;
@@ -55,7 +58,7 @@ function linesOf(log: string): Line[] {
     .filter((line) => line.startsWith("{"))
     .map((line) => JSON.parse(line) as Line)
     .filter(({ logger, caller }) => logger !== "raft" && caller !== "raft")
-    .filter(({ msg }) => !msg.startsWith("raft.node:"));
+    .filter(({ msg }) => !msg.startsWith("raft.node:") && !TIMING.test(msg));
 }
 
 const ALWAYS = new Set(["level", "ts", "caller", "msg", "logger", "stacktrace"]);
@@ -124,6 +127,8 @@ describe.runIf(isHere)("the log of a member", () => {
       await first.kill("SIGTERM");
       const { ports } = first;
       const again = await ServerProcess.start(command, { dataDir, ports, args: LOGS });
+      // etcd serves clients before it handles signals.
+      await again.logged("successfully notified init daemon");
       await again.kill("SIGTERM");
       return [first.log, again.log];
     });
