@@ -30,7 +30,8 @@ export const oddNames: Step = async ({ tmux }) => {
   tmux.press("Enter");
   const text = await tmux.until("日本語");
   assert.equal(text.split("\n").slice(3).indexOf(""), ODD_NAMES.length);
-  for (const sequence of ODD_SEQUENCES) assert.ok(!tmux.raw().includes(sequence), sequence);
+  const raw = await tmux.rawUntil("日本語");
+  for (const sequence of ODD_SEQUENCES) assert.ok(!raw.includes(sequence), sequence);
   tmux.press("Escape");
 };
 
@@ -38,13 +39,13 @@ export const manyKeys: Step = async ({ tmux }) => {
   await tmux.until(/^ > odd\//m);
   await find(tmux, "many/");
   tmux.press("Enter");
-  await tmux.until("key-000010", 3000);
+  await tmux.until("key-000010");
   tmux.type("G");
   await tmux.until("100,000 of 100,000");
   await find(tmux, "key-077777");
   await find(tmux, "folders/");
   tmux.press("Enter");
-  await tmux.until("f010/", 3000);
+  await tmux.until("f010/");
   tmux.type("G");
   await tmux.until("250 of 250");
   tmux.press("Escape");
@@ -64,7 +65,7 @@ export const foundKeys: Step = async ({ tmux }) => {
   tmux.forgetRaw();
   tmux.type("y");
   await tmux.until("copied");
-  assert.ok(tmux.raw().includes(`\x1b]52;c;${Buffer.from("hello").toString("base64")}`));
+  await tmux.rawUntil(`\x1b]52;c;${Buffer.from("hello").toString("base64")}`);
 };
 
 export const editedKey: Step = async (stage) => {

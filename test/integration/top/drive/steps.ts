@@ -130,9 +130,10 @@ const colours: Step = async (stage) => {
   ] as const) {
     tmux.forgetRaw();
     await start(stage, setting);
-    assert.equal(COLOURS.test(tmux.raw()), isColoured, setting);
+    assert.equal(COLOURS.test(await tmux.rawUntil("3 of 3")), isColoured, setting);
     tmux.type("q");
     await ended(stage, 0);
+    await tmux.rawUntil("code 0");
   }
 };
 

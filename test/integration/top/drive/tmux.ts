@@ -66,9 +66,13 @@ export class Tmux {
     return this.#run("display-message", "-p", "#{alternate_on} #{cursor_flag}").trim();
   }
 
-  /** All output to the terminal, including control sequences. */
-  raw(): string {
-    return existsSync(this.#raw) ? readFileSync(this.#raw, "utf8") : "";
+  /** All output, including control sequences, once it has the text: it may lag behind the screen. */
+  async rawUntil(wanted: string): Promise<string> {
+    for (const deadline = Date.now() + WAIT_MS; ; await delay(LOOK_GAP_MS)) {
+      const raw = existsSync(this.#raw) ? readFileSync(this.#raw, "utf8") : "";
+      if (raw.includes(wanted)) return raw;
+      if (Date.now() > deadline) throw new Error(`no ${JSON.stringify(wanted)} in the output`);
+    }
   }
 
   forgetRaw(): void {
@@ -76,8 +80,8 @@ export class Tmux {
   }
 
   /** Waits until the screen matches; returns its text. */
-  async until(wanted: string | RegExp, waitMs = WAIT_MS): Promise<string> {
-    const deadline = Date.now() + waitMs;
+  async until(wanted: string | RegExp): Promise<string> {
+    const deadline = Date.now() + WAIT_MS;
     for (;;) {
       const text = this.text();
       if (typeof wanted === "string" ? text.includes(wanted) : wanted.test(text)) return text;
