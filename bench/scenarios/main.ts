@@ -56,7 +56,7 @@ const usage = `node bench/scenarios/main.ts [options]
   --dir D        where the data directories go (the temporary directory)
   --smoke        everything once and tiny: checks the harness, measures nothing`;
 
-const smoke = { keys: 2000, watchers: 100, leases: 200, leaseTtl: 3, seconds: 0.05 };
+const smoke = { keys: 2000, watchers: 100, leases: 200, leaseTtl: 6, seconds: 0.05 };
 
 function server(text: string): ServerCommand {
   const command = resolveServer(text);

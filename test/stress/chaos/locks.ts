@@ -60,7 +60,9 @@ async function lockByService(etcd: Etcd, name: string, signal: AbortSignal): Pro
     const limits = { deadlineMs: Date.now() + WAIT_MS_MAX, signal };
     const { key } = await etcd.client.call(LockService.lock, request, limits);
     const place = await etcd.get(key);
-    if (place === undefined) throw new Error("the lock was lost before it was used");
+    // The response of a member that was stopped may arrive after the next holder has begun.
+    if (place === undefined || lease.signal.aborted)
+      throw new Error("the lock was lost before it was used");
     return { token: place.created, signal: lease.signal, release: () => lease.release() };
   } catch (error) {
     await lease[Symbol.asyncDispose]();

@@ -146,8 +146,7 @@ class Run {
     const { seed, minutes, kinds, signal, say } = this.#options;
     const members = this.#members;
     for (const round of planRounds(seed, members.hosts.length, kinds)) {
-      const isOver = performance.now() - this.#startMs > minutes * 60_000;
-      if (isOver || signal.aborted || this.#end.signal.aborted) return;
+      if (signal.aborted || this.#end.signal.aborted) return;
       const leader = await members.leader();
       for (const fault of round) this.#tell(fault, leader);
       this.#tally.begin();
@@ -161,6 +160,7 @@ class Run {
       say(`${seconds} s  ${what}; ${Math.round(gapMs)} ms without a write`);
       this.log.checkAnswered();
       await members.compact(this.log.seenByAll - KEPT_REVISIONS);
+      if (performance.now() - this.#startMs > minutes * 60_000) return;
     }
   }
 

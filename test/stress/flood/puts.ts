@@ -19,10 +19,12 @@ const [port = 0, connections = 0, inFlight = 0, seconds = 0] = process.argv.slic
 const [put] = operations;
 if (put?.name !== "put") throw new Error("put is not the first operation");
 const counts: PutCounts = { answered: 0, refused: 0, slowestMs: 0 };
+const firstResponse = Promise.withResolvers<void>();
 let sent = 0;
 const source = {
   next: () => ({ path: put.path, message: put.frame(keyAt(sent++ % KEYS)) }),
   ended: (_call: object, micros: number, answerBytes: number) => {
+    firstResponse.resolve();
     if (answerBytes < put.answerBytesMin) {
       counts.refused++;
       return;
@@ -39,5 +41,6 @@ const opened = await Promise.all(
 );
 for (const connection of opened) connection.pump();
 await new Promise((resolve) => setTimeout(resolve, seconds * 1000));
+await firstResponse.promise;
 for (const connection of opened) connection.close();
 console.log(JSON.stringify(counts));

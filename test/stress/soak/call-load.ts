@@ -71,8 +71,13 @@ export class CallLoad {
   async preload(): Promise<void> {
     this.#preload = keyCount;
     this.unbounded();
-    await this.#until(() => this.#answered >= keyCount);
+    await this.reached(keyCount);
     await this.stop();
+  }
+
+  /** Waits until this many calls in all were answered. */
+  reached(count: number): Promise<void> {
+    return this.#until(() => this.#answered >= count);
   }
 
   unbounded(): void {

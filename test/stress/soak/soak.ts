@@ -43,6 +43,8 @@ export interface SoakResult {
   readonly samples: readonly SoakSample[];
 }
 
+/** A stall during a short measurement must not make the peak zero. */
+const peakCallsMin = 1_000;
 const sampleMs = 5_000;
 const compactionMs = 10_000;
 /** A compaction keeps this many seconds of history. */
@@ -133,7 +135,7 @@ class Soak {
     await delay(peakSeconds * 1000);
     const before = this.#calls.answered;
     const startedAt = performance.now();
-    await delay(peakSeconds * 1000);
+    await Promise.all([delay(peakSeconds * 1000), this.#calls.reached(before + peakCallsMin)]);
     const seconds = (performance.now() - startedAt) / 1000;
     const answered = this.#calls.answered - before;
     await this.#calls.stop();
