@@ -12,8 +12,13 @@ import type { WalRepair } from "./repair.ts";
 import { type PreparedSegment, SegmentPreparer } from "./segment-preparer.ts";
 import { listSegments } from "./segments.ts";
 
-/** From this size on, zeros written ahead of a batch cost the disk more than they save its sync. */
-const LARGE_BATCH_BYTES = 64 * 1024;
+/**
+ * Zeros ahead of the records cost as many bytes as these, and save each sync a commit of the file
+ * system's journal, which has about this size on ext4. Larger batches get no zeros.
+ */
+const LARGE_BATCH_BYTES = 16 * 1024;
+/** Batches are averaged, since the zeros behind one small batch would go to the next large ones. */
+const BATCHES_AVERAGED = 16;
 /** Zeros written at once ahead of the records, in a segment that was not prepared. */
 const FILL_AHEAD_BYTES = 256 << 10;
 
@@ -69,6 +74,8 @@ export class Wal {
   #offset: number;
   /** Up to here the file's blocks are allocated, so that overwriting them syncs fast. */
   #filledBytes: number;
+  /** The moving average of the batches that `commit` has synced. */
+  #averageBatchBytes = 0;
   /** The first segment that must be kept; older ones may be purged. */
   #heldSequence: number;
   /**
@@ -175,7 +182,8 @@ export class Wal {
     const bytes = batch.length;
     const position = this.#offset;
     this.#offset += bytes;
-    const isLarge = bytes >= LARGE_BATCH_BYTES;
+    if (isDurable) this.#averageBatchBytes += (bytes - this.#averageBatchBytes) / BATCHES_AVERAGED;
+    const isLarge = this.#averageBatchBytes >= LARGE_BATCH_BYTES;
     if (isLarge) this.#preparer.skip(bytes);
     const zeros = this.#offset > this.#filledBytes && !isLarge ? this.#zerosAhead() : 0;
     this.#syncsInFlight++;
