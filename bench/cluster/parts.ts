@@ -39,10 +39,10 @@ const SETTLE_MS = 1500;
 const SETTLE_PERIODS_MAX = 10;
 const IDLE_MS = 10_000;
 /**
- * A throttled disk has more keys, and one round that contains a whole flush of their index. That
- * begins after as many puts as half of the keys, so the round must be well longer.
+ * A throttled disk has more keys, and one round that contains a whole flush of their index. One
+ * begins after as many puts as there are keys, so a round with its warm-up has slightly more.
  */
-const DISK = { keysFactor: 2, scaleFactor: 14, callers: 256 };
+const DISK = { keysFactor: 2, scaleFactor: 19, callers: 256 };
 
 async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
   plan.signal.throwIfAborted();

@@ -4,11 +4,13 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
-import { describe, expect, it, onTestFinished } from "vitest";
+import { describe, expect, it, onTestFinished, vi } from "vitest";
+import { INDEX_OPERATIONS } from "./backend.ts";
 import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./index.ts";
 import { BACKLOG_MAX, IndexPace, STEP_PAGES_MAX, STEP_PAGES_MIN } from "./index-pace.ts";
 import { OperationLog } from "./operation-log.ts";
 import { SortedOperations } from "./sorted-operations.ts";
+import { TABLE_NUMBERS } from "./tables.ts";
 
 const ALL = new Uint8Array(0);
 const keyOf = (number: number): Buffer => Buffer.from(`key-${String(number).padStart(6, "0")}`);
@@ -38,6 +40,25 @@ async function flushing() {
 }
 
 describe("a flush of the index", () => {
+  // Ten writes stand for `INDEX_OPERATIONS`.
+  it.each([
+    [0.5, 10],
+    [1.5, 15],
+    [3, 30],
+    [100, 40],
+  ])("waits for as many writes as there are keys, within limits: %d", async (factor, writes) => {
+    const disk = new MemoryDisk();
+    const heads = disk.tables[TABLE_NUMBERS.head] as { readonly size: number };
+    vi.spyOn(heads, "size", "get").mockReturnValue(factor * INDEX_OPERATIONS);
+    const backend = openMemoryBackend(disk, { indexOperations: 10 });
+    for (let entry = 1; entry <= writes; entry++) {
+      backend.put("head", keyOf(entry), ALL, "absent");
+      await commitEntry(backend, entry);
+      await backend.indexWritten();
+    }
+    expect(backend.durableIndexRevision).toBe(writes);
+  });
+
   it("does not delay commits, and counts stay right after each of its operations", async () => {
     const { disk, backend, step } = await flushing();
     for (let entry = 2; backend.durableIndexRevision === 0; entry++) {
