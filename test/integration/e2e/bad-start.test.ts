@@ -155,9 +155,10 @@ describe("a start is refused with cause and fix when", () => {
 
   test("a byte of the WAL is not what was written, and the WAL stays as it is", async () => {
     const dataDir = await usedDataDir();
-    const { path, offset } = lastRecordOf(dataDir);
+    const { path } = lastRecordOf(dataDir);
     const bytes = readFileSync(path);
-    const at = offset >> 1;
+    // A key, since the layout differs between runs and no checksum covers the padding.
+    const at = bytes.indexOf("key");
     bytes.writeUInt8(bytes.readUInt8(at) ^ 0x10, at);
     writeFileSync(path, bytes);
     const before = filesOf(walDirectory(dataDir));
