@@ -105,21 +105,25 @@ export class Output implements Flushable {
       this.#share.pool.give(buffer);
       return;
     }
-    const bytes = buffer.subarray(0, position);
+    const taken = this.#write(buffer, position);
+    if (taken || this.blocked || this.#socket.writableLength <= this.#share.backlogBytesMax) return;
+    this.blocked = true;
+    this.#onBlocked();
+  }
+
+  /** Returns the buffer to the pool as early as possible, so that one turn uses it many times. */
+  #write(buffer: Buffer, length: number): boolean {
     const { pool } = this.#share;
+    const bytes = buffer.subarray(0, length);
     // With TLS, the socket keeps the buffer until the kernel has accepted the encrypted form.
-    const isLent = buffer.length > BUFFER_BYTES || this.#isSecured;
-    const taken = isLent
-      ? this.#socket.write(bytes, () => pool.give(buffer))
-      : this.#socket.write(bytes);
-    // Nothing left to write means that the kernel has its copy and the buffer is free again.
-    if (this.#socket.writableLength === 0) {
-      if (!isLent) pool.give(buffer);
-    } else if (!taken && !this.blocked) {
-      if (this.#socket.writableLength <= this.#share.backlogBytesMax) return;
-      this.blocked = true;
-      this.#onBlocked();
-    }
+    if (this.#isSecured) return this.#socket.write(bytes, () => pool.give(buffer));
+    let isPending = false;
+    const written = buffer.length > BUFFER_BYTES ? () => isPending && pool.give(buffer) : undefined;
+    const taken = this.#socket.write(bytes, written);
+    // Nothing left to write means that the kernel has its copy.
+    isPending = this.#socket.writableLength > 0;
+    if (!isPending) pool.give(buffer);
+    return taken;
   }
 
   #makeRoom(bytes: number): void {
