@@ -139,6 +139,54 @@ test("lists read by pages at one revision know their counts without the keys beh
   }
 });
 
+/** 1,000 keys at the returned revision, of which some are deleted and others created since. */
+function changedSince(): { store: MvccStore; page: (first: number) => RangeRequest } {
+  const store = new MvccStore(openMemoryBackend(new MemoryDisk()));
+  const keyOf = (at: number): string => `key${String(at).padStart(4, "0")}`;
+  for (let at = 0; at < 1000; at++) write(store, keyOf(at), "first");
+  const revision = store.currentRevision;
+  for (let at = 0; at < 1000; at += 7) {
+    write(store, `${keyOf(at)}-later`, "later");
+    const txn = store.write();
+    txn.deleteRange(Buffer.from(keyOf(at + 1)), new Uint8Array(0));
+    txn.end();
+  }
+  const range = { rangeEnd: Buffer.from("kez"), limit: 5, revision };
+  return {
+    store,
+    page: (first) => RangeRequest.create({ ...range, key: Buffer.from(keyOf(first)) }),
+  };
+}
+
+test("a page counts only the keys since an earlier one, if other members served those", () => {
+  const { store, page } = changedSince();
+  const stepsOf = (first: number): number => {
+    let steps = 1;
+    expect(run(store, page(first), () => steps++)).toBe(shown(executeRange(store, page(first))));
+    return steps;
+  };
+  expect(stepsOf(100)).toBeGreaterThan(300);
+  for (const first of [105, 115, 130, 125]) expect(stepsOf(first)).toBeLessThan(12);
+  // No page precedes the first, and the second is far from all others.
+  expect(stepsOf(50)).toBeGreaterThan(300);
+  expect(stepsOf(990)).toBeLessThan(50);
+  expect(stepsOf(995)).toBeLessThan(5);
+});
+
+test("a compaction between the steps does not change the count of such a page", () => {
+  for (let compactedAfter = 1; compactedAfter < 10; compactedAfter++) {
+    const { store, page } = changedSince();
+    run(store, page(900));
+    const expected = shown(executeRange(store, page(930)));
+    let steps = 0;
+    const answer = run(store, page(930), () => {
+      if (++steps === compactedAfter) store.compact(store.currentRevision);
+    });
+    expect(answer).toBe(expected);
+    expect(steps).toBeGreaterThan(compactedAfter);
+  }
+});
+
 test("a step sorts or merges no more than it is told to", () => {
   const kv = (at: number) => new KvView(Buffer.alloc(1), at, at + 1);
   let compared = 0;

@@ -28,6 +28,17 @@ const TAIL_KEYS_MAX = 10_000;
 /** Read in addition, since the store on disk may have keys that are deleted by now. */
 const TAIL_SPARE_KEYS = 32;
 
+/** A page's count is derived from an earlier page if no more than so many lie between them. */
+const GAP_PAGES_MAX = 16;
+
+/** The keys between an earlier page and this one, while they are counted. */
+interface Gap {
+  readonly reader: RangeReader;
+  /** Keys after the earlier page. */
+  readonly following: number;
+  counted: number;
+}
+
 /** Takes the pairs of a plain range as they are read, without an object for each. */
 export interface PairOutput {
   /** Called before the first pair with the store's revision, at most once. */
@@ -50,6 +61,7 @@ export class SlicedRange {
   #count: RangeCount | undefined;
   #total: number | undefined;
   #reader: RangeReader | undefined;
+  #gap: Gap | undefined;
   readonly #kvs: KvView[] = [];
   #sorted: SortedPairs | ReversedPairs | undefined;
   /** Pairs that were read, and those that pass the filters. */
@@ -101,8 +113,9 @@ export class SlicedRange {
     invariant(reader !== undefined, "a range without a reader");
     if (reader.done && this.#readsTail && this.#read < this.#request.limit) return this.#readAll();
     if (this.#isComplete(reader)) return this.#order(this.#sorted, rowsMax);
-    if (this.#isRead) this.#countLeft(reader, rowsMax);
-    else this.#readOn(reader, rowsMax);
+    if (!this.#isRead) this.#readOn(reader, rowsMax);
+    else if (this.#gap !== undefined) this.#countGap(this.#gap, rowsMax);
+    else this.#countLeft(reader, rowsMax);
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
   }
 
@@ -190,11 +203,19 @@ export class SlicedRange {
     else {
       this.#reader = reader;
       this.#headerRevision = this.#store.currentRevision;
-      if (this.#isPage) {
-        this.#total ??= this.#store.pageCounts.known(key, rangeEnd, reader.revision);
-      }
+      if (this.#isPage && this.#total === undefined) this.#useEarlierPages(reader);
       this.#output?.begin(this.#headerRevision);
     }
+  }
+
+  #useEarlierPages(reader: RangeReader): void {
+    const { key, rangeEnd } = this.#request;
+    const { pageCounts } = this.#store;
+    this.#total = pageCounts.known(key, rangeEnd, reader.revision);
+    if (this.#total !== undefined) return;
+    const earlier = pageCounts.before(key, rangeEnd, reader.revision);
+    if (earlier === undefined) return;
+    this.#gap = { reader: reader.over(earlier.from, key), following: earlier.count, counted: 0 };
   }
 
   /** The count was made in this very turn, so the current pairs are read. */
@@ -258,6 +279,15 @@ export class SlicedRange {
       if (--missing === 0) this.#last = copyOf(new KvView(buffer, start, end).key);
       output.pair(buffer, start, end);
     };
+  }
+
+  /** If this gives up, the keys after the page are counted instead. */
+  #countGap(gap: Gap, rows: number): void {
+    const piece = gap.reader.count(rows);
+    if (piece !== "compacted") gap.counted += piece;
+    if (piece === "compacted" || gap.counted > GAP_PAGES_MAX * this.#request.limit) {
+      this.#gap = undefined;
+    } else if (gap.reader.done) this.#total = gap.following - gap.counted;
   }
 
   #countLeft(reader: RangeReader, rows: number): void {

@@ -28,3 +28,15 @@ test("the oldest pages are forgotten, and long bounds are never kept", () => {
   expect(pages.known(behind(long), END, 5)).toBeUndefined();
   expect(pages.known(behind("key1"), END, 5)).toBe(1);
 });
+
+test("the nearest earlier page is one of the same end and revision", () => {
+  const pages = new PageCounts();
+  pages.note(Buffer.from("c"), END, 5, 50);
+  pages.note(Buffer.from("a"), END, 5, 70);
+  pages.note(Buffer.from("d"), END, 6, 40);
+  pages.note(Buffer.from("d"), Buffer.from("y"), 5, 30);
+  pages.note(Uint8Array.of(0xe0), END, 5, 1);
+  expect(pages.before(Buffer.from("e"), END, 5)).toEqual({ from: behind("c"), count: 50 });
+  expect(pages.before(Buffer.from("c"), END, 5)).toEqual({ from: behind("a"), count: 70 });
+  expect(pages.before(Buffer.from("a"), END, 5)).toBeUndefined();
+});
