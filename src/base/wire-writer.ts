@@ -21,8 +21,9 @@ export class WireWriter {
   #buffer: Buffer;
   #position = 0;
 
-  constructor(initialBytes: number = INITIAL_BYTES) {
-    this.#buffer = newBytes(initialBytes);
+  /** Starts with a buffer of this size, or takes over the given one. */
+  constructor(initial: number | Buffer = INITIAL_BYTES) {
+    this.#buffer = typeof initial === "number" ? newBytes(initial) : initial;
   }
 
   /** Bytes written so far. */
