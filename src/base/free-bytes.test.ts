@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { BytesPool, bufferView, FREED_BYTES_MIN, freeBytes, newBytes } from "./free-bytes.ts";
+import {
+  BytesPool,
+  beforeTransfer,
+  bufferView,
+  FREED_BYTES_MIN,
+  freeBytes,
+  newBytes,
+} from "./free-bytes.ts";
 
 test.each([100, FREED_BYTES_MIN])("a view of %i new bytes is a Buffer that shares them", (size) => {
   const bytes = newBytes(size);
@@ -48,12 +55,14 @@ test("a pool reuses no more buffers than its limit", () => {
   expect(takeThree().map(mark)).toEqual([true, true, false]);
 });
 
-test("memory that has gone to another thread leaves room in its pool", () => {
-  const pool = new BytesPool(FREED_BYTES_MIN, 1);
-  const gone = pool.take().buffer as ArrayBuffer;
-  structuredClone(gone, { transfer: [gone] });
+test("a pool whose memory goes to another thread stops reusing it", () => {
+  const pool = new BytesPool(FREED_BYTES_MIN, 2);
+  const [gone, kept] = [pool.take(), pool.take()];
+  mark(kept);
+  beforeTransfer(gone.buffer as ArrayBuffer);
+  freeBytes(kept);
   const next = pool.take();
-  mark(next);
+  expect(mark(next)).toBe(false);
   freeBytes(next);
-  expect(mark(pool.take())).toBe(true);
+  expect(mark(pool.take())).toBe(false);
 });

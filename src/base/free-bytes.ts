@@ -51,13 +51,20 @@ export function takeJoined(pieces: readonly Uint8Array[]): Uint8Array {
  */
 export function freeBytes({ buffer }: ArrayBufferView): void {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength < FREED_BYTES_MIN) return;
-  const recycle = pooled.get(buffer);
-  if (recycle === undefined) buffer.transferToFixedLength(0);
-  else recycle();
+  const loan = loans.get(buffer);
+  if (loan === undefined) buffer.transferToFixedLength(0);
+  else loan.end();
 }
 
-/** The memory that pools have lent, and how it returns to them. */
-const pooled = new WeakMap<ArrayBuffer, () => void>();
+/**
+ * Call this before memory is transferred to another thread. Its pool stops reusing memory: what
+ * leaves the thread does not return, and would escape the pool's limit.
+ */
+export function beforeTransfer(memory: ArrayBuffer): void {
+  loans.get(memory)?.pool.close();
+}
+
+const loans = new WeakMap<ArrayBuffer, { readonly pool: BytesPool; end(): void }>();
 
 interface Slot {
   memory?: WeakRef<ArrayBuffer>;
@@ -86,22 +93,27 @@ export class BytesPool {
     let vacant: Slot | undefined;
     for (const slot of this.#slots) {
       const memory = slot.memory?.deref();
-      // Memory that was passed to another thread is detached, and does not return.
-      if (memory === undefined || memory.detached) vacant = slot;
+      if (memory === undefined) vacant = slot;
       else if (slot.isFree) return this.#lend(slot, memory);
     }
     const bytes = newBytes(this.#length);
     return vacant === undefined ? bytes : this.#lend(vacant, bytes.buffer as ArrayBuffer);
   }
 
+  /** From now on `take` returns new memory. */
+  close(): void {
+    this.#slots.length = 0;
+  }
+
   #lend(slot: Slot, memory: ArrayBuffer): Buffer {
     slot.memory = new WeakRef(memory);
     slot.isFree = false;
-    pooled.set(memory, () => {
+    const end = (): void => {
       // `transfer` would copy a resizable buffer.
       slot.memory = new WeakRef(structuredClone(memory, { transfer: [memory] }));
       slot.isFree = true;
-    });
+    };
+    loans.set(memory, { pool: this, end });
     return bufferView(memory, 0, this.#length);
   }
 }
