@@ -18,7 +18,7 @@ test("etcd's sample file starts a member, and what it has of API v2 is named", a
   const sample = readFileSync(join(import.meta.dirname, "etcd-sample.yml"), "utf8");
   const text = sample
     .replaceAll("localhost:2379", `localhost:${client}`)
-    .replaceAll("localhost:2380", `localhost:${peer}`)
+    .replaceAll(/localhost:2380\b/g, `localhost:${peer}`)
     .replace(/^initial-cluster:$/m, `initial-cluster: default=http://localhost:${peer}`);
   writeFileSync(path, text);
   const words = [...ownProgram("etcd"), "--config-file", path];

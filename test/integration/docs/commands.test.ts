@@ -117,7 +117,8 @@ test.each(sampleOf(pagesWith(" stopped"), 2))(
 /** Ports end in the same digits as in the manual: 2379, 12379 and so on belong together. */
 async function ownPorts(script: string): Promise<string> {
   const ends = [String(await freeSeries()), String(await freeSeries())] as const;
-  return script.replace(/2379\b/g, ends[0]).replace(/2380\b/g, ends[1]);
+  // In one pass, since the first of them may be 2380.
+  return script.replace(/23(?:79|80)\b/g, (end) => (end === "2379" ? ends[0] : ends[1]));
 }
 
 test.each(sampleOf(pagesWith(" alone"), 2))(
