@@ -2,6 +2,7 @@
 
 import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { bytesIn } from "../../base/bytes.ts";
 import { frameHead, linkHeartbeats, type StreamKind } from "./frames.ts";
 import type { StreamLog } from "./stream-log.ts";
 
@@ -79,7 +80,7 @@ export class OutgoingStream {
   }
 
   #write(socket: Socket, ...parts: readonly Uint8Array[]): void {
-    const bytes = parts.reduce((sum, part) => sum + part.length, 0);
+    const bytes = bytesIn(parts);
     const size = `${bytes.toString(16)}\r\n`;
     if (bytes <= COPIED_BYTES_MAX) {
       const chunk = Buffer.allocUnsafe(bytes + CHUNK_MORE_BYTES);
