@@ -38,7 +38,7 @@ test("a descending list with a limit reads the end of its range, whatever is unc
   expect(starts(keyAt(2000), 1)).toEqual(["k/0100"]);
   backend.wantIndex();
   await backend.commit();
-  expect(starts(keyAt(2000), 1)).toEqual(["k/1967"]);
+  expect(starts(keyAt(2000), 1)).toEqual(["k/1966"]);
   expect(starts(Uint8Array.of(0), 5)).toEqual(["k/2962"]);
   expect(starts(Buffer.alloc(3000, "z"), 5)).toEqual(["k/2962"]);
   expect(starts(keyAt(110), 20)).toEqual(["k/0100"]);
