@@ -43,6 +43,7 @@ export const SETTING_MAX_FRAME_SIZE = 5;
 export const SETTING_MAX_HEADER_LIST_SIZE = 6;
 
 export const FRAME_HEADER_BYTES = 9;
+export const PING_BYTES = 8;
 /** The smallest value that a peer may announce, and the only one accepted here. */
 export const FRAME_BYTES_MAX = 16_384;
 export const WINDOW_BYTES_DEFAULT = 65_535;

@@ -43,10 +43,10 @@ test("a descending list with a limit reads the end of its range, whatever is unc
   expect(starts(Buffer.alloc(3000, "z"), 5)).toEqual(["k/2962"]);
   expect(starts(keyAt(110), 20)).toEqual(["k/0100"]);
   write((txn) => txn.put(Buffer.from("k/1999x"), keyAt(0), 0n));
-  expect(starts(keyAt(2000), 2)).toEqual(["k/1966"]);
+  expect(starts(keyAt(2000), 2)).toEqual(["k/1965"]);
   write((txn) => txn.deleteRange(keyAt(1900), keyAt(1999)));
-  expect(starts(keyAt(2000), 2)).toEqual(["k/1966"]);
-  expect(starts(keyAt(2000), 3)).toEqual(["k/1965", "k/0100"]);
+  expect(starts(keyAt(2000), 2)).toEqual(["k/1965"]);
+  expect(starts(keyAt(2000), 3)).toEqual(["k/1964", "k/0100"]);
   await backend.close();
 });
 

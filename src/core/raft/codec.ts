@@ -50,6 +50,12 @@ export function encoded<T>(write: (value: T, writer: WireWriter) => void, value:
 
 /** Writes the entry's fields without a length. */
 export function encodeEntry(entry: Entry, writer: WireWriter): void {
+  encodeEntryHead(entry, writer);
+  writer.raw(entry.data);
+}
+
+/** All that comes before the entry's data. */
+function encodeEntryHead(entry: Entry, writer: WireWriter): void {
   if (entry.type !== 0) {
     writer.uint32(VARINT_1);
     writer.uint32(entry.type);
@@ -64,7 +70,7 @@ export function encodeEntry(entry: Entry, writer: WireWriter): void {
   }
   if (entry.data.length !== 0) {
     writer.uint32(BYTES_4);
-    writer.bytes(entry.data);
+    writer.uint32(entry.data.length);
   }
 }
 
@@ -246,7 +252,10 @@ export function encodeMessage(message: Message, writer: WireWriter): void {
   writeCounter(MESSAGE.term, message.term, writer);
   writeCounter(MESSAGE.logTerm, message.logTerm, writer);
   writeCounter(MESSAGE.index, message.index, writer);
-  for (const entry of message.entries) writeNested(MESSAGE.entries, encodeEntry, entry, writer);
+  for (const entry of message.entries) {
+    openEntry(entry, writer);
+    writer.raw(entry.data);
+  }
   writeCounter(MESSAGE.commit, message.commit, writer);
   if (message.snapshot !== undefined) {
     writeNested(MESSAGE.snapshot, encodeSnapshot, message.snapshot, writer);
@@ -264,6 +273,19 @@ export function encodeMessage(message: Message, writer: WireWriter): void {
   for (const response of message.responses ?? []) {
     writeNested(MESSAGE.responses, encodeMessage, response, writer);
   }
+}
+
+/** The encoding of a message in pieces, among which are the entries' data themselves. */
+export function messagePieces(message: Message): Uint8Array[] {
+  const entries = message.entries.flatMap((entry) => [encoded(openEntry, entry), entry.data]);
+  return [encoded(encodeMessage, { ...message, entries: [] }), ...entries];
+}
+
+/** Writes a message's field for an entry, up to its data. */
+function openEntry(entry: Entry, writer: WireWriter): void {
+  writer.uint32(MESSAGE.entries);
+  writer.uint32(entrySize(entry));
+  encodeEntryHead(entry, writer);
 }
 
 function writeNested<T>(

@@ -54,6 +54,7 @@ export {
   encodeMessage,
   encodeSnapshot,
   entrySize,
+  messagePieces,
 } from "./codec.ts";
 export {
   applyChange,

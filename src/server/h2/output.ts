@@ -2,7 +2,14 @@
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
-import { FRAME_HEADER_BYTES, putFrameHeader, putUint32 } from "../../http2/frames.ts";
+import {
+  FLAG_ACK,
+  FRAME_HEADER_BYTES,
+  FRAME_PING,
+  PING_BYTES,
+  putFrameHeader,
+  putUint32,
+} from "../../http2/frames.ts";
 import type { Flushable, FlushQueue } from "./flush-queue.ts";
 
 const BUFFER_BYTES = 32 * 1024;
@@ -65,7 +72,9 @@ export class Output implements Flushable {
   readonly #onBlocked: () => void;
   #flushDue = false;
   #closed = false;
-
+  /** The payload of a ping that is not acknowledged yet. */
+  readonly #ping = new Uint8Array(PING_BYTES);
+  #hasPing = false;
   readonly #isSecured: boolean;
 
   constructor(socket: Socket, share: OutputShare, onBlocked: () => void) {
@@ -93,8 +102,31 @@ export class Output implements Flushable {
 
   /** Passes the collected output to the socket. */
   flush(): void {
+    if (this.position > 0) this.#addPingAck();
     this.#flushDue = false;
     if (this.buffer !== NO_BUFFER) this.#send();
+  }
+
+  flushDelayed(): void {
+    this.#addPingAck();
+  }
+
+  /**
+   * gRPC clients ping after a response, to estimate the bandwidth. With `mayWait`, the acknowledgement
+   * follows the next response in the same write, so it needs no system call and wakes nobody.
+   */
+  acknowledgePing(payload: Uint8Array, mayWait: boolean): void {
+    this.#addPingAck();
+    this.#ping.set(payload);
+    this.#hasPing = true;
+    if (mayWait) this.#share.flushQueue.delay(this);
+    else this.#addPingAck();
+  }
+
+  #addPingAck(): void {
+    if (!this.#hasPing) return;
+    this.#hasPing = false;
+    this.frame(FRAME_PING, FLAG_ACK, 0, this.#ping);
   }
 
   #send(): void {

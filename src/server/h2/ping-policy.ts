@@ -24,10 +24,9 @@ export class PingPolicy {
 
   /** A ping arrived; false if it was one too many. */
   ping(nowMs: number, openStreams: number): boolean {
-    if (this.#permitsAll) return true;
     const sinceLastMs = nowMs - this.#lastPingMs;
     this.#lastPingMs = nowMs;
-    if (this.forgiven) {
+    if (this.forgiven || this.#permitsAll) {
       this.forgiven = false;
       this.#strikes = 0;
       return true;

@@ -19,7 +19,7 @@ function append(index: number, count: number): Message {
 function decode(kind: StreamKind, chunks: readonly Uint8Array[]): Message[] {
   const messages: Message[] = [];
   const decoder = new FrameDecoder(kind, ends, (message) => messages.push(message));
-  for (const chunk of chunks) decoder.push(new Uint8Array(chunk));
+  for (const chunk of chunks) decoder.push(chunk, 0, chunk.length);
   return messages;
 }
 

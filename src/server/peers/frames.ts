@@ -4,6 +4,8 @@
 // appends: its first byte says whether a whole message follows, or only the difference to the
 // previous frame.
 
+import { ByteArena } from "../../base/byte-arena.ts";
+import { copySlice } from "../../base/bytes.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import {
   createMessage,
@@ -20,10 +22,13 @@ import {
 export type StreamKind = "message" | "msgapp";
 
 const LENGTH_BYTES = 8;
-/** etcd's limit for a message; no memory is allocated before the data has arrived. */
+/** etcd's limit for a message; its memory becomes resident as its data arrives. */
 export const MESSAGE_BYTES_MAX = 512 * 1024 * 1024;
 /** Maximum number of entries in one frame; a peer sends at most 1 MiB of them, or a single one. */
 const ENTRIES_MAX = 1024 * 1024;
+
+/** An entry in the Raft log keeps its block alive, whatever else is in it. */
+const ARENA_BLOCK_BYTES = 2048;
 
 const APPEND_HEARTBEAT = 0;
 const APPEND_ENTRIES = 1;
@@ -116,9 +121,10 @@ function lengthOf(bytes: Uint8Array): number {
  */
 export class FrameDecoder {
   readonly #frames: Frames;
-  #chunks: Uint8Array[] = [];
-  #bytes = 0;
-  #wanted: number;
+  readonly #arena = new ByteArena(ARENA_BLOCK_BYTES);
+  /** What `#frames` has requested, and how much of it has arrived. */
+  #piece: Uint8Array;
+  #filled = 0;
 
   constructor(
     kind: StreamKind,
@@ -126,29 +132,21 @@ export class FrameDecoder {
     receive: (message: Message) => void,
   ) {
     this.#frames = kind === "message" ? messageFrames(receive) : appendFrames(ends, receive);
-    this.#wanted = this.#frames.next().value;
+    this.#piece = this.#arena.take(this.#frames.next().value);
   }
 
-  /** The bytes are kept: they must not change afterwards. */
-  push(chunk: Uint8Array): void {
-    this.#chunks.push(chunk);
-    this.#bytes += chunk.length;
-    while (this.#bytes >= this.#wanted) {
-      this.#wanted = this.#frames.next(this.#take(this.#wanted)).value;
+  /** Copies the bytes [start, end). */
+  push(bytes: Uint8Array, start: number, end: number): void {
+    for (let at = start; ; ) {
+      const piece = this.#piece;
+      const count = Math.min(piece.length - this.#filled, end - at);
+      copySlice(bytes, at, at + count, piece, this.#filled);
+      at += count;
+      this.#filled += count;
+      if (this.#filled < piece.length) return;
+      this.#piece = this.#arena.take(this.#frames.next(piece).value);
+      this.#filled = 0;
     }
-  }
-
-  #take(count: number): Uint8Array {
-    const [first] = this.#chunks;
-    if (first === undefined || count === 0) return new Uint8Array(0);
-    const isWhole = first.length >= count;
-    const all = isWhole ? first : plain(Buffer.concat(this.#chunks));
-    const rest = all.subarray(count);
-    if (!isWhole) this.#chunks = [];
-    else this.#chunks.shift();
-    if (rest.length > 0) this.#chunks.unshift(rest);
-    this.#bytes -= count;
-    return all.subarray(0, count);
   }
 }
 

@@ -3,7 +3,8 @@
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { errorText } from "../../base/error-text.ts";
 import type { Message } from "../../core/raft/index.ts";
-import { FrameDecoder, plain, type StreamKind } from "./frames.ts";
+import { type BytesSink, ChunkedBody } from "./chunked-body.ts";
+import { FrameDecoder, type StreamKind } from "./frames.ts";
 import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
 import type { PeerStatus } from "./peer-status.ts";
@@ -15,6 +16,9 @@ const REDIAL_MS = 100;
 /** The same after a rejection that only a configuration change can end. */
 const REDIAL_REFUSED_MS = 1000;
 const REFUSAL_BYTES_MAX = 1024;
+const LF = 0x0a;
+/** All streams read into this buffer, and copy what they keep before the next read. */
+const input = Buffer.allocUnsafeSlow(256 * 1024);
 
 export interface IncomingStreamOptions {
   readonly client: PeerClient;
@@ -30,7 +34,10 @@ export interface IncomingStreamOptions {
   readonly removed: () => void;
 }
 
-/** Opens a stream for a peer's messages, and opens it again whenever it closes. */
+/**
+ * Opens a stream for a peer's messages, and opens it again whenever it closes. Its body is read from
+ * the socket: Node's two `Readable`s and HTTP parser cost as much per message as Raft does.
+ */
 export class IncomingStream {
   readonly #kind: StreamKind;
   readonly #options: IncomingStreamOptions;
@@ -58,45 +65,66 @@ export class IncomingStream {
     const known = urls();
     const url = known[this.#dials++ % known.length];
     if (url === undefined) return this.#redial(REDIAL_REFUSED_MS);
+    let takeBody: BytesSink | undefined;
+    const callback = (length: number): boolean => {
+      // Node's HTTP client gets whole lines, so that it gets nothing after the header of a stream.
+      let at = 0;
+      while (takeBody === undefined && at < length && request.socket?.destroyed === false) {
+        const end = input.subarray(0, length).indexOf(LF, at) + 1 || length;
+        request.socket.emit("data", Buffer.from(input.subarray(at, end)));
+        at = end;
+      }
+      takeBody?.(input, at, length);
+      return true;
+    };
     const request = client.open({
       url,
       path: `/raft/stream/${this.#kind}/${own.memberId.toString(16)}`,
       method: "GET",
       headers: requestHeaders(own, peerId),
       timeoutMs: client.readTimeoutMs,
+      onread: { buffer: input, callback },
     });
     this.#request = request;
     request.on("error", (error) => this.#failed("dial", error));
     request.on("response", (response) => {
-      if (isStream(response)) this.#read(response);
+      if (isStream(response)) takeBody = this.#read(response);
       else this.#refused(response);
     });
     request.end();
   }
 
-  #read(response: IncomingMessage): void {
+  /** Returns the receiver of the response's body. */
+  #read(response: IncomingMessage): BytesSink {
     const { status, received, peerId, own } = this.#options;
     status.activate();
     this.#log("established");
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, this.#options.receive);
-    response.on("data", (chunk: Buffer) => {
-      if (this.#isStopped) return;
-      received(chunk.length);
-      try {
-        decoder.push(plain(chunk));
-      } catch (error) {
-        // Unreadable data does not come from raft: open the stream again.
-        this.#options.receiveFailed();
-        response.destroy(error instanceof Error ? error : new Error(errorText(error)));
-      }
-    });
+    const decode: BytesSink = (bytes, start, end) => {
+      received(end - start);
+      decoder.push(bytes, start, end);
+    };
+    const isChunked = /chunked/i.test(response.headers["transfer-encoding"] ?? "");
+    const chunks = isChunked ? new ChunkedBody(decode) : undefined;
+    response.resume();
     response.on("error", () => {});
     response.once("close", () => {
       const error = response.errored ?? new Error("the peer closed the stream");
       if (!this.#isStopped) this.#log("lost", error.message);
       this.#failed("read", error);
     });
+    return (bytes, start, end) => {
+      if (this.#isStopped || response.destroyed) return;
+      try {
+        if (chunks === undefined) decode(bytes, start, end);
+        else if (!chunks.push(bytes, start, end)) response.destroy();
+      } catch (error) {
+        // Unreadable data does not come from raft: open the stream again.
+        this.#options.receiveFailed();
+        response.destroy(error instanceof Error ? error : new Error(errorText(error)));
+      }
+    };
   }
 
   /** Reads the beginning of the response, for the log. */

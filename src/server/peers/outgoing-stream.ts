@@ -48,18 +48,21 @@ export class OutgoingStream {
     return this.#socket !== undefined;
   }
 
-  /** Whether the message was accepted: there is a connected peer, and it is not too slow. */
-  send(message: Uint8Array): boolean {
+  /**
+   * Whether the message was accepted: there is a connected peer, and it is not too slow. Its pieces
+   * must not change afterwards.
+   */
+  send(message: readonly Uint8Array[]): boolean {
     const socket = this.#socket;
     if (socket === undefined || socket.writableLength > STREAM_BYTES_MAX) return false;
-    this.#write(socket, frameHead(this.#kind, message.length), message);
+    this.#write(socket, [frameHead(this.#kind, bytesIn(message)), ...message]);
     return true;
   }
 
   heartbeat(): void {
     const socket = this.#socket;
     if (socket !== undefined && socket.writableLength === 0) {
-      this.#write(socket, linkHeartbeats[this.#kind]);
+      this.#write(socket, [linkHeartbeats[this.#kind]]);
     }
   }
 
@@ -79,7 +82,7 @@ export class OutgoingStream {
     this.#socket = undefined;
   }
 
-  #write(socket: Socket, ...parts: readonly Uint8Array[]): void {
+  #write(socket: Socket, parts: readonly Uint8Array[]): void {
     const bytes = bytesIn(parts);
     const size = `${bytes.toString(16)}\r\n`;
     if (bytes <= COPIED_BYTES_MAX) {

@@ -2,6 +2,7 @@
 
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import { Agent as SecureAgent, request as secureRequest } from "node:https";
+import type { OnReadOpts } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
@@ -25,6 +26,8 @@ export interface PeerRequest {
   readonly signal?: AbortSignal;
   /** For frequent requests: a handshake costs more than all of their responses. */
   readonly keepsConnection?: boolean;
+  /** The socket's option: its input goes there instead of to Node's HTTP client. */
+  readonly onread?: OnReadOpts;
 }
 
 export interface PeerAnswer {
@@ -77,7 +80,7 @@ export class PeerClient {
   }
 
   #open(options: Omit<PeerRequest, "body">): ClientRequest {
-    const { url, path, method, headers, signal, keepsConnection = false } = options;
+    const { url, path, method, headers, signal, onread, keepsConnection = false } = options;
     const address = addressOfUrl(url);
     if (address === undefined) throw new Error(`${url} has no host`);
     const common = {
@@ -88,6 +91,7 @@ export class PeerClient {
       lookup: socketLookup,
       ...(this.#localAddress === undefined ? {} : { localAddress: this.#localAddress }),
       ...(signal === undefined ? {} : { signal }),
+      ...(onread === undefined ? {} : { onread }),
     };
     if (!isSecureUrl(url)) return request({ ...common, agent: keepsConnection && this.#kept });
     const security = this.#tls?.();

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { bytesIn } from "../../base/bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { encodeMessage, type Message, MessageType } from "../../core/raft/index.ts";
+import { encodeMessage, type Message, MessageType, messagePieces } from "../../core/raft/index.ts";
 import { IncomingStream } from "./incoming-stream.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
@@ -12,6 +13,8 @@ import { streamLog } from "./stream-log.ts";
 /** More than the fields of a message or of an entry take, without their bytes. */
 const MESSAGE_FIELD_BYTES = 128;
 const ENTRY_FIELD_BYTES = 40;
+/** Entries that are larger on average go to the socket without a copy. */
+const COPIED_ENTRY_BYTES_MAX = 16 * 1024;
 
 export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly status: PeerStatus;
@@ -56,8 +59,10 @@ export class Peer {
       this.messages.cork();
     }
     for (const message of messages) {
-      const bytes = encode(message);
-      if (this.#way(message).send(bytes)) sent(bytes.length);
+      const pieces = encode(message);
+      const stream = this.#streamFor(message);
+      const isTaken = stream?.send(pieces) ?? this.#posts.send(Buffer.concat(pieces));
+      if (isTaken) sent(bytesIn(pieces));
       else failed();
     }
     if (!isBatch) return;
@@ -65,9 +70,9 @@ export class Peer {
     this.appends.uncork();
   }
 
-  #way({ type }: Message): { send(message: Uint8Array): boolean } {
+  #streamFor({ type }: Message): OutgoingStream | undefined {
     if (type === MessageType.MsgApp && this.appends.isAttached) return this.appends;
-    return this.messages.isAttached ? this.messages : this.#posts;
+    return this.messages.isAttached ? this.messages : undefined;
   }
 
   heartbeat(): void {
@@ -84,11 +89,13 @@ export class Peer {
   }
 }
 
-/** Sizes the buffer once: growing and trimming it would copy the entries several times. */
-function encode(message: Message): Uint8Array {
-  let bytes = MESSAGE_FIELD_BYTES;
-  for (const { data } of message.entries) bytes += ENTRY_FIELD_BYTES + data.length;
-  const writer = new WireWriter(bytes);
+function encode(message: Message): Uint8Array[] {
+  const count = message.entries.length;
+  let bytes = 0;
+  for (const { data } of message.entries) bytes += data.length;
+  if (bytes > count * COPIED_ENTRY_BYTES_MAX) return messagePieces(message);
+  // Sized once: growing the buffer would copy the entries several times.
+  const writer = new WireWriter(MESSAGE_FIELD_BYTES + count * ENTRY_FIELD_BYTES + bytes);
   encodeMessage(message, writer);
-  return writer.view();
+  return [writer.view()];
 }
