@@ -7,10 +7,10 @@ import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
 import { INDEX_OPERATIONS } from "./backend.ts";
 import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./index.ts";
-import { BACKLOG_MAX, IndexPace, STEP_PAGES_MAX, STEP_PAGES_MIN } from "./index-pace.ts";
 import { OperationLog } from "./operation-log.ts";
 import { SortedOperations } from "./sorted-operations.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
+import { BACKLOG_MAX, STEP_PAGES_MAX, STEP_PAGES_MIN, WritePace } from "./write-pace.ts";
 
 const ALL = new Uint8Array(0);
 const keyOf = (number: number): Buffer => Buffer.from(`key-${String(number).padStart(6, "0")}`);
@@ -133,7 +133,7 @@ describe("the pace of a flush", () => {
   const report = { tookMs: 10, written: 1000, gathered: 10, backlog: 0.25, isUrgent: false };
 
   it("makes transactions as large as the disk allows, within limits", () => {
-    const pace = new IndexPace();
+    const pace = new WritePace();
     for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 0 });
     expect(pace.pages).toBe(STEP_PAGES_MAX);
     pace.stepped({ ...report, tookMs: 500 });
@@ -143,7 +143,7 @@ describe("the pace of a flush", () => {
   });
 
   it("begins with small transactions, whatever the previous flush ended with", () => {
-    const pace = new IndexPace();
+    const pace = new WritePace();
     for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 0 });
     pace.begin();
     expect(pace.pages).toBe(STEP_PAGES_MIN);
@@ -156,7 +156,7 @@ describe("the pace of a flush", () => {
     ["does not pause when writers are ahead", { gathered: 3000 }, 0, 0],
     ["keeps up with them when the buffer fills", { gathered: 3000, backlog: BACKLOG_MAX }, 0, 3000],
   ])("%s", (_name, change, pauseMs, operationsMin) => {
-    const pace = new IndexPace();
+    const pace = new WritePace();
     pace.stepped({ ...report, ...change });
     expect(pace).toMatchObject({ pauseMs, operationsMin });
   });

@@ -13,7 +13,7 @@
  *
  * The index tables go to disk after the rows and less often (`INDEX_OPERATIONS`), since each change
  * of a key rewrites its index row. They are flushed in the background, in short transactions
- * (`index-pace.ts`) between later commits. After a crash the missing index rows are derived from the rows,
+ * (`write-pace.ts`) between later commits. After a crash the missing index rows are derived from the rows,
  * see `indexRevision`.
  *
  * Limits: the shell should commit at `COMMIT_OPERATIONS`, `COMMIT_BYTES` or after
@@ -88,3 +88,4 @@ export {
   type Table,
 } from "./tables.ts";
 export { HASHED_BYTES_PER_STEP, WholeHash } from "./whole-hash.ts";
+export { WritePace } from "./write-pace.ts";

@@ -29,6 +29,7 @@ export class WriterLink {
   #copyFailure: DefragmentError | undefined;
   #failure: Error | undefined;
   #progress: IndexProgress | undefined;
+  #tookMs = 0;
 
   constructor(directory: string) {
     const url = threadUrl("lmdb-writer", import.meta.url);
@@ -58,20 +59,24 @@ export class WriterLink {
     if (pack.usedBytes > 0) this.#post({ kind: "pack", lane: "index", pack }, [pack.memory]);
   }
 
-  /** Writes the rows that were sent. */
-  write(): Promise<void> {
+  /** Writes the rows that were sent; resolves with the transaction's duration in milliseconds. */
+  async write(): Promise<number> {
     const answered = this.#expect("written");
     this.#post({ kind: "write" });
-    return answered;
+    await answered;
+    return this.#tookMs;
   }
 
   /** Writes the next transaction of the index operations that were sent. */
-  async writeIndex({ pages, operationsMin }: IndexStep): Promise<IndexProgress> {
+  async writeIndex({
+    pages,
+    operationsMin,
+  }: IndexStep): Promise<IndexProgress & { readonly tookMs: number }> {
     const answered = this.#expect("written");
     this.#post({ kind: "index", step: { pages, operationsMin } });
     await answered;
     invariant(this.#progress !== undefined, "a step of the index reports its progress");
-    return this.#progress;
+    return { ...this.#progress, tookMs: this.#tookMs };
   }
 
   /** Starts a copy without gaps; from now on writes go to both. */
@@ -151,7 +156,10 @@ export class WriterLink {
         else this.#endRequest()?.reject(new BackendError(answer.message));
         break;
       default: {
-        if (answer.kind === "written") this.#progress = answer.index;
+        if (answer.kind === "written") {
+          this.#progress = answer.index;
+          this.#tookMs = answer.tookMs;
+        }
         const waiting = this.#endRequest();
         if (answer.kind === waiting?.expected) waiting.resolve();
         else waiting?.reject(new BackendError(`unexpected ${answer.kind}`));

@@ -13,14 +13,13 @@ import { StoreCopy } from "./lmdb-compaction.ts";
 import { type PackedOperations, spareOf } from "./packed-operations.ts";
 import { type RowPosition, SortedOperations } from "./sorted-operations.ts";
 
-/** The size of a transaction on the index, see `IndexPace`. */
+/** The size of a transaction on the index, see `WritePace`. */
 export interface IndexStep {
   readonly pages: number;
   readonly operationsMin: number;
 }
 
 export interface IndexProgress {
-  readonly tookMs: number;
   readonly written: number;
   /** The first row that is still to be written; undefined when all are. */
   readonly next: RowPosition | undefined;
@@ -42,7 +41,7 @@ export type WriterRequest =
 
 export type WriterAnswer =
   | { readonly kind: "ready" }
-  | { readonly kind: "written"; readonly index?: IndexProgress }
+  | { readonly kind: "written"; readonly tookMs: number; readonly index?: IndexProgress }
   /** Not awaited: the memory of packs that were executed. */
   | { readonly kind: "spare"; readonly memories: readonly ArrayBuffer[] }
   | { readonly kind: "copied" }
@@ -98,9 +97,10 @@ class WriterThread {
 
   #write(): void {
     const { rows } = this.#packs;
+    const beganMs = performance.now();
     try {
       this.#environment.write(rows);
-      this.#answer({ kind: "written" });
+      this.#answer({ kind: "written", tookMs: performance.now() - beganMs });
     } catch (error) {
       this.#answer({ kind: "failed", message: errorText(error) });
       return;
@@ -122,8 +122,8 @@ class WriterThread {
       return;
     }
     this.#flush.written = to;
-    const index = { tookMs: performance.now() - beganMs, written: to, next: operations.rowAt(to) };
-    this.#answer({ kind: "written", index });
+    const index = { written: to, next: operations.rowAt(to) };
+    this.#answer({ kind: "written", tookMs: performance.now() - beganMs, index });
     this.#follow((copy) => copy.followIndex(operations, from, to));
     if (to < operations.length) return;
     this.#flush = undefined;

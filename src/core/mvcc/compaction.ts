@@ -2,7 +2,7 @@
 
 import { failpoint } from "../../base/failpoint.ts";
 import type { Backend } from "../backend/index.ts";
-import { DeleteBatch } from "./delete-batch.ts";
+import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, Mark, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -13,6 +13,8 @@ import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 const HASHES_MAX = 10;
 /** Below every revision. */
 const NEVER = -1;
+/** Rows that are found before they are removed, in 2 MB. The more, the more of them share a page. */
+export const QUEUED_ROWS_MAX = 131_072;
 
 interface Due {
   readonly target: number;
@@ -29,6 +31,9 @@ interface Run {
   /** The passes after the hash: superseded rows and tombstones, then the graves. */
   phase: "rows" | "graves";
   from: Uint8Array;
+  readonly doomed: DeleteQueue;
+  /** Whether no more rows are searched until `doomed` is empty. */
+  isDraining: boolean;
 }
 
 /**
@@ -36,6 +41,9 @@ interface Run {
  * so the rows written since the last compaction lead to all the garbage: the superseded rows, and
  * the tombstones below the target. Older live rows are never visited. A tombstone at the target
  * itself stays until the next compaction, as in etcd 3.7. Graves whose tombstone is gone go last.
+ *
+ * Rows are removed in the table's order, so that a page is written once for many of them. A row is
+ * thus never removed before the one that it names, which a restart could not find otherwise.
  *
  * The index may lag behind the rows on disk, and after a crash only the tombstone's row shows that
  * its key is deleted. So nothing is removed before the index is on disk up to the target.
@@ -49,10 +57,11 @@ export class Compactor {
   readonly #previous = new Mark();
   readonly #jump = new Mark();
   readonly #head = new Head();
-  readonly #doomed = new DeleteBatch();
   #run: Run | undefined;
   /** Rows removed since the start. */
   removedRows = 0;
+  /** An estimate of the pages that their removal has changed: adjacent rows count as one. */
+  changedPages = 0;
   /** Revisions held by readers. */
   readonly #held: number[] = [];
   #finished: number;
@@ -112,8 +121,8 @@ export class Compactor {
     return this.#hashes.find((hash) => hash.hashRevision === revision);
   }
 
-  /** Visits at most `rowsMax` rows; returns the target when a compaction is finished. */
-  step(rowsMax: number): number | undefined {
+  /** Visits or removes at most `rowsMax` rows; returns the target when a compaction is finished. */
+  step(rowsMax: number, pagesMax: number): number | undefined {
     const run = this.#current();
     if (run === undefined) return undefined;
     if (run.hash !== undefined) {
@@ -129,7 +138,7 @@ export class Compactor {
     }
     if (this.#held.some((revision) => revision < run.target)) return undefined;
     failpoint("compactAfterCommitScheduledCompact", () => run.phase === "rows");
-    if (!this.#remove(run, Math.max(rowsMax, 1))) return undefined;
+    if (!this.#remove(run, Math.max(rowsMax, 1), pagesMax)) return undefined;
     this.#run = undefined;
     this.#finished = run.target;
     return run.target;
@@ -143,7 +152,8 @@ export class Compactor {
     const previous = this.#finished;
     const from = encodeRevision(Math.max(previous, 0), 0, false);
     const hash = isClean && this.#computesHashes ? this.#startHash(target, previous) : undefined;
-    this.#run = { target, previous, hash, phase: "rows", from };
+    const doomed = new DeleteQueue();
+    this.#run = { target, previous, hash, phase: "rows", from, doomed, isDraining: false };
     return this.#run;
   }
 
@@ -167,19 +177,33 @@ export class Compactor {
   }
 
   /** One slice of the removal; true at the end. */
-  #remove(run: Run, rowsMax: number): boolean {
-    if (run.phase === "graves") return this.#removeGraves(run, rowsMax);
-    if (this.#removeRows(run, rowsMax)) {
+  #remove(run: Run, rowsMax: number, pagesMax: number): boolean {
+    if (run.isDraining) this.#removeRows(run, rowsMax, pagesMax);
+    else if (run.phase === "graves") return this.#removeGraves(run, rowsMax);
+    else if (this.#findRows(run, rowsMax)) {
       run.phase = "graves";
       run.from = new Uint8Array(0);
-    }
+      run.isDraining = true;
+    } else run.isDraining = run.doomed.size >= QUEUED_ROWS_MAX;
     return false;
   }
 
-  #removeRows(run: Run, rowsMax: number): boolean {
+  #removeRows(run: Run, rowsMax: number, pagesMax: number): void {
+    const { doomed } = run;
+    for (let rows = 0, pages = 0; doomed.size > 0 && rows < rowsMax && pages < pagesMax; rows++) {
+      this.#backend.delete("key", doomed.take());
+      this.removedRows++;
+      if (doomed.isAdjacent) continue;
+      pages++;
+      this.changedPages++;
+    }
+    run.isDraining = doomed.size > 0;
+  }
+
+  /** True when all rows up to the target have been searched. */
+  #findRows(run: Run, rowsMax: number): boolean {
     if (!this.#backend.prepareScan("key", rowsMax)) return false;
-    const doomed = this.#doomed;
-    doomed.clear();
+    const { doomed } = run;
     const to = encodeRevision(run.target + 1, 0, false);
     let rows = 0;
     let ended = true;
@@ -202,8 +226,6 @@ export class Compactor {
       }
       return true;
     });
-    doomed.visit((row) => this.#backend.delete("key", row));
-    this.removedRows += doomed.count;
     return ended;
   }
 

@@ -45,6 +45,12 @@ class Bench {
         get isCompacting() {
           return store.isCompacting;
         },
+        get currentRevision() {
+          return store.currentRevision;
+        },
+        get compactedRows() {
+          return store.compactedRows;
+        },
         compactStep: (budget) => {
           this.steps++;
           this.nowMs += this.stepMs;

@@ -3,6 +3,7 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { commitsBatch, failpoint } from "../../base/failpoint.ts";
+import { WritePace } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 
@@ -32,7 +33,10 @@ export interface CompactionDependencies {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly observer: CompactionObserver;
-  readonly store: Pick<MvccStore, "compactStep" | "isCompacting">;
+  readonly store: Pick<
+    MvccStore,
+    "compactStep" | "isCompacting" | "currentRevision" | "compactedRows"
+  >;
   /** Increases with every served request. */
   readonly requests: () => number;
   /** True while the backend accepts no more writes before a commit. */
@@ -47,7 +51,8 @@ export interface CompactionDependencies {
 
 /**
  * Removes compacted revisions from the store in short slices between event-loop iterations,
- * with pauses while there are requests, so that these get most of the time.
+ * with pauses while there are requests, so that these get most of the time. The removals are
+ * committed in small transactions, so that the WAL gets most of the disk's time.
  */
 export class CompactionWork {
   readonly #dependencies: CompactionDependencies;
@@ -57,6 +62,11 @@ export class CompactionWork {
   #endPause = (): void => {};
   #startedMs: number | undefined;
   #requests = 0;
+  readonly #writePace = new WritePace();
+  /** Pages that were changed since this work last committed. */
+  #pages = 0;
+  /** The store's revision and its number of removed rows at the first commit of this work. */
+  #began: { readonly revision: number; readonly removed: number } | undefined;
   /** When the last request was noticed. */
   #busyMs = Number.NEGATIVE_INFINITY;
 
@@ -97,10 +107,12 @@ export class CompactionWork {
     );
     for (;;) {
       const maxOperations = Math.min(STEP_OPERATIONS, left);
-      const outcome = store.compactStep({ maxOperations });
+      const maxPages = this.#writePace.pages - this.#pages;
+      const outcome = store.compactStep({ maxOperations, maxPages });
       left -= maxOperations;
+      this.#pages += outcome.pages;
       const tookMs = clock.monotonicMs() - beganMs;
-      const goesOn = left > 0 && tookMs < SLICE_MS;
+      const goesOn = left > 0 && tookMs < SLICE_MS && outcome.pages < maxPages;
       if (goesOn && !outcome.done && !outcome.waits) continue;
       observer.sliced(tookMs);
       return outcome;
@@ -108,6 +120,9 @@ export class CompactionWork {
   }
 
   async #run(): Promise<void> {
+    this.#writePace.begin();
+    this.#pages = 0;
+    this.#began = undefined;
     while (!this.#stopped) {
       const { done, waits } = this.#step();
       if (done) break;
@@ -115,7 +130,8 @@ export class CompactionWork {
       if (commitsBatch(waits) && !(await this.#dependencies.commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
       if (waits) await this.#dependencies.indexWritten();
-      await this.#yield();
+      if (this.#pages < this.#writePace.pages) await this.#yield();
+      else if (!(await this.#commitPages())) return;
     }
     if (this.#stopped) return;
     this.#tellFinished();
@@ -125,6 +141,26 @@ export class CompactionWork {
     this.#running = false;
     for (const done of waiters) done();
     if (this.#waiters.length > 0) this.wake();
+  }
+
+  /** Commits, and pauses unless new revisions come faster than old ones go. False after a failure. */
+  async #commitPages(): Promise<boolean> {
+    const { clock, commit, store } = this.#dependencies;
+    const beganMs = clock.monotonicMs();
+    this.#pages = 0;
+    this.#began ??= { revision: store.currentRevision, removed: store.compactedRows };
+    const { revision, removed } = this.#began;
+    if (!(await commit())) return false;
+    this.#writePace.stepped({
+      tookMs: clock.monotonicMs() - beganMs,
+      written: store.compactedRows - removed,
+      gathered: store.currentRevision - revision,
+      backlog: 0,
+      isUrgent: false,
+    });
+    const { pauseMs } = this.#writePace;
+    await (pauseMs >= 1 && !this.#stopped ? this.#pause(pauseMs) : this.#yield());
+    return true;
   }
 
   /** Lets the next iteration run, or several while there are requests. */
