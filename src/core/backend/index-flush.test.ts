@@ -10,7 +10,6 @@ import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./
 import { OperationLog } from "./operation-log.ts";
 import { SortedOperations } from "./sorted-operations.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
-import { BACKLOG_MAX, STEP_PAGES_MAX, STEP_PAGES_MIN, WritePace } from "./write-pace.ts";
 
 const ALL = new Uint8Array(0);
 const keyOf = (number: number): Buffer => Buffer.from(`key-${String(number).padStart(6, "0")}`);
@@ -126,39 +125,6 @@ describe("a flush of the index", () => {
     const again = await openLmdbBackend(store);
     expect([again.committedRows("head"), again.committedRows("auth")]).toEqual([keys, entry]);
     await again.close();
-  });
-});
-
-describe("the pace of a flush", () => {
-  const report = { tookMs: 10, written: 1000, gathered: 10, backlog: 0.25, isUrgent: false };
-
-  it("makes transactions as large as the disk allows, within limits", () => {
-    const pace = new WritePace();
-    for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 0 });
-    expect(pace.pages).toBe(STEP_PAGES_MAX);
-    pace.stepped({ ...report, tookMs: 500 });
-    expect(pace.pages).toBe(STEP_PAGES_MAX / 2);
-    for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 500 });
-    expect(pace.pages).toBe(STEP_PAGES_MIN);
-  });
-
-  it("begins with small transactions, whatever the previous flush ended with", () => {
-    const pace = new WritePace();
-    for (let step = 0; step < 50; step++) pace.stepped({ ...report, tookMs: 0 });
-    pace.begin();
-    expect(pace.pages).toBe(STEP_PAGES_MIN);
-  });
-
-  it.each([
-    ["pauses while clients write", {}, 20, 0],
-    ["does not pause without writes", { gathered: 0 }, 0, 0],
-    ["does not pause when a commit waits", { isUrgent: true }, 0, 0],
-    ["does not pause when writers are ahead", { gathered: 3000 }, 0, 0],
-    ["keeps up with them when the buffer fills", { gathered: 3000, backlog: BACKLOG_MAX }, 0, 3000],
-  ])("%s", (_name, change, pauseMs, operationsMin) => {
-    const pace = new WritePace();
-    pace.stepped({ ...report, ...change });
-    expect(pace).toMatchObject({ pauseMs, operationsMin });
   });
 });
 

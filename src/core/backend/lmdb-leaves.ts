@@ -6,12 +6,15 @@
 // Invariants:
 // - The caller holds a read transaction, and passes a root page from it. LMDB neither changes nor
 //   reuses a page of that state until the transaction ends, and has written it to the file before.
+// - The descriptor is of the file that LMDB has opened, see `openWithFile`.
 // - Nothing is kept from one walk to the next, so there is nothing to invalidate.
 // - A page that LMDB cannot have written throws a `LmdbDamage`.
 
-import { readSync } from "node:fs";
+import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { compareSlices } from "../../base/binary-string.ts";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
+import { invariant } from "../../base/invariant.ts";
+import { BackendError } from "./backend.ts";
 import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_BRANCH,
@@ -28,6 +31,7 @@ import { LmdbDamage } from "./lmdb-page.ts";
 
 /** LMDB's own limit for the depth of a tree. */
 const DEPTH_MAX = 32;
+const OPEN_ATTEMPTS_MAX = 3;
 const TWO_32 = 2 ** 32;
 
 /** Keys with `from` <= key < `to`; a missing bound does not limit them. */
@@ -66,8 +70,7 @@ export class LoadedPage {
     if (readSync(descriptor, bytes, 0, bytes.length, number * bytes.length) < bytes.length) {
       throw new LmdbDamage(number, "is beyond the end of the file");
     }
-    const [low, high] = IS_LITTLE ? [0, 4] : [4, 0];
-    if (view.getUint32(low, IS_LITTLE) + view.getUint32(high, IS_LITTLE) * TWO_32 !== number) {
+    if (view.getBigUint64(0, IS_LITTLE) !== BigInt(number)) {
       throw new LmdbDamage(number, "has the wrong page number");
     }
     const kind = view.getUint16(PAGE_KIND, IS_LITTLE) & KIND_MASK;
@@ -126,11 +129,13 @@ export class LoadedPage {
 }
 
 export class LeafReader {
-  readonly #descriptor: number;
+  /** Undefined after `close`: the number may belong to another file then. */
+  #descriptor: number | undefined;
   readonly #pageBytes: number;
   /** Pages that no walk uses. A visitor may start another walk. */
   readonly #spare: LoadedPage[] = [];
 
+  /** Takes over the descriptor of the store's file. */
   constructor(descriptor: number, pageBytes: number) {
     this.#descriptor = descriptor;
     this.#pageBytes = pageBytes;
@@ -142,6 +147,11 @@ export class LeafReader {
     return root === undefined || this.#descend(root, 1, from, to, isBackwards, visit);
   }
 
+  close(): void {
+    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
+    this.#descriptor = undefined;
+  }
+
   #descend(
     number: number,
     depth: number,
@@ -150,6 +160,7 @@ export class LeafReader {
     isBackwards: boolean,
     visit: LeafVisitor,
   ): boolean {
+    invariant(this.#descriptor !== undefined, "a closed store is not read");
     if (depth > DEPTH_MAX) throw new LmdbDamage(number, "is too deep in the tree");
     const page = this.#spare.pop() ?? new LoadedPage(this.#pageBytes);
     try {
@@ -171,4 +182,25 @@ export class LeafReader {
       this.#spare.push(page);
     }
   }
+}
+
+/** Opens an environment and a descriptor of its file, which a defragmentation may replace meanwhile. */
+export function openWithFile<Environment extends { close(): Promise<void> }>(
+  file: string,
+  open: () => Environment,
+): [Environment, number] {
+  for (let attempt = 0; attempt < OPEN_ATTEMPTS_MAX; attempt++) {
+    const before = statSync(file, { bigint: true, throwIfNoEntry: false })?.ino;
+    const environment = open();
+    let isSame = false;
+    try {
+      const descriptor = openSync(file, "r");
+      isSame = before === undefined || before === fstatSync(descriptor, { bigint: true }).ino;
+      if (isSame) return [environment, descriptor];
+      closeSync(descriptor);
+    } finally {
+      if (!isSame) void environment.close();
+    }
+  }
+  throw new BackendError(`${file} was replaced each time it was opened`);
 }

@@ -13,8 +13,8 @@ import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 const HASHES_MAX = 10;
 /** Below every revision. */
 const NEVER = -1;
-/** Rows that are found before they are removed, in 2 MB. The more, the more of them share a page. */
-export const QUEUED_ROWS_MAX = 131_072;
+/** Rows that are found before they are removed, in 8 MB. The more, the more of them share a page. */
+const QUEUED_ROWS_MAX = 524_288;
 
 interface Due {
   readonly target: number;
@@ -146,7 +146,8 @@ export class Compactor {
 
   #current(): Run | undefined {
     if (this.#run !== undefined) return this.#run;
-    const due = this.#due.shift();
+    // Those without a hash become one, in which more of the removed rows share a page.
+    const due = this.#due[0]?.isClean === true ? this.#due.shift() : this.#due.splice(0).at(-1);
     if (due === undefined) return undefined;
     const { target, isClean } = due;
     const previous = this.#finished;

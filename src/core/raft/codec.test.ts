@@ -23,6 +23,7 @@ import {
   encodeMessage,
   encodeSnapshot,
   entrySize,
+  messagePieces,
 } from "./codec.ts";
 import {
   type ConfChange,
@@ -124,6 +125,16 @@ describe("what is encoded is decoded again", () => {
   });
   it("for snapshots", () => expectRoundTrip(snapshot, encodeSnapshot, decodeSnapshot));
   it("for messages", () => expectRoundTrip(message, encodeMessage, (r) => decodeMessage(r)));
+  it("for messages in pieces, which do not copy the entries' data", () => {
+    fc.assert(
+      fc.property(message, (value) => {
+        const pieces = messagePieces(value);
+        const joined = new Uint8Array(Buffer.concat(pieces));
+        expect(decodeMessage(new WireReader(joined))).toEqual(value);
+        expect(value.entries.every(({ data }) => pieces.includes(data))).toBe(true);
+      }),
+    );
+  });
   it("for configuration changes", () => {
     fc.assert(
       fc.property(confChange, (change) => {

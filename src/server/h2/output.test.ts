@@ -3,8 +3,15 @@
 import type { Socket } from "node:net";
 import { Writable } from "node:stream";
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { expect, test } from "vitest";
-import { FlushQueue } from "./flush-queue.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import {
+  FLAG_ACK,
+  FRAME_HEADER_BYTES,
+  FRAME_PING,
+  FRAME_WINDOW_UPDATE,
+  PING_BYTES,
+} from "../../http2/frames.ts";
+import { DELAY_MS_MAX, FlushQueue } from "./flush-queue.ts";
 import { BURST_BYTES, Output, OutputPool } from "./output.ts";
 
 /** An output whose socket passes each write's completion to `written`. */
@@ -39,4 +46,56 @@ test("a buffer that waits in the socket is reused only after its write", () => {
   expect(pool.take(BURST_BYTES) === buffer).toBe(false);
   waiting[0]?.();
   expect(pool.take(BURST_BYTES) === buffer).toBe(true);
+});
+
+/** An output, and the frames of each of its writes: "ack N" for ping N, else "other". */
+function recorded() {
+  vi.useFakeTimers({ toFake: ["setTimeout"] });
+  onTestFinished(() => void vi.useRealTimers());
+  const writes: string[][] = [];
+  const write = (bytes: Buffer, _encoding: string, done: () => void): void => {
+    const frames: string[] = [];
+    for (let at = 0; at < bytes.length; at += FRAME_HEADER_BYTES + bytes.readUIntBE(at, 3)) {
+      const isAck = bytes[at + 3] === FRAME_PING && bytes[at + 4] === FLAG_ACK;
+      frames.push(isAck ? `ack ${bytes[at + FRAME_HEADER_BYTES]}` : "other");
+    }
+    writes.push(frames);
+    done();
+  };
+  const share = { pool: new OutputPool(), flushQueue: new FlushQueue(), backlogBytesMax: 2 ** 30 };
+  const output = new Output(new Writable({ write }) as Socket, share, () => {});
+  const ping = (number: number, mayWait: boolean): Promise<void> => {
+    output.acknowledgePing(new Uint8Array(PING_BYTES).fill(number), mayWait);
+    output.flush();
+    return nextTurn();
+  };
+  return { output, writes, ping };
+}
+
+test("a ping's acknowledgement follows the next output in its write, and is sent once", async () => {
+  const { output, writes, ping } = recorded();
+  await ping(1, true);
+  expect(writes).toEqual([]);
+  output.number(FRAME_WINDOW_UPDATE, 0, 1);
+  await nextTurn();
+  vi.advanceTimersByTime(DELAY_MS_MAX);
+  await nextTurn();
+  expect(writes).toEqual([["other", "ack 1"]]);
+});
+
+test("without further output it is sent after the delay", async () => {
+  const { writes, ping } = recorded();
+  for (const number of [1, 2]) {
+    await ping(number, true);
+    vi.advanceTimersByTime(DELAY_MS_MAX);
+    await nextTurn();
+  }
+  expect(writes).toEqual([["ack 1"], ["ack 2"]]);
+});
+
+test("a ping that may not wait is acknowledged at once, after the earlier one", async () => {
+  const { writes, ping } = recorded();
+  await ping(1, true);
+  await ping(2, false);
+  expect(writes).toEqual([["ack 1", "ack 2"]]);
 });

@@ -166,6 +166,24 @@ test("messages reach the other member in both directions, in their order", async
   }
 });
 
+test("large and small entries arrive whole over a stream", async () => {
+  const [one, two] = await linked();
+  await attached(one, two);
+  const sent = [[0, 3], [3_000_000], [40_000, 0, 1, 70_000], [600, 600]].map((sizes) => {
+    const entries = sizes.map((length, index) => {
+      const data = Uint8Array.from({ length }, (_, at) => (at % 251) + index);
+      return { type: EntryType.normal, term: 1, index, data };
+    });
+    return createMessage({ type: MessageType.MsgApp, from: 1n, to: 2n, term: 1, entries });
+  });
+  one.transport.send(sent);
+  await two.until(() => two.received.length === sent.length);
+  const text = (message: Message): string =>
+    Buffer.from(encoded(encodeMessage, message)).toString("latin1");
+  // Messages that were sent before the stream was open may overtake each other.
+  expect(two.received.map(text).sort().join() === sent.map(text).sort().join()).toBe(true);
+});
+
 /** Resolves when both have connected to each other. */
 async function attached(one: Node, two: Node): Promise<void> {
   while (

@@ -16,6 +16,8 @@ class Bench {
   readonly store = new MvccStore(this.#backend);
   readonly work: CompactionWork;
   commits = 0;
+  readonly removedAtCommits: number[] = [];
+  onCommit = (): void => {};
   steps = 0;
   nowMs = 0;
   /** The duration of each step; a slice ends after 1.5 ms. */
@@ -30,7 +32,7 @@ class Bench {
   /** The result of commits. */
   isCommitGood = true;
 
-  constructor() {
+  constructor(keyAt: (count: number) => Uint8Array = () => KEY) {
     const { store } = this;
     this.work = new CompactionWork({
       clock: {
@@ -70,6 +72,8 @@ class Bench {
       indexWritten: () => Promise.resolve(),
       commit: async () => {
         this.commits++;
+        this.removedAtCommits.push(store.compactedRows);
+        this.onCommit();
         if (!this.isCommitGood) return false;
         this.isFull = false;
         await this.#backend.commit();
@@ -78,11 +82,13 @@ class Bench {
       failed: (error) => expect.fail(String(error)),
       pace: ownPace,
     });
-    for (let count = 0; count < REVISIONS; count++) {
-      const txn = this.store.write();
-      txn.put(KEY, KEY, 0n);
-      txn.end();
-    }
+    for (let count = 0; count < REVISIONS; count++) this.put(keyAt(count));
+  }
+
+  put(key: Uint8Array): void {
+    const txn = this.store.write();
+    txn.put(key, KEY, 0n);
+    txn.end();
   }
 
   compact(): void {
@@ -130,7 +136,8 @@ test("a slice that needs a commit gets one instead of asking again and again", a
   await bench.turns(40);
   expect(bench.store.isCompacting).toBe(false);
   expect(bench.commits).toBeGreaterThan(0);
-  expect(bench.steps).toBeLessThan(32);
+  // Each row is hashed, found and removed, in steps of 200.
+  expect(bench.steps).toBeLessThan(45);
 });
 
 test("a full store is committed before more is removed", async () => {
@@ -229,4 +236,37 @@ test("without requests there is no pause", async () => {
   bench.work.wake();
   await bench.turns(80);
   expect([bench.store.isCompacting, bench.pauses]).toEqual([false, []]);
+});
+
+/** Compacts rows of which every second one stays, with commits of this duration and so many puts. */
+async function scattered(commitMs: number, puts: number) {
+  const bench = new Bench((count) => (count % 2 === 0 ? KEY : Buffer.from(`k${count}`)));
+  bench.paused.resolve();
+  bench.onCommit = () => {
+    bench.nowMs += commitMs;
+    for (let put = 0; put < puts; put++) bench.put(KEY);
+  };
+  bench.compact();
+  await new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  const removed = bench.removedAtCommits.filter((rows) => rows > 0);
+  expect(removed.at(-1)).toBe(REVISIONS / 2 - 1);
+  return { sizes: removed.map((rows, at) => rows - (removed[at - 1] ?? 0)), pauses: bench.pauses };
+}
+
+test("scattered rows are removed in transactions whose size follows the disk's speed", async () => {
+  expect((await scattered(1, 0)).sizes.slice(0, 4)).toEqual([64, 80, 100, 125]);
+  expect((await scattered(240, 0)).sizes.slice(0, 4)).toEqual([64, 32, 16, 16]);
+});
+
+test("transactions are followed by pauses only while writers are slower than the removal", async () => {
+  expect((await scattered(40, 0)).pauses).toEqual([]);
+  expect(new Set((await scattered(40, 1)).pauses)).toEqual(new Set([80]));
+  expect((await scattered(40, 100)).pauses).toEqual([]);
+});
+
+test("adjacent rows need no transactions of their own", async () => {
+  const bench = new Bench();
+  bench.compact();
+  await new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  expect(bench.removedAtCommits.filter((rows) => rows > 0)).toEqual([REVISIONS - 1]);
 });

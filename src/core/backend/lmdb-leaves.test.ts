@@ -1,0 +1,146 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
+import { join } from "node:path";
+import fc from "fast-check";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { KEY_BYTES_MAX } from "./backend.ts";
+import type { BaseView } from "./base-store.ts";
+import { LmdbEnvironment, PAGE_BYTES } from "./lmdb.ts";
+import { DATA_FILE, LMDB_HEADER_BYTES, PAGE_KIND, PAGE_LOWER } from "./lmdb-format.ts";
+import { openWithFile } from "./lmdb-leaves.ts";
+import { LmdbDamage } from "./lmdb-page.ts";
+import { OperationLog } from "./operation-log.ts";
+import { TABLE_NUMBERS } from "./tables.ts";
+
+const TABLE = TABLE_NUMBERS.auth;
+const START = new Uint8Array(0);
+const bytesOf = (text: string): Buffer => Buffer.from(text, "latin1");
+const textOf = (bytes: Uint8Array | undefined): string | undefined =>
+  bytes && Buffer.from(bytes).toString("latin1");
+
+function opened(directory = tempDir()): LmdbEnvironment {
+  const environment = new LmdbEnvironment(directory);
+  onTestFinished(() => environment.close());
+  return environment;
+}
+
+/** Commits puts, and deletes for undefined values. */
+function write(to: LmdbEnvironment, rows: Iterable<readonly [string, string | undefined]>): void {
+  const log = new OperationLog();
+  for (const [key, value] of rows) {
+    if (value === undefined) {
+      log.appendDelete(TABLE, bytesOf(key));
+      continue;
+    }
+    const operation = log.beginPut(TABLE, bytesOf(key), value.length);
+    log.buffer(operation).set(bytesOf(value), log.valueStart(operation));
+    log.finishPut(log.valueStart(operation) + value.length);
+  }
+  to.write(log.chunks());
+  to.refresh();
+}
+
+function rowsOf(view: Pick<BaseView, "scan">, from: Uint8Array = START, to?: Uint8Array): string[] {
+  const rows: string[] = [];
+  view.scan(TABLE, from, to, (keys, keyStart, keyEnd, values, start, end) => {
+    rows.push(`${textOf(keys.subarray(keyStart, keyEnd))}=${textOf(values.subarray(start, end))}`);
+    return true;
+  });
+  return rows;
+}
+
+const numbered = (count: number, value: string) =>
+  Array.from({ length: count }, (_, at) => [`key ${1000 + at}`, value] as const);
+
+test.each([8, KEY_BYTES_MAX])("ranges agree with a sorted list (keys of %i bytes)", (keyBytes) => {
+  const random = new SeededRandom(keyBytes);
+  const environment = opened();
+  const model = new Map<string, string>();
+  const keyOf = (number: number): string =>
+    String(number).padEnd(number % 3 === 0 ? keyBytes : 1, number % 2 === 0 ? "\0" : "\xff");
+  for (let commit = 0; commit < 6; commit++) {
+    const rows = Array.from({ length: 300 }, () => {
+      const size = random.intBelow(random.chance(3) ? 40_000 : 200);
+      const value = random.chance(25) ? undefined : String(commit).repeat(size);
+      return [keyOf(random.intBelow(1000)), value] as const;
+    });
+    write(environment, rows);
+    for (const [key, value] of rows)
+      value === undefined ? model.delete(key) : model.set(key, value);
+  }
+  const sorted = [...model.keys()].sort();
+  const bound = fc.oneof(fc.nat(1100).map(keyOf), fc.constantFrom("", "5".repeat(3000)));
+  const limits = fc.oneof(fc.nat(3), fc.nat(700));
+  fc.assert(
+    fc.property(bound, fc.option(bound, { nil: undefined }), limits, (low, high, limit) => {
+      const keys = sorted.filter((key) => key >= low && (high === undefined || key < high));
+      const range = { from: bytesOf(low), to: high === undefined ? undefined : bytesOf(high) };
+      const rows = keys.map((key) => `${key}=${model.get(key)}`);
+      expect(rowsOf(environment, range.from, range.to).join() === rows.join()).toBe(true);
+      for (const isBackwards of [false, true]) {
+        const { count, next } = environment.count(TABLE, { ...range, isBackwards }, limit);
+        expect(count).toBe(Math.min(limit, keys.length));
+        expect(textOf(next)).toBe((isBackwards ? keys.toReversed() : keys)[limit]);
+      }
+    }),
+  );
+});
+
+test("a visitor may scan and look up while its own scan continues", () => {
+  const environment = opened();
+  write(environment, numbered(400, "v".repeat(100)));
+  const seen: number[] = [];
+  environment.scan(TABLE, START, undefined, (keys, start, end) => {
+    const key = keys.slice(start, end);
+    expect(environment.get(TABLE, key)).toHaveLength(100);
+    seen.push(rowsOf(environment, START, key).length);
+    return true;
+  });
+  expect(seen).toEqual(Array.from({ length: 400 }, (_, at) => at));
+});
+
+test("a pinned state stays readable while commits reuse free pages", () => {
+  const environment = opened();
+  write(environment, numbered(500, "first".repeat(40)));
+  const before = rowsOf(environment);
+  const view = environment.pin();
+  for (let commit = 0; commit < 10; commit++) write(environment, numbered(500, `${commit}`));
+  expect(rowsOf(view)).toEqual(before);
+  view.close();
+  expect(rowsOf(environment)).toEqual(numbered(500, "9").map((row) => row.join("=")));
+});
+
+test("a file that is replaced while its environment is opened is opened again", () => {
+  const [file, copy] = [join(tempDir(), "file"), join(tempDir(), "copy")];
+  writeFileSync(file, "old");
+  writeFileSync(copy, "new");
+  const close = vi.fn(async () => {});
+  const [{ text }, descriptor] = openWithFile(file, () => {
+    const text = readFileSync(file, "utf8");
+    if (text === "old") renameSync(copy, file);
+    return { text, close };
+  });
+  onTestFinished(() => closeSync(descriptor));
+  expect([text, readFileSync(descriptor, "utf8")]).toEqual(["new", "new"]);
+  expect(close).toHaveBeenCalledOnce();
+});
+
+test.each([
+  ["number", 0, "has the wrong page number"],
+  ["kind", PAGE_KIND, "is not a tree page"],
+  ["count of nodes", PAGE_LOWER, "is not a tree page"],
+  ["position of a node", LMDB_HEADER_BYTES, "node 0 extends beyond the page"],
+])("a leaf with a wrong %s is an error, not a wrong result", (_name, offset, problem) => {
+  const directory = tempDir();
+  const environment = opened(directory);
+  write(environment, numbered(200, "v".repeat(100)));
+  const file = join(directory, DATA_FILE);
+  const page = Math.floor(readFileSync(file).indexOf("key 1100v") / PAGE_BYTES);
+  const descriptor = openSync(file, "r+");
+  writeSync(descriptor, Buffer.of(0xfe, 0xfe), 0, 2, page * PAGE_BYTES + offset);
+  closeSync(descriptor);
+  expect(() => rowsOf(environment)).toThrow(new LmdbDamage(page, problem));
+});
