@@ -75,6 +75,19 @@ export class LoadedCluster {
     }
   }
 
+  /** Starts a compaction of all history; not with TLS. */
+  async compact(): Promise<void> {
+    const post = async (method: string, request: object) => {
+      const url = `http://${this.#cluster.endpoints[0]}/v3/kv/${method}`;
+      const response = await fetch(url, { method: "POST", body: JSON.stringify(request) });
+      if (!response.ok)
+        throw new Error(`${method} failed on ${this.name}: ${await response.text()}`);
+      return (await response.json()) as { header: { revision: string } };
+    };
+    const { revision } = (await post("range", { key: "AA==" })).header;
+    await post("compaction", { revision });
+  }
+
   /** Throws unless all members hold the same keys and history. */
   async verify(): Promise<void> {
     await this.#cluster.sameHash();

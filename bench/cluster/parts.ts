@@ -23,7 +23,12 @@ export interface PartResult {
 }
 
 export const TLS_ROWS = ["tls-idle", "tls-get", "tls-put"];
-export const DISK_ROWS = ["disk-3000-iops", "disk-500-iops", "disk-other-writes"];
+export const DISK_ROWS = [
+  "disk-3000-iops",
+  "disk-500-iops",
+  "disk-other-writes",
+  "disk-compaction",
+];
 
 const OTHER_WRITES = [
   "put-one-caller",
@@ -33,7 +38,8 @@ const OTHER_WRITES = [
   "txn-batch",
   "lease",
 ];
-const OTHER_WRITES_IOPS = 3000;
+const FAST_IOPS = 3000;
+const SLOW_IOPS = 500;
 /** Longer than either server delays a commit of its store. */
 const SETTLE_MS = 1500;
 const SETTLE_PERIODS_MAX = 10;
@@ -129,6 +135,16 @@ async function settledBytes(disk: ThrottledDisk, plan: Plan): Promise<number> {
   return disk.writtenBytes();
 }
 
+/** Puts, while the values that earlier puts to random keys have replaced are removed. */
+async function duringCompaction(cluster: LoadedCluster, disk: ThrottledDisk, plan: Plan) {
+  const half = { ...plan, scale: plan.scale / 2 };
+  disk.limit(cluster.pids, FAST_IOPS);
+  await cluster.run("put", half);
+  disk.limit(cluster.pids, SLOW_IOPS);
+  await cluster.compact();
+  return measure(cluster, "disk-compaction", "put", half);
+}
+
 /** One member, which has a disk to itself as in production. */
 export async function diskPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   const rows = names.map((name) => ({ name, rounds: [] as Round[][], values: [] as number[] }));
@@ -147,19 +163,21 @@ export async function diskPart(names: readonly string[], plan: Plan): Promise<Pa
     const one = { ...plan, keys, members: 1, isSecure: false, parentDir: disk.directory };
     const cluster = await LoadedCluster.start(command, one, cleanup);
     for (const { name, rounds, values } of rows) {
-      const isOther = name === "disk-other-writes";
-      disk.limit(cluster.pids, isOther ? OTHER_WRITES_IOPS : Number(name.split("-")[1]));
+      if (name === "disk-compaction") {
+        rounds.push([await duringCompaction(cluster, disk, long)]);
+        continue;
+      }
+      disk.limit(cluster.pids, name === "disk-500-iops" ? SLOW_IOPS : FAST_IOPS);
       const before = disk.writtenBytes();
-      if (isOther) for (const each of OTHER_WRITES) await measure(cluster, name, each, plan);
-      else rounds.push([await measure(cluster, name, "put", long)]);
+      if (name !== "disk-other-writes") rounds.push([await measure(cluster, name, "put", long)]);
+      else for (const each of OTHER_WRITES) await measure(cluster, name, each, plan);
       values.push(((await settledBytes(disk, plan)) - before) / 1e6);
     }
   }
   return {
     workloads: rows.flatMap(({ name, rounds }) => (rounds.length > 0 ? { name, rounds } : [])),
-    totals: rows.map(({ name, values }) => ({
-      name: `${name}: written to the device, MB`,
-      values,
-    })),
+    totals: rows.flatMap(({ name, values }) =>
+      values.length > 0 ? { name: `${name}: written to the device, MB`, values } : [],
+    ),
   };
 }

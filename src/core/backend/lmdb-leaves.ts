@@ -39,10 +39,18 @@ export interface KeyRange {
   readonly from: Uint8Array | undefined;
   readonly to: Uint8Array | undefined;
   readonly isBackwards?: boolean;
+  /** The nodes of most leaves are not needed: a page is read in full only when one is selected. */
+  readonly isCount?: boolean;
 }
 
 /** Gets the nodes [first, end) of a leaf, which is valid during the call; false ends the walk. */
 export type LeafVisitor = (leaf: LoadedPage, first: number, end: number) => boolean;
+
+interface Walk {
+  readonly isBackwards: boolean;
+  readonly isCount: boolean;
+  readonly visit: LeafVisitor;
+}
 
 /** Memory for one page, reused for many. `select` sets the positions of a node's key and value. */
 export class LoadedPage {
@@ -56,20 +64,21 @@ export class LoadedPage {
   valueEnd = 0;
   isValueApart = false;
   readonly #view: DataView;
+  #descriptor = -1;
   #number = 0;
+  #isWhole = false;
 
   constructor(pageBytes: number) {
     this.bytes = new Uint8Array(pageBytes);
     this.#view = new DataView(this.bytes.buffer);
   }
 
-  load(descriptor: number, number: number): void {
+  load(descriptor: number, number: number, isHeaderFirst: boolean): void {
     const { bytes } = this;
     const view = this.#view;
+    this.#descriptor = descriptor;
     this.#number = number;
-    if (readSync(descriptor, bytes, 0, bytes.length, number * bytes.length) < bytes.length) {
-      throw new LmdbDamage(number, "is beyond the end of the file");
-    }
+    this.#read(isHeaderFirst ? HEADER_BYTES : bytes.length);
     if (view.getBigUint64(0, IS_LITTLE) !== BigInt(number)) {
       throw new LmdbDamage(number, "has the wrong page number");
     }
@@ -83,6 +92,7 @@ export class LoadedPage {
   }
 
   select(at: number): void {
+    if (!this.#isWhole) this.#read(this.bytes.length);
     const view = this.#view;
     const start = HEADER_BYTES + view.getUint16(HEADER_BYTES + 2 * at, IS_LITTLE);
     this.keyStart = start + NODE_HEADER_BYTES;
@@ -123,6 +133,14 @@ export class LoadedPage {
     return first;
   }
 
+  #read(length: number): void {
+    const { bytes } = this;
+    if (readSync(this.#descriptor, bytes, 0, length, this.#number * bytes.length) < length) {
+      throw new LmdbDamage(this.#number, "is beyond the end of the file");
+    }
+    this.#isWhole = length === bytes.length;
+  }
+
   #overflows(at: number): never {
     throw new LmdbDamage(this.#number, `node ${at} extends beyond the page`);
   }
@@ -143,8 +161,9 @@ export class LeafReader {
 
   /** Visits the leaves with keys of the range, in its order; false if the visitor ended the walk. */
   walk(root: number | undefined, range: KeyRange, visit: LeafVisitor): boolean {
-    const { from, to, isBackwards = false } = range;
-    return root === undefined || this.#descend(root, 1, from, to, isBackwards, visit);
+    const { from, to, isBackwards = false, isCount = false } = range;
+    if (root === undefined) return true;
+    return this.#descend(root, 1, from, to, { isBackwards, isCount, visit });
   }
 
   close(): void {
@@ -157,25 +176,25 @@ export class LeafReader {
     depth: number,
     from: Uint8Array | undefined,
     to: Uint8Array | undefined,
-    isBackwards: boolean,
-    visit: LeafVisitor,
+    walk: Walk,
   ): boolean {
     invariant(this.#descriptor !== undefined, "a closed store is not read");
     if (depth > DEPTH_MAX) throw new LmdbDamage(number, "is too deep in the tree");
     const page = this.#spare.pop() ?? new LoadedPage(this.#pageBytes);
     try {
-      page.load(this.#descriptor, number);
+      const hasBound = from !== undefined || to !== undefined;
+      page.load(this.#descriptor, number, walk.isCount && !hasBound);
       // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
       const skipped = page.isLeaf ? 0 : 1;
       const first = from === undefined ? 0 : page.search(from, skipped) - skipped;
       const end = to === undefined ? page.count : page.search(to, skipped);
-      if (page.isLeaf) return first >= end || visit(page, first, end);
+      if (page.isLeaf) return first >= end || walk.visit(page, first, end);
       for (let step = first; step < end; step++) {
-        const at = isBackwards ? end - 1 - (step - first) : step;
+        const at = walk.isBackwards ? end - 1 - (step - first) : step;
         // Only the outer subtrees can have keys outside the bounds.
         const low = at === first ? from : undefined;
         const high = at === end - 1 ? to : undefined;
-        if (!this.#descend(page.child(at), depth + 1, low, high, isBackwards, visit)) return false;
+        if (!this.#descend(page.child(at), depth + 1, low, high, walk)) return false;
       }
       return true;
     } finally {
