@@ -98,7 +98,8 @@ async function main(): Promise<void> {
   const hasSummary = names.length > 1 && plain.workloads.length > 0;
   const summary = hasSummary ? [summaryTable(plain.workloads)] : [];
   const head = `${names.join(" / ")} on ${machine}.`;
-  const overview = [head, ...summary, totalsTable(names, totals)].join("\n\n");
+  const sums = totals.length > 0 ? [totalsTable(names, totals)] : [];
+  const overview = [head, ...summary, ...sums].join("\n\n");
   const report = `${overview}\n\n${workloadTable(workloads)}`;
   console.log(`${values.smoke ? `\n${smokeNotice}\n` : ""}\n${report}`);
 

@@ -130,8 +130,8 @@ export class CompactionWork {
       if (commitsBatch(waits) && !(await this.#dependencies.commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
       if (waits) await this.#dependencies.indexWritten();
-      if (this.#pages < this.#writePace.pages) await this.#yield();
-      else if (!(await this.#commitPages())) return;
+      if (this.#pages >= this.#writePace.pages && !(await this.#commitPages())) return;
+      if (!this.#stopped) await this.#yield();
     }
     if (this.#stopped) return;
     this.#tellFinished();
@@ -159,7 +159,7 @@ export class CompactionWork {
       isUrgent: false,
     });
     const { pauseMs } = this.#writePace;
-    await (pauseMs >= 1 && !this.#stopped ? this.#pause(pauseMs) : this.#yield());
+    if (pauseMs >= 1 && !this.#stopped) await this.#pause(pauseMs);
     return true;
   }
 
