@@ -144,3 +144,11 @@ test.each([
   closeSync(descriptor);
   expect(() => rowsOf(environment)).toThrow(new LmdbDamage(page, problem));
 });
+
+test("a closed store can be closed again, and is not read", async () => {
+  const environment = opened();
+  environment.get(TABLE, bytesOf("key"));
+  await environment.close();
+  await environment.close();
+  expect(() => rowsOf(environment)).toThrow("closed database");
+});

@@ -62,7 +62,7 @@ export class LoadedPage {
   keyEnd = 0;
   /** Equal to `keyEnd` in a branch, and if the value is on overflow pages. */
   valueEnd = 0;
-  isValueApart = false;
+  isOverflowValue = false;
   readonly #view: DataView;
   #descriptor = -1;
   #number = 0;
@@ -98,8 +98,8 @@ export class LoadedPage {
     this.keyStart = start + NODE_HEADER_BYTES;
     if (this.keyStart > this.bytes.length) this.#overflows(at);
     this.keyEnd = this.keyStart + view.getUint16(start + NODE_KEY_SIZE, IS_LITTLE);
-    this.isValueApart = (view.getUint16(start + NODE_FLAGS, IS_LITTLE) & NODE_VALUE_APART) !== 0;
-    const hasValue = this.isLeaf && !this.isValueApart;
+    this.isOverflowValue = (view.getUint16(start + NODE_FLAGS, IS_LITTLE) & NODE_VALUE_APART) !== 0;
+    const hasValue = this.isLeaf && !this.isOverflowValue;
     this.valueEnd = this.keyEnd + (hasValue ? view.getUint32(start, IS_LITTLE) : 0);
     if (this.valueEnd > this.bytes.length) this.#overflows(at);
   }

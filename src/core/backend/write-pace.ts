@@ -61,7 +61,7 @@ export class WritePace {
     const arrived = gathered - this.#gathered;
     this.#gathered = gathered;
     const isBehind = gathered > written;
-    // Larger transactions delay the WAL, so they are the last means: they slow the writers down before
+    // Larger transactions delay the WAL, so they are the last resort: they slow the writers down before
     // the buffer fills up, which would stop them until the flush is complete.
     this.operationsMin = isBehind && backlog >= BACKLOG_MAX ? arrived : 0;
     const pauses = arrived > 0 && !isBehind && !isUrgent;

@@ -50,14 +50,18 @@ async function run(backend: Backend, store: MvccStore, steps = Infinity): Promis
 
 test("compactions that wait, or that a crash interrupts, leave the same rows as one by one", async () => {
   const changes = fc.array(fc.tuple(fc.nat(5), fc.boolean()), { minLength: 20, maxLength: 60 });
-  const targets = fc.uniqueArray(fc.integer({ min: 2, max: 40 }), { minLength: 1, maxLength: 4 });
+  const targets = fc.uniqueArray(fc.nat(100), { minLength: 1, maxLength: 4 });
   await fc.assert(
-    fc.asyncProperty(changes, targets, fc.nat(60), async (all, unordered, steps) => {
-      const revisions = unordered.toSorted((a, b) => a - b);
+    fc.asyncProperty(changes, targets, fc.nat(60), async (all, percents, steps) => {
+      const { currentRevision } = storeAfter(all).store;
+      const unordered = percents.map(
+        (percent) => Math.ceil((currentRevision * percent) / 100) || 1,
+      );
+      const revisions = [...new Set(unordered)].sort((a, b) => a - b);
       const single = storeAfter(all);
       let expected: string[] = [];
       for (const revision of revisions) {
-        single.store.compact(revision);
+        expect(single.store.compact(revision)).toBe("ok");
         expected = await run(single.backend, single.store);
       }
       const disk = new MemoryDisk();

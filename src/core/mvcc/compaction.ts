@@ -13,7 +13,7 @@ import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 const HASHES_MAX = 10;
 /** Below every revision. */
 const NEVER = -1;
-/** Rows that are found before they are removed, in 8 MB. The more, the more of them share a page. */
+/** Rows that are found before they are removed, in 8 MB. A larger queue puts more on each page. */
 const QUEUED_ROWS_MAX = 524_288;
 
 interface Due {
@@ -43,7 +43,7 @@ interface Run {
  * itself stays until the next compaction, as in etcd 3.7. Graves whose tombstone is gone go last.
  *
  * Rows are removed in the table's order, so that a page is written once for many of them. A row is
- * thus never removed before the one that it names, which a restart could not find otherwise.
+ * thus never removed before its predecessor, which a restart could not find otherwise.
  *
  * The index may lag behind the rows on disk, and after a crash only the tombstone's row shows that
  * its key is deleted. So nothing is removed before the index is on disk up to the target.
@@ -146,7 +146,7 @@ export class Compactor {
 
   #current(): Run | undefined {
     if (this.#run !== undefined) return this.#run;
-    // Those without a hash become one, in which more of the removed rows share a page.
+    // Compactions without a hash are merged, so that more of the removed rows share a page.
     const due = this.#due[0]?.isClean === true ? this.#due.shift() : this.#due.splice(0).at(-1);
     if (due === undefined) return undefined;
     const { target, isClean } = due;

@@ -3,7 +3,7 @@
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
 /**
- * Rows of `key` to remove, which leave in the table's order. It is a binary heap of numbers: sorting
+ * Rows of `key` to remove, which are dequeued in key order. It is a binary heap of numbers: sorting
  * would block the loop, and an array of bytes for each row would be most of a compaction's garbage.
  */
 export class DeleteQueue {

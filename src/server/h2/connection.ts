@@ -250,6 +250,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   #end(patient: boolean): void {
     if (this.closing) return;
     this.closing = true;
+    this.output.flushDelayed();
     this.output.flush();
     this.output.close();
     this.streams.cancelAll();

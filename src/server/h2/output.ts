@@ -113,7 +113,7 @@ export class Output implements Flushable {
 
   /**
    * gRPC clients ping after a response, to estimate the bandwidth. With `mayWait`, the acknowledgement
-   * follows the next response in the same write, so it needs no system call and wakes nobody.
+   * follows the next response in the same write, so it needs no system call and causes no wake-up.
    */
   acknowledgePing(payload: Uint8Array, mayWait: boolean): void {
     this.#addPingAck();

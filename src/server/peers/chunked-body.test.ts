@@ -27,10 +27,10 @@ test("nothing is read after the last chunk", () => {
 });
 
 test.each([
-  ["a size that is no number", "1g\r\n"],
+  ["a size that is not a number", "1g\r\n"],
   ["a negative size", "-1\r\n"],
   ["a missing size", "\r\n"],
-  ["a size beyond all numbers", `${"f".repeat(16)}\r\n`],
+  ["a size that overflows", `${"f".repeat(16)}\r\n`],
   ["data beyond the size", "1\r\nab\r\n"],
   ["a header without an end", `1;${"x".repeat(5000)}`],
 ])("%s is rejected", (_name, wire) => {

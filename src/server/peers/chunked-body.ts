@@ -70,7 +70,7 @@ export class ChunkedBody {
   }
 }
 
-/** NaN for a character that is no hexadecimal digit. */
+/** NaN for a character that is not a hexadecimal digit. */
 function hexValue(byte: number): number {
   if (byte >= 0x30 && byte <= 0x39) return byte - 0x30;
   const lower = byte | 0x20;

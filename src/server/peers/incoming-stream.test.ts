@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { type AddressInfo, createServer, type Socket } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { createMessage, type Message, MessageType } from "../../core/raft/index.ts";
@@ -61,6 +62,17 @@ test.each([
   expect(await outcome((socket) => socket.end(text, "latin1"))).toEqual(twice);
 });
 
+test("a header and messages may arrive byte by byte", async () => {
+  const respond = async (socket: Socket): Promise<void> => {
+    for (const byte of `${CHUNKED}${chunk(frame + frame)}`) {
+      socket.write(byte, "latin1");
+      await nextTurn();
+    }
+    socket.end();
+  };
+  expect(await outcome((socket) => void respond(socket))).toEqual(twice);
+});
+
 test("the last chunk ends a stream whose connection stays open", async () => {
   const text = `${CHUNKED}${chunk(frame + frame)}0\r\n\r\n`;
   expect(await outcome((socket) => socket.write(text, "latin1"))).toEqual(twice);
@@ -77,13 +89,13 @@ test.each([
   });
 });
 
-test("a peer that falls silent in a message is dialled again", async () => {
+test("a peer that stalls in a message is dialled again", async () => {
   const text = `${CHUNKED}${chunk(frame.slice(0, -1))}`;
   const { messages } = await outcome((socket) => socket.write(text, "latin1"), 200);
   expect(messages).toEqual([]);
 });
 
-test("a response that is no HTTP is dialled again", async () => {
+test("a response that is not HTTP is dialled again", async () => {
   const { events } = await outcome((socket) => socket.write(`SSH-2.0\r\n${CHUNKED}`));
   expect(events).toEqual([]);
 });

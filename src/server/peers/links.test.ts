@@ -180,8 +180,7 @@ test("large and small entries arrive whole over a stream", async () => {
   await two.until(() => two.received.length === sent.length);
   const text = (message: Message): string =>
     Buffer.from(encoded(encodeMessage, message)).toString("latin1");
-  // Messages that were sent before the stream was open may overtake each other.
-  expect(two.received.map(text).sort().join() === sent.map(text).sort().join()).toBe(true);
+  expect(two.received.map(text).join() === sent.map(text).join()).toBe(true);
 });
 
 /** Resolves when both have connected to each other. */

@@ -47,8 +47,12 @@ class Bench {
         get isCompacting() {
           return store.isCompacting;
         },
-        get currentRevision() {
-          return store.currentRevision;
+        counters: store.counters,
+        get compactRevision() {
+          return store.compactRevision;
+        },
+        get removedRevision() {
+          return store.removedRevision;
         },
         get compactedRows() {
           return store.compactedRows;
@@ -85,9 +89,10 @@ class Bench {
     for (let count = 0; count < REVISIONS; count++) this.put(keyAt(count));
   }
 
-  put(key: Uint8Array): void {
+  /** One revision. */
+  put(...keys: readonly Uint8Array[]): void {
     const txn = this.store.write();
-    txn.put(key, KEY, 0n);
+    for (const key of keys) txn.put(key, KEY, 0n);
     txn.end();
   }
 
@@ -238,13 +243,13 @@ test("without requests there is no pause", async () => {
   expect([bench.store.isCompacting, bench.pauses]).toEqual([false, []]);
 });
 
-/** Compacts rows of which every second one stays, with commits of this duration and so many puts. */
+/** Compacts rows of which every second one stays, with commits of this duration and a transaction of puts in each. */
 async function scattered(commitMs: number, puts: number) {
   const bench = new Bench((count) => (count % 2 === 0 ? KEY : Buffer.from(`k${count}`)));
   bench.paused.resolve();
   bench.onCommit = () => {
     bench.nowMs += commitMs;
-    for (let put = 0; put < puts; put++) bench.put(KEY);
+    bench.put(...Array.from({ length: puts }, (_, at) => Buffer.from(`new ${at}`)));
   };
   bench.compact();
   await new Promise<void>((resolve) => bench.work.whenDone(resolve));
@@ -269,4 +274,19 @@ test("adjacent rows need no transactions of their own", async () => {
   bench.compact();
   await new Promise<void>((resolve) => bench.work.whenDone(resolve));
   expect(bench.removedAtCommits.filter((rows) => rows > 0)).toEqual([REVISIONS - 1]);
+});
+
+test("a caller waits for the compactions before its call, not for later ones", async () => {
+  const bench = new Bench();
+  bench.compact();
+  const target = bench.store.compactRevision;
+  bench.onCommit = () => {
+    bench.put(KEY);
+    bench.compact();
+  };
+  const removed = await new Promise((resolve) => {
+    bench.work.whenDone(() => resolve(bench.store.removedRevision));
+  });
+  expect([removed, bench.store.isCompacting]).toEqual([target, true]);
+  bench.work.stop();
 });

@@ -35,7 +35,12 @@ export interface CompactionDependencies {
   readonly observer: CompactionObserver;
   readonly store: Pick<
     MvccStore,
-    "compactStep" | "isCompacting" | "currentRevision" | "compactedRows"
+    | "compactStep"
+    | "isCompacting"
+    | "compactRevision"
+    | "removedRevision"
+    | "compactedRows"
+    | "counters"
   >;
   /** Increases with every served request. */
   readonly requests: () => number;
@@ -56,7 +61,8 @@ export interface CompactionDependencies {
  */
 export class CompactionWork {
   readonly #dependencies: CompactionDependencies;
-  #waiters: (() => void)[] = [];
+  /** Each waits for the compaction at a revision; these ascend. */
+  readonly #waiters: { readonly revision: number; readonly done: () => void }[] = [];
   #running = false;
   #stopped = false;
   #endPause = (): void => {};
@@ -65,8 +71,8 @@ export class CompactionWork {
   readonly #writePace = new WritePace();
   /** Pages that were changed since this work last committed. */
   #pages = 0;
-  /** The store's revision and its number of removed rows at the first commit of this work. */
-  #began: { readonly revision: number; readonly removed: number } | undefined;
+  /** The store's numbers of written and removed rows at the first commit of this work. */
+  #began: { readonly written: number; readonly removed: number } | undefined;
   /** When the last request was noticed. */
   #busyMs = Number.NEGATIVE_INFINITY;
 
@@ -84,7 +90,7 @@ export class CompactionWork {
 
   /** Calls back when all compactions so far are done and committed. */
   whenDone(done: () => void): void {
-    this.#waiters.push(done);
+    this.#waiters.push({ revision: this.#dependencies.store.compactRevision, done });
     this.wake();
   }
 
@@ -126,6 +132,8 @@ export class CompactionWork {
     while (!this.#stopped) {
       const { done, waits } = this.#step();
       if (done) break;
+      // Later compactions may keep this loop running.
+      if (this.#isAnyDone() && !(await this.#release())) return;
       failpoint("compactBeforeCommitBatch", () => !waits);
       if (commitsBatch(waits) && !(await this.#dependencies.commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
@@ -135,26 +143,43 @@ export class CompactionWork {
     }
     if (this.#stopped) return;
     this.#tellFinished();
-    const waiters = this.#waiters;
-    this.#waiters = [];
-    if (waiters.length > 0 && !(await this.#dependencies.commit())) return;
+    if (this.#isAnyDone() && !(await this.#release())) return;
     this.#running = false;
-    for (const done of waiters) done();
-    if (this.#waiters.length > 0) this.wake();
+    if (this.#waiters.length > 0 || this.#dependencies.store.isCompacting) this.wake();
   }
 
-  /** Commits, and pauses unless new revisions come faster than old ones go. False after a failure. */
+  #isAnyDone(): boolean {
+    const [first] = this.#waiters;
+    return first !== undefined && this.#isRemoved(first.revision);
+  }
+
+  #isRemoved(revision: number): boolean {
+    const { store } = this.#dependencies;
+    return !store.isCompacting || store.removedRevision >= revision;
+  }
+
+  /** Commits, and calls back those whose compaction is done. False after a failure. */
+  async #release(): Promise<boolean> {
+    const count = this.#waiters.findLastIndex(({ revision }) => this.#isRemoved(revision)) + 1;
+    const released = this.#waiters.splice(0, count);
+    if (!(await this.#dependencies.commit())) return false;
+    for (const { done } of released) done();
+    return true;
+  }
+
+  /** Commits, and pauses unless rows are written faster than they are removed. False after a failure. */
   async #commitPages(): Promise<boolean> {
     const { clock, commit, store } = this.#dependencies;
+    const written = (): number => store.counters.puts + store.counters.deletes;
     const beganMs = clock.monotonicMs();
     this.#pages = 0;
-    this.#began ??= { revision: store.currentRevision, removed: store.compactedRows };
-    const { revision, removed } = this.#began;
+    this.#began ??= { written: written(), removed: store.compactedRows };
+    const began = this.#began;
     if (!(await commit())) return false;
     this.#writePace.stepped({
       tookMs: clock.monotonicMs() - beganMs,
-      written: store.compactedRows - removed,
-      gathered: store.currentRevision - revision,
+      written: store.compactedRows - began.removed,
+      gathered: written() - began.written,
       backlog: 0,
       isUrgent: false,
     });
