@@ -8,7 +8,15 @@ import { parseArgs } from "node:util";
 import { resolveServer, type ServerCommand } from "../../test/support/harness/server-command.ts";
 import { smokeNotice } from "../table.ts";
 import { listWorkloads } from "./go-load.ts";
-import { DISK_ROWS, diskPart, type Plan, plainPart, TLS_ROWS, tlsPart } from "./parts.ts";
+import {
+  COMPACTION_ROWS,
+  DISK_ROWS,
+  diskPart,
+  type Plan,
+  plainPart,
+  TLS_ROWS,
+  tlsPart,
+} from "./parts.ts";
 import { summaryTable, totalsTable, workloadTable } from "./report.ts";
 import { selectNames } from "./select.ts";
 import { updatePages } from "./update-pages.ts";
@@ -81,14 +89,22 @@ async function main(): Promise<void> {
     throw new Error("--update-docs needs a whole run with a reference");
   }
   const plainRows = listWorkloads().map(({ name }) => name);
-  const selected = selectNames([...plainRows, ...TLS_ROWS, ...DISK_ROWS], values.only);
+  const selected = selectNames(
+    [...plainRows, ...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS],
+    values.only,
+  );
   const plan = readPlan();
   const run = async (part: typeof plainPart, rows: readonly string[]) => {
     const names = rows.filter((name) => selected.includes(name));
     return names.length === 0 ? { workloads: [], totals: [] } : await part(names, plan);
   };
   const plain = await run(plainPart, plainRows);
-  const parts = [plain, await run(tlsPart, TLS_ROWS), await run(diskPart, DISK_ROWS)];
+  const parts = [
+    plain,
+    await run(tlsPart, TLS_ROWS),
+    await run(diskPart, DISK_ROWS),
+    await run(diskPart, COMPACTION_ROWS),
+  ];
   const workloads = parts.flatMap((part) => part.workloads);
   const totals = parts.flatMap((part) => part.totals);
 
@@ -114,5 +130,5 @@ async function main(): Promise<void> {
 if (values.help) console.log(usage);
 else if (values.list) {
   for (const { name, text } of listWorkloads()) console.log(`${name.padEnd(20)}${text}`);
-  console.log([...TLS_ROWS, ...DISK_ROWS].join("\n"));
+  console.log([...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS].join("\n"));
 } else await main();

@@ -23,12 +23,9 @@ export interface PartResult {
 }
 
 export const TLS_ROWS = ["tls-idle", "tls-get", "tls-put"];
-export const DISK_ROWS = [
-  "disk-3000-iops",
-  "disk-500-iops",
-  "disk-other-writes",
-  "disk-compaction",
-];
+export const DISK_ROWS = ["disk-3000-iops", "disk-500-iops", "disk-other-writes"];
+/** A part of its own: with the history of the others, its round would end before the removal begins. */
+export const COMPACTION_ROWS = ["disk-compaction"];
 
 const OTHER_WRITES = [
   "put-one-caller",
