@@ -240,6 +240,8 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     const text = Buffer.from(reason, "latin1");
     const payload = Buffer.alloc(GOAWAY_BYTES + text.length);
     text.copy(payload, putUint32(payload, putUint32(payload, 0, lastStreamId), code));
+    // A GOAWAY may be the last frame.
+    this.output.flushDelayed();
     this.output.frame(FRAME_GOAWAY, 0, 0, payload);
   }
 
@@ -250,7 +252,6 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   #end(patient: boolean): void {
     if (this.closing) return;
     this.closing = true;
-    this.output.flushDelayed();
     this.output.flush();
     this.output.close();
     this.streams.cancelAll();

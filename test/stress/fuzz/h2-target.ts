@@ -7,6 +7,7 @@ import {
   ErrorCode,
   FRAME_GOAWAY,
   FRAME_HEADERS,
+  FRAME_PING,
   FRAME_RST_STREAM,
   uint32At,
 } from "../../../src/http2/frames.ts";
@@ -161,7 +162,7 @@ export class H2Target implements FuzzTarget {
     const whole = await this.#answers(input, input.length);
     // The input itself determines the chunk size, so that it is enough to reproduce a failure.
     const pieces = await this.#answers(input, 1 + ((input.at(-1) ?? 0) % 97));
-    if (!whole.equals(pieces)) throw new Error("pieces are answered differently");
+    if (!areAlike(whole, pieces)) throw new Error("pieces are answered differently");
   }
 
   /** Sends the input over a new connection and closes it. */
@@ -186,6 +187,27 @@ export class H2Target implements FuzzTarget {
   async finish(): Promise<void> {
     this.#endpoint.close();
   }
+}
+
+/** The acknowledgement of a ping follows the next write, so the last one may still be waiting. */
+function areAlike(whole: Buffer, pieces: Buffer): boolean {
+  const [one, other] = [splitPings(whole), splitPings(pieces)];
+  const common = Math.min(one.pings.length, other.pings.length);
+  return (
+    one.others.join() === other.others.join() &&
+    Math.abs(one.pings.length - other.pings.length) <= 1 &&
+    one.pings.slice(0, common).join() === other.pings.slice(0, common).join()
+  );
+}
+
+function splitPings(bytes: Buffer): { pings: string[]; others: string[] } {
+  const frames = { pings: [] as string[], others: [] as string[] };
+  for (let at = 0; at < bytes.length; ) {
+    const end = at + 9 + bytes.readUIntBE(at, 3);
+    frames[bytes[at + 3] === FRAME_PING ? "pings" : "others"].push(bytes.toString("hex", at, end));
+    at = end;
+  }
+  return frames;
 }
 
 /** The endpoint must have sent valid HTTP/2, and a GOAWAY before it closed the connection. */
