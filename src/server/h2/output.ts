@@ -102,13 +102,9 @@ export class Output implements Flushable {
 
   /** Passes the collected output to the socket. */
   flush(): void {
-    if (this.position > 0) this.#addPingAck();
+    if (this.position > 0) this.flushDelayed();
     this.#flushDue = false;
     if (this.buffer !== NO_BUFFER) this.#send();
-  }
-
-  flushDelayed(): void {
-    this.#addPingAck();
   }
 
   /**
@@ -116,14 +112,15 @@ export class Output implements Flushable {
    * follows the next response in the same write, so it needs no system call and causes no wake-up.
    */
   acknowledgePing(payload: Uint8Array, mayWait: boolean): void {
-    this.#addPingAck();
+    this.flushDelayed();
     this.#ping.set(payload);
     this.#hasPing = true;
     if (mayWait) this.#share.flushQueue.delay(this);
-    else this.#addPingAck();
+    else this.flushDelayed();
   }
 
-  #addPingAck(): void {
+  /** Adds the acknowledgement that is waiting, if any, to the output. */
+  flushDelayed(): void {
     if (!this.#hasPing) return;
     this.#hasPing = false;
     this.frame(FRAME_PING, FLAG_ACK, 0, this.#ping);
