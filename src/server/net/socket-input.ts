@@ -1,0 +1,19 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Socket } from "node:net";
+
+/**
+ * Does what a listener for "data" does, which must be the socket's only one. While the socket is
+ * flowing, input bypasses its `Readable`, which schedules a further callback for each chunk. An
+ * accepted socket has no `onread` option.
+ */
+export function receiveInput(socket: Socket, receive: (chunk: Buffer) => void): void {
+  const push = socket.push.bind(socket);
+  socket.push = (chunk: Buffer | null, encoding) => {
+    const isNext = socket.readableFlowing === true && socket.readableLength === 0;
+    if (chunk === null || !isNext) return push(chunk, encoding);
+    receive(chunk);
+    return true;
+  };
+  socket.on("data", receive);
+}
