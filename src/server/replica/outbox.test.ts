@@ -1,27 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SimClock } from "../../../test/support/harness/sim-clock.ts";
-import type { Timers } from "../../base/contracts/timers.ts";
+import { ManualTimers } from "../../../test/support/harness/manual-timers.ts";
 import {
   createMessage,
   type Message,
   MessageType,
   messageTypeName,
 } from "../../core/raft/index.ts";
-import { Outbox } from "./outbox.ts";
+import { COMMIT_HOLD_MS, ENTRIES_HOLD_MS, HITS_PER_MISS, Outbox } from "./outbox.ts";
 
 const { MsgApp, MsgAppResp, MsgHeartbeat, MsgProp, MsgReadIndexResp } = MessageType;
 
 function bench() {
-  const clock = new SimClock();
+  const timers = new ManualTimers();
+  const { clock } = timers;
   const sent: string[] = [];
-  let fire = (): void => {};
-  const after: Timers["after"] = (_ms, run) => {
-    fire = run;
-    return () => {};
-  };
-  const timers: Timers = { after, every: () => () => {}, soon: () => () => {} };
   const outbox = new Outbox(clock, timers, (messages) => sent.push(...messages.map(textOf)));
   /** Returns what has left since the last call. */
   const turn = (messages: readonly Message[], isWalBusy = false): string[] => {
@@ -29,11 +23,19 @@ function bench() {
     outbox.flush(isWalBusy);
     return sent.splice(0);
   };
-  const elapse = (): string[] => {
-    fire();
+  const elapse = (ms: number): string[] => {
+    timers.advance(ms);
     return sent.splice(0);
   };
-  return { clock, outbox, sent, turn, elapse };
+  /** Writes that each follow the previous commit after `gapMs`; returns the messages of the last. */
+  const write = (count: number, gapMs: number): string[] => {
+    let last: string[] = [];
+    for (let done = 0; done < count; done++) {
+      last = [...turn([append(3, 0, 3)]), ...elapse(gapMs), ...turn([append(3, 1, 3)])];
+    }
+    return last;
+  };
+  return { clock, outbox, sent, turn, elapse, write };
 }
 
 function textOf({ type, to, index, entries, commit }: Message): string {
@@ -80,13 +82,53 @@ test("entries wait for a busy WAL, but not for long, and not if another message 
   expect(turn([append(4, 1, 4)], true)).toEqual([]);
   expect(turn([append(5, 1, 4)])).toEqual(["MsgApp to 2 at 4 [5,6] commit 4"]);
   expect(turn([append(6, 1, 4)], true)).toEqual([]);
-  expect(elapse()).toEqual(["MsgApp to 2 at 6 [7] commit 4"]);
+  expect(elapse(ENTRIES_HOLD_MS)).toEqual(["MsgApp to 2 at 6 [7] commit 4"]);
   const both = [append(7, 1, 4), message(MsgHeartbeat, { commit: 4 })];
   expect(turn(both, true)).toEqual(both.map(textOf));
 });
 
+test("after a pause, a commit index leaves in the next event-loop iteration", () => {
+  const { turn, elapse, write } = bench();
+  write(3, 100);
+  expect(turn([append(4, 0, 4)])).toEqual([]);
+  expect(elapse(0)).toEqual(["MsgApp to 2 at 4 [] commit 4"]);
+});
+
+test("writes that follow each other closely take one message each, until they stop doing so", () => {
+  const { write } = bench();
+  expect(write(HITS_PER_MISS * 5, COMMIT_HOLD_MS - 1)).toEqual(["MsgApp to 2 at 3 [4] commit 3"]);
+  write(1, 100);
+  expect(write(1, COMMIT_HOLD_MS - 1)).toHaveLength(1);
+  write(4, 100);
+  expect(write(1, 1)).toHaveLength(2);
+});
+
+test("writes that each wait for the previous commit index lose half a millisecond on average", () => {
+  const { turn, elapse } = bench();
+  const writes = 900;
+  let waitedMs = 0;
+  for (let index = 0; index < writes; index++) {
+    turn([append(index, 1, index)]);
+    turn([append(index + 1, 0, index + 1)]);
+    for (let sent = elapse(0); sent.length === 0; sent = elapse(1)) waitedMs++;
+    elapse(1);
+  }
+  expect(waitedMs).toBeGreaterThan(0);
+  expect(waitedMs / writes).toBeLessThanOrEqual(0.5);
+});
+
+test("a waiting commit index does not delay entries for another member, nor leave with them", () => {
+  const { turn, elapse, write } = bench();
+  write(2, 1);
+  turn([append(4, 0, 4)]);
+  turn([append(4, 1, 4, { to: 3n })], true);
+  expect(elapse(ENTRIES_HOLD_MS)).toEqual(["MsgApp to 3 at 4 [5] commit 4"]);
+  expect(elapse(COMMIT_HOLD_MS - ENTRIES_HOLD_MS)).toEqual(["MsgApp to 2 at 4 [] commit 4"]);
+});
+
 test("a commit index waits for the next message, a moment, or the member's stop", () => {
-  const { outbox, sent, turn, elapse } = bench();
+  const { outbox, sent, turn, elapse, write } = bench();
+  write(2, 1);
   expect(turn([append(4, 0, 4)])).toEqual([]);
   expect(turn([message(MsgHeartbeat, { commit: 4 })])).toEqual([
     "MsgHeartbeat to 2 at 0 [] commit 4",
@@ -95,7 +137,7 @@ test("a commit index waits for the next message, a moment, or the member's stop"
     expect(turn([append(4, 0, 4), other])).toEqual([append(4, 0, 4), other].map(textOf));
   }
   turn([append(5, 0, 5)]);
-  expect(elapse()).toEqual(["MsgApp to 2 at 5 [] commit 5"]);
+  expect(elapse(COMMIT_HOLD_MS)).toEqual(["MsgApp to 2 at 5 [] commit 5"]);
   turn([append(6, 0, 6)]);
   outbox.drain();
   expect(sent).toEqual(["MsgApp to 2 at 6 [] commit 6"]);

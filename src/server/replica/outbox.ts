@@ -4,8 +4,18 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { createMessage, type Message, MessageType as T } from "../../core/raft/index.ts";
 
-/** The longest time for which a message is held back. */
-const HOLD_MS = 1;
+/** The longest time for which entries wait for the end of a sync. */
+export const ENTRIES_HOLD_MS = 1;
+/** The longest time for which a commit index waits for entries. */
+export const COMMIT_HOLD_MS = 4;
+/**
+ * A commit index waits if entries have followed in time at least this often for each time that they
+ * have not. The next write may depend on it, as when a lock is handed over: then waiting only delays.
+ */
+export const HITS_PER_MISS = 8;
+/** So that four misses in a row end the waiting. */
+const CREDIT_MAX = 4 * HITS_PER_MISS;
+const NEVER = Number.POSITIVE_INFINITY;
 /** Messages are merged up to this payload. Beyond it, the cost per message does not matter. */
 const MERGED_BYTES_MAX = 256 * 1024;
 const MERGED_ENTRIES_MAX = 512;
@@ -20,6 +30,12 @@ class Queue {
   /** Whether there are entries, which wait only while the WAL is busy. */
   hasEntries = false;
   isUrgent = false;
+  /** When the messages are sent at the latest. */
+  dueMs = NEVER;
+  /** When a commit index first followed the last entries. */
+  commitMs: number | undefined;
+  /** Positive while entries usually follow a commit index in time. */
+  credit = 0;
   /** The member's clients wait for this commit index; infinite until their entries are sent. */
   awaitedIndex = 0;
 }
@@ -31,8 +47,8 @@ class Queue {
  * - Consecutive appends to a member become one, and so do forwarded proposals.
  * - While the WAL is being synced, both wait for the end of that sync: the receiver is most likely
  *   syncing the same batch, and could not write them earlier.
- * - An append that has only a commit index waits for the next message, unless the member's clients
- *   need it.
+ * - An append that has only a commit index waits for the next message, if entries are likely to
+ *   follow and none of the member's clients waits for a response.
  * - A follower does not acknowledge such an append if it has just acknowledged the same entries.
  */
 export class Outbox {
@@ -43,6 +59,7 @@ export class Outbox {
   #lastAck: Message | undefined;
   #lastAckMs = 0;
   #cancel: Cancel | undefined;
+  #timerDueMs = NEVER;
 
   /** `send` gets the messages for one member. */
   constructor(clock: Clock, timers: Timers, send: (messages: readonly Message[]) => void) {
@@ -75,32 +92,44 @@ export class Outbox {
     queue.messages.push(both ?? message);
     queue.lastBytes += bytes;
     if (!fits || (type !== T.MsgApp && type !== T.MsgProp)) queue.isUrgent = true;
-    else if (entries.length > 0) queue.hasEntries = true;
+    else if (entries.length > 0) holdEntries(queue, this.#clock.monotonicMs());
     else if (queue.awaitedIndex > 0) queue.isUrgent = true;
+    else holdCommit(queue, this.#clock.monotonicMs());
     if (type === T.MsgApp) noteAppend(queue, message);
   }
 
   /** Sends what should not wait. */
   flush(isWalBusy: boolean): void {
-    let isHolding = false;
     for (const queue of this.#queues.values()) {
       if (queue.isUrgent || (queue.hasEntries && !isWalBusy)) this.#sendQueue(queue);
-      else if (queue.messages.length > 0) isHolding = true;
+      else this.#setTimer(queue.dueMs);
     }
-    if (isHolding) this.#cancel ??= this.#timers.after(HOLD_MS, this.#sendAll);
   }
 
   /** Sends everything, and forgets the members; some may have been removed. */
   drain(): void {
     this.#cancel?.();
-    this.#sendAll();
+    this.#sendUntil(NEVER);
     this.#queues.clear();
   }
 
-  readonly #sendAll = (): void => {
+  #setTimer(dueMs: number): void {
+    if (dueMs >= this.#timerDueMs) return;
+    this.#cancel?.();
+    this.#timerDueMs = dueMs;
+    const leftMs = dueMs - this.#clock.monotonicMs();
+    const send = (): void => this.#sendUntil(dueMs);
+    this.#cancel = leftMs > 0 ? this.#timers.after(leftMs, send) : this.#timers.soon(send);
+  }
+
+  #sendUntil(dueMs: number): void {
     this.#cancel = undefined;
-    for (const queue of this.#queues.values()) this.#sendQueue(queue);
-  };
+    this.#timerDueMs = NEVER;
+    for (const queue of this.#queues.values()) {
+      if (queue.dueMs <= dueMs) this.#sendQueue(queue);
+      else this.#setTimer(queue.dueMs);
+    }
+  }
 
   #sendQueue(queue: Queue): void {
     const { messages } = queue;
@@ -109,6 +138,7 @@ export class Outbox {
     queue.lastBytes = 0;
     queue.hasEntries = false;
     queue.isUrgent = false;
+    queue.dueMs = NEVER;
     this.#send(messages);
   }
 
@@ -121,6 +151,22 @@ export class Outbox {
     this.#lastAckMs = nowMs;
     return false;
   }
+}
+
+function holdEntries(queue: Queue, nowMs: number): void {
+  queue.hasEntries = true;
+  queue.dueMs = Math.min(queue.dueMs, nowMs + ENTRIES_HOLD_MS);
+  if (queue.commitMs === undefined) return;
+  const change = nowMs - queue.commitMs < COMMIT_HOLD_MS ? 1 : -HITS_PER_MISS;
+  queue.credit = Math.max(1 - HITS_PER_MISS, Math.min(queue.credit + change, CREDIT_MAX));
+  queue.commitMs = undefined;
+}
+
+function holdCommit(queue: Queue, nowMs: number): void {
+  queue.commitMs ??= nowMs;
+  if (queue.hasEntries) return;
+  // Even without waiting, it follows the responses to clients of this iteration.
+  queue.dueMs = Math.min(queue.dueMs, queue.credit > 0 ? nowMs + COMMIT_HOLD_MS : nowMs);
 }
 
 function noteAppend(queue: Queue, { index, entries, commit }: Message): void {
