@@ -7,6 +7,7 @@ import {
   PeerLinks,
   PeerPort,
   peerMetrics,
+  RenewalBatches,
   readsLinearizably,
   SnapshotReceiver,
   SnapshotSender,
@@ -43,9 +44,19 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     loop,
     membership,
     known,
+    receiveRenewals: (from, bytes) => batches.receive(from, bytes),
     removed,
   });
   const { transport } = links;
+  const batches: RenewalBatches = new RenewalBatches({
+    send: (to, bytes) => transport.sendRenewals(to, bytes),
+    leader: () => loop.status().leader,
+    newNumber: () => loop.newId(),
+    renewals,
+    timeoutMs: config.requestTimeoutMs,
+    clock,
+    timers,
+  });
   const snapshots = new SnapshotSender({
     client,
     transport,
@@ -68,8 +79,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
     whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
     timeoutMs: config.requestTimeoutMs,
-    timers: base.timers,
-    clock,
+    batches,
   });
   const changes = memberChanges(base, links, leader);
   const port = new PeerPort({

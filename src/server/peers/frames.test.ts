@@ -18,7 +18,12 @@ function append(index: number, count: number): Message {
 
 function decode(kind: StreamKind, chunks: readonly Uint8Array[]): Message[] {
   const messages: Message[] = [];
-  const decoder = new FrameDecoder(kind, ends, (message) => messages.push(message));
+  const decoder = new FrameDecoder(
+    kind,
+    ends,
+    (message) => messages.push(message),
+    () => {},
+  );
   for (const chunk of chunks) {
     const lent = Buffer.concat([Buffer.of(0xff), chunk, Buffer.of(0xff)]);
     decoder.push(lent, 1, 1 + chunk.length);

@@ -2,7 +2,8 @@
 //
 // The two streams between members. `message` has a length before each message. `msgapp` is for
 // appends: its first byte says whether a whole message follows, or only the difference to the
-// previous frame.
+// previous frame. A heartbeat without a sender belongs to the link, not to Raft; between members of
+// etcdx, its context can have lease renewals.
 
 import { ByteArena } from "../../base/byte-arena.ts";
 import { copySlice } from "../../base/bytes.ts";
@@ -45,6 +46,11 @@ export const linkHeartbeats: Readonly<Record<StreamKind, Uint8Array>> = {
   msgapp: Uint8Array.of(APPEND_HEARTBEAT),
 };
 
+/** The message that carries the bytes of `RenewalBatches`. */
+export function renewalsMessage(context: Uint8Array): Message {
+  return createMessage({ type: MessageType.MsgHeartbeat, to: NONE, context });
+}
+
 /** The header of a message's frame; the message itself follows. */
 export function frameHead(kind: StreamKind, messageBytes: number): Uint8Array {
   const isAppend = kind === "msgapp";
@@ -65,11 +71,14 @@ export function frameOf(kind: StreamKind, message: Message): Uint8Array {
 /** A generator that requests bytes by `yield`. */
 type Frames = Generator<number, never, Uint8Array>;
 
-function* messageFrames(receive: (message: Message) => void): Frames {
+function* messageFrames(
+  receive: (message: Message) => void,
+  receiveRenewals: (bytes: Uint8Array) => void,
+): Frames {
   for (;;) {
     const message = decodeMessage(new WireReader(yield lengthOf(yield LENGTH_BYTES)));
-    if (message.type === MessageType.MsgHeartbeat && message.from === NONE) continue;
-    receive(message);
+    if (message.type !== MessageType.MsgHeartbeat || message.from !== NONE) receive(message);
+    else if (message.context?.length) receiveRenewals(message.context);
   }
 }
 
@@ -130,8 +139,10 @@ export class FrameDecoder {
     kind: StreamKind,
     ends: { readonly from: bigint; readonly to: bigint },
     receive: (message: Message) => void,
+    receiveRenewals: (bytes: Uint8Array) => void,
   ) {
-    this.#frames = kind === "message" ? messageFrames(receive) : appendFrames(ends, receive);
+    this.#frames =
+      kind === "message" ? messageFrames(receive, receiveRenewals) : appendFrames(ends, receive);
     this.#piece = this.#arena.take(this.#frames.next().value);
   }
 

@@ -9,6 +9,9 @@ export const VERSION_HEADER = "X-Server-Version";
 const MIN_VERSION_HEADER = "X-Min-Cluster-Version";
 const FROM_HEADER = "X-Server-From";
 const ORIGIN_HEADER = "X-Etcdx-Origin";
+/** The member that dials a stream takes batches of renewals on it, in this version of their format. */
+const RENEWALS_HEADER = "X-Etcdx-Renewals";
+const RENEWALS_VERSION = "1";
 const TO_HEADER = "X-Raft-To";
 const PEER_URLS_HEADER = "X-PeerURLs";
 /** The version of a sender without a version header: the last release without it. */
@@ -49,7 +52,10 @@ export function requestHeaders(own: PeerIdentity, to?: bigint): Record<string, s
     [CLUSTER_ID_HEADER]: hexId(own.clusterId),
     [PEER_URLS_HEADER]: own.peerUrls.join(","),
   };
-  if (to !== undefined) headers[TO_HEADER] = hexId(to);
+  if (to !== undefined) {
+    headers[TO_HEADER] = hexId(to);
+    headers[RENEWALS_HEADER] = RENEWALS_VERSION;
+  }
   if (own.origin !== undefined) headers[ORIGIN_HEADER] = own.origin;
   return headers;
 }
@@ -75,6 +81,10 @@ export function senderOf(headers: IncomingHttpHeaders): Sender {
 
 export function addresseeOf(headers: IncomingHttpHeaders): string | undefined {
   return headerText(headers, TO_HEADER);
+}
+
+export function takesRenewals(headers: IncomingHttpHeaders): boolean {
+  return headerText(headers, RENEWALS_HEADER) === RENEWALS_VERSION;
 }
 
 /** The checks of version and cluster that come before all others. */

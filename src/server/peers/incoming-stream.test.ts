@@ -39,6 +39,7 @@ async function outcome(respond: (socket: Socket) => void, readTimeoutMs = 60_000
     urls,
     status: new PeerStatus(about),
     receive: (each: Message) => void seen.messages.push(each),
+    receiveRenewals: ignore,
     received: ignore,
     receiveFailed: () => void seen.failures++,
     removed: ignore,

@@ -28,6 +28,7 @@ export interface IncomingStreamOptions {
   readonly urls: () => readonly string[];
   readonly status: PeerStatus;
   readonly receive: (message: Message) => void;
+  readonly receiveRenewals: (bytes: Uint8Array) => void;
   readonly received: (bytes: number) => void;
   readonly receiveFailed: () => void;
   /** The peer reports that this member was removed from the cluster. */
@@ -96,11 +97,11 @@ export class IncomingStream {
 
   /** Returns the receiver of the response's body. */
   #read(response: IncomingMessage): BytesSink {
-    const { status, received, peerId, own } = this.#options;
+    const { status, receive, receiveRenewals, received, peerId, own } = this.#options;
     status.activate();
     this.#log("established");
     const ends = { from: peerId, to: own.memberId };
-    const decoder = new FrameDecoder(this.#kind, ends, this.#options.receive);
+    const decoder = new FrameDecoder(this.#kind, ends, receive, receiveRenewals);
     const decode: BytesSink = (bytes, start, end) => {
       received(end - start);
       decoder.push(bytes, start, end);

@@ -45,6 +45,7 @@ export {
   fetchVersions,
   readsLinearizably,
 } from "./remote-cluster.ts";
+export { RenewalBatches } from "./renewal-batches.ts";
 export { storeExporter } from "./state/export-store.ts";
 export { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 export { SnapshotSender } from "./state/snapshot-sender.ts";

@@ -7,26 +7,13 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { LeaseInternalRequest, LeaseInternalResponse } from "../../api/gen/leasepb.ts";
 import { type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
-import type { Clock } from "../../base/contracts/clock.ts";
-import type { Timers } from "../../base/contracts/timers.ts";
 import type { LeaderLeases, LeaseAnswer, MembersOutcome } from "../grpc/index.ts";
 import type { PeerAnswer, PeerClient, PeerRequest } from "./peer-request.ts";
 import { PROMOTE_PATH, promotionOutcome } from "./promotion.ts";
-import {
-  type BatchTtls,
-  decodeTtls,
-  encodeBatch,
-  LEASES_BATCH_PATH,
-  RenewalBatches,
-} from "./renewal-batches.ts";
+import { RETRY_MS, type RenewalBatches } from "./renewal-batches.ts";
 
 export const LEASES_PATH = "/leases";
 export const LEASES_INTERNAL_PATH = "/leases/internal";
-
-/** Interval between attempts, while the leader does not respond. */
-const RETRY_MS = 50;
-/** After a leader that takes no batches, such as etcd, renewals are sent singly for this long. */
-export const UNBATCHED_MS = 10_000;
 
 export interface LeaderClientOptions {
   readonly client: PeerClient;
@@ -35,8 +22,7 @@ export interface LeaderClientOptions {
   /** Resolves when there is a leader, or after this many milliseconds. */
   readonly whenLed: (timeoutMs: number) => Promise<unknown>;
   readonly timeoutMs: number;
-  readonly timers: Timers;
-  readonly clock: Clock;
+  readonly batches: Pick<RenewalBatches, "renew">;
 }
 
 interface Question extends Pick<PeerRequest, "path" | "body" | "headers" | "keepsConnection"> {
@@ -54,30 +40,15 @@ interface Refused {
  */
 export class LeaderClient implements LeaderLeases {
   readonly #options: LeaderClientOptions;
-  readonly #batches: RenewalBatches;
-  #unbatchedUntilMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: LeaderClientOptions) {
     this.#options = options;
-    this.#batches = new RenewalBatches(options.timers, (ids) => this.#renewBatch(ids));
   }
 
   async renew(ID: bigint): Promise<LeaseAnswer<number>> {
     const deadlineMs = this.#deadlineMs();
-    const isBatched = this.#options.clock.monotonicMs() >= this.#unbatchedUntilMs;
-    const ttl = isBatched ? await this.#batches.renew(ID) : undefined;
+    const ttl = await this.#options.batches.renew(ID);
     return ttl === undefined ? this.#renewOne(ID, deadlineMs) : { kind: "answer", answer: ttl };
-  }
-
-  async #renewBatch(ids: readonly bigint[]): Promise<BatchTtls> {
-    const question = { path: LEASES_BATCH_PATH, body: encodeBatch(ids), keepsConnection: true };
-    const outcome = await this.#ask(question, ({ status, body }) => {
-      const ttls = status === 200 ? decodeTtls(ids, body) : undefined;
-      if (ttls === undefined)
-        this.#unbatchedUntilMs = this.#options.clock.monotonicMs() + UNBATCHED_MS;
-      return { kind: "answer", ttls: ttls ?? [] } as const;
-    });
-    return outcome.kind === "answer" ? outcome.ttls : [];
   }
 
   #renewOne(ID: bigint, deadlineMs: number): Promise<LeaseAnswer<number>> {

@@ -9,7 +9,6 @@ import { type Http1Endpoint, respond, respondError } from "../http/index.ts";
 import type { ReplicaLoop } from "../replica/index.ts";
 import { LEASES_INTERNAL_PATH, LEASES_PATH } from "./leader-client.ts";
 import { readRequestBody } from "./read-request-body.ts";
-import { decodeBatch, encodeTtls, LEASES_BATCH_PATH } from "./renewal-batches.ts";
 import type { PeerPaths } from "./server.ts";
 
 const PROTOBUF = "application/protobuf";
@@ -24,7 +23,6 @@ export interface LeaseRouteOptions {
 export function leaseRoutes(options: LeaseRouteOptions): PeerPaths {
   return new Map([
     [LEASES_PATH, leaseRoute(options, renew)],
-    [LEASES_BATCH_PATH, leaseRoute(options, renewBatch)],
     [LEASES_INTERNAL_PATH, leaseRoute(options, timeToLive)],
   ]);
 }
@@ -72,35 +70,6 @@ function renew(
     });
     response.once("close", resolve);
   });
-}
-
-/**
- * Responds after the event-loop iteration that decides the first renewal, which usually decides all.
- * The others must not delay it: that of an expired lease waits for the revoke.
- */
-async function renewBatch(
-  { renewals }: LeaseRouteOptions,
-  body: Buffer,
-  response: ServerResponse,
-): Promise<void> {
-  const ids = decodeBatch(body);
-  const ttls: (number | undefined)[] = [];
-  const first = Promise.withResolvers<void>();
-  const failed = (): void => first.resolve();
-  const waiters = ids.map((id, at) => {
-    const renewed = (ttl: number): void => {
-      ttls[at] = ttl;
-      first.resolve();
-    };
-    const waiter = { isOver: false, renewed, failed };
-    renewals.renew(id, waiter);
-    return waiter;
-  });
-  response.once("close", failed);
-  await first.promise;
-  for (const waiter of waiters) waiter.isOver = true;
-  if (!response.destroyed)
-    respond(response, 200, "application/octet-stream", encodeTtls(ids, ttls));
 }
 
 function timeToLive(

@@ -5,7 +5,7 @@
 import { once } from "node:events";
 import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
-import { afterEach, expect, test } from "vitest";
+import { afterEach, expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { IMAGE_FORM } from "../../core/backend/index.ts";
 import {
@@ -38,6 +38,7 @@ afterEach(() => {
 /** A member as seen by its peers: a port and its links. */
 class Node {
   readonly received: Message[] = [];
+  readonly renewals: string[] = [];
   readonly lost: bigint[] = [];
   readonly transport: Transport;
   readonly url: string;
@@ -66,6 +67,10 @@ class Node {
         roundTrip: () => {},
       },
       receive,
+      receiveRenewals: (from, bytes) => {
+        this.renewals.push(`${from}: ${bytes}`);
+        for (const look of this.#waiting) look();
+      },
       unreachable: (id) => this.lost.push(id),
       removed: () => {},
     });
@@ -181,6 +186,30 @@ test("large and small entries arrive whole over a stream", async () => {
   const text = (message: Message): string =>
     Buffer.from(encoded(encodeMessage, message)).toString("latin1");
   expect(two.received.map(text).join() === sent.map(text).join()).toBe(true);
+});
+
+test("renewals share the stream of Raft's messages, and are not passed to Raft", async () => {
+  const [one, two] = await linked();
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).toBe("unreachable");
+  expect(one.transport.sendRenewals(0n, Uint8Array.of(2))).toBe("unreachable");
+  await attached(one, two);
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(3, 4))).toBe("sent");
+  one.transport.send([heartbeat(one, two, 7)]);
+  await two.until(() => two.received.length > 0);
+  expect(two.renewals).toEqual(["1: 3,4"]);
+  expect(two.received.map(({ commit }) => commit)).toEqual([7]);
+});
+
+test("a member that dials with etcd's headers gets no renewals", async () => {
+  const one = await Node.start(1n);
+  const two = await Node.start(2n);
+  one.transport.setMembers([one.address, two.address]);
+  const headers = { ...requestHeaders(two.transport.own), "X-Raft-To": "1" };
+  const stream = { url: one.url, path: "/raft/stream/message/2", method: "GET", headers } as const;
+  const request = new PeerClient().open({ ...stream, timeoutMs: 60_000 });
+  onTestFinished(() => void request.on("error", () => {}).destroy());
+  await once(request.end(), "response");
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).not.toBe("sent");
 });
 
 /** Resolves when both have connected to each other. */

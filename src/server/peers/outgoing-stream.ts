@@ -4,6 +4,7 @@ import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { bytesIn } from "../../base/bytes.ts";
 import { frameHead, linkHeartbeats, type StreamKind } from "./frames.ts";
+import { takesRenewals } from "./headers.ts";
 import type { StreamLog } from "./stream-log.ts";
 
 /** Maximum size of data that waits for a slow peer; more is dropped, and raft sends it again. */
@@ -46,6 +47,11 @@ export class OutgoingStream {
 
   get isAttached(): boolean {
     return this.#socket !== undefined;
+  }
+
+  /** Whether there is a connected peer that takes batches of renewals. */
+  get takesRenewals(): boolean {
+    return this.#response !== undefined && takesRenewals(this.#response.req.headers);
   }
 
   /**

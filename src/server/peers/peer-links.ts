@@ -6,7 +6,7 @@ import type { ClusterMembership, Member } from "../../core/membership/index.ts";
 import type { ReplicaLoop } from "../replica/index.ts";
 import type { PeerIdentity } from "./headers.ts";
 import type { PeerClient } from "./peer-request.ts";
-import { Transport, type TransportObserver } from "./transport.ts";
+import { Transport, type TransportObserver, type TransportOptions } from "./transport.ts";
 
 export interface PeerLinksOptions {
   readonly client: PeerClient;
@@ -18,6 +18,7 @@ export interface PeerLinksOptions {
   readonly membership: ClusterMembership;
   /** Members that the membership does not have yet: who joins learns of them from the log. */
   readonly known: readonly Member[] | undefined;
+  readonly receiveRenewals: TransportOptions["receiveRenewals"];
   /** The cluster says that this member was removed. */
   readonly removed: () => void;
 }
@@ -29,7 +30,7 @@ export class PeerLinks {
 
   constructor(options: PeerLinksOptions) {
     this.#options = options;
-    const { client, own, clock, logger, observer, loop, removed } = options;
+    const { client, own, clock, logger, observer, loop, receiveRenewals, removed } = options;
     this.transport = new Transport({
       client,
       own,
@@ -37,6 +38,7 @@ export class PeerLinks {
       logger,
       observer,
       receive: (message) => loop.step(message),
+      receiveRenewals,
       unreachable: (id) => loop.unreachable(id),
       removed,
     });

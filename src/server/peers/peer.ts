@@ -3,11 +3,13 @@
 import { bytesIn } from "../../base/bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { encodeMessage, type Message, MessageType, messagePieces } from "../../core/raft/index.ts";
+import { renewalsMessage } from "./frames.ts";
 import { IncomingStream } from "./incoming-stream.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
 import { Pipeline, type PostsOptions } from "./pipeline.ts";
 import { Prober, type ProberOptions } from "./prober.ts";
+import type { BatchSending } from "./renewal-batches.ts";
 import { streamLog } from "./stream-log.ts";
 
 /** More than the fields of a message or of an entry take, without their bytes. */
@@ -19,6 +21,7 @@ const COPIED_ENTRY_BYTES_MAX = 16 * 1024;
 export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly status: PeerStatus;
   readonly receive: (message: Message) => void;
+  readonly receiveRenewals: (bytes: Uint8Array) => void;
   readonly received: (bytes: number) => void;
   readonly receiveFailed: () => void;
   readonly sent: (bytes: number) => void;
@@ -68,6 +71,16 @@ export class Peer {
     if (!isBatch) return;
     this.messages.uncork();
     this.appends.uncork();
+  }
+
+  sendRenewals(bytes: Uint8Array): BatchSending {
+    if (!this.messages.takesRenewals) {
+      return this.status.activeSinceMs === undefined ? "unreachable" : "unsupported";
+    }
+    const pieces = encode(renewalsMessage(bytes));
+    if (!this.messages.send(pieces)) return "unreachable";
+    this.#options.sent(bytesIn(pieces));
+    return "sent";
   }
 
   #streamFor({ type }: Message): OutgoingStream | undefined {

@@ -1,158 +1,215 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { once } from "node:events";
-import { createServer } from "node:http";
-import type { AddressInfo } from "node:net";
-import { expect, onTestFinished, test } from "vitest";
-import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { setImmediate as settled } from "node:timers/promises";
+import { expect, test } from "vitest";
+import { ManualTimers } from "../../../test/support/harness/manual-timers.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
-import type { Timers } from "../../base/contracts/timers.ts";
-import { systemTimers } from "../../platform/system-timers.ts";
 import type { LeaseRenewals } from "../grpc/index.ts";
-import { respondError } from "../http/index.ts";
-import { LEASES_PATH, LeaderClient, UNBATCHED_MS } from "./leader-client.ts";
-import { type LeaseRouteOptions, leaseRoutes } from "./lease-routes.ts";
-import { PeerClient } from "./peer-request.ts";
+import { FrameError } from "./frames.ts";
 import {
   BATCH_RENEWALS_MAX,
-  type BatchTtls,
-  decodeTtls,
-  encodeTtls,
-  LEASES_BATCH_PATH,
+  BATCHES_MAX,
+  type BatchSending,
+  RESEND_MS,
+  RETRY_MS,
   RenewalBatches,
 } from "./renewal-batches.ts";
 
 type Renew = LeaseRenewals["renew"];
 
+const FOLLOWER = 1n;
+const TIMEOUT_MS = 7000;
+const PENDING = "pending";
 const ttlOf = (id: bigint): number => Number(BigInt.asUintN(8, id));
 const renewsAll: Renew = (id, waiter) => waiter.renewed(ttlOf(id));
-const answers = (...ttls: number[]) => ttls.map((answer) => ({ kind: "answer", answer }));
 
-/** A leader's routes, and the paths that it was asked for. */
-async function startLeader(renew: Renew, takesBatches = true) {
-  const routes = new Map(leaseRoutes({ renewals: { renew } } as LeaseRouteOptions));
-  if (!takesBatches) routes.delete(LEASES_BATCH_PATH);
-  const asked: string[] = [];
-  const server = createServer((request, response) => {
-    const path = request.url ?? "";
-    asked.push(path);
-    const route = routes.get(path);
-    if (route === undefined) respondError(response, 404, "404 page not found");
-    else void route(request, response, new URLSearchParams());
-  });
-  await once(server.listen(0, "127.0.0.1"), "listening");
-  onTestFinished(() => server.close().closeAllConnections());
-  return { asked, url: `http://127.0.0.1:${(server.address() as AddressInfo).port}` };
+/** A follower and the members 2 and 3, whose messages arrive only when the test delivers them. */
+class Members {
+  readonly timers = new ManualTimers();
+  readonly messages: { from: bigint; to: bigint; bytes: Uint8Array }[] = [];
+  /** For each renewal, in the order of the calls. */
+  readonly results: (number | undefined | typeof PENDING)[] = [];
+  leader = 2n;
+  sending: BatchSending = "sent";
+  readonly #members = new Map<bigint, RenewalBatches>();
+  /** The upper bit is set for half of all member IDs. */
+  #number = 2n ** 63n;
+
+  constructor(second: Renew = renewsAll) {
+    this.start(FOLLOWER);
+    this.start(2n, second);
+    this.start(3n, (_, waiter) => waiter.renewed(33));
+  }
+
+  start(from: bigint, renew = renewsAll): RenewalBatches {
+    const { timers } = this;
+    const member = new RenewalBatches({
+      send: (to, bytes) => {
+        if (this.sending === "sent") this.messages.push({ from, to, bytes });
+        return this.sending;
+      },
+      leader: () => this.leader,
+      newNumber: () => this.#number++,
+      renewals: { renew },
+      timeoutMs: TIMEOUT_MS,
+      clock: timers.clock,
+      timers,
+    });
+    this.#members.set(from, member);
+    return member;
+  }
+
+  /** Renewals of one event-loop iteration. */
+  async renew(...ids: bigint[]): Promise<void> {
+    for (const id of ids) {
+      const at = this.results.push(PENDING) - 1;
+      const renewed = this.#members.get(FOLLOWER)?.renew(id);
+      void renewed?.then((ttl) => this.results.splice(at, 1, ttl));
+    }
+    await this.advance(0);
+  }
+
+  async advance(ms: number): Promise<void> {
+    this.timers.advance(ms);
+    await settled();
+  }
+
+  /** Returns the number of messages. */
+  async deliver(messages = this.messages.splice(0)): Promise<number> {
+    for (const { from, to, bytes } of messages) this.#members.get(to)?.receive(from, bytes);
+    await settled();
+    return messages.length;
+  }
+
+  /** Delivers the requests and then their responses; returns the number of requests. */
+  async exchange(): Promise<number> {
+    const requests = await this.deliver();
+    await this.deliver();
+    return requests;
+  }
 }
 
-function follower(leaderUrl: () => string, clock = new SimClock()) {
-  const client = new LeaderClient({
-    client: new PeerClient(),
-    leaderUrls: () => [leaderUrl()],
-    whenLed: async () => {},
-    timeoutMs: 60_000,
-    timers: systemTimers,
-    clock,
-  });
-  return (...ids: bigint[]) => Promise.all(ids.map((id) => client.renew(id)));
-}
-
-test("concurrent renewals share one request, and each gets its own TTL", async () => {
-  const { url, asked } = await startLeader(renewsAll);
-  const renewed = await follower(() => url)(7n, 256n, -1n, 7n, 2n ** 63n - 2n);
-  expect(renewed).toEqual(answers(7, 0, 255, 7, 254));
-  expect(asked).toEqual([LEASES_BATCH_PATH]);
+test("concurrent renewals share one message, and each gets its own TTL", async () => {
+  const members = new Members();
+  await members.renew(7n, 256n, -1n, 7n, 2n ** 63n - 2n);
+  expect(await members.exchange()).toBe(1);
+  expect(members.results).toEqual([7, 0, 255, 7, 254]);
+  expect(members.timers.pending).toBe(0);
 });
 
 test("renewals beyond the limit of a batch form another", async () => {
-  const { url, asked } = await startLeader(renewsAll);
+  const members = new Members();
   const ids = Array.from({ length: BATCH_RENEWALS_MAX + 1 }, (_, at) => BigInt(at));
-  expect(await follower(() => url)(...ids)).toEqual(answers(...ids.map(ttlOf)));
-  expect(asked).toEqual([LEASES_BATCH_PATH, LEASES_BATCH_PATH]);
+  await members.renew(...ids);
+  expect(await members.exchange()).toBe(2);
+  expect(members.results).toEqual(ids.map(ttlOf));
 });
 
-test("a renewal that waits for a revoke does not delay the others", async () => {
-  const revoked = Promise.withResolvers<void>();
-  const { url, asked } = await startLeader((id, waiter) => {
-    if (id === 1n) void revoked.promise.then(() => waiter.isOver || waiter.renewed(0));
+test("a renewal never gets the response to an earlier one, also after a restart", async () => {
+  const members = new Members();
+  await members.renew(5n);
+  await members.deliver();
+  const response = members.messages.splice(0);
+  await members.renew(5n);
+  await members.deliver(response);
+  members.start(FOLLOWER);
+  await members.renew(5n);
+  await members.deliver(response);
+  expect(members.results).toEqual([5, PENDING, PENDING]);
+});
+
+test("a renewal that waits for a revoke, or is rejected, is undecided and delays no other", async () => {
+  const waiting: Parameters<Renew>[1][] = [];
+  const members = new Members((id, waiter) => {
+    if (id === 1n) waiting.push(waiter);
+    else if (id === 2n) waiter.failed(rpcErrors.noLeader);
     else renewsAll(id, waiter);
   });
-  const renew = follower(() => url);
-  const expired = renew(1n);
-  expect(await renew(2n, 3n)).toEqual(answers(2, 3));
-  revoked.resolve();
-  expect(await expired).toEqual(answers(0));
-  expect(asked).toEqual([LEASES_BATCH_PATH, LEASES_PATH]);
+  await members.renew(1n, 2n, 3n);
+  await members.exchange();
+  expect(members.results).toEqual([undefined, undefined, 3]);
+  expect(waiting.map(({ isOver }) => isOver)).toEqual([true]);
 });
 
-test("what a former leader rejects is renewed at the next", async () => {
-  const next = await startLeader(renewsAll);
-  let url = "";
-  const former = await startLeader((_, waiter) => {
-    url = next.url;
-    waiter.failed(rpcErrors.noLeader);
-  });
-  url = former.url;
-  expect(await follower(() => url)(4n, 5n)).toEqual(answers(4, 5));
+test("a leader that takes no batches leaves all undecided at once", async () => {
+  const members = new Members();
+  members.sending = "unsupported";
+  await members.renew(1n, 2n);
+  expect(members.results).toEqual([undefined, undefined]);
+  expect(members.timers.pending).toBe(0);
 });
 
-test("a leader without batches gets etcd's requests, and is asked again later", async () => {
-  const { url, asked } = await startLeader(renewsAll, false);
-  const clock = new SimClock();
-  const renew = follower(() => url, clock);
-  expect(await renew(7n, 256n)).toEqual(answers(7, 0));
-  expect(await renew(8n)).toEqual(answers(8));
-  expect(asked.splice(0)).toEqual([LEASES_BATCH_PATH, LEASES_PATH, LEASES_PATH, LEASES_PATH]);
-  clock.advance(UNBATCHED_MS);
-  expect(await renew(9n)).toEqual(answers(9));
-  expect(asked).toEqual([LEASES_BATCH_PATH, LEASES_PATH]);
+test.each([0, 1])("a batch is sent again if message %i is lost", async (lost) => {
+  const members = new Members();
+  await members.renew(4n);
+  if (lost === 1) await members.deliver();
+  members.messages.length = 0;
+  await members.advance(RESEND_MS);
+  await members.exchange();
+  expect(members.results).toEqual([4]);
 });
 
-test.each([0, 9, 8 * (BATCH_RENEWALS_MAX + 1)])(
-  "a batch of %i bytes renews nothing",
-  async (size) => {
-    const renewed: bigint[] = [];
-    const { url } = await startLeader((id) => void renewed.push(id));
-    const request = { url, path: LEASES_BATCH_PATH, method: "POST", timeoutMs: 60_000 } as const;
-    const { status } = await new PeerClient().ask({ ...request, body: Buffer.alloc(size) });
-    expect({ status, renewed }).toEqual({ status: 400, renewed: [] });
-  },
-);
-
-test("a response about other leases is not used", () => {
-  const body = encodeTtls([1n, 2n], [5, undefined]);
-  expect(decodeTtls([1n, 2n], body)).toEqual([5, undefined]);
-  expect(decodeTtls([1n, 3n], body)).toBeUndefined();
-  expect(decodeTtls([1n], body)).toBeUndefined();
+test("a batch goes to the next leader when the connection to a silent one is lost", async () => {
+  const members = new Members(() => {});
+  await members.renew(4n, 5n);
+  members.leader = 3n;
+  await members.advance(RESEND_MS);
+  await members.exchange();
+  members.sending = "unreachable";
+  await members.advance(2 * RESEND_MS);
+  expect(members.results).toEqual([PENDING, PENDING]);
+  members.sending = "sent";
+  await members.advance(RETRY_MS);
+  await members.exchange();
+  expect(members.results).toEqual([33, 33]);
 });
 
-test("renewals wait for the previous response or a timer, and never share that response", async () => {
-  const due = new Set<() => void>();
-  const soon: Timers["soon"] = (run) => {
-    due.add(run);
-    return () => void due.delete(run);
-  };
-  const fire = (): void => {
-    for (const run of [...due]) if (due.delete(run)) run();
-  };
-  const sent: (readonly bigint[])[] = [];
-  const respond: ((ttls: BatchTtls) => void)[] = [];
-  const timers: Timers = { ...systemTimers, soon, after: (_, run) => soon(run) };
-  const batches = new RenewalBatches(timers, (ids) => {
-    sent.push(ids);
-    return new Promise((resolve) => void respond.push(resolve));
-  });
-  const first = batches.renew(1n);
-  fire();
-  const later = Promise.all([batches.renew(1n), batches.renew(2n)]);
-  expect(sent).toEqual([[1n]]);
-  respond[0]?.([10]);
-  expect(await first).toBe(10);
-  expect(sent).toEqual([[1n], [1n, 2n]]);
+test("a response counts even if the batch was sent again meanwhile", async () => {
+  const members = new Members();
+  await members.renew(4n);
+  await members.deliver();
+  const response = members.messages.splice(0);
+  await members.advance(3 * RESEND_MS);
+  await members.deliver(response);
+  expect(members.results).toEqual([4]);
+  expect(await members.exchange()).toBe(3);
+  expect(members.timers.pending).toBe(0);
+});
 
-  void batches.renew(3n);
-  fire();
-  expect(sent.at(-1)).toEqual([3n]);
-  respond[1]?.([11, 12]);
-  expect(await later).toEqual([11, 12]);
+test("behind a silent leader, batches are limited and each renewal has its own timeout", async () => {
+  const members = new Members();
+  const count = BATCHES_MAX + 10;
+  for (let id = 0; id < count; id++) {
+    await members.renew(BigInt(id));
+    await members.advance(2 * RETRY_MS);
+  }
+  expect(members.timers.pending).toBe(BATCHES_MAX);
+  await members.advance(TIMEOUT_MS - (count + 1) * 2 * RETRY_MS);
+  for (let expired = 0; expired <= count; expired++) {
+    expect(members.results.filter((result) => result === undefined)).toHaveLength(expired);
+    await members.advance(2 * RETRY_MS);
+  }
+  expect(members.timers.pending).toBe(0);
+});
+
+test("renewals that waited for the limit leave together with the first response", async () => {
+  const members = new Members();
+  const ids = Array.from({ length: BATCHES_MAX + 10 }, (_, at) => BigInt(at));
+  for (const id of ids) await members.renew(id);
+  expect(await members.exchange()).toBe(BATCHES_MAX);
+  expect(await members.exchange()).toBe(1);
+  expect(members.results).toEqual(ids.map(ttlOf));
+});
+
+test.each([
+  ["no lease", 1, 16],
+  ["a part of a number", 1, 25],
+  ["too many leases", 1, 8 * (BATCH_RENEWALS_MAX + 3)],
+  ["an unknown kind", 3, 24],
+])("a message with %s renews nothing", (_, kind, size) => {
+  const renewed: bigint[] = [];
+  const leader = new Members().start(2n, (id) => void renewed.push(id));
+  const bytes = Buffer.alloc(size).fill(kind, 7, 8);
+  expect(() => leader.receive(FOLLOWER, bytes)).toThrow(FrameError);
+  expect(renewed).toEqual([]);
 });

@@ -1,97 +1,175 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// etcd's protocol has one HTTP request for each forwarded lease renewal. Between members of etcdx,
-// concurrent renewals share one. Invariants:
+// etcd's protocol has one HTTP request for each forwarded lease renewal. Members of etcdx send
+// batches of them on the streams of their Raft messages. Invariants:
 //
-// - A batch is sent after all of its renewals have arrived, so the leader never counts a lease's
-//   time from a moment before its holder asked.
-// - The leader treats each as a single renewal. Only a TTL from the leader is passed to a client.
-// - What a batch leaves undecided is sent again with etcd's request; a renewal can be repeated.
+// - A batch is sent after all of its renewals have arrived, and its number is not used again after a
+//   restart. So the leader never counts a lease's time from a moment before its holder asked.
+// - The leader treats each as a single renewal. Only a TTL from a leader is passed to a client.
+// - A renewal can be repeated. A batch without a response is sent again, and the first response
+//   counts. What that leaves undecided is sent with etcd's request.
+// - Like etcd's request, a batch goes to another leader only when its connection is lost.
 //
-// The request has the leases' IDs. The response has each ID followed by its TTL: 0 if the lease does
-// not exist, -1 if undecided. All are signed 64-bit numbers, big-endian.
+// Both directions have signed 64-bit numbers, big-endian: the kind, the batch's number, and one for
+// each lease. In a request that is its ID, in a response its TTL: 0 if the lease does not exist, -1
+// if undecided.
 
+import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
+import type { LeaseRenewals } from "../grpc/index.ts";
+import { FrameError } from "./frames.ts";
 
-export const LEASES_BATCH_PATH = "/leases/batch";
 export const BATCH_RENEWALS_MAX = 512;
-/** How long renewals wait for the response to the previous batch, whose leader may be gone. */
-export const GATHER_MS = 5;
+/** Batches without a response. Further renewals wait for one of them to end, or for their timeout. */
+export const BATCHES_MAX = 32;
+/** Interval between attempts while no leader is reachable. */
+export const RETRY_MS = 50;
+/** A batch that was sent is sent again after this time. */
+export const RESEND_MS = 500;
+
 const NUMBER_BYTES = 8;
-const UNDECIDED = -1;
+const HEAD_NUMBERS = 2;
+const REQUEST = 1n;
+const RESPONSE = 2n;
+const UNDECIDED = -1n;
 
-/** A TTL in seconds for each lease of a batch, in its order; undefined if undecided. */
-export type BatchTtls = readonly (number | undefined)[];
+/** "unsupported" if the member is reachable, but has opened no stream that takes batches. */
+export type BatchSending = "sent" | "unreachable" | "unsupported";
 
-export function encodeBatch(numbers: readonly bigint[]): Buffer {
-  const bytes = Buffer.alloc(numbers.length * NUMBER_BYTES);
-  for (const [at, number] of numbers.entries()) bytes.writeBigInt64BE(number, at * NUMBER_BYTES);
-  return bytes;
-}
-
-/** Throws a `RangeError` unless the body has a valid number of IDs. */
-export function decodeBatch(body: Buffer): bigint[] {
-  const length = body.length / NUMBER_BYTES;
-  if (!Number.isInteger(length) || length < 1 || length > BATCH_RENEWALS_MAX) {
-    throw new RangeError(`a batch of ${body.length} bytes`);
-  }
-  return Array.from({ length }, (_, at) => body.readBigInt64BE(at * NUMBER_BYTES));
-}
-
-export function encodeTtls(ids: readonly bigint[], ttls: BatchTtls): Buffer {
-  return encodeBatch(ids.flatMap((id, at) => [id, BigInt(ttls[at] ?? UNDECIDED)]));
-}
-
-/** Undefined if this is no response about exactly these leases. */
-export function decodeTtls(ids: readonly bigint[], body: Buffer): BatchTtls | undefined {
-  if (body.length !== 2 * ids.length * NUMBER_BYTES) return undefined;
-  const numberAt = (at: number): bigint => body.readBigInt64BE(at * NUMBER_BYTES);
-  if (ids.some((id, at) => numberAt(2 * at) !== id)) return undefined;
-  return ids.map((_, at) => Number(numberAt(2 * at + 1))).map((ttl) => (ttl < 0 ? undefined : ttl));
+export interface RenewalBatchesOptions {
+  readonly send: (to: bigint, bytes: Uint8Array) => BatchSending;
+  /** The current leader; `NONE` is unreachable. */
+  readonly leader: () => bigint;
+  /** Unique among all starts of this member. */
+  readonly newNumber: () => bigint;
+  readonly renewals: Pick<LeaseRenewals, "renew">;
+  /** After this time a renewal is undecided. */
+  readonly timeoutMs: number;
+  readonly clock: Clock;
+  readonly timers: Timers;
 }
 
 interface Waiting {
   readonly id: bigint;
+  readonly deadlineMs: number;
   readonly resolve: (ttl: number | undefined) => void;
 }
 
-/** Gathers the renewals of one event-loop iteration, and those that arrive during a request. */
-export class RenewalBatches {
-  readonly #timers: Timers;
-  readonly #send: (ids: readonly bigint[]) => Promise<BatchTtls>;
-  #waiting: Waiting[] = [];
-  #inFlight = 0;
-  #cancelWait: Cancel | undefined;
+interface Batch {
+  readonly number: bigint;
+  readonly waiting: readonly Waiting[];
+  sentTo?: bigint | undefined;
+  cancelWait?: Cancel;
+}
 
-  /** If `send` rejects, its renewals are undecided. */
-  constructor(timers: Timers, send: (ids: readonly bigint[]) => Promise<BatchTtls>) {
-    this.#timers = timers;
-    this.#send = send;
+/** Forwards this member's renewals to the leader, and as leader responds to those of others. */
+export class RenewalBatches {
+  readonly #options: RenewalBatchesOptions;
+  readonly #inFlight = new Map<bigint, Batch>();
+  readonly #waiting: Waiting[] = [];
+
+  constructor(options: RenewalBatchesOptions) {
+    this.#options = options;
   }
 
-  /** The lease's new TTL; undefined if the batch has not decided it. */
+  /** The lease's new TTL; undefined if its batch, that of this event-loop iteration, has not decided it. */
   renew(id: bigint): Promise<number | undefined> {
+    const { clock, timers, timeoutMs } = this.#options;
+    const deadlineMs = clock.monotonicMs() + timeoutMs;
     return new Promise((resolve) => {
-      const count = this.#waiting.push({ id, resolve });
-      if (count === BATCH_RENEWALS_MAX) this.#flush();
-      else if (count > 1) return;
-      else if (this.#inFlight === 0) this.#timers.soon(this.#flush);
-      else this.#cancelWait = this.#timers.after(GATHER_MS, this.#flush);
+      if (this.#waiting.push({ id, deadlineMs, resolve }) === 1) timers.soon(this.#flush);
     });
   }
 
+  /** Takes a request or response of another member; throws a `FrameError` if it is neither. */
+  receive(from: bigint, bytes: Uint8Array): void {
+    const [kind, number = 0n, ...values] = decode(bytes);
+    if (kind === REQUEST) return this.#respond(from, number, values);
+    if (kind !== RESPONSE) throw new FrameError(`renewals of the unknown kind ${kind}`);
+    const batch = this.#inFlight.get(number);
+    if (batch?.waiting.length !== values.length) return;
+    this.#end(batch, values);
+    this.#flush();
+  }
+
   readonly #flush = (): void => {
-    this.#cancelWait?.();
-    this.#cancelWait = undefined;
-    const batch = this.#waiting;
-    if (batch.length === 0) return;
-    this.#waiting = [];
-    this.#inFlight++;
-    const end = (ttls: BatchTtls): void => {
-      this.#inFlight--;
-      for (const [at, { resolve }] of batch.entries()) resolve(ttls[at]);
-      this.#flush();
-    };
-    this.#send(batch.map(({ id }) => id)).then(end, () => end([]));
+    while (this.#waiting.length > 0 && this.#inFlight.size < BATCHES_MAX) {
+      const number = BigInt.asIntN(64, this.#options.newNumber());
+      const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX) };
+      this.#inFlight.set(number, batch);
+      this.#send(batch);
+    }
   };
+
+  #send(batch: Batch): void {
+    const { send, leader, clock, timers } = this.#options;
+    const nowMs = clock.monotonicMs();
+    for (const { deadlineMs, resolve } of batch.waiting)
+      if (deadlineMs <= nowMs) resolve(undefined);
+    const next = batch.waiting.find(({ deadlineMs }) => deadlineMs > nowMs);
+    if (next === undefined) return this.#end(batch, []);
+    const ids = batch.waiting.map(({ id }) => id);
+    const to = batch.sentTo ?? leader();
+    const sending = send(to, encode([REQUEST, batch.number, ...ids]));
+    batch.sentTo = sending === "sent" ? to : undefined;
+    if (sending === "unsupported") return this.#end(batch, []);
+    // Renewals whose deadlines are close to each other expire together.
+    const leftMs = Math.max(next.deadlineMs - nowMs, RETRY_MS);
+    batch.cancelWait = timers.after(
+      sending === "sent" ? Math.min(leftMs, RESEND_MS) : RETRY_MS,
+      () => {
+        this.#send(batch);
+        this.#flush();
+      },
+    );
+  }
+
+  #end(batch: Batch, ttls: readonly bigint[]): void {
+    batch.cancelWait?.();
+    this.#inFlight.delete(batch.number);
+    for (const [at, { resolve }] of batch.waiting.entries()) {
+      const ttl = ttls[at] ?? UNDECIDED;
+      resolve(ttl < 0n ? undefined : Number(ttl));
+    }
+  }
+
+  /**
+   * Responds after the event-loop iteration that decides the first renewal, which usually decides all.
+   * The others must not delay it: that of an expired lease waits for the revoke.
+   */
+  #respond(to: bigint, number: bigint, ids: readonly bigint[]): void {
+    const { renewals, send } = this.#options;
+    const ttls = ids.map(() => UNDECIDED);
+    const first = Promise.withResolvers<void>();
+    const failed = (): void => first.resolve();
+    const waiters = ids.map((id, at) => {
+      const renewed = (ttl: number): void => {
+        ttls[at] = BigInt(ttl);
+        first.resolve();
+      };
+      const waiter = { isOver: false, renewed, failed };
+      renewals.renew(id, waiter);
+      return waiter;
+    });
+    void first.promise.then(() => {
+      for (const waiter of waiters) waiter.isOver = true;
+      send(to, encode([RESPONSE, number, ...ttls]));
+    });
+  }
+}
+
+function encode(numbers: readonly bigint[]): Uint8Array {
+  const bytes = Buffer.allocUnsafe(numbers.length * NUMBER_BYTES);
+  for (const [at, number] of numbers.entries()) bytes.writeBigInt64BE(number, at * NUMBER_BYTES);
+  return bytes;
+}
+
+function decode(bytes: Uint8Array): bigint[] {
+  const length = bytes.length / NUMBER_BYTES;
+  const leases = length - HEAD_NUMBERS;
+  if (!Number.isInteger(leases) || leases < 1 || leases > BATCH_RENEWALS_MAX) {
+    throw new FrameError(`renewals of ${bytes.length} bytes`);
+  }
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return Array.from({ length }, (_, at) => view.getBigInt64(at * NUMBER_BYTES));
 }

@@ -6,11 +6,9 @@ import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
-import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { createMessage, MessageType } from "../../core/raft/index.ts";
-import { systemTimers } from "../../platform/system-timers.ts";
 import { CLUSTER_ID_HEADER, VERSION_HEADER } from "./headers.ts";
 import { LeaderClient } from "./leader-client.ts";
 import { PeerClient } from "./peer-request.ts";
@@ -58,6 +56,7 @@ async function told(url: string, line: RegExp): Promise<string[]> {
       roundTrip: ignore,
     },
     receive: ignore,
+    receiveRenewals: ignore,
     unreachable: ignore,
     removed: ignore,
   });
@@ -99,8 +98,7 @@ test("a web page in the place of the leader is no answer about a lease", async (
     leaderUrls: () => [url],
     whenLed: async () => {},
     timeoutMs: 100,
-    timers: systemTimers,
-    clock: new SimClock(),
+    batches: { renew: async () => undefined },
   });
   expect(await leases.renew(5n)).toEqual({ kind: "refused", error: rpcErrors.timeout });
   expect(await leases.timeToLive(5n, true)).toEqual({ kind: "refused", error: rpcErrors.timeout });

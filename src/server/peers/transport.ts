@@ -4,13 +4,14 @@ import type { ServerResponse } from "node:http";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { LogFields, Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
-import { encoded, encodeMessage, type Message, MessageType } from "../../core/raft/index.ts";
+import { encoded, encodeMessage, type Message, MessageType, NONE } from "../../core/raft/index.ts";
 import type { StreamKind } from "./frames.ts";
 import { hexId, type PeerIdentity, type Sender } from "./headers.ts";
 import { Peer } from "./peer.ts";
 import type { PeerClient } from "./peer-request.ts";
 import { PeerStatus } from "./peer-status.ts";
 import { Pipeline } from "./pipeline.ts";
+import type { BatchSending } from "./renewal-batches.ts";
 
 const CALLER = "peers/transport.ts";
 /** Readers close a link after 5 s of silence. */
@@ -41,6 +42,7 @@ export interface TransportOptions {
   readonly observer: TransportObserver;
   /** Takes a message of another member. */
   readonly receive: (message: Message) => void;
+  readonly receiveRenewals: (from: bigint, bytes: Uint8Array) => void;
   /** A message to the member `id` was lost. */
   readonly unreachable: (id: bigint) => void;
   /** The cluster reports that this member was removed. */
@@ -123,6 +125,11 @@ export class Transport {
     for (const message of messages) remote?.posts.send(encoded(encodeMessage, message));
   }
 
+  sendRenewals(to: bigint, bytes: Uint8Array): BatchSending {
+    if (to === NONE) return "unreachable";
+    return this.#peers.get(to)?.sendRenewals(bytes) ?? "unsupported";
+  }
+
   /** A member's URLs, also for one that has only sent messages. */
   urlsOf(id: bigint): readonly string[] {
     return this.#addresses.get(id) ?? this.#remotes.get(id)?.urls ?? [];
@@ -168,12 +175,13 @@ export class Transport {
   }
 
   #add(id: bigint): void {
-    const { receive, observer, clock, logger } = this.#options;
+    const { receive, receiveRenewals, observer, clock, logger } = this.#options;
     const peer = new Peer({
       ...this.#waysOf(id),
       peerId: id,
       status: this.#statusOf(id),
       receive,
+      receiveRenewals: (bytes) => receiveRenewals(id, bytes),
       received: (bytes) => observer.received(id, bytes),
       receiveFailed: () => observer.receiveFailed(id),
       sent: (bytes) => observer.sent(id, bytes),
