@@ -26,6 +26,7 @@ const usage = `npm run bench -- [options]
   --against S    the reference, named the same way, or none (etcd)
   --only a,b     workloads by name; a * stands for any text, as in 'list-*'
   --list         prints the workloads
+  --members N    members of each cluster; the disk rows always have one (3)
   --rounds N     rounds per workload and server; the median counts (3)
   --seconds N    scales the work of a round to about this time on etcd and two cores (1.5)
   --keys N       size of the data set, a multiple of 100; lists scale with it (100000)
@@ -43,6 +44,7 @@ const { values } = parseArgs({
     against: { type: "string", default: "etcd" },
     only: { type: "string" },
     list: { type: "boolean", default: false },
+    members: { type: "string", default: "3" },
     rounds: { type: "string", default: "3" },
     seconds: { type: "string", default: `${ROUND_SECONDS}` },
     keys: { type: "string", default: "100000" },
@@ -60,7 +62,7 @@ function server(text: string): ServerCommand {
   return command;
 }
 
-function positive(flag: "rounds" | "seconds" | "keys" | "seed", step = 0): number {
+function positive(flag: "members" | "rounds" | "seconds" | "keys" | "seed", step = 0): number {
   const value = Number(values[flag]);
   if (value > 0 && (step === 0 || value % step === 0)) return value;
   throw new Error(`--${flag} must be a positive ${step === 0 ? "number" : `multiple of ${step}`}`);
@@ -77,6 +79,7 @@ function readPlan(): Plan {
   };
   return {
     commands: [values.subject, values.against].filter((name) => name !== "none").map(server),
+    members: positive("members", 1),
     seed: positive("seed", 1),
     parentDir: values.dir,
     signal: interrupt.signal,
@@ -85,10 +88,13 @@ function readPlan(): Plan {
 }
 
 async function main(): Promise<void> {
-  if (values["update-docs"] && (values.smoke || values.only || values.against === "none")) {
-    throw new Error("--update-docs needs a whole run with a reference");
+  const isPartial = values.smoke || values.only || values.members !== "3";
+  if (values["update-docs"] && (isPartial || values.against === "none")) {
+    throw new Error("--update-docs needs a whole run of three members with a reference");
   }
-  const plainRows = listWorkloads().map(({ name }) => name);
+  const plainRows = listWorkloads()
+    .map(({ name }) => name)
+    .filter((name) => values.members !== "1" || name !== "put-follower");
   const selected = selectNames(
     [...plainRows, ...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS],
     values.only,
@@ -112,7 +118,7 @@ async function main(): Promise<void> {
   const date = new Date().toISOString();
   const machine = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
   const hasSummary = names.length > 1 && plain.workloads.length > 0;
-  const summary = hasSummary ? [summaryTable(plain.workloads)] : [];
+  const summary = hasSummary ? [summaryTable(plain.workloads, plan.members)] : [];
   const head = `${names.join(" / ")} on ${machine}.`;
   const sums = totals.length > 0 ? [totalsTable(names, totals)] : [];
   const overview = [head, ...summary, ...sums].join("\n\n");

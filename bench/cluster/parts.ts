@@ -10,7 +10,7 @@ import { type ClusterPlan, LoadedCluster } from "./loaded-cluster.ts";
 import type { Total, WorkloadResult } from "./report.ts";
 import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
 
-export interface Plan extends RoundSize, Pick<ClusterPlan, "keys" | "seed" | "parentDir"> {
+export interface Plan extends RoundSize, Omit<ClusterPlan, "isSecure"> {
   readonly commands: readonly ServerCommand[];
   readonly rounds: number;
   /** Ends the run after the current round. */
@@ -73,7 +73,7 @@ async function alternate(
 async function startClusters(plan: Plan, isSecure: boolean, cleanup: AsyncDisposableStack) {
   const clusters: LoadedCluster[] = [];
   for (const command of plan.commands) {
-    clusters.push(await LoadedCluster.start(command, { ...plan, members: 3, isSecure }, cleanup));
+    clusters.push(await LoadedCluster.start(command, { ...plan, isSecure }, cleanup));
   }
   return clusters;
 }
@@ -82,7 +82,7 @@ function cpuMicros({ pids }: LoadedCluster): number {
   return pids.reduce((sum, pid) => sum + processCpuMicros(pid), 0);
 }
 
-/** Three members without TLS. The totals include what a member does after a round has ended. */
+/** Clusters without TLS. The totals include what a member does after a round has ended. */
 export async function plainPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   await using cleanup = new AsyncDisposableStack();
   const clusters = await startClusters(plan, false, cleanup);
@@ -105,7 +105,7 @@ export async function plainPart(names: readonly string[], plan: Plan): Promise<P
   return { workloads, totals };
 }
 
-/** Three members with mutual TLS on all ports, and a tenth of the keys. */
+/** Clusters with mutual TLS on all ports, and a tenth of the keys. */
 export async function tlsPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   await using cleanup = new AsyncDisposableStack();
   const clusters = await startClusters({ ...plan, keys: plan.keys / 10 }, true, cleanup);

@@ -75,11 +75,11 @@ export function totalsTable(names: readonly string[], totals: readonly Total[]):
 }
 
 /** The medians of the workloads' ratios. */
-export function summaryTable(results: readonly WorkloadResult[]): string {
+export function summaryTable(results: readonly WorkloadResult[], members: number): string {
   const ratios = (of: Measure): number[] => results.map(({ rounds }) => ratio(rounds.map(of)));
   const behind = results.filter(({ rounds }) => ratio(rounds.map(throughput)) < 1);
   return table(
-    [`${results.length} workloads, three members`, "ratio"],
+    [`${results.length} workloads, ${members} ${members === 1 ? "member" : "members"}`, "ratio"],
     [
       ["median throughput", times(median(ratios(throughput)))],
       ["median p99 latency", times(median(ratios(p99)))],

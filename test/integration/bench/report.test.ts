@@ -20,8 +20,8 @@ test("the summary has the median ratio, and names the slower workloads", () => {
     name: `takes-${seconds}`,
     rounds: [[round(seconds)], [round(4)]],
   }));
-  expect(summaryTable(results)).toContain("| median throughput | 1.50× |");
-  expect(summaryTable(results)).toContain("| workloads with a lower throughput | takes-8 |");
+  expect(summaryTable(results, 3)).toContain("| median throughput | 1.50× |");
+  expect(summaryTable(results, 3)).toContain("| workloads with a lower throughput | takes-8 |");
 });
 
 test("workloads are selected by name or pattern, and keep their order", () => {
