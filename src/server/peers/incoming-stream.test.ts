@@ -18,14 +18,18 @@ const message = createMessage({ type: MessageType.MsgHeartbeat, from: 2n, to: 1n
 const frame = Buffer.from(frameOf("message", message)).toString("latin1");
 const chunk = (text: string): string => `${text.length.toString(16)}\r\n${text}\r\n`;
 
-/** What a stream reports of one connection, once it has dialled again. */
-async function outcome(respond: (socket: Socket) => void, readTimeoutMs = 60_000) {
+/**
+ * What a stream reports of one connection, once it has dialled again. With `next`, the second
+ * connection gets that response, and the report covers both.
+ */
+async function outcome(respond: (socket: Socket) => void, readTimeoutMs = 60_000, next?: string) {
   const again = Promise.withResolvers<void>();
   let connections = 0;
   const server = createServer({ noDelay: true }, (socket) => {
     socket.on("error", () => {});
-    if (++connections > 1) again.resolve();
-    else socket.once("data", () => respond(socket));
+    if (++connections === 1) socket.once("data", () => respond(socket));
+    else if (connections > 2 || next === undefined) again.resolve();
+    else socket.once("data", () => socket.end(next, "latin1"));
   });
   await once(server.listen(0, "127.0.0.1"), "listening");
   const urls = () => [`http://127.0.0.1:${(server.address() as AddressInfo).port}`];
@@ -33,7 +37,10 @@ async function outcome(respond: (socket: Socket) => void, readTimeoutMs = 60_000
   const ignore = (): void => {};
   const about = { id: 2n, urls, clock: systemClock, logger: silentLogger, changed: ignore };
   const options = {
-    client: new PeerClient({ readTimeoutMs }),
+    // Only the first connection may time out, however busy the machine is.
+    get client() {
+      return new PeerClient({ readTimeoutMs: connections === 0 ? readTimeoutMs : 60_000 });
+    },
     own: { memberId: 1n, clusterId: 3n, peerUrls: [] },
     peerId: 2n,
     urls,
@@ -50,6 +57,7 @@ async function outcome(respond: (socket: Socket) => void, readTimeoutMs = 60_000
     server.close();
   });
   await again.promise;
+  stream.stop();
   return seen;
 }
 
@@ -90,10 +98,46 @@ test.each([
   });
 });
 
-test("a peer that stalls in a message is dialled again", async () => {
-  const text = `${CHUNKED}${chunk(frame.slice(0, -1))}`;
-  const { messages } = await outcome((socket) => socket.write(text, "latin1"), 200);
-  expect(messages).toEqual([]);
+/** Two messages in two chunks, with a size of two digits; the second message is in both chunks. */
+const twoChunks = `${CHUNKED}${chunk(frame + frame.slice(0, 5))}${chunk(frame.slice(5))}0\r\n\r\n`;
+const messageEnds = [twoChunks.indexOf(frame) + frame.length, twoChunks.lastIndexOf("\r\n0\r\n")];
+const later = createMessage({ ...message, commit: 11 });
+const laterResponse = CHUNKED + chunk(Buffer.from(frameOf("message", later)).toString("latin1"));
+
+/** The messages that are complete in the first bytes of `twoChunks`, and that of the next stream. */
+function messagesAround(cut: number): Message[] {
+  return [...messageEnds.filter((end) => end <= cut).map(() => message), later];
+}
+
+test.each([
+  ["the header", HEAD],
+  ["a chunk's size", `${CHUNKED}1`],
+  ["a chunk", CHUNKED + chunk(frame).slice(0, -3)],
+  ["a frame's length", CHUNKED + chunk(frame.slice(0, 5))],
+  ["a message", CHUNKED + chunk(frame.slice(0, -1))],
+])("a peer that stalls in %s is dialled again", async (_name, text) => {
+  const respond = (socket: Socket) => socket.write(text, "latin1");
+  const { messages, failures } = await outcome(respond, 200, laterResponse);
+  expect({ messages, failures }).toEqual({ messages: [later], failures: 0 });
+});
+
+test("a stream that is cut at any byte delivers only whole messages, and is opened again", async () => {
+  const cuts = Array.from({ length: twoChunks.length + 1 }, (_, cut) => cut);
+  const outcomes = cuts.map(async (cut) => {
+    const respond = (socket: Socket) => socket.end(twoChunks.slice(0, cut), "latin1");
+    const { messages, failures } = await outcome(respond, 60_000, laterResponse);
+    return { cut, messages, failures };
+  });
+  expect(await Promise.all(outcomes)).toEqual(
+    cuts.map((cut) => ({ cut, messages: messagesAround(cut), failures: 0 })),
+  );
+});
+
+test("a stream that is reset in a frame is opened again", async () => {
+  const cut = twoChunks.indexOf(frame) + frame.length - 1;
+  const respond = (socket: Socket) =>
+    socket.write(twoChunks.slice(0, cut), "latin1", () => socket.resetAndDestroy());
+  expect((await outcome(respond, 60_000, laterResponse)).messages).toEqual([later]);
 });
 
 test("a response that is not HTTP is dialled again", async () => {
