@@ -33,8 +33,10 @@ import { threads } from "./threads.ts";
 
 const root = join(import.meta.dirname, "..");
 const hasFailpoints = process.argv.includes("--failpoints");
+/** `--subfolder=NAME` keeps a build with failpoints apart from one that another test is running. */
+const subfolder = process.argv.find((word) => word.startsWith("--subfolder="))?.split("=")[1] ?? "";
 /** Where `bin` and `dist` stand side by side. */
-const output = hasFailpoints ? join(root, "test/stress/failpoints/build") : root;
+const output = hasFailpoints ? join(root, "test/stress/failpoints/build", subfolder) : root;
 const dist = join(output, "dist");
 /** The code that reads this file expects it in its own folder. */
 const KUBERNETES_FIELDS = "fields.json.br";
