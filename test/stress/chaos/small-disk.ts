@@ -75,10 +75,11 @@ export class SmallDisk {
     return join(this.path, "ballast");
   }
 
-  /** Leaves no room. */
-  async fill(): Promise<void> {
+  /** Leaves no room, or about this much. */
+  async fill(roomBytes = 0): Promise<void> {
     const { bavail, bsize } = await statfs(this.path);
-    await run("fallocate", ["--length", `${bavail * bsize}`, this.#ballast]).catch(() => {
+    const bytes = bavail * bsize - roomBytes;
+    await run("fallocate", ["--length", `${bytes}`, this.#ballast]).catch(() => {
       // The file's own administration needs some of it.
     });
   }
