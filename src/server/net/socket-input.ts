@@ -3,7 +3,7 @@
 import type { Socket } from "node:net";
 
 /**
- * Does what a listener for "data" does, which must be the socket's only one. While the socket is
+ * Equivalent to `socket.on("data", receive)` on a socket without other listeners for data. While it is
  * flowing, input bypasses its `Readable`, which schedules a further callback for each chunk. An
  * accepted socket has no `onread` option.
  */

@@ -3,7 +3,7 @@
 // The two streams between members. `message` has a length before each message. `msgapp` is for
 // appends: its first byte says whether a whole message follows, or only the difference to the
 // previous frame. A heartbeat without a sender belongs to the link, not to Raft; between members of
-// etcdx, its context can have lease renewals.
+// etcdx, its context can carry lease renewals.
 
 import { ByteArena } from "../../base/byte-arena.ts";
 import { copySlice } from "../../base/bytes.ts";

@@ -9,7 +9,7 @@ export const VERSION_HEADER = "X-Server-Version";
 const MIN_VERSION_HEADER = "X-Min-Cluster-Version";
 const FROM_HEADER = "X-Server-From";
 const ORIGIN_HEADER = "X-Etcdx-Origin";
-/** The member that dials a stream takes batches of renewals on it, in this version of their format. */
+/** The member that dials a stream accepts batches of renewals on it, in this version of their format. */
 const RENEWALS_HEADER = "X-Etcdx-Renewals";
 const RENEWALS_VERSION = "1";
 const TO_HEADER = "X-Raft-To";
@@ -83,7 +83,7 @@ export function addresseeOf(headers: IncomingHttpHeaders): string | undefined {
   return headerText(headers, TO_HEADER);
 }
 
-export function takesRenewals(headers: IncomingHttpHeaders): boolean {
+export function acceptsRenewals(headers: IncomingHttpHeaders): boolean {
   return headerText(headers, RENEWALS_HEADER) === RENEWALS_VERSION;
 }
 

@@ -4,7 +4,7 @@ import type { ServerResponse } from "node:http";
 import type { Socket } from "node:net";
 import { bytesIn } from "../../base/bytes.ts";
 import { frameHead, linkHeartbeats, type StreamKind } from "./frames.ts";
-import { takesRenewals } from "./headers.ts";
+import { acceptsRenewals } from "./headers.ts";
 import type { StreamLog } from "./stream-log.ts";
 
 /** Maximum size of data that waits for a slow peer; more is dropped, and raft sends it again. */
@@ -49,9 +49,9 @@ export class OutgoingStream {
     return this.#socket !== undefined;
   }
 
-  /** Whether there is a connected peer that takes batches of renewals. */
-  get takesRenewals(): boolean {
-    return this.#response !== undefined && takesRenewals(this.#response.req.headers);
+  /** Whether there is a connected peer that accepts batches of renewals. */
+  get acceptsRenewals(): boolean {
+    return this.#response !== undefined && acceptsRenewals(this.#response.req.headers);
   }
 
   /**

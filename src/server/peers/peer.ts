@@ -74,7 +74,7 @@ export class Peer {
   }
 
   sendRenewals(bytes: Uint8Array): BatchSending {
-    if (!this.messages.takesRenewals) {
+    if (!this.messages.acceptsRenewals) {
       return this.status.activeSinceMs === undefined ? "unreachable" : "unsupported";
     }
     const pieces = encode(renewalsMessage(bytes));

@@ -183,13 +183,23 @@ test("behind a silent leader, batches are limited and each renewal has its own t
     await members.renew(BigInt(id));
     await members.advance(2 * RETRY_MS);
   }
-  expect(members.timers.pending).toBe(BATCHES_MAX);
+  expect(new Set(members.messages.map(({ bytes }) => bytes.join())).size).toBe(BATCHES_MAX);
   await members.advance(TIMEOUT_MS - (count + 1) * 2 * RETRY_MS);
   for (let expired = 0; expired <= count; expired++) {
     expect(members.results.filter((result) => result === undefined)).toHaveLength(expired);
     await members.advance(2 * RETRY_MS);
   }
   expect(members.timers.pending).toBe(0);
+});
+
+test("batches at a silent leader do not delay renewals at the next", async () => {
+  const members = new Members(() => {});
+  for (let count = 0; count <= BATCHES_MAX; count++) await members.renew(1n);
+  members.leader = 3n;
+  await members.advance(RETRY_MS);
+  await members.renew(2n);
+  await members.exchange();
+  expect(members.results).toEqual([...Array(BATCHES_MAX).fill(PENDING), 33, 33]);
 });
 
 test("renewals that waited for the limit leave together with the first response", async () => {

@@ -8,7 +8,8 @@
 // - The leader treats each as a single renewal. Only a TTL from a leader is passed to a client.
 // - A renewal can be repeated. A batch without a response is sent again, and the first response
 //   counts. What that leaves undecided is sent with etcd's request.
-// - Like etcd's request, a batch goes to another leader only when its connection is lost.
+// - Like etcd's request, a batch goes to another leader only when its connection is lost. Batches at
+//   a former leader never delay those for the current one.
 //
 // Both directions have signed 64-bit numbers, big-endian: the kind, the batch's number, and one for
 // each lease. In a request that is its ID, in a response its TTL: 0 if the lease does not exist, -1
@@ -20,7 +21,7 @@ import type { LeaseRenewals } from "../grpc/index.ts";
 import { FrameError } from "./frames.ts";
 
 export const BATCH_RENEWALS_MAX = 512;
-/** Batches without a response. Further renewals wait for one of them to end, or for their timeout. */
+/** Batches without a response, for each member. Further renewals wait, at most until their timeout. */
 export const BATCHES_MAX = 32;
 /** Interval between attempts while no leader is reachable. */
 export const RETRY_MS = 50;
@@ -33,7 +34,7 @@ const REQUEST = 1n;
 const RESPONSE = 2n;
 const UNDECIDED = -1n;
 
-/** "unsupported" if the member is reachable, but has opened no stream that takes batches. */
+/** "unsupported" if the member is reachable, but has opened no stream that accepts batches. */
 export type BatchSending = "sent" | "unreachable" | "unsupported";
 
 export interface RenewalBatchesOptions {
@@ -67,17 +68,19 @@ export class RenewalBatches {
   readonly #options: RenewalBatchesOptions;
   readonly #inFlight = new Map<bigint, Batch>();
   readonly #waiting: Waiting[] = [];
+  #cancelFlush: Cancel | undefined;
 
   constructor(options: RenewalBatchesOptions) {
     this.#options = options;
   }
 
-  /** The lease's new TTL; undefined if its batch, that of this event-loop iteration, has not decided it. */
+  /** Resolves with the lease's new TTL; with undefined if the caller has to send etcd's request. */
   renew(id: bigint): Promise<number | undefined> {
     const { clock, timers, timeoutMs } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return new Promise((resolve) => {
-      if (this.#waiting.push({ id, deadlineMs, resolve }) === 1) timers.soon(this.#flush);
+      this.#waiting.push({ id, deadlineMs, resolve });
+      this.#cancelFlush ??= timers.soon(this.#flush);
     });
   }
 
@@ -89,16 +92,28 @@ export class RenewalBatches {
     const batch = this.#inFlight.get(number);
     if (batch?.waiting.length !== values.length) return;
     this.#end(batch, values);
-    this.#flush();
+    if (this.#waiting.length > 0) this.#flush();
+  }
+
+  #hasRoom(): boolean {
+    const leader = this.#options.leader();
+    let count = 0;
+    for (const { sentTo = leader } of this.#inFlight.values()) if (sentTo === leader) count++;
+    return count < BATCHES_MAX;
   }
 
   readonly #flush = (): void => {
-    while (this.#waiting.length > 0 && this.#inFlight.size < BATCHES_MAX) {
+    this.#cancelFlush?.();
+    this.#cancelFlush = undefined;
+    while (this.#waiting.length > 0 && this.#hasRoom()) {
       const number = BigInt.asIntN(64, this.#options.newNumber());
       const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX) };
       this.#inFlight.set(number, batch);
       this.#send(batch);
     }
+    if (this.#waiting.length === 0) return;
+    // A timeout or a new leader can make room at any time.
+    this.#cancelFlush = this.#options.timers.after(RETRY_MS, this.#flush);
   };
 
   #send(batch: Batch): void {
@@ -115,13 +130,8 @@ export class RenewalBatches {
     if (sending === "unsupported") return this.#end(batch, []);
     // Renewals whose deadlines are close to each other expire together.
     const leftMs = Math.max(next.deadlineMs - nowMs, RETRY_MS);
-    batch.cancelWait = timers.after(
-      sending === "sent" ? Math.min(leftMs, RESEND_MS) : RETRY_MS,
-      () => {
-        this.#send(batch);
-        this.#flush();
-      },
-    );
+    const waitMs = sending === "sent" ? Math.min(leftMs, RESEND_MS) : RETRY_MS;
+    batch.cancelWait = timers.after(waitMs, () => this.#send(batch));
   }
 
   #end(batch: Batch, ttls: readonly bigint[]): void {
@@ -140,20 +150,23 @@ export class RenewalBatches {
   #respond(to: bigint, number: bigint, ids: readonly bigint[]): void {
     const { renewals, send } = this.#options;
     const ttls = ids.map(() => UNDECIDED);
-    const first = Promise.withResolvers<void>();
-    const failed = (): void => first.resolve();
+    let isDecided = false;
+    const respond = (): void => {
+      for (const waiter of waiters) waiter.isOver = true;
+      send(to, encode([RESPONSE, number, ...ttls]));
+    };
+    const decided = (): void => {
+      if (!isDecided) queueMicrotask(respond);
+      isDecided = true;
+    };
     const waiters = ids.map((id, at) => {
       const renewed = (ttl: number): void => {
         ttls[at] = BigInt(ttl);
-        first.resolve();
+        decided();
       };
-      const waiter = { isOver: false, renewed, failed };
+      const waiter = { isOver: false, renewed, failed: decided };
       renewals.renew(id, waiter);
       return waiter;
-    });
-    void first.promise.then(() => {
-      for (const waiter of waiters) waiter.isOver = true;
-      send(to, encode([RESPONSE, number, ...ttls]));
     });
   }
 }

@@ -9,11 +9,11 @@ export const ENTRIES_HOLD_MS = 1;
 /** The longest time for which a commit index waits for entries. */
 export const COMMIT_HOLD_MS = 4;
 /**
- * A commit index waits if entries have followed in time at least this often for each time that they
- * have not. The next write may depend on it, as when a lock is handed over: then waiting only delays.
+ * A hit is a commit index that entries follow within that time. It is held only with this many hits per
+ * miss: the next write may depend on it, as when a lock is handed over, and then holding only delays.
  */
 export const HITS_PER_MISS = 8;
-/** So that four misses in a row end the waiting. */
+/** Four consecutive misses disable holding. */
 const CREDIT_MAX = 4 * HITS_PER_MISS;
 const NEVER = Number.POSITIVE_INFINITY;
 /** Messages are merged up to this payload. Beyond it, the cost per message does not matter. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
+import { BATCHES_MAX } from "../../../src/server/peers/renewal-batches.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { asShipped, etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -10,20 +11,44 @@ import { MemberCalls } from "../conformance/subjects/store.ts";
 const TTL = 600;
 const MISSING = 99n;
 
-test("renewals that a leader has not read when it crashes are decided by the next", async () => {
+/** Each follower has granted one lease. */
+async function withSilentLeader() {
   const ours = asShipped(etcdxCommand());
   const cluster = await TestCluster.start([ours, ours, ours], tempDir());
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();
-  // One of them becomes the leader itself, with its batch in flight.
   const followers = cluster.endpoints
     .filter((_, at) => at !== leader)
     .map((endpoint) => new MemberCalls(endpoint));
+  for (const follower of followers) onTestFinished(() => follower.client.close());
   const ids = await Promise.all(followers.map(async (each) => (await grant(each, TTL)).ID));
   await cluster.member(leader).process?.pause();
+  return { cluster, leader, followers, ids };
+}
+
+test("renewals that wait for a silent leader do not delay those at the next", async () => {
+  const { followers, ids } = await withSilentLeader();
+  const renewed = followers.map((follower, at) =>
+    withKeepAlive(follower, async (stream) => {
+      for (let count = 0; count < 2 * BATCHES_MAX; count++) {
+        stream.send({ ID: ids[at] ?? 0n });
+        await follower.range("k", { serializable: true });
+      }
+      // This read ends with the election, by a response or "leader changed".
+      await follower.range("k").catch(() => {});
+      stream.send({ ID: ids[at] ?? 0n });
+      // Without a response before it, the timeout of the first renewal would end the stream.
+      return (await stream.next()).TTL;
+    }),
+  );
+  expect(await Promise.all(renewed)).toEqual([TTL, TTL]);
+});
+
+test("renewals that a leader has not read when it crashes are decided by the next", async () => {
+  // One of the followers becomes the leader itself, with its batch in flight.
+  const { cluster, leader, followers, ids } = await withSilentLeader();
   const sent = followers.map(() => Promise.withResolvers<void>());
   const renewed = followers.map((follower, at) => {
-    onTestFinished(() => follower.client.close());
     return withKeepAlive(follower, async (stream) => {
       for (const ID of [ids[at] ?? 0n, MISSING]) stream.send({ ID });
       // The same connection, so the member has read the renewals when it responds.
