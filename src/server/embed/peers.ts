@@ -28,13 +28,12 @@ export interface Peers {
 
 export function buildPeers(base: MemberBase, health: HealthSource, access: Access): Peers {
   const { config, client, state, member, clock, timers, logger, metrics, renewals, hashes } = base;
-  const { backupStatus } = base;
+  const { backupStatus, removed } = base;
   const { loop } = member;
   const { membership, known } = state;
   const peerUrls = config.advertisePeerUrls.map(({ text }) => text);
   const own = { ...state.identity, peerUrls, origin: memberOrigin(base) };
   const observer = peerMetrics(metrics, own.memberId, clock);
-  const { removed } = base;
   const links = new PeerLinks({
     client,
     own,
@@ -44,19 +43,11 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     loop,
     membership,
     known,
-    receiveRenewals: (from, bytes) => batches.receive(from, bytes),
+    receiveRenewals: (from, bytes): void => batches.receive(from, bytes),
     removed,
   });
   const { transport } = links;
-  const batches: RenewalBatches = new RenewalBatches({
-    send: (to, bytes) => transport.sendRenewals(to, bytes),
-    leader: () => loop.status().leader,
-    newNumber: () => loop.newId(),
-    renewals,
-    timeoutMs: config.requestTimeoutMs,
-    clock,
-    timers,
-  });
+  const batches = renewalBatches(base, links);
   const snapshots = new SnapshotSender({
     client,
     transport,
@@ -104,6 +95,21 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     for (const part of [snapshots, transport, port]) part.stop();
   };
   return { links, port, snapshots, leader, changes, stop };
+}
+
+function renewalBatches(
+  { config, member: { loop }, renewals, clock, timers }: MemberBase,
+  { transport }: PeerLinks,
+): RenewalBatches {
+  return new RenewalBatches({
+    send: (to, bytes) => transport.sendRenewals(to, bytes),
+    leader: () => loop.status().leader,
+    newNumber: () => loop.newId(),
+    renewals,
+    timeoutMs: config.requestTimeoutMs,
+    clock,
+    timers,
+  });
 }
 
 function memberChanges(
