@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import type { LeaseRenewals } from "../grpc/index.ts";
+import { LEASES_PATH, LeaderClient } from "./leader-client.ts";
+import { type LeaseRouteOptions, leaseRoutes } from "./lease-routes.ts";
+import { PeerClient } from "./peer-request.ts";
+
+const answers = (...ttls: number[]) => ttls.map((answer) => ({ kind: "answer", answer }));
+
+/** The URL of a leader's route for single renewals. */
+async function startLeader(renew: LeaseRenewals["renew"]): Promise<string> {
+  const route = leaseRoutes({ renewals: { renew } } as LeaseRouteOptions).get(LEASES_PATH);
+  const server = createServer((request, response) => {
+    void route?.(request, response, new URLSearchParams());
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+}
+
+/** Its batches decide only the lease 1. */
+function follower(leaderUrl: () => string) {
+  const client = new LeaderClient({
+    client: new PeerClient(),
+    leaderUrls: () => [leaderUrl()],
+    whenLed: async () => {},
+    timeoutMs: 60_000,
+    batches: { renew: async (id) => (id === 1n ? 100 : undefined) },
+  });
+  return (...ids: bigint[]) => Promise.all(ids.map((id) => client.renew(id)));
+}
+
+test("only what a batch leaves undecided is sent with etcd's request", async () => {
+  const url = await startLeader((id, waiter) => waiter.renewed(Number(id % 256n)));
+  expect(await follower(() => url)(1n, 7n, 256n)).toEqual(answers(100, 7, 0));
+});
+
+test("what a former leader rejects is renewed at the next", async () => {
+  const next = await startLeader((id, waiter) => waiter.renewed(Number(id)));
+  let url = await startLeader((_, waiter) => {
+    url = next;
+    waiter.failed(rpcErrors.noLeader);
+  });
+  expect(await follower(() => url)(4n, 5n)).toEqual(answers(4, 5));
+});
