@@ -70,5 +70,6 @@ export {
   planReadTxn,
   type ReadTxnPlan,
   readsManyKeys,
+  takenOperations,
 } from "./txn.ts";
 export { deletesRange, putsOf } from "./txn-contents.ts";

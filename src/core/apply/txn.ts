@@ -67,6 +67,18 @@ function* plan(state: Compared, txn: TxnRequest): Steps<TxnPlan | "compacted"> {
   return { succeeded, operations, nested };
 }
 
+/** The operations that the transaction would run on the current state, nested ones included. */
+export function* takenOperations(store: RangeStore, txn: TxnRequest): Steps<RequestOp[]> {
+  const taken = yield* plan({ ranges: store, keysPerStep: KEYS_PER_STEP }, txn);
+  // A snapshot from the leader has replaced the revision.
+  return taken === "compacted" ? yield* takenOperations(store, txn) : operationsOf(taken);
+}
+
+function operationsOf({ operations, nested }: TxnPlan): RequestOp[] {
+  const own = operations.filter(({ requestTxn }) => requestTxn === undefined);
+  return [...own, ...nested.flatMap(operationsOf)];
+}
+
 /** Checks all operations of the taken branches, so that execution cannot fail. */
 function check(
   store: RangeStore,

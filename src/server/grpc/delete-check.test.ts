@@ -1,13 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { DeleteRangeRequest, PutRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import {
+  Compare_CompareResult,
+  DeleteRangeRequest,
+  PutRequest,
+  TxnRequest,
+} from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Request } from "../../core/apply/index.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
-import { Slices } from "../replica/index.ts";
+import { type ReadWaiter, Slices } from "../replica/index.ts";
 import { DeleteCheck, type DeleteCheckOptions } from "./delete-check.ts";
 
 const BYTES_MAX = 2_200_000;
@@ -29,7 +34,8 @@ function storeOf(stored: readonly string[], lease = 0n): MvccStore {
 function checkOf(store: MvccStore, options: Partial<DeleteCheckOptions> = {}): DeleteCheck {
   const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
   const access = { write: () => undefined };
-  return new DeleteCheck({ store, slices, access, bytesMax: BYTES_MAX, ...options });
+  const replica = { read: (waiter: ReadWaiter) => waiter.serve() };
+  return new DeleteCheck({ store, slices, replica, access, bytesMax: BYTES_MAX, ...options });
 }
 
 /** "proposed", or the error for a delete from `first` to the end of `a/`. */
@@ -38,9 +44,12 @@ function outcome(
   first = "a/",
   options: Partial<DeleteCheckOptions> = {},
 ): Promise<string> {
-  const deletes = checkOf(store, options);
   const range = { key: Buffer.from(first), rangeEnd: Buffer.from("a0") };
   const request: Request = { kind: "deleteRange", deleteRange: DeleteRangeRequest.create(range) };
+  return outcomeOf(checkOf(store, options), request);
+}
+
+function outcomeOf(deletes: DeleteCheck, request: Request): Promise<string> {
   return new Promise((resolve) => {
     const call = { fail: (_: number, text: string) => resolve(text) } as unknown as UnaryCall;
     if (deletes.concerns(request)) deletes.check(call, request, () => resolve("proposed"));
@@ -58,6 +67,32 @@ test("few but long keys are checked too, and a short first key does not hide the
 test("one long first key does not make a delete of short ones fail", async () => {
   expect(await outcome(storeOf([...keys(0, 1, 1500), ...keys(1, 4000, 20)]))).toBe("proposed");
   expect(await outcome(storeOf(keys(0, 5000, 20)))).toContain("at most 4583 keys per request");
+});
+
+/** Deletes all of `a/` in a nested transaction if the key `flag` exists. */
+function deleteIfFlag(): Request & { kind: "txn" } {
+  const compare = [{ key: Buffer.from("flag"), result: Compare_CompareResult.GREATER, version: 0 }];
+  const requestDeleteRange = { key: Buffer.from("a/"), rangeEnd: Buffer.from("a0") };
+  const success = [{ requestTxn: { compare, success: [{ requestDeleteRange }] } }];
+  return { kind: "txn", txn: TxnRequest.decode(TxnRequest.encode({ success })) };
+}
+
+test("a transaction that does not take its oversized branch is proposed unchanged", async () => {
+  const request = deleteIfFlag();
+  expect(await outcomeOf(checkOf(storeOf(keys(0, 5000, 20))), request)).toBe("proposed");
+  expect(request).toEqual(deleteIfFlag());
+});
+
+test("the compares see the writes that the member applies before the read index", async () => {
+  const store = storeOf(keys(0, 5000, 20));
+  const read = (waiter: ReadWaiter): void => {
+    const txn = store.write();
+    txn.put(Buffer.from("flag"), Buffer.of(), 0n);
+    txn.end();
+    waiter.serve();
+  };
+  const deletes = checkOf(store, { replica: { read } });
+  expect(await outcomeOf(deletes, deleteIfFlag())).toMatch(/deleting 5000 keys/);
 });
 
 test("permissions are left to the entry, and the size is not told without them", async () => {

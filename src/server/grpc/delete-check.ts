@@ -3,17 +3,23 @@
 import {
   type DeleteRangeRequest,
   RangeRequest,
-  RequestOp,
+  type RequestOp,
   type TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Steps } from "../../base/steps.ts";
-import { deletesRange, putsOf, type Request, SlicedRange } from "../../core/apply/index.ts";
+import {
+  deletesRange,
+  putsOf,
+  type Request,
+  SlicedRange,
+  takenOperations,
+} from "../../core/apply/index.ts";
 import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
-import type { Slices } from "../replica/index.ts";
+import type { ReplicaHandle, Slices } from "../replica/index.ts";
 import type { Access } from "./auth/access.ts";
+import { refusalStatus } from "./error-status.ts";
 import { refuse } from "./service.ts";
 
 /** Measured memory per deleted key until its entry is committed: this, and copies of the key. */
@@ -29,15 +35,13 @@ const WAITING_SHARE = 1 / 4;
 /** Then it is proposed all the same: the disk may have stalled. */
 const WAIT_MS_MAX = 5000;
 
-/** No store reaches this revision. */
-const FUTURE_REVISION = Number.MAX_SAFE_INTEGER;
-
 /** Resolves once the condition holds, or after the timeout. */
 export type Until = (holds: () => boolean, timeoutMs: number) => Promise<unknown>;
 
 export interface DeleteCheckOptions {
   readonly store: MvccStore;
   readonly slices: Slices;
+  readonly replica: Pick<ReplicaHandle, "read">;
   readonly access: Pick<Access, "write">;
   /** Memory for the changes of one entry. */
   readonly bytesMax: number;
@@ -52,15 +56,10 @@ const bytesForLeased = (keys: number, keyBytes: number): number =>
   (1 + LEASED_EXTRA) * bytesFor(keys, keyBytes);
 
 /**
- * Proposes the checked request. With `guard`, the check has changed its transaction: a branch that
- * deletes too much now fails with a future revision, and the client has to get this error instead.
- */
-export type Propose = (guard?: RpcError) => void;
-
-/**
  * Rejects deletes whose changes cannot fit in memory, and puts that would make the revoke of their
  * lease such a delete. Once proposed, it would kill every member, and again on replay. The size is
- * an estimate from the current state and this member's limit.
+ * an estimate from the current state and this member's limit. A request is proposed unchanged or
+ * not at all, because an entry must have the same effect on every version of etcd.
  */
 export class DeleteCheck {
   readonly #options: DeleteCheckOptions;
@@ -104,13 +103,27 @@ export class DeleteCheck {
   }
 
   /** Counts the keys in slices; then calls `propose`, or fails the call. */
-  check(call: UnaryCall, request: Request, propose: Propose): void {
-    const { access, slices, bytesMax } = this.#options;
+  check(call: UnaryCall, request: Request, propose: () => void): void {
+    const { access, replica, bytesMax } = this.#options;
     // The error would show the size of a range to a caller without permission for it. The entry
     // decides on permissions: this member may not have applied a grant yet.
     if (access.write(call, request) !== undefined) return propose();
-    const guarded: Size[] = [];
-    const steps = this.#sizeOf(request, guarded);
+    const decide = (size: Size): void => {
+      if (size.bytes > bytesMax) refuse(call, tooLarge(size, bytesMax));
+      else if (size.bytes <= WAITING_SHARE * bytesMax) propose();
+      else this.#afterLargeChange(call, propose);
+    };
+    this.#measure(call, this.#sizeOf(request), (largest) => {
+      if (largest.bytes <= bytesMax || request.kind !== "txn") return decide(largest);
+      // Only a branch that is taken counts, and the compares must see all acknowledged writes.
+      replica.read({
+        serve: () => this.#measure(call, this.#ofTakenBranches(request.txn), decide),
+        unserved: (reason) => refuse(call, refusalStatus[reason]),
+      });
+    });
+  }
+
+  #measure(call: UnaryCall, steps: Steps<Size>, measured: (size: Size) => void): void {
     const step = (): boolean => {
       if (call.ended) {
         steps.return(NOTHING);
@@ -118,16 +131,11 @@ export class DeleteCheck {
         return true;
       }
       const { done, value } = steps.next();
-      if (done !== true) return false;
-      const guard = guarded[0] && tooLarge(guarded[0], bytesMax);
-      if (value.bytes > bytesMax) refuse(call, tooLarge(value, bytesMax));
-      // A guard reads, which the caller may not be permitted to do.
-      else if (guard !== undefined && access.write(call, request)) refuse(call, guard);
-      else if (value.bytes <= WAITING_SHARE * bytesMax) propose(guard);
-      else this.#afterLargeChange(call, () => propose(guard));
-      return true;
+      if (done === true) measured(value);
+      return done === true;
     };
-    if (!slices.run(step, call.peerAddress)) refuse(call, rpcErrors.requestTooManyRequests);
+    if (!this.#options.slices.run(step, call.peerAddress))
+      refuse(call, rpcErrors.requestTooManyRequests);
   }
 
   /** Two large deletes would fill the write buffer, and all other writes would wait for both. */
@@ -138,38 +146,34 @@ export class DeleteCheck {
     until(() => !store.hasLargeChange, WAIT_MS_MAX).then(goOn, goOn);
   }
 
-  *#sizeOf(request: Request, guarded: Size[]): Steps<Size> {
+  *#sizeOf(request: Request): Steps<Size> {
     if (request.kind === "deleteRange") return yield* this.#ofRange(request.deleteRange);
-    return request.kind === "txn" ? yield* this.#ofTxn(request.txn, guarded) : NOTHING;
+    return request.kind === "txn" ? yield* this.#ofLargerBranch(request.txn) : NOTHING;
   }
 
-  /**
-   * The larger of the branches that fit. Only the entry knows which branch is taken, so one that
-   * does not fit gets a guard: a range that fails the transaction before its first write, on etcd
-   * members too.
-   */
-  *#ofTxn({ success, failure }: TxnRequest, guarded: Size[]): Steps<Size> {
-    const { store, bytesMax } = this.#options;
-    let largest = NOTHING;
-    for (const branch of [success, failure]) {
-      let sum = NOTHING;
-      for (const { requestDeleteRange, requestTxn } of branch) {
-        let size = NOTHING;
-        if (requestDeleteRange !== undefined) size = yield* this.#ofRange(requestDeleteRange);
-        else if (requestTxn !== undefined) size = yield* this.#ofTxn(requestTxn, guarded);
-        if (size.keys === 0) continue;
-        // Ranges may overlap, but no key is deleted twice.
-        const keys = Math.min(sum.keys + size.keys, Math.max(store.keyCount, size.keys));
-        const bytes = ((sum.bytes + size.bytes) * keys) / (sum.keys + size.keys);
-        sum = { keys, bytes, key: size.key };
-      }
-      if (sum.bytes > bytesMax) {
-        const requestRange = RangeRequest.create({ key: sum.key, revision: FUTURE_REVISION });
-        branch.unshift(RequestOp.create({ requestRange }));
-        guarded.push(sum);
-      } else if (sum.bytes > largest.bytes) largest = sum;
+  *#ofLargerBranch(txn: TxnRequest): Steps<Size> {
+    const success = yield* this.#ofOperations(txn.success);
+    const failure = yield* this.#ofOperations(txn.failure);
+    return success.bytes > failure.bytes ? success : failure;
+  }
+
+  *#ofTakenBranches(txn: TxnRequest): Steps<Size> {
+    return yield* this.#ofOperations(yield* takenOperations(this.#options.store, txn));
+  }
+
+  *#ofOperations(operations: readonly RequestOp[]): Steps<Size> {
+    const { store } = this.#options;
+    let sum = NOTHING;
+    for (const { requestDeleteRange, requestTxn } of operations) {
+      let size = NOTHING;
+      if (requestDeleteRange !== undefined) size = yield* this.#ofRange(requestDeleteRange);
+      else if (requestTxn !== undefined) size = yield* this.#ofLargerBranch(requestTxn);
+      if (size.keys === 0) continue;
+      // Ranges may overlap, but no key is deleted twice.
+      const keys = Math.min(sum.keys + size.keys, Math.max(store.keyCount, size.keys));
+      sum = { keys, bytes: ((sum.bytes + size.bytes) * keys) / (sum.keys + size.keys) };
     }
-    return largest;
+    return sum;
   }
 
   *#ofRange({ key, rangeEnd }: DeleteRangeRequest): Steps<Size> {
@@ -193,18 +197,16 @@ export class DeleteCheck {
     if (count === 0) return NOTHING;
     const leased = Math.min(this.#options.store.leasedKeyCount / count, 1);
     const bytes = bytesFor(count, (count * sample.bytes) / sample.keys);
-    return { keys: count, bytes: bytes * (1 + leased * LEASED_EXTRA), key };
+    return { keys: count, bytes: bytes * (1 + leased * LEASED_EXTRA) };
   }
 }
 
 interface Size {
   readonly keys: number;
   readonly bytes: number;
-  /** The start of one of the ranges. */
-  readonly key: Uint8Array;
 }
 
-const NOTHING: Size = { keys: 0, bytes: 0, key: EMPTY_BYTES };
+const NOTHING: Size = { keys: 0, bytes: 0 };
 
 const mebibytes = (count: number): string => `${Math.ceil(count / 2 ** 20)} MiB`;
 

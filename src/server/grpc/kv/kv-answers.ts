@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { RangeRequest, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
-import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { rpcErrors } from "../../../api/rpc-errors.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import {
@@ -372,8 +372,6 @@ export class ReadTxnWaiter extends WaitingCall implements ReadWaiter {
 
 /** A write that is being proposed. */
 export class WriteWaiter extends WaitingCall implements ProposalWaiter {
-  /** Replaces that error, see `DeleteCheck`. */
-  futureRevisionError: RpcError | undefined;
   readonly #replica: KvReplica;
   readonly #request: Request;
 
@@ -404,8 +402,6 @@ export class WriteWaiter extends WaitingCall implements ProposalWaiter {
 
   #answer(result: ApplyResult): void {
     if (this.call.ended) return this.call.release();
-    const isFuture = result.kind === "error" && result.error === "futureRevision";
-    if (isFuture && this.futureRevisionError) return refuse(this.call, this.futureRevisionError);
     this.answers.result(this.call, result, this, this.#request, this.requestBytes);
   }
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { KVService, RangeRequest, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
+import { KVService, RangeRequest } from "../../../api/gen/etcdserverpb.ts";
 import type { RpcError } from "../../../api/rpc-errors.ts";
 import {
   isReadOnly,
@@ -49,7 +49,14 @@ export class KvService {
     this.#access = options.access;
     const { replica, slices, access, entryBytesMax: bytesMax = Number.POSITIVE_INFINITY } = options;
     const { until } = options;
-    this.#deletes = new DeleteCheck({ store: replica.store, slices, access, bytesMax, until });
+    this.#deletes = new DeleteCheck({
+      store: replica.store,
+      replica,
+      slices,
+      access,
+      bytesMax,
+      until,
+    });
     this.#answers = new KvAnswers(options);
   }
 
@@ -118,14 +125,7 @@ export class KvService {
     if (error !== undefined) return refuse(call, error);
     const waiter = new WriteWaiter(this.#answers, call, this.#replica, request, messageBytes);
     if (!this.#deletes.concerns(request)) return this.#replica.propose(prepared, waiter);
-    this.#deletes.check(call, request, (guard) => {
-      if (guard === undefined || request.kind !== "txn") {
-        return this.#replica.propose(prepared, waiter);
-      }
-      waiter.futureRevisionError = guard;
-      const guarded = this.#replica.prepare("txn", TxnRequest.encode(request.txn), prepared.caller);
-      this.#replica.propose(guarded, waiter);
-    });
+    this.#deletes.check(call, request, () => this.#replica.propose(prepared, waiter));
   }
 }
 
