@@ -10,7 +10,7 @@ const WITH_PROCESSES = [
   "src/platform/{file,foreign}-lock.test.ts",
   "src/server/bootstrap/discovery/discovery.test.ts",
   "src/server/config/load-refusals.test.ts",
-  "src/server/embed/reconfigure.test.ts",
+  "src/server/assembly/reconfigure.test.ts",
   "src/server/grpc/kv/range-worker.test.ts",
 ];
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";

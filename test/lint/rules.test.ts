@@ -25,13 +25,13 @@ test("an import against the direction is found, a type-only one and a dynamic on
   const files = [
     source("src/core/raft/a.ts", 'import type { B } from "../mvcc/index.ts";\n'),
     source("src/base/b.ts", '\nexport * from "../api/x.ts";\n'),
-    source("src/client/c.ts", 'const x = import("../server/embed/index.ts");\n'),
+    source("src/client/c.ts", 'const x = import("../server/assembly/index.ts");\n'),
     source("src/core/lease/d.ts", 'type X = import("../auth/index.ts").X;\n'),
   ];
   expect(formatViolations(checkDirections(files, importRules))).toEqual([
     "src/core/raft/a.ts:1 core/raft may not import ../mvcc/index.ts",
     "src/base/b.ts:2 base may not import ../api/x.ts",
-    "src/client/c.ts:1 client may not import ../server/embed/index.ts",
+    "src/client/c.ts:1 client may not import ../server/assembly/index.ts",
     "src/core/lease/d.ts:1 core/lease may not import ../auth/index.ts",
   ]);
 });
@@ -53,12 +53,12 @@ test("a folder that the table does not know is found", () => {
 test("an import past an index is found", () => {
   const files = [
     source("src/core/apply/a.ts", 'import { b } from "../mvcc/store.ts";\n'),
-    source("src/server/embed/b.ts", 'import { c } from "../config/load.ts";\n'),
+    source("src/server/assembly/b.ts", 'import { c } from "../config/load.ts";\n'),
     source("src/core/mvcc/c.ts", 'import { d } from "./watch/event.ts";\n'),
   ];
   expect(formatViolations(checkDoors(files))).toEqual([
     "src/core/apply/a.ts:1 ../mvcc/store.ts goes past core/mvcc/index.ts",
-    "src/server/embed/b.ts:1 ../config/load.ts goes past server/config/index.ts",
+    "src/server/assembly/b.ts:1 ../config/load.ts goes past server/config/index.ts",
   ]);
 });
 

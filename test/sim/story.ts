@@ -3,7 +3,7 @@
 import { LeaseGrantRequest, PutRequest } from "../../src/api/gen/etcdserverpb.ts";
 import type { MemberChange, RequestKind } from "../../src/core/apply/index.ts";
 import type { Message } from "../../src/core/raft/index.ts";
-import { raftLimits } from "../../src/server/embed/engines.ts";
+import { raftLimits } from "../../src/server/assembly/engines.ts";
 import type { Refusal } from "../../src/server/replica/replica-handle.ts";
 import type { Outcome, SimWorld } from "./contracts.ts";
 import { expectThat } from "./failure.ts";

@@ -2,13 +2,13 @@
 
 import { errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
+import type { Finding } from "../../server/assembly/index.ts";
 import {
   type ConfigReport,
   type ConfigRow,
   ExitCode,
   type ServerConfig,
 } from "../../server/config/index.ts";
-import type { Finding } from "../../server/embed/index.ts";
 
 /** What only this machine and its peers show. */
 async function examine(config: ServerConfig): Promise<readonly Finding[]> {
@@ -17,7 +17,7 @@ async function examine(config: ServerConfig): Promise<readonly Finding[]> {
   } catch (error) {
     return [{ level: "problem", text: errorText(error) }];
   }
-  const { migrationFindings, startProblems } = await import("../../server/embed/index.ts");
+  const { migrationFindings, startProblems } = await import("../../server/assembly/index.ts");
   const problems = await startProblems(config);
   // Unreadable directories or certificates would fail these checks in the same way.
   const migration = await migrationFindings(config).catch((error: unknown): Finding[] => [

@@ -55,7 +55,7 @@ export interface ServerIo {
   readonly programName: string;
 }
 
-/** A started server, as returned by `server/embed`. */
+/** A started server, as returned by `server/assembly`. */
 export interface RunningServer {
   /** Applies the options that can change at runtime. */
   reconfigure(config: ServerConfig): void;
@@ -86,7 +86,7 @@ const realDependencies: RunServerDependencies = {
     setFlagsFromString("--always-sparkplug");
     setFlagsFromString("--no-lazy-feedback-allocation");
     letExternalMemoryGrow();
-    const embed = await import("../../server/embed/index.ts");
+    const embed = await import("../../server/assembly/index.ts");
     const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
     // This reaches the threads that start from now on.
     if (nurseryMib !== undefined) setFlagsFromString(`--max-semi-space-size=${nurseryMib}`);

@@ -4,11 +4,11 @@ import { readFileSync } from "node:fs";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { type LoadedExit, loadServerConfig } from "../../server/config/index.ts";
 import {
   type RunningEtcd as RunningMember,
   startEtcd as startMember,
-} from "../../server/embed/index.ts";
+} from "../../server/assembly/index.ts";
+import { type LoadedExit, loadServerConfig } from "../../server/config/index.ts";
 import { openServerLog } from "../../server/observe/index.ts";
 import { TemporaryFolder } from "./temporary-folder.ts";
 

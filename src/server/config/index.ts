@@ -12,7 +12,7 @@
  * - A `ServerConfig` is checked, complete and frozen. Its input comes by arguments alone.
  * - Options without an effect here are accepted, and the server log names them.
  *
- * Not here: what only a start on this machine shows, such as ports and permissions (`server/embed`), and
+ * Not here: what only a start on this machine shows, such as ports and permissions (`server/assembly`), and
  * the options of the proxies (`server/proxy`, `server/gateway`).
  */
 export {

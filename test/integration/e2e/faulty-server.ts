@@ -9,7 +9,7 @@ import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { osRandom } from "../../../src/platform/os-random.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
 import { systemTimers } from "../../../src/platform/system-timers.ts";
-import { startEtcd } from "../../../src/server/embed/index.ts";
+import { startEtcd } from "../../../src/server/assembly/index.ts";
 import { FaultyDisk } from "../../support/harness/faulty-disk.ts";
 import { StallingDisk } from "../../support/harness/stalling-disk.ts";
 
