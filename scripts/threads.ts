@@ -7,11 +7,11 @@ export const threads: Readonly<Record<string, string>> = {
   /** Writes and syncs the WAL. */
   "write-loop": "src/platform/write-loop.ts",
   /** Exports the store. */
-  "export-thread": "src/interchange/export-thread.ts",
+  "export-thread": "src/convert/export-thread.ts",
   /** Creates a store from a database received from a leader. */
-  "import-thread": "src/interchange/import-thread.ts",
+  "import-thread": "src/convert/import-thread.ts",
   /** Sorts the rows for a new store. */
-  "sorter-thread": "src/interchange/sorter-thread.ts",
+  "sorter-thread": "src/convert/sorter-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
   /** Copies committed entries from the WAL to the archive. */

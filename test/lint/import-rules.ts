@@ -49,10 +49,10 @@ export const importRules: readonly ImportRule[] = [
   rule("core/replica", "core/raft", "core/apply", "core/backend", "api", "base"),
   rule("client", "http2", "api", "platform", "base"),
   rule("concurrency", "api", "base"),
-  rule("interchange", "core", "platform", "api", "base"),
+  rule("convert", "core", "platform", "api", "base"),
   rule("member", "core", "api", "base"),
   rule("cluster-urls", "base"),
-  rule("offline", "interchange", "member", "cluster-urls", "core", "api", "platform", "base"),
+  rule("offline", "convert", "member", "cluster-urls", "core", "api", "platform", "base"),
   // It opens directories as a server does.
   rule(
     "offline/build/replay.ts",
@@ -67,7 +67,7 @@ export const importRules: readonly ImportRule[] = [
     "offline/build/replay-archive.ts",
     "offline",
     "server/bootstrap",
-    "interchange",
+    "convert",
     "core",
     "platform",
     "api",
@@ -111,7 +111,7 @@ export const importRules: readonly ImportRule[] = [
     "server/tls",
     "server/config",
     "server/observe",
-    "interchange",
+    "convert",
     "member",
     "core",
     "platform",
@@ -161,7 +161,7 @@ export const importRules: readonly ImportRule[] = [
   rule("server/replica", "core", "platform", "server/config", "server/observe", "api", "base"),
   rule(
     "server/bootstrap",
-    "interchange",
+    "convert",
     "member",
     "core",
     "platform",
@@ -181,7 +181,7 @@ export const importRules: readonly ImportRule[] = [
     "api",
     "base",
   ),
-  rule("server/assembly", "server", "interchange", "member", "core", "platform", "api", "base"),
+  rule("server/assembly", "server", "convert", "member", "core", "platform", "api", "base"),
   rule("cli", "client", "concurrency", "cluster-urls", "api", "base"),
   // The commands for keys also read snapshots.
   rule("cli/keys", "cli", "client", "offline", "api", "platform", "base"),
@@ -252,7 +252,7 @@ export const importRules: readonly ImportRule[] = [
 export const doors: readonly string[] = [
   "client",
   "cluster-urls",
-  "interchange",
+  "convert",
   "member",
   "server/audit",
   "server/auth",

@@ -3,6 +3,7 @@
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { copyDirectory } from "../../base/copy-directory.ts";
+import { type ExportEdits, exportRows } from "../../convert/index.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
@@ -10,7 +11,6 @@ import { ClusterMembership } from "../../core/membership/index.ts";
 import { type ConfState, EMPTY_CONF_STATE, type Entry, EntryType } from "../../core/raft/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, readLog, Wal } from "../../core/wal/index.ts";
-import { type ExportEdits, exportRows } from "../../interchange/index.ts";
 import type { DataPaths } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";

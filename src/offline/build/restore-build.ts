@@ -5,6 +5,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
+import { importRows } from "../../convert/index.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   EtcdDbError,
@@ -19,7 +20,6 @@ import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { restoredClusterId } from "../../core/recovery/index.ts";
 import { encodeMembershipV2, Snapshotter } from "../../core/snap/index.ts";
 import { Wal } from "../../core/wal/index.ts";
-import { importRows } from "../../interchange/index.ts";
 import {
   bootstrapCluster,
   type DataPaths,

@@ -6,10 +6,10 @@
 import { dirname, join } from "node:path";
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { exportRows } from "../../convert/index.ts";
 import { lmdbFormat, readStore } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
-import { exportRows } from "../../interchange/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { bigEndian } from "../check/check-position.ts";
 import { OfflineError } from "../errors.ts";

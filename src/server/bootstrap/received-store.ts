@@ -8,10 +8,10 @@ import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
+import { importInWorker } from "../../convert/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot } from "../../core/wal/index.ts";
-import { importInWorker } from "../../interchange/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { takeImage } from "./received-image.ts";
 

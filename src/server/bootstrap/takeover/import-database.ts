@@ -2,12 +2,12 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../../base/contracts/disk.ts";
+import { type ImportDependencies, importRows } from "../../../convert/index.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
 import { EtcdDbError } from "../../../core/etcd-db/index.ts";
 import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
-import { type ImportDependencies, importRows } from "../../../interchange/index.ts";
 import { rescue } from "../check-position.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
 import { damaged, type GoDatabase, openGoDatabase } from "./go-database.ts";

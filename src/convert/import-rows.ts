@@ -21,7 +21,7 @@ import { SortWorker } from "./sort-worker.ts";
 import { SorterHere } from "./sorter.ts";
 import { StagedRows } from "./staged-rows.ts";
 
-const CALLER = "interchange/import-rows.ts";
+const CALLER = "convert/import-rows.ts";
 const PROGRESS_INTERVAL_MS = 2000;
 
 /** After this many rows the loop gets a turn, for signals and to report progress. */
