@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Etcd3 } from "etcd3";
-import { Etcd } from "../src/package/client.ts";
+import { Etcd } from "../src/library/client.ts";
 import { etcdxCommand } from "../test/support/harness/server-command.ts";
 import { ServerProcess } from "../test/support/harness/server-process.ts";
 

@@ -2,7 +2,7 @@
 
 /**
  * Makes `docs/node-api.md` from the declarations and docstrings of what `etcdx/client` and
- * `etcdx/embed` export from `src/package`. TypeDoc needs the JavaScript API of TypeScript, which
+ * `etcdx/embed` export from `src/library`. TypeDoc needs the JavaScript API of TypeScript, which
  * version 7 does not have.
  */
 import { readFileSync } from "node:fs";
@@ -37,7 +37,7 @@ const HEAD = `# Node API reference
 /** @throws {Error} for a public declaration without a docstring */
 export function apiReference(root: string): string {
   const parts = ["client", "embed"].flatMap((name) => {
-    const items = exportedItems(join(root, "src/package", `${name}.ts`));
+    const items = exportedItems(join(root, "src/library", `${name}.ts`));
     const names = [...new Set(items.map((item) => item.name))];
     const index = names.map((each) => `[${each}](#${each.toLowerCase()})`).join(", ");
     const sections = names.map((each) => section(items.filter((item) => item.name === each)));

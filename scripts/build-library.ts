@@ -25,7 +25,7 @@ export async function buildLibrary(
 ): Promise<Metafile> {
   const options = {
     ...shared,
-    entryPoints: { client: "src/package/client.ts" },
+    entryPoints: { client: "src/library/client.ts" },
     // Readable in a user's debugger and stack traces.
     minifySyntax: false,
     minifyWhitespace: false,

@@ -19,7 +19,7 @@ execFileSync(join(root, "node_modules/.bin/tsc"), ["-p", "scripts/tsconfig.types
   stdio: "inherit",
 });
 
-const reached = new Set(["client", "embed"].map((name) => join(types, "package", `${name}.d.ts`)));
+const reached = new Set(["client", "embed"].map((name) => join(types, "library", `${name}.d.ts`)));
 // Iterating over a set includes the elements added meanwhile.
 for (const file of reached) {
   const text = readFileSync(file, "utf8");

@@ -205,7 +205,7 @@ async function buildModules(): Promise<Metafile> {
     entryPoints: {
       server: "src/commands/server/run.ts",
       "server-programs": "src/commands/server/programs.ts",
-      embed: "src/package/embed.ts",
+      embed: "src/library/embed.ts",
       top: "src/top/run.ts",
       statefulset: "src/statefulset/index.ts",
       "yaml-text": "src/cli/print/yaml-text.ts",

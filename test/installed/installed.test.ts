@@ -25,7 +25,7 @@ import { promisify } from "node:util";
 import { afterAll, beforeAll, describe, expect, test } from "vitest";
 import { runNpm } from "../../scripts/run-npm.ts";
 import { ETCDX_VERSION } from "../../src/api/versions.ts";
-import { startEtcd } from "../../src/package/embed.ts";
+import { startEtcd } from "../../src/library/embed.ts";
 import { blocks, pageProgram } from "../integration/package/node-page.ts";
 import { freePort } from "../support/harness/free-port.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";

@@ -201,7 +201,7 @@ export const importRules: readonly ImportRule[] = [
   rule(
     "statefulset",
     "core/scaling",
-    "package/embed.ts",
+    "library/embed.ts",
     "server/bootstrap",
     "offline",
     "member",
@@ -230,11 +230,11 @@ export const importRules: readonly ImportRule[] = [
     "base",
   ),
   // The package's exports for Node programs.
-  rule("package/client.ts", "package/client", "client", "api"),
-  rule("package/client", "client", "concurrency", "api", "base"),
-  rule("package/embed.ts", "package/embed", "base"),
+  rule("library/client.ts", "library/client", "client", "api"),
+  rule("library/client", "client", "concurrency", "api", "base"),
+  rule("library/embed.ts", "library/embed", "base"),
   rule(
-    "package/embed",
+    "library/embed",
     "server/assembly",
     "server/config",
     "server/observe",

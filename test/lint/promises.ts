@@ -32,7 +32,7 @@ import { API, type Project, SignatureKind, type Type } from "typescript/unstable
 import { isTestFile, type Violation } from "./source-files.ts";
 
 /** What runs for long, and for many. */
-const JUDGED = /^src\/(?:server|client|platform|convert|package)\//;
+const JUDGED = /^src\/(?:server|client|platform|convert|library)\//;
 const MESSAGE =
   "nobody hears when this promise fails, and that ends the process: give it a second function";
 

@@ -6,7 +6,7 @@
 import { type ChildProcess, fork } from "node:child_process";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { Etcd } from "../../../src/package/client.ts";
+import { Etcd } from "../../../src/library/client.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";

@@ -2,8 +2,8 @@
 
 import { spawn } from "node:child_process";
 import { expect, onTestFinished, test } from "vitest";
-import { Etcd, LeaseService } from "../../../src/package/client.ts";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { Etcd, LeaseService } from "../../../src/library/client.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { ProxyProcess } from "../../support/harness/proxy-process.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";

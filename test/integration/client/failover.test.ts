@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Etcd, type EtcdOptions, LeaseService, WatchStream } from "../../../src/package/client.ts";
-import { startCluster, startEtcd } from "../../../src/package/embed.ts";
+import { Etcd, type EtcdOptions, LeaseService, WatchStream } from "../../../src/library/client.ts";
+import { startCluster, startEtcd } from "../../../src/library/embed.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { TcpRelay } from "../../support/harness/tcp-relay.ts";
 import { isThorough } from "../../support/harness/thorough.ts";

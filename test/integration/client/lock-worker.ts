@@ -3,7 +3,7 @@
 // A process that takes one lock again and again, and reports each critical section to its parent.
 
 import { setTimeout as pause } from "node:timers/promises";
-import { Etcd, EtcdError, type Hold, LostError } from "../../../src/package/client.ts";
+import { Etcd, EtcdError, type Hold, LostError } from "../../../src/library/client.ts";
 
 /** Times are of the machine's monotonic clock, which all processes share. */
 export interface Section {

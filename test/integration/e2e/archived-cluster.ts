@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
-import { Etcd } from "../../../src/package/client.ts";
+import { Etcd } from "../../../src/library/client.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { asShipped, etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { expect, onTestFinished, vi } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
-import { Etcd } from "../../../src/package/client.ts";
+import { Etcd } from "../../../src/library/client.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { startMember } from "../flags/started-member.ts";
 import { runCtl, runOwn } from "../golden/run-ctl.ts";

@@ -13,7 +13,7 @@ import {
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
-import type { Etcd } from "../../../src/package/client.ts";
+import type { Etcd } from "../../../src/library/client.ts";
 import type { TestCluster } from "../../support/harness/cluster.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";

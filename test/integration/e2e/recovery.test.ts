@@ -14,8 +14,8 @@ import {
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { readMetadata } from "../../../src/core/wal/index.ts";
+import { CompactedError, Etcd } from "../../../src/library/client.ts";
 import { decodeMetadata } from "../../../src/member/index.ts";
-import { CompactedError, Etcd } from "../../../src/package/client.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";

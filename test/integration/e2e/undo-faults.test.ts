@@ -4,7 +4,7 @@ import { spawn } from "node:child_process";
 import { once } from "node:events";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
-import type { Etcd } from "../../../src/package/client.ts";
+import type { Etcd } from "../../../src/library/client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { ownProgram } from "../../support/harness/service-process.ts";
 import { TcpRelay } from "../../support/harness/tcp-relay.ts";

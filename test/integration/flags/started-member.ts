@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import type { LogFields } from "../../../src/base/contracts/logger.ts";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 

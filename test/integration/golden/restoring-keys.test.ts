@@ -6,7 +6,7 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type RunOptions, runOwn } from "./run-ctl.ts";
 

@@ -2,7 +2,7 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { runOwn } from "./run-ctl.ts";
 
 test("undo takes back a change, a deletion and a new key, and itself", async () => {

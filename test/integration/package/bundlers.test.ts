@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { build } from "esbuild";
 import { expect, test } from "vitest";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { runNode, userProject } from "./user-program.ts";
 
 const body = `new Etcd(process.argv[2], { timeoutMs: 30000 }).put("k", "v").then(console.log);`;

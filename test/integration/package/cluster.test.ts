@@ -4,8 +4,8 @@ import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
-import { Etcd } from "../../../src/package/client.ts";
-import { startCluster, startEtcd } from "../../../src/package/embed.ts";
+import { Etcd } from "../../../src/library/client.ts";
+import { startCluster, startEtcd } from "../../../src/library/embed.ts";
 
 test("a program goes on while members are cut off, stop and come back", async () => {
   await using cluster = await startCluster(3);
@@ -34,7 +34,7 @@ test("a program goes on while members are cut off, stop and come back", async ()
 });
 
 const program = `
-import { Etcd } from "${join(import.meta.dirname, "../../../src/package/client.ts")}";
+import { Etcd } from "${join(import.meta.dirname, "../../../src/library/client.ts")}";
 const etcd = new Etcd(process.argv[1].split(","));
 await etcd.put("a", 1, { lease: await etcd.lease(60) });
 await etcd.lock("b");

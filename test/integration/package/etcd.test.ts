@@ -17,8 +17,8 @@ import {
   PermissionError,
   TimeoutError,
   UnavailableError,
-} from "../../../src/package/client.ts";
-import { type RunningEtcd, startEtcd } from "../../../src/package/embed.ts";
+} from "../../../src/library/client.ts";
+import { type RunningEtcd, startEtcd } from "../../../src/library/embed.ts";
 import { transports } from "../../support/harness/transports.ts";
 
 describe.each(transports)("on $transport", ({ transport }) => {
@@ -214,7 +214,7 @@ describe.each(transports)("on $transport", ({ transport }) => {
       await pause(1500);
       expect([(await etcd.get("here"))?.lease, lease.signal.aborted]).toEqual([lease.id, false]);
       await using other = await etcd.lease(1);
-      const { LeaseService } = await import("../../../src/package/client.ts");
+      const { LeaseService } = await import("../../../src/library/client.ts");
       await etcd.client.call(LeaseService.leaseRevoke, { ID: other.id });
       await once(other.signal, "abort");
       expect(other.signal.reason).toBeInstanceOf(LostError);

@@ -2,8 +2,8 @@
 
 import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { Etcd, LeaseLostError, LostError, TimeoutError } from "../../../src/package/client.ts";
-import { type RunningEtcd, startEtcd } from "../../../src/package/embed.ts";
+import { Etcd, LeaseLostError, LostError, TimeoutError } from "../../../src/library/client.ts";
+import { type RunningEtcd, startEtcd } from "../../../src/library/embed.ts";
 import { transports } from "../../support/harness/transports.ts";
 
 describe.each(transports)("on $transport", ({ transport }) => {

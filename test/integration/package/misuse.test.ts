@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { afterAll, beforeAll, expect, test } from "vitest";
-import { type Attempt, Etcd, FullError, QuotaExceededError } from "../../../src/package/client.ts";
-import { type RunningEtcd, startCluster, startEtcd } from "../../../src/package/embed.ts";
+import { type Attempt, Etcd, FullError, QuotaExceededError } from "../../../src/library/client.ts";
+import { type RunningEtcd, startCluster, startEtcd } from "../../../src/library/embed.ts";
 
 let server: RunningEtcd;
 let etcd: Etcd;

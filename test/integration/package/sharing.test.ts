@@ -3,8 +3,8 @@
 // What the calls of one client share: a login, a watch stream and a keep-alive stream.
 
 import { describe, expect, test } from "vitest";
-import { Etcd, PermissionError } from "../../../src/package/client.ts";
-import { type RunningEtcd, startEtcd } from "../../../src/package/embed.ts";
+import { Etcd, PermissionError } from "../../../src/library/client.ts";
+import { type RunningEtcd, startEtcd } from "../../../src/library/embed.ts";
 import { transports } from "../../support/harness/transports.ts";
 import { mutualTls } from "./mutual-tls.ts";
 

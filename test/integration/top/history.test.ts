@@ -2,8 +2,8 @@
 
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import { Client } from "../../../src/package/client.ts";
-import { startEtcd } from "../../../src/package/embed.ts";
+import { Client } from "../../../src/library/client.ts";
+import { startEtcd } from "../../../src/library/embed.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";
 import { wellCluster } from "./sample-cluster.ts";

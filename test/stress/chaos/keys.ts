@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import type { Init, MethodDescriptor } from "../../../src/api/message-codec.ts";
-import { type Etcd, KVService } from "../../../src/package/client.ts";
+import { type Etcd, KVService } from "../../../src/library/client.ts";
 import {
   bytes,
   deleteRequest,

@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { keepAliveOnce } from "../../../src/client/index.ts";
-import { KVService, LeaseService } from "../../../src/package/client.ts";
+import { KVService, LeaseService } from "../../../src/library/client.ts";
 import { putRequest } from "../../integration/conformance/subjects/requests.ts";
 import { repeat, type Stage } from "./stage.ts";
 import { Violation } from "./violation.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type Etcd, LockService } from "../../../src/package/client.ts";
+import { type Etcd, LockService } from "../../../src/library/client.ts";
 import { repeat, type Stage } from "./stage.ts";
 import { Violation } from "./violation.ts";
 

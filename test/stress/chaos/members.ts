@@ -9,7 +9,7 @@ import {
   type EtcdOptions,
   KVService,
   MaintenanceService,
-} from "../../../src/package/client.ts";
+} from "../../../src/library/client.ts";
 import { RenewableFiles, TestAuthority } from "../../support/harness/certificates.ts";
 import { type ClusterMember, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";

@@ -4,7 +4,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { Etcd } from "../../../src/package/client.ts";
+import type { Etcd } from "../../../src/library/client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import { EventLog } from "./event-log.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setTimeout as delay } from "node:timers/promises";
-import type { Etcd } from "../../../src/package/client.ts";
+import type { Etcd } from "../../../src/library/client.ts";
 import { SimFailure } from "../../sim/failure.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { EventLog } from "./event-log.ts";

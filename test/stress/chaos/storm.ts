@@ -4,7 +4,7 @@
 // input says where to.
 
 import { text } from "node:stream/consumers";
-import { Etcd, type EtcdOptions } from "../../../src/package/client.ts";
+import { Etcd, type EtcdOptions } from "../../../src/library/client.ts";
 
 export interface Storm {
   readonly endpoints: readonly string[];

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Etcd } from "../../../src/package/client.ts";
+import type { Etcd } from "../../../src/library/client.ts";
 import type { EventLog } from "./event-log.ts";
 
 /** Keys from here on are nobody's business; large values go there. */

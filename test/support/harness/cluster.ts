@@ -8,7 +8,7 @@ import {
   MaintenanceService,
   type StatusResponse,
 } from "../../../src/api/gen/etcdserverpb.ts";
-import { PeerGate } from "../../../src/package/embed/peer-gate.ts";
+import { PeerGate } from "../../../src/library/embed/peer-gate.ts";
 import { freePort } from "./free-port.ts";
 import { GrpcClient } from "./grpc-client.ts";
 import type { ServerCommand } from "./server-command.ts";
