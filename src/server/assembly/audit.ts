@@ -5,7 +5,7 @@ import { AuditFile, AuditLog, Auditor } from "../audit/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Logins } from "./logins.ts";
 
-const CALLER = "embed/audit.ts";
+const CALLER = "assembly/audit.ts";
 
 /** Opens the audit log, if there is one. It closes after the member has failed its last requests. */
 export function buildAuditor(base: MemberBase, { access }: Logins): Auditor | undefined {

@@ -8,7 +8,7 @@ import { type Backend, storageVersionOf, WholeHash, wholeText } from "../../core
 import type { Storage } from "../grpc/index.ts";
 import { sizeFields } from "./logs/store-log.ts";
 
-const CALLER = "embed/backend-storage.ts";
+const CALLER = "assembly/backend-storage.ts";
 
 /** The store as the Maintenance service sees it. */
 export class BackendStorage implements Storage {

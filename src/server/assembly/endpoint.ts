@@ -50,7 +50,7 @@ import type { Peers } from "./peers.ts";
 import type { ClientServer } from "./ports.ts";
 import { withRateLimits } from "./rate-limits.ts";
 
-const CALLER = "embed/endpoint.ts";
+const CALLER = "assembly/endpoint.ts";
 
 /** Everything that clients talk to: gRPC services, watchers, HTTP. */
 export interface ClientEndpoint extends ClientServer {

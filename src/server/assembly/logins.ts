@@ -12,7 +12,7 @@ import {
 import { Access } from "../grpc/index.ts";
 import type { MemberBase } from "./base.ts";
 
-const CALLER = "embed/logins.ts";
+const CALLER = "assembly/logins.ts";
 
 /** Authentication and permissions of clients. */
 export interface Logins {

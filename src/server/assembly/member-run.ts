@@ -34,7 +34,7 @@ import type { Ports } from "./ports.ts";
 import { defragmentAtStart } from "./start-defragment.ts";
 import { traceSources } from "./traces.ts";
 
-const CALLER = "embed/member-run.ts";
+const CALLER = "assembly/member-run.ts";
 /** How long a stop waits for calls in flight before it cuts them off. */
 const DRAIN_TIMEOUT_MS = 5000;
 /** How long a new voter waits for its vote before it serves clients as a learner. */

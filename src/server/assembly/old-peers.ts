@@ -11,7 +11,7 @@ import { fetchVersions, type PeerClient } from "../peers/index.ts";
 import type { Assembly } from "./assembly.ts";
 import type { Cleanup } from "./cleanup.ts";
 
-const CALLER = "embed/old-peers.ts";
+const CALLER = "assembly/old-peers.ts";
 /** How long a silent peer may delay the start of a member whose cluster version is not known. */
 const VERSIONS_WAIT_MS = 1000;
 const READ_PAUSE_MS = 100;

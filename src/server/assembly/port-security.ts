@@ -32,7 +32,7 @@ async function withCertificate(
   if (!tls.isAuto) return tls;
   if (tls.certFile !== "") {
     const message = `ignoring ${name} auto TLS since certs given`;
-    logger.log("warn", "embed/port-security.ts", message, {});
+    logger.log("warn", "assembly/port-security.ts", message, {});
     return { ...tls, isAuto: false };
   }
   const paths = await selfSigned({

@@ -22,7 +22,7 @@ import { logListeners, logTls } from "./logs/start-log.ts";
 import { memoryBudget } from "./memory-budget.ts";
 import { type PortSecurity, portSecurity } from "./port-security.ts";
 
-const CALLER = "embed/ports.ts";
+const CALLER = "assembly/ports.ts";
 
 /** Serves connections of this thread, and requests that other threads pass on. */
 export interface ClientServer extends Served, Acceptor {}

@@ -6,7 +6,7 @@ import type { Backend } from "../../core/backend/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { sizeFields } from "./logs/store-log.ts";
 
-const CALLER = "embed/start-defragment.ts";
+const CALLER = "assembly/start-defragment.ts";
 
 /** Defragments the store at the start if that frees enough space. */
 export async function defragmentAtStart(

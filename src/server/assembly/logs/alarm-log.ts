@@ -9,6 +9,6 @@ export function alarmLog(logger: Logger): (alarm: Alarm, isActive: boolean) => v
   return ({ memberID, alarm }, isActive) => {
     const message = isActive ? "alarm raised" : "alarm disarmed";
     const fields = { alarm: alarmTypeName(alarm), from: memberID.toString(16) };
-    logger.log("warn", "embed/logs/alarm-log.ts", message, fields);
+    logger.log("warn", "assembly/logs/alarm-log.ts", message, fields);
   };
 }

@@ -7,7 +7,7 @@ import { Permission_Type } from "../../../api/gen/authpb.ts";
 import type { LogFields, Logger } from "../../../base/contracts/logger.ts";
 import type { AuthChange, AuthChanged, AuthChangeFacts } from "../../../core/apply/index.ts";
 
-const CALLER = "embed/logs/auth-log.ts";
+const CALLER = "assembly/logs/auth-log.ts";
 
 export function authLog(logger: Logger): AuthChanged {
   return (change, facts) => {

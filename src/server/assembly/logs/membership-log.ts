@@ -6,7 +6,7 @@ import type { ClusterMembership, Member } from "../../../core/membership/index.t
 import type { Identity } from "../../../member/index.ts";
 import { hexId } from "../../peers/index.ts";
 
-const CALLER = "embed/logs/membership-log.ts";
+const CALLER = "assembly/logs/membership-log.ts";
 
 /** Logs the members of the cluster and their changes. */
 export class MembershipLog {

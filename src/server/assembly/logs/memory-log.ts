@@ -3,7 +3,7 @@
 import type { Logger } from "../../../base/contracts/logger.ts";
 import type { MemoryBudget } from "../memory-budget.ts";
 
-const CALLER = "embed/logs/memory-log.ts";
+const CALLER = "assembly/logs/memory-log.ts";
 
 const mebibytes = (bytes: number): string => `${Math.round(bytes / 2 ** 20)} MiB`;
 

@@ -3,7 +3,7 @@
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 
-const CALLER = "embed/logs/quota-log.ts";
+const CALLER = "assembly/logs/quota-log.ts";
 /** etcd's recommended maximum; a larger quota only causes a warning. */
 const QUOTA_BYTES_SUGGESTED_MAX = 8 * 1024 * 1024 * 1024;
 

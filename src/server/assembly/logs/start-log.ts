@@ -15,7 +15,7 @@ import type { Engines } from "../engines.ts";
 import { logQuota } from "./quota-log.ts";
 import { addressFields, settingsFields, textsOf } from "./settings-log.ts";
 
-const CALLER = "embed/logs/start-log.ts";
+const CALLER = "assembly/logs/start-log.ts";
 const REQUEST_BYTES_RECOMMENDED = 10 * 1024 * 1024;
 
 /** Logs whether the directory contains a member, before it is changed. */

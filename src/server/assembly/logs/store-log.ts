@@ -9,7 +9,7 @@ import type { Backend } from "../../../core/backend/index.ts";
 import type { MvccStore } from "../../../core/mvcc/index.ts";
 import type { DiskObserver } from "../../replica/index.ts";
 
-const CALLER = "embed/logs/store-log.ts";
+const CALLER = "assembly/logs/store-log.ts";
 
 export function sizeFields(backend: Pick<Backend, "sizeBytes" | "sizeInUseBytes">): LogFields {
   const [whole, inUse] = [backend.sizeBytes(), backend.sizeInUseBytes()];
