@@ -6,6 +6,7 @@ const path = require("node:path");
 const { enableCompileCache } = require("./compile-cache.js");
 
 const names = ["etcdx", "etcd", "etcdctl", "etcdutl"];
+let isFinished = false;
 
 /** The program that was called: by the name of a link, else by the file behind it. */
 function programName() {
@@ -34,11 +35,30 @@ function endAsProcessOne() {
   }
 }
 
+/**
+ * Node exits with 0 when nothing is left to wait for, even if a promise has not settled. A command
+ * that finishes calls `process.exit`, so reaching that point means that its work was not done.
+ */
+function failIfUnfinished(name) {
+  process.once("beforeExit", () => {
+    process.once("exit", () => {
+      if (isFinished) return;
+      process.exitCode = 1;
+      const text = `${name} stopped before its work was finished, and its result is unknown`;
+      fs.writeSync(2, `Error: ${text}. This is a bug: please report it with the command line.\n`);
+    });
+  });
+}
+
 async function launch() {
   if (process.pid === 1) endAsProcessOne();
   enableCompileCache();
+  const name = programName();
+  failIfUnfinished(name);
   const { main } = await loadMain();
-  process.exit(await main(programName(), process.argv.slice(2)));
+  const code = await main(name, process.argv.slice(2));
+  isFinished = true;
+  process.exit(code);
 }
 
 launch();
