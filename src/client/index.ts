@@ -31,6 +31,7 @@ export {
   WatchRefusedError,
 } from "./errors.ts";
 export { type GrpcOptions, grpcTransport } from "./grpc-transport.ts";
+export { type HttpGetOptions, httpGet } from "./http-get.ts";
 export { keepAliveOnce, leaseKeepAlives, leaseRenewals } from "./lease-keep-alive.ts";
 export { isLeaderless, WANTS_LEADER } from "./monitored-link.ts";
 export type {

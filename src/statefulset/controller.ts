@@ -69,7 +69,7 @@ class Controller {
     const cluster = this.#cluster;
     // Before the members, so that setting the pods fails if another controller has done so since.
     const scale = await release.scale();
-    const { members, problem } = await this.#members();
+    const { members, problem } = await this.#members(scale.pods);
     const volumes = members === undefined ? await release.volumes() : 0;
     const settings = await release.settings();
     if (members !== undefined && (await cluster.enableAuth())) log("enabled authentication");
@@ -101,9 +101,11 @@ class Controller {
     }
   }
 
-  async #members(): Promise<{ readonly members?: PodMember[]; readonly problem?: string }> {
+  async #members(
+    pods: number,
+  ): Promise<{ readonly members?: PodMember[]; readonly problem?: string }> {
     try {
-      const members = await this.#cluster.members();
+      const members = await this.#cluster.members(pods);
       this.#quorumSeenMs = performance.now();
       return { members };
     } catch (error) {

@@ -3,7 +3,8 @@
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterService, MaintenanceService } from "../api/gen/etcdserverpb.ts";
-import { Client, type ClientOptions } from "../client/index.ts";
+import { errorText } from "../base/error-text.ts";
+import { Client, type ClientOptions, httpGet } from "../client/index.ts";
 import type { PodMember } from "../core/scaling/index.ts";
 import { bounded, enableAuth, type RootLogin, rootLogin } from "./root-user.ts";
 
@@ -31,12 +32,19 @@ export class PodCluster {
     this.#options = options;
   }
 
-  /** @throws {Error} if no quorum responds */
-  async members(): Promise<PodMember[]> {
+  /**
+   * @param pods the StatefulSet's replicas. The names of other pods would be sent to upstream DNS.
+   * @throws {Error} if no quorum responds
+   */
+  async members(pods: number): Promise<PodMember[]> {
     const { peerUrls, metricsUrls } = this.#options;
     // The member list shows a new voter as such before its promotion; /readyz does not.
-    const ready = await Promise.all(metricsUrls.map(isReady));
-    if (!ready.includes(true)) throw new Error("no pod is ready");
+    const problems = await Promise.all(metricsUrls.slice(0, pods).map(readinessProblem));
+    const ready = problems.map((problem) => problem === undefined);
+    if (!ready.includes(true)) {
+      const reasons = problems.map((problem, ordinal) => `pod ${ordinal}: ${problem}`);
+      throw new Error(["no pod is ready", ...reasons].join("; "));
+    }
     if (!ready[this.#serving]) this.#serving = ready.indexOf(true);
     const client = this.#client(this.#serving);
     const { members } = await client.call(
@@ -105,12 +113,12 @@ export class PodCluster {
   }
 }
 
-async function isReady(url: string): Promise<boolean> {
+/** Why a pod is not ready; undefined if it is. */
+async function readinessProblem(url: string): Promise<string | undefined> {
   try {
-    const response = await fetch(`${url}/readyz`, { signal: AbortSignal.timeout(PROBE_MS_MAX) });
-    await response.arrayBuffer();
-    return response.ok;
-  } catch {
-    return false;
+    const { status } = await httpGet(url, "/readyz", { tls: undefined, timeoutMs: PROBE_MS_MAX });
+    return status === 200 ? undefined : `/readyz responds with ${status}`;
+  } catch (error) {
+    return errorText(error);
   }
 }

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readFileSync } from "node:fs";
-import type { IncomingMessage } from "node:http";
-import { request } from "node:https";
+import { globalAgent } from "node:https";
 import { join } from "node:path";
-import { text } from "node:stream/consumers";
+import { errorText } from "../base/error-text.ts";
+import { httpRequest } from "../platform/http-request.ts";
 
 const REQUEST_MS_MAX = 10_000;
 const NOT_FOUND = 404;
@@ -39,9 +39,9 @@ interface ApiObject {
 }
 
 class ApiError extends Error {
-  readonly status: number | undefined;
+  readonly status: number;
 
-  constructor(message: string, status: number | undefined) {
+  constructor(message: string, status: number) {
     super(message);
     this.status = status;
   }
@@ -110,18 +110,20 @@ export class Release {
       authorization: `Bearer ${read("token")}`,
       "content-type": "application/merge-patch+json",
     };
-    const signal = AbortSignal.timeout(REQUEST_MS_MAX);
-    const response = await new Promise<IncomingMessage>((resolve, reject) => {
-      request({ host, port, method, path, headers, signal, ca: read("ca.crt") }, resolve)
-        .on("error", (cause) => {
-          const where = `the Kubernetes API at ${host}:${port}`;
-          reject(new Error(`cannot reach ${where}: ${cause.message}`, { cause }));
-        })
-        .end(patch && JSON.stringify(patch));
+    const { status, text } = await httpRequest({
+      address: { host, port: Number(port) },
+      method,
+      path,
+      headers,
+      body: patch && JSON.stringify(patch),
+      tls: { ca: read("ca.crt") },
+      timeoutMs: REQUEST_MS_MAX,
+      agent: globalAgent,
+    }).catch((cause: unknown) => {
+      const where = `the Kubernetes API at ${host}:${port}`;
+      throw new Error(`cannot reach ${where}: ${errorText(cause)}`, { cause });
     });
-    const body = await text(response);
-    const { statusCode } = response;
-    if (statusCode === 200) return JSON.parse(body);
-    throw new ApiError(`${method} ${path}: ${statusCode} ${body.trim()}`, statusCode);
+    if (status === 200) return JSON.parse(text);
+    throw new ApiError(`${method} ${path}: ${status} ${text.trim()}`, status);
   }
 }

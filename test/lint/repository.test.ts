@@ -6,12 +6,14 @@ import { banRules, importRules } from "./import-rules.ts";
 import { checkBans, checkCycles, checkDirections, checkDoors } from "./rules-imports.ts";
 import { checkLinks, checkReach } from "./rules-links.ts";
 import {
+  checkConnections,
   checkDefaultExports,
   checkFileLengths,
   checkFunctionLengths,
   checkLeftOut,
   checkLicence,
   checkMarkers,
+  checkPipes,
   checkWaits,
 } from "./rules-text.ts";
 import { formatViolations, readSources, repositoryRoot, type Violation } from "./source-files.ts";
@@ -35,6 +37,8 @@ describe("the repository", () => {
   test("keeps clock, chance and I/O out of the engines", () =>
     expectNone(checkBans(files, banRules)));
   test("blocks threads only through one primitive", () => expectNone(checkWaits(files)));
+  test("resolves names only through our resolver", () => expectNone(checkConnections(files)));
+  test("loses no error of a stream", () => expectNone(checkPipes(files)));
   test("has no file that is too long", () => expectNone(checkFileLengths(files)));
   test("has no function that is too long", () => expectNone(checkFunctionLengths(files)));
   test("has default exports only where a tool wants them", () =>

@@ -104,3 +104,53 @@ export function checkWaits(files: readonly SourceFile[]): Violation[] {
     return [{ path, line, message: "calls Atomics.wait: use waitWhile" }];
   });
 }
+
+/** Finds the first match of a pattern in each source file of the product, except the listed ones. */
+function findInProduct(
+  files: readonly SourceFile[],
+  pattern: RegExp,
+  message: string,
+  except: readonly string[],
+): Violation[] {
+  return files.flatMap(({ path, text }) => {
+    const isChecked = path.startsWith("src/") && !isTestFile(path) && !except.includes(path);
+    const at = isChecked ? text.search(pattern) : -1;
+    return at < 0 ? [] : [{ path, line: text.slice(0, at).split("\n").length, message }];
+  });
+}
+
+/** Finds connections that use Node's name lookup, in which two slow names block all others. */
+export function checkConnections(files: readonly SourceFile[]): Violation[] {
+  const http = /(?<![.#\w])fetch\(|import \{[^}]*\b(?:get|request)\b[^}]*\} from "node:https?"/;
+  const socket =
+    /import \{[^}]*\b(?:connect|createConnection)\b[^}]*\} from "node:(?:net|tls|http2)"/;
+  const lookup = /import \{[^}]*\blookup\b[^}]*\} from "node:dns/;
+  const withoutResolver = files.filter(
+    ({ text }) => !/\b(?:socketLookup|dialAddress)\b/.test(text),
+  );
+  return [
+    ...findInProduct(files, http, "sends an HTTP request: use httpRequest", [
+      "src/platform/http-request.ts",
+      "src/server/peers/peer-request.ts",
+    ]),
+    // These connect to a path and to a loopback address.
+    ...findInProduct(withoutResolver, socket, "connects without socketLookup", [
+      "src/server/observe/journal.ts",
+      "src/library/embed/peer-gate.ts",
+    ]),
+    // A listener's address is resolved once, at the start.
+    ...findInProduct(files, lookup, "looks up a name: use addressesOf", [
+      "src/platform/name-resolver.ts",
+      "src/server/net/listen-address.ts",
+    ]),
+  ];
+}
+
+/** Finds `pipe`, which leaves its target waiting when the source fails. */
+export function checkPipes(files: readonly SourceFile[]): Violation[] {
+  // These relay between two sockets, and close each when the other closes.
+  return findInProduct(files, /\.pipe\(/, "calls pipe: use pipeline", [
+    "src/server/gateway/tcp-gateway.ts",
+    "src/library/embed/peer-gate.ts",
+  ]);
+}

@@ -3,9 +3,9 @@
 import { MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { Client, type ClientOptions, RpcError } from "../../client/index.ts";
-import { knowsNoLeader, plainPage } from "../help/plain-page.ts";
+import { Client, type ClientOptions, httpGet, RpcError } from "../../client/index.ts";
 import { adviceFor } from "./advice.ts";
+import { knowsNoLeader } from "./no-leader.ts";
 
 /** Why a call gets no answer. */
 export interface Diagnosis {
@@ -46,7 +46,7 @@ async function loginAdvice(
   { endpoints, tls, login }: ClientOptions,
   waitMs: number,
 ): Promise<string | undefined> {
-  const answers = endpoints.map((endpoint) => knowsNoLeader(endpoint, { tls, waitMs }));
+  const answers = endpoints.map((endpoint) => knowsNoLeader(endpoint, { tls, timeoutMs: waitMs }));
   if ((await Promise.all(answers)).includes(true)) return adviceFor(NO_LEADER);
   // A simple token names the entry that made it: a member waits until it has that.
   return login !== undefined && "token" in login
@@ -60,7 +60,8 @@ async function peerPortAdvice(
   waitMs: number,
 ): Promise<string | undefined> {
   for (const endpoint of endpoints) {
-    const page = await plainPage(endpoint, "/members", { tls, waitMs });
+    const response = httpGet(endpoint, "/members", { tls, timeoutMs: waitMs });
+    const page = (await response.catch(() => undefined))?.text;
     const urls = page?.startsWith("[{") && /"peerURLs".*"clientURLs":\["([^"]*)"/s.exec(page)?.[1];
     if (!urls) continue;
     return `${escapeForTerminal(endpoint)} is the port for members: use a client URL, such as ${escapeForTerminal(urls)}`;

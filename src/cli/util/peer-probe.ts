@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type IncomingMessage, request } from "node:http";
-import { request as secureRequest } from "node:https";
 import type { SecureContextOptions } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
+import { type HttpResponse, httpRequest } from "../../platform/http-request.ts";
 
 /**
  * `running`: a member of the cluster responds. `unknown`: the port accepts connections, but demands a
@@ -26,41 +25,34 @@ export async function probePeer(
   return (["running", "unknown"] as const).find((each) => all.includes(each)) ?? "absent";
 }
 
-function probeUrl(
+async function probeUrl(
   url: string,
   clusterId: bigint | undefined,
   limitMs: number,
   credentials: PeerCredentials,
 ): Promise<PeerPresence> {
   const address = addressOfUrl(url);
-  if (address === undefined) return Promise.resolve("absent");
-  const options = {
-    ...address,
-    path: "/members",
-    agent: false,
-    signal: AbortSignal.timeout(limitMs),
-  };
-  // Nothing secret is sent, and this command has no CA to verify against.
-  const sent = isSecureUrl(url)
-    ? secureRequest({ ...options, ...credentials, rejectUnauthorized: false })
-    : request(options);
-  return new Promise((resolve) => {
-    let isConnected = false;
-    sent.once("socket", (socket) =>
-      socket.once("connect", () => {
+  if (address === undefined) return "absent";
+  let isConnected = false;
+  try {
+    const response = await httpRequest({
+      address,
+      path: "/members",
+      // Nothing secret is sent, and this command has no CA to verify against.
+      tls: isSecureUrl(url) ? { ...credentials, rejectUnauthorized: false } : undefined,
+      timeoutMs: limitMs,
+      bodyBytesMax: 0,
+      onConnect: () => {
         isConnected = true;
-      }),
-    );
-    sent.on("error", () => resolve(isConnected ? "unknown" : "absent"));
-    sent.once("response", (response) => {
-      resolve(presenceOf(response, clusterId));
-      sent.destroy();
+      },
     });
-    sent.end();
-  });
+    return presenceOf(response, clusterId);
+  } catch {
+    return isConnected ? "unknown" : "absent";
+  }
 }
 
-function presenceOf({ headers }: IncomingMessage, clusterId: bigint | undefined): PeerPresence {
+function presenceOf({ headers }: HttpResponse, clusterId: bigint | undefined): PeerPresence {
   // A member that waits with --rejoin has no usable data.
   if (headers["x-etcdx-startup"] !== undefined) return "absent";
   const reported = headers["x-etcd-cluster-id"];

@@ -5,6 +5,7 @@ import { connect } from "node:tls";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, type Flags, type FlagValues, textFlag } from "../../cli/flags/flag.ts";
 import { type SrvEndpoint, srvEndpoints } from "../../client/index.ts";
+import { socketLookup } from "../../platform/name-resolver.ts";
 import { hostAndPort } from "../../server/gateway/index.ts";
 
 /** Find a cluster by SRV records. */
@@ -54,6 +55,7 @@ function hasGoodCertificate(address: string, caFile: string): Promise<boolean> {
       ...target,
       servername: target.host,
       ...trusted,
+      lookup: socketLookup,
       timeout: CHECK_MS_MAX,
     });
     const settle = (isGood: boolean): void => {

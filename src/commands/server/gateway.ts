@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { lookup } from "node:dns/promises";
 import { goQuote } from "../../base/go-quote.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { durationMs } from "../../cli/connect.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { durationFlag, type FlagValues, listFlag, textFlag } from "../../cli/flags/flag.ts";
+import { addressesOf } from "../../platform/name-resolver.ts";
 import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { hostAndPort, type Remote, Remotes, TcpGateway } from "../../server/gateway/index.ts";
@@ -101,6 +101,6 @@ async function refuseOwnAddress(remotes: readonly Remote[], listenAddress: strin
 
 async function resolved(address: string): Promise<string> {
   const { host = "", port } = hostAndPort(address) ?? {};
-  const found = await lookup(host, { family: 4 }).catch(() => ({ address: host }));
-  return `${found.address}:${port}`;
+  const found = await addressesOf(host).catch(() => []);
+  return `${found.find(({ family }) => family === 4)?.address ?? host}:${port}`;
 }

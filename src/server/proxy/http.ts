@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { get as getPlain } from "node:http";
-import { get as getSecured } from "node:https";
-import { pipeline } from "node:stream/promises";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { goJsonString } from "../../base/go-json.ts";
-import {
-  Client,
-  type ClientOptions,
-  RpcError,
-  requestSecurity,
-  WatchSession,
-} from "../../client/index.ts";
+import { Client, type ClientOptions, httpGet, RpcError, WatchSession } from "../../client/index.ts";
 import {
   allowOnly,
   createProfileEndpoints,
@@ -124,18 +115,8 @@ async function faultOfItself(options: ClientOptions | undefined): Promise<string
 async function clusterMetrics(link: ClusterLink, response: HttpResponse): Promise<void> {
   const { endpoints, tls } = link;
   const endpoint = endpoints[Math.floor(Math.random() * endpoints.length)] ?? "";
-  const isSecured = endpoint.startsWith("https://") || (tls && !endpoint.startsWith("http://"));
-  const address = endpoint.replace(/^https?:\/\//, "");
-  const url = `${isSecured ? "https" : "http"}://${address}/metrics`;
-  const signal = AbortSignal.timeout(METRICS_MS_MAX);
-  const answer = Promise.withResolvers<NodeJS.ReadableStream>();
-  const options = { signal, agent: false };
-  const asked = isSecured
-    ? getSecured(url, { ...options, ...(await requestSecurity(tls)) }, answer.resolve)
-    : getPlain(url, options, answer.resolve);
-  asked.on("error", answer.reject);
-  const body = await answer.promise.catch(() => undefined);
-  if (body === undefined) return respondError(response, 500, "Internal server error");
-  response.setHeader("Content-Type", "text/plain; version=0.0.4");
-  await pipeline(body, response).catch(() => response.destroy());
+  const options = { tls, timeoutMs: METRICS_MS_MAX };
+  const metrics = await httpGet(endpoint, "/metrics", options).catch(() => undefined);
+  if (metrics === undefined) return respondError(response, 500, "Internal server error");
+  respond(response, 200, "text/plain; version=0.0.4", metrics.text);
 }

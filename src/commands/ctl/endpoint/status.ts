@@ -8,7 +8,7 @@ import { commandDeadline, printAnswer, withClient } from "../../../cli/connect.t
 import { type EndpointSession, openEndpointSession } from "../../../cli/ctl/endpoints.ts";
 import { CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { failureText } from "../../../cli/failures/failure-text.ts";
-import { knowsNoLeader } from "../../../cli/help/plain-page.ts";
+import { knowsNoLeader } from "../../../cli/failures/no-leader.ts";
 import type { EndpointStatus } from "../../../cli/print/printable.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type Client, type ClientOptions, RpcError } from "../../../client/index.ts";
@@ -89,7 +89,7 @@ async function statusOrProblem(
   } catch (error) {
     const { endpoints, tls } = options;
     return {
-      problem: (await knowsNoLeader(endpoints[0] ?? "", { tls, waitMs: HEALTH_MS }))
+      problem: (await knowsNoLeader(endpoints[0] ?? "", { tls, timeoutMs: HEALTH_MS }))
         ? "running, but it knows no leader, and without one nobody can log in"
         : failureText(causeOf(error)),
     };
