@@ -3,6 +3,7 @@
 // The load generator of `npm run bench`: etcd's Go client against one cluster. It stores the data
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
+// With -observe it is the fixed-rate load of the fault comparison instead: see observe.go.
 package main
 
 import (
@@ -33,6 +34,7 @@ var (
 	caFile    = flag.String("cacert", "", "CA of the members; with it TLS is used")
 	certFile  = flag.String("cert", "", "certificate of the client")
 	keyFile   = flag.String("key", "", "its key")
+	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
 )
 
 const (
@@ -139,12 +141,11 @@ func measure(chosen workload, scale float64) result {
 	if current.end != nil {
 		current.end()
 	}
-	slices.Sort(latencies)
 	return result{
 		Operations:    operations,
 		Seconds:       seconds,
-		P99Millis:     latencies[(operations*99+99)/100-1].Seconds() * 1e3,
-		SlowestMillis: latencies[operations-1].Seconds() * 1e3,
+		P99Millis:     percentileMillis(latencies, 99),
+		SlowestMillis: percentileMillis(latencies, 100),
 		CPUMicros:     cpu.Seconds() * 1e6,
 	}
 }
@@ -156,6 +157,10 @@ func main() {
 	output := json.NewEncoder(os.Stdout)
 	if *list {
 		must(0, output.Encode(workloads))
+		return
+	}
+	if *healthy != "" {
+		observe(strings.Split(*healthy, ","))
 		return
 	}
 	for range clientCount {
