@@ -3,26 +3,31 @@
 // the members, and what they have seen must be possible. It needs Go.
 //
 //   npm run robustness                       etcd's known issues, then every failpoint
-//   npm run robustness -- Snap Issue15271    the runs whose names contain one of these
+//   npm run robustness -- Snap Issue15271    the runs whose names match one of these
+//   npm run robustness -- --except Snap      all other runs
 //   npm run robustness -- --versions         clusters with etcd 3.6, and downgrades to it and back
+//   npm run robustness -- --build-only       fills Go's caches
 //
 // One at a time: the suite has fixed ports, from 20000 on.
 
 import { parseArgs } from "node:util";
 import { buildSuite, runSuite } from "./suite.ts";
-import type { Run } from "./suite-log.ts";
-
-/** So many runs may leave nothing proven because the machine is slow; more are no proof either. */
-const NOT_REACHED_MAX = 3;
+import { type Run, repeatUnreached } from "./suite-log.ts";
 
 const { values, positionals } = parseArgs({
-  options: { versions: { type: "boolean", default: false } },
+  options: {
+    versions: { type: "boolean", default: false },
+    except: { type: "boolean", default: false },
+    "build-only": { type: "boolean", default: false },
+  },
   allowPositionals: true,
 });
 const tests = values.versions ? "TestVersions" : "TestRobustnessRegression|TestEveryFailpoint";
+const patternOf = (names: readonly string[]): string => `^(${tests})$/(${names.join("|")})`;
 
 async function runAll(wanted: readonly string[]): Promise<readonly Run[]> {
-  const { runs } = await runSuite(`^(${tests})$/(${wanted.join("|")})`, (name) => {
+  const skipped = values.except ? patternOf(positionals) : "";
+  const { runs } = await runSuite(patternOf(wanted), skipped, (name) => {
     console.log(`  ${new Date().toISOString().slice(11, 19)} ${name}`);
   });
   for (const { name, seconds, verdict, errors } of runs) {
@@ -34,18 +39,16 @@ async function runAll(wanted: readonly string[]): Promise<readonly Run[]> {
 
 console.log("building the server with failpoints, and the suite");
 buildSuite();
-const first = await runAll(positionals);
-const isOver = ({ verdict }: Run): boolean => verdict === "passed" || verdict === "violated";
-const again = first.filter((run) => !isOver(run)).map(({ name }) => `^${name}$`);
-if (again.length > 0) console.log("a second try of what has proven nothing:");
-const all = [...first.filter(isOver), ...(again.length > 0 ? await runAll(again) : [])];
+if (values["build-only"]) process.exit(0);
 
+const all = await repeatUnreached(await runAll(values.except ? [] : positionals), (names) => {
+  console.log(`repeating what was not reached: ${names.join(", ")}`);
+  return runAll(names.map((name) => `^${name}$`));
+});
 const count = (wanted: Run["verdict"]): number =>
   all.filter(({ verdict }) => verdict === wanted).length;
-const notReached = count("not reached");
 console.log(
   `robustness: ${count("passed")} passed, ${count("violated")} violated, ` +
-    `${count("failed")} failed, ${notReached} not reached`,
+    `${count("failed")} failed, ${count("not reached")} not reached`,
 );
-const isProven = count("passed") > 0 && notReached <= NOT_REACHED_MAX;
-process.exitCode = isProven && count("violated") + count("failed") === 0 ? 0 : 1;
+process.exitCode = all.length > 0 && count("passed") === all.length ? 0 : 1;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { SuiteLog } from "./suite-log.ts";
+import { type Run, repeatUnreached, SuiteLog } from "./suite-log.ts";
 
 const TEXT = `=== RUN   TestEveryFailpoint
 === RUN   TestEveryFailpoint/Kill
@@ -13,6 +13,7 @@ const TEXT = `=== RUN   TestEveryFailpoint
     main_test.go:117: linearization: Failure: illegal
 === RUN   TestEveryFailpoint/BeforeCommitPanic
     main_test.go:166: failed triggering failpoint, err: failed to find etcd ready lines, err: context deadline exceeded
+    traffic.go:190: Requiring minimal 20.000000 qps before failpoint injection
 --- FAIL: TestEveryFailpoint (30.00s)
     --- PASS: TestEveryFailpoint/Kill (9.18s)
     --- FAIL: TestEveryFailpoint/SnapAfterFilePanic (11.00s)
@@ -29,8 +30,25 @@ test("each run has its verdict, and what the suite said", () => {
     ["Kill", "passed", 0],
     ["SnapAfterFilePanic", "not reached", 2],
     ["AfterCommitPanic", "violated", 1],
-    ["BeforeCommitPanic", "failed", 1],
+    ["BeforeCommitPanic", "failed", 2],
     ["Downgrade", "failed", 1],
   ]);
   expect(log.runs[0]?.seconds).toBe(9.18);
+});
+
+test("only runs that were not reached are repeated, and at most twice", async () => {
+  const run = (name: string, verdict: Run["verdict"]) => ({
+    name,
+    verdict,
+    seconds: 1,
+    errors: [],
+  });
+  const final = [run("a", "failed"), run("b", "violated"), run("c", "not reached")];
+  const repeated: (readonly string[])[] = [];
+  const runs = await repeatUnreached([...final, run("d", "not reached")], async (names) => {
+    repeated.push(names);
+    return names.map((name) => run(name, name === "d" ? "passed" : "not reached"));
+  });
+  expect(repeated).toEqual([["c", "d"], ["c"]]);
+  expect(runs).toEqual([...final, run("d", "passed")]);
 });

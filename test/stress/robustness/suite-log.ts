@@ -17,12 +17,32 @@ export interface Run {
 
 const VIOLATED =
   /(?:linearization|watch|serializable): Failure|hash mismatch|compactRevision mismatch|latest revision at the end/;
+/** A member that is down also causes the errors of `NOT_REACHED`, such as too few requests. */
+const NOT_STARTED = /failed to find etcd ready lines/;
 const NOT_REACHED =
   /failpoint, err: context deadline exceeded|didn't exit as expected|was not reached|Requiring minimal|linearization: (?:Timeout|DeadlineExceeded)/;
 
 function verdictOf(errors: readonly string[]): Verdict {
   if (errors.some((error) => VIOLATED.test(error))) return "violated";
+  if (errors.some((error) => NOT_STARTED.test(error))) return "failed";
   return errors.some((error) => NOT_REACHED.test(error)) ? "not reached" : "failed";
+}
+
+const REPEATS_MAX = 2;
+
+/** Repeats the runs that proved nothing, and returns the last result of every run. */
+export async function repeatUnreached(
+  first: readonly Run[],
+  repeat: (names: readonly string[]) => Promise<readonly Run[]>,
+): Promise<readonly Run[]> {
+  let runs = first;
+  for (let count = 0; count < REPEATS_MAX; count++) {
+    const names = runs.filter(({ verdict }) => verdict === "not reached").map(({ name }) => name);
+    if (names.length === 0) break;
+    const again = await repeat(names);
+    runs = runs.map((run) => again.find(({ name }) => name === run.name) ?? run);
+  }
+  return runs;
 }
 
 /** Reads what the suite prints, line by line. */

@@ -86,8 +86,12 @@ export function buildSuite(): void {
   go(source, "test", "-c", "-trimpath", "-o", join(folder, "suite.test"), "./robustness");
 }
 
-/** Runs the tests that match a pattern of Go, and tells the name of each as it begins. */
-export async function runSuite(pattern: string, begins: (name: string) => void): Promise<SuiteLog> {
+/** Runs the tests that match Go's `pattern` but not `skipped`, and reports each name as it begins. */
+export async function runSuite(
+  pattern: string,
+  skipped: string,
+  begins: (name: string) => void,
+): Promise<SuiteLog> {
   const temporary = join(folder, "tmp");
   mkdirSync(temporary, { recursive: true });
   const program = join(folder, "suite.test");
@@ -95,7 +99,13 @@ export async function runSuite(pattern: string, begins: (name: string) => void):
     `--bin-dir=${programs}`,
     `--bin-last-release=${join(import.meta.dirname, "etcd-3.6")}`,
   ];
-  const words = ["-test.v", "-test.timeout=2h", `-test.run=${pattern}`, ...servers];
+  const words = [
+    "-test.v",
+    "-test.timeout=2h",
+    `-test.run=${pattern}`,
+    `-test.skip=${skipped}`,
+    ...servers,
+  ];
   const suite = spawn(program, words, {
     cwd: join(source, "robustness"),
     env: {
