@@ -6,15 +6,22 @@
 // Ignores one flag at a time, in a copy of this checkout, and runs the test that should detect it.
 // Exits with 1 if one did not.
 
-import { spawnSync } from "node:child_process";
-import { cpSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import {
+  cpSync,
+  existsSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { proofs } from "./proofs.ts";
 
 const root = join(import.meta.dirname, "../../..");
-const copied = ["bin", "deploy", "proto", "scripts", "src", "test", "oclif.manifest.json"];
-copied.push("package.json", "tsconfig.json", "vitest.config.ts");
+const linked = ["node_modules", "test/interop/bin"];
 /** The file that looks up all flags, environment variables and keys of the configuration file. */
 const settings = "src/server/config/settings.ts";
 const before = "    const given = this.#values.get(name);\n";
@@ -23,11 +30,13 @@ const after = `    const isIgnored = name === process.env["IGNORED_FLAG"];
 
 function makeCopy(): string {
   const copy = mkdtempSync(join(tmpdir(), "etcdx-ignored-"));
-  const isWanted = (path: string): boolean => !path.includes("test/interop/bin/");
-  for (const name of copied) {
-    cpSync(join(root, name), join(copy, name), { recursive: true, filter: isWanted });
+  // Everything that Git does not ignore, so that no list here can miss a file that the build needs.
+  const listed = ["ls-files", "-z", "--cached", "--others", "--exclude-standard"];
+  const names = execFileSync("git", listed, { cwd: root, encoding: "utf8" }).split("\0");
+  for (const name of names.filter((each) => each !== "" && existsSync(join(root, each)))) {
+    if (!linked.includes(name)) cpSync(join(root, name), join(copy, name));
   }
-  symlinkSync(join(root, "node_modules"), join(copy, "node_modules"));
+  for (const name of linked) symlinkSync(join(root, name), join(copy, name));
   const text = readFileSync(join(copy, settings), "utf8");
   if (!text.includes(before))
     throw new Error(`${settings} has changed: see ${import.meta.filename}`);
@@ -38,7 +47,9 @@ function makeCopy(): string {
 /** Whether a test has run and passed. */
 function passes(copy: string, words: readonly string[], ignored: string): boolean {
   const mode = { IGNORED_FLAG: ignored, THOROUGH: "1", CONFORMANCE_SUBJECT: "etcdx" };
-  const options = { cwd: copy, env: { ...process.env, NO_COLOR: "1", ...mode } };
+  // The copy is built already, and shares the record of the last build with the checkout.
+  const env = { ...process.env, NO_COLOR: "1", TEST_BUILD_IS_CHECKED: copy, ...mode };
+  const options = { cwd: copy, env };
   const { status, stdout } = spawnSync(process.execPath, words, options);
   return status === 0 && / Tests .*\d passed/.test(String(stdout));
 }
@@ -50,7 +61,7 @@ function main(): void {
   const good = new Map<string, boolean>();
   let unnoticed = 0;
   try {
-    spawnSync(process.execPath, ["scripts/build.ts"], { cwd: copy, stdio: "inherit" });
+    execFileSync(process.execPath, ["scripts/build.ts"], { cwd: copy, stdio: "inherit" });
     for (const name of names) {
       const [file, title] = proofs[name] ?? [];
       if (file === undefined || title === undefined) throw new Error(`--${name} has no test`);
