@@ -5,7 +5,7 @@ import { isThorough } from "./test/support/harness/thorough.ts";
 
 /** Tests next to their source that start servers or other processes. */
 const WITH_PROCESSES = [
-  "src/cli/{completion/completion-scripts,key-pair}.test.ts",
+  "src/cli/completion/completion-scripts.test.ts",
   "src/core/backend/{crash,defragment,lmdb-opening}.test.ts",
   "src/platform/{file,foreign}-lock.test.ts",
   "src/server/bootstrap/discovery/discovery.test.ts",

@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
+import { orLeftOut } from "../../test/support/harness/left-out.ts";
 import { shellWord } from "./shell-word.ts";
 
-test.each(["a", "x;y $z", "it's", "a\x1b[7m1'\\", "line\nbreak é"])(
+const hasBash = spawnSync("bash", ["--version"]).status === 0;
+
+test
+  .runIf(orLeftOut(hasBash, "bash is not installed"))
+  .each(["a", "x;y $z", "it's", "a\x1b[7m1'\\", "line\nbreak é"])(
   "a shell reads %j back",
   (text) => {
     const word = shellWord(text);

@@ -1,28 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { execFileSync } from "node:child_process";
 import { generateKeyPairSync } from "node:crypto";
 import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, test } from "vitest";
+import { TestAuthority } from "../../test/support/harness/certificates.ts";
 import { authoritiesProblem, keyPairProblem } from "./key-pair.ts";
 
-/** A self-signed certificate and its key. */
-function newPair(): readonly [Buffer, Buffer] {
-  const folder = mkdtempSync(join(tmpdir(), "etcdx-test-"));
-  const [cert, key] = [join(folder, "cert.pem"), join(folder, "key.pem")];
-  const words = "req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 2 -subj /CN=a";
-  try {
-    const files = ["-keyout", key, "-out", cert];
-    execFileSync("openssl", [...words.split(" "), ...files], { stdio: "ignore" });
-    return [readFileSync(cert), readFileSync(key)];
-  } finally {
-    rmSync(folder, { recursive: true });
-  }
-}
-
-const [certificate, key] = newPair();
+const folder = mkdtempSync(join(tmpdir(), "etcdx-test-"));
+const files = await (await TestAuthority.create("ca", folder)).issue("a");
+const [certificate, key] = [readFileSync(files.certFile), readFileSync(files.keyFile)];
+rmSync(folder, { recursive: true });
 const other = generateKeyPairSync("ec", { namedCurve: "P-256" });
 const ofOtherType = generateKeyPairSync("ed25519");
 const pkcs8 = { format: "pem", type: "pkcs8" } as const;
