@@ -13,11 +13,10 @@ permissions:
 
 jobs:
   gate:
-    if: github.event_name != 'schedule'
     runs-on: ubuntu-24.04
-    timeout-minutes: 240
+    timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 45 }}
     concurrency:
-      group: gate-${{ github.ref }}
+      group: gate-${{ github.event_name }}-${{ github.ref }}
       cancel-in-progress: ${{ github.event_name == 'pull_request' }}
     steps:
       - uses: actions/checkout@v4
@@ -29,7 +28,7 @@ jobs:
           go-version-file: test/interop/go/go.mod
           cache-dependency-path: test/interop/go*/go.sum
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run
+      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
 
   # Too long for every change, or different in every run. A failure prints its seed.
   nightly:
@@ -40,15 +39,19 @@ jobs:
       fail-fast: false
       matrix:
         command:
-          - for n in $(seq 100); do npm run -s sim -- --seed "$((GITHUB_RUN_NUMBER * 1000 + n))"; done
+          - npm run sim -- --seed "$((GITHUB_RUN_NUMBER * 10000))" --seeds 5000 --jobs 4
           - PROPERTY_SEED=$GITHUB_RUN_NUMBER THOROUGH=1 npx vitest run $(grep -rl fast-check src test/sim)
           - npm run chaos -- --shipped --minutes 20
           - npm run sim:mutants
-          - npm run flags:mutants
+          - npm run interop:build -- --older && npm run flags:mutants
           - npm audit --audit-level=high
     steps:
       - uses: actions/checkout@v4
       - uses: actions/setup-node@v4
         with: { node-version: 22, cache: npm }
+      - uses: actions/setup-go@v5
+        with:
+          go-version-file: test/interop/go/go.mod
+          cache-dependency-path: test/interop/go*/go.sum
       - run: npm ci
       - run: ${{ matrix.command }}

@@ -1,14 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import {
   distributionCommand,
   genuineCommand,
   olderCommands,
 } from "../support/harness/server-command.ts";
 
+const TOOLS = ["etcdctl", "etcdutl", "etcd-dump-db"];
+
 /** For Vitest's `globalSetup`: these tests prove nothing without the programs that they compare with. */
 export function setup(): void {
-  if (genuineCommand() === undefined || olderCommands().length < 2) {
+  const hasTools = TOOLS.every((name) => existsSync(join(import.meta.dirname, "bin", name)));
+  if (genuineCommand() === undefined || olderCommands().length < 2 || !hasTools) {
     throw new Error("etcd 3.5, 3.6 or 3.7 is missing: run npm run interop:build -- --older");
   }
   if (distributionCommand() === undefined) {

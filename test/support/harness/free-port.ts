@@ -17,6 +17,8 @@ const recent = new Set<number>();
 const seriesFirst = 2000;
 const seriesLimit = 2760;
 const SERIES_APART = 10_000;
+/** The fixed ports of etcd's robustness suite, which may run at the same time. */
+const isReserved = (port: number): boolean => port >= 20_000 && port < 20_200;
 
 /** Whether nothing listens on a port of 127.0.0.1 now. */
 function isFree(port: number): Promise<boolean> {
@@ -35,7 +37,7 @@ export async function freePort(): Promise<number> {
   for (let attempt = 0; attempt < attemptsMax; attempt += 1) {
     const port = portFirst + worker + workers * randomInt((portLimit - portFirst) / workers);
     const end = port % SERIES_APART;
-    if (recent.has(port) || (end >= seriesFirst && end < seriesLimit)) continue;
+    if (recent.has(port) || isReserved(port) || (end >= seriesFirst && end < seriesLimit)) continue;
     recent.add(port);
     if (recent.size > recentMax) recent.delete(recent.values().next().value ?? 0);
     if (await isFree(port)) return port;

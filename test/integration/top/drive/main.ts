@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Uses `etcdx top` like a user, in a terminal of tmux, with three members of genuine etcd. Needs a
-// build, tmux and `node scripts/interop-build.ts`.
+// build, tmux and `node scripts/interop-build.ts`. With `--first`, only the first step runs.
 
 import { join } from "node:path";
 import { TestCluster } from "../../../support/harness/cluster.ts";
@@ -11,6 +11,7 @@ import { steps } from "./steps.ts";
 import { Tmux } from "./tmux.ts";
 
 const root = join(import.meta.dirname, "../../../..");
+const stepCount = process.argv.includes("--first") ? 1 : undefined;
 const command = genuineCommand();
 if (command === undefined) {
   throw new Error("genuine etcd is not here: run node scripts/interop-build.ts");
@@ -21,7 +22,7 @@ try {
   await writeKeys(cluster.endpoints);
   tmux.command(`stty -a > ${tmux.dir}/before; echo ready`);
   await tmux.until(/^ready$/m);
-  for (const [name, step] of Object.entries(steps)) {
+  for (const [name, step] of Object.entries(steps).slice(0, stepCount)) {
     const startMs = performance.now();
     await step({ tmux, cluster });
     console.log(`passed: ${name}, ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
