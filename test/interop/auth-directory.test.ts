@@ -22,7 +22,6 @@ import { runEtcdx } from "./etcdx-process.ts";
 
 const genuine = genuineCommand();
 const ours = etcdxCommand();
-if (genuine === undefined) console.log("auth-directory: no genuine etcd here, left out");
 
 /** Runs a server on a directory, and stops it as an administrator would. */
 async function on(
@@ -46,7 +45,7 @@ async function expectRights(users: Users, name: string, key: string): Promise<vo
   await expectRefusal(users.put(name, "other"), refusedAuth.denied);
 }
 
-test.runIf(genuine !== undefined)("users log in at whoever serves the directory", async () => {
+test("users log in at whoever serves the directory", async () => {
   const dataDir = tempDir();
   const returned = join(tempDir(), "returned");
   await on(genuine, dataDir, async (users) => {

@@ -7,7 +7,6 @@ import { withUsers } from "../integration/conformance/subjects/users.ts";
 import { Etcdctl, foreignEtcdctls, type Outcome } from "./etcdctl-process.ts";
 
 const programs = foreignEtcdctls();
-if (programs.length === 0) console.log("auth-etcdctl: no foreign etcdctl here, left out");
 
 const ok = (stdout: string): Partial<Outcome> => ({ status: 0, stdout });
 

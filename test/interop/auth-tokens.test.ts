@@ -11,7 +11,6 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 
 const genuine = genuineCommand();
 const ours = etcdxCommand();
-if (genuine === undefined) console.log("auth-tokens: no genuine etcd here, left out");
 
 const ROOT = { name: "root", password: "secret" };
 const KEY = { key: Buffer.from("k") };
@@ -45,11 +44,9 @@ async function tokensGoRound(authToken: string): Promise<void> {
   }
 }
 
-test.runIf(genuine !== undefined)("simple tokens are known to all members", () =>
-  tokensGoRound("simple"),
-);
+test("simple tokens are known to all members", () => tokensGoRound("simple"));
 
-test.runIf(genuine !== undefined).each(SIGN_METHODS)("%s is understood both ways", (signMethod) => {
+test.each(SIGN_METHODS)("%s is understood both ways", (signMethod) => {
   const { publicKeyFile, privateKeyFile } = writeJwtKeys(tempDir(), signMethod);
   const publicKey = publicKeyFile === undefined ? "" : `,pub-key=${publicKeyFile}`;
   return tokensGoRound(`jwt,sign-method=${signMethod},priv-key=${privateKeyFile}${publicKey}`);

@@ -18,8 +18,6 @@ import { problemsOf, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcd !== undefined;
-if (!isHere) console.log("cluster: no genuine etcd here, left out");
 
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
@@ -50,7 +48,7 @@ const sides = [
   { side: "genuine", leader: 1, follower: 0 },
 ];
 
-test.runIf(isHere).for(sides)(
+test.for(sides)(
   "a follower that missed 15,000 puts of a leader that is $side comes back under load",
   { timeout: TIMEOUT_MS },
   async ({ leader, follower }) => {
@@ -66,7 +64,7 @@ test.runIf(isHere).for(sides)(
   },
 );
 
-test.runIf(isHere).for(sides)(
+test.for(sides)(
   "a leader that is $side is killed, and another leads on",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
@@ -82,7 +80,7 @@ test.runIf(isHere).for(sides)(
   },
 );
 
-test.runIf(isHere).for(sides)(
+test.for(sides)(
   "a leader that is $side is stopped for a while, and another leads on",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
@@ -100,7 +98,7 @@ test.runIf(isHere).for(sides)(
   },
 );
 
-test.runIf(isHere).for(sides)(
+test.for(sides)(
   "a leader that is $side is cut off, and serves no outdated reads",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {
@@ -120,7 +118,7 @@ test.runIf(isHere).for(sides)(
   },
 );
 
-test.runIf(isHere).for(sides)(
+test.for(sides)(
   "followers forward concurrent renewals to a leader that is $side",
   { timeout: TIMEOUT_MS },
   async ({ leader }) => {

@@ -34,8 +34,6 @@ import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 
 const etcdutl = genuineEtcdutl() ?? "";
 const etcd = genuineCommand();
-const isHere = etcdutl !== "" && etcd !== undefined;
-if (!isHere) console.log("database: genuine etcd 3.7.4 is missing, left out");
 
 const disk = new NodeDisk();
 
@@ -99,20 +97,17 @@ function expectEqualAnswers(path: string, revisions: readonly number[]): void {
   }
 }
 
-test.runIf(isHere).each([1, 2, 3])(
-  "etcdutl tells of our file what we tell of it (history %i)",
-  (seed) => {
-    const made = history(700, seed);
-    made.compact = seed === 1 ? -1 : 300;
-    if (seed === 3) made.finishCompaction();
-    const path = join(tempDir(), "snapshot.db");
-    writeSnapshot(path, made);
-    const { current } = made;
-    expectEqualAnswers(path, [0, 300, 301, 400, current - 1, current]);
-  },
-);
+test.each([1, 2, 3])("etcdutl tells of our file what we tell of it (history %i)", (seed) => {
+  const made = history(700, seed);
+  made.compact = seed === 1 ? -1 : 300;
+  if (seed === 3) made.finishCompaction();
+  const path = join(tempDir(), "snapshot.db");
+  writeSnapshot(path, made);
+  const { current } = made;
+  expectEqualAnswers(path, [0, 300, 301, 400, current - 1, current]);
+});
 
-test.runIf(isHere)("etcdutl goes on with a file of which we have replaced buckets", () => {
+test("etcdutl goes on with a file of which we have replaced buckets", () => {
   const dir = tempDir();
   mkdirSync(join(dir, "member/snap"), { recursive: true });
   const path = join(dir, "member/snap/db");
@@ -135,7 +130,7 @@ test.runIf(isHere)("etcdutl goes on with a file of which we have replaced bucket
   expect(databaseStatus(open(path)).version).toBe("3.6.0");
 });
 
-test.runIf(isHere)("etcdutl defragments our file, and we read what it leaves", () => {
+test("etcdutl defragments our file, and we read what it leaves", () => {
   const dir = tempDir();
   mkdirSync(join(dir, "member/snap"), { recursive: true });
   const path = join(dir, "member/snap/db");
@@ -156,45 +151,42 @@ test.runIf(isHere)("etcdutl defragments our file, and we read what it leaves", (
   expectEqualAnswers(own, [0]);
 });
 
-test.runIf(isHere)(
-  "etcdutl makes a data directory of our snapshot, and etcd lives on in it",
-  async () => {
-    if (etcd === undefined) return;
-    const dir = tempDir();
-    const made = history(600, 4);
-    const snapshot = join(dir, "snapshot.db");
-    writeSnapshot(snapshot, made);
-    const ports = { client: await freePort(), peer: await freePort() };
-    const peer = `http://127.0.0.1:${ports.peer}`;
-    const dataDir = join(dir, "m1");
-    const words = ["snapshot", "restore", snapshot, "--name=m1", `--data-dir=${dataDir}`];
-    words.push(`--initial-cluster=m1=${peer}`, `--initial-advertise-peer-urls=${peer}`);
-    const restored = runEtcdutl(etcdutl, words);
-    expect(restored.status, restored.stderr).toBe(0);
+test("etcdutl makes a data directory of our snapshot, and etcd lives on in it", async () => {
+  if (etcd === undefined) return;
+  const dir = tempDir();
+  const made = history(600, 4);
+  const snapshot = join(dir, "snapshot.db");
+  writeSnapshot(snapshot, made);
+  const ports = { client: await freePort(), peer: await freePort() };
+  const peer = `http://127.0.0.1:${ports.peer}`;
+  const dataDir = join(dir, "m1");
+  const words = ["snapshot", "restore", snapshot, "--name=m1", `--data-dir=${dataDir}`];
+  words.push(`--initial-cluster=m1=${peer}`, `--initial-advertise-peer-urls=${peer}`);
+  const restored = runEtcdutl(etcdutl, words);
+  expect(restored.status, restored.stderr).toBe(0);
 
-    const store = await Store.open({ command: etcd, dataDir, ports });
-    const { client } = store;
-    try {
-      const answer = await client.unary(MaintenanceService.hashKV, { revision: made.current });
-      expect(answer.hash).toBe(made.hashKv(made.current));
-      for (let index = 0; index < 300; index++)
-        await store.put(`new/${index % 50}`, "x".repeat(index * 20));
-      await store.del("key/", { rangeEnd: "key0" });
-      await store.compact(made.current + 100, true);
-      await client.unary(MaintenanceService.defragment, {});
-      for (let index = 0; index < 50; index++) await store.put(`last/${index}`, "y");
-      const { hash, compactRevision } = await client.unary(MaintenanceService.hashKV, {});
-      expect(await store.server.kill("SIGTERM")).toMatchObject({ signal: "SIGTERM" });
-      const path = join(dataDir, "member/snap/db");
-      expectEqualAnswers(path, [0, made.current + 200]);
-      expect(hashKv(open(path), 0)).toMatchObject({ hash, compactRevision });
-    } finally {
-      await store.close();
-    }
-  },
-);
+  const store = await Store.open({ command: etcd, dataDir, ports });
+  const { client } = store;
+  try {
+    const answer = await client.unary(MaintenanceService.hashKV, { revision: made.current });
+    expect(answer.hash).toBe(made.hashKv(made.current));
+    for (let index = 0; index < 300; index++)
+      await store.put(`new/${index % 50}`, "x".repeat(index * 20));
+    await store.del("key/", { rangeEnd: "key0" });
+    await store.compact(made.current + 100, true);
+    await client.unary(MaintenanceService.defragment, {});
+    for (let index = 0; index < 50; index++) await store.put(`last/${index}`, "y");
+    const { hash, compactRevision } = await client.unary(MaintenanceService.hashKV, {});
+    expect(await store.server.kill("SIGTERM")).toMatchObject({ signal: "SIGTERM" });
+    const path = join(dataDir, "member/snap/db");
+    expectEqualAnswers(path, [0, made.current + 200]);
+    expect(hashKv(open(path), 0)).toMatchObject({ hash, compactRevision });
+  } finally {
+    await store.close();
+  }
+});
 
-test.runIf(isHere).each([0, 500])(
+test.each([0, 500])(
   "what we restore has the content that etcdutl restores (bumped by %i)",
   (bumpRevision) => {
     const dir = tempDir();
@@ -221,7 +213,7 @@ test.runIf(isHere).each([0, 500])(
   },
 );
 
-test.runIf(isHere)("a revision that etcdutl has bumped is the same for both programs", () => {
+test("a revision that etcdutl has bumped is the same for both programs", () => {
   const dir = tempDir();
   const snapshot = join(dir, "snapshot.db");
   const made = history(200, 6);
@@ -236,7 +228,7 @@ test.runIf(isHere)("a revision that etcdutl has bumped is the same for both prog
   expectEqualAnswers(path, [0]);
 });
 
-test.runIf(isHere)("a damaged snapshot is refused by etcdutl and by us", () => {
+test("a damaged snapshot is refused by etcdutl and by us", () => {
   const path = join(tempDir(), "snapshot.db");
   writeSnapshot(path, history(100, 5));
   const bytes = readFileSync(path);

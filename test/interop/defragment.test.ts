@@ -21,7 +21,6 @@ const subjects = [
   { command: genuineCommand(), file: "member/snap/db" },
   { command: etcdxCommand(), file: "member/snap/store.lmdb/data.mdb" },
 ].filter((each): each is { command: ServerCommand; file: string } => each.command !== undefined);
-if (subjects.length < 2) console.log("defragment: no genuine etcd here, left out");
 
 const KEYS = 120;
 const VALUE = new Uint8Array(20_000);

@@ -18,7 +18,6 @@ import {
 } from "../support/harness/server-command.ts";
 import { type Ports, ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
@@ -27,8 +26,6 @@ const etcdx = etcdxCommand();
 const etcd = genuineCommand();
 const etcdutl = genuineEtcdutl() ?? "";
 /** A CI job runs all of them; `npm test` covers directories in `takeover.test.ts` only. */
-const isHere = isThorough && etcd !== undefined && etcdutl !== "";
-if (!isHere) console.log("directories: not thorough, or genuine etcd 3.7.4 is missing; left out");
 
 /** Each test starts several servers and programs. */
 const TIMEOUT_MS = 120_000;
@@ -73,7 +70,7 @@ async function servedState(
   }
 }
 
-test.runIf(isHere)(
+test(
   "a snapshot of genuine etcd is restored for us and for genuine etcd, with equal answers",
   async () => {
     const dir = tempDir();
@@ -97,7 +94,7 @@ test.runIf(isHere)(
   TIMEOUT_MS,
 );
 
-test.runIf(isHere)(
+test(
   "a snapshot of ours is restored by genuine etcdutl and by us, with equal answers",
   async () => {
     const dir = tempDir();
@@ -157,7 +154,7 @@ async function raisedState(
   }
 }
 
-test.runIf(isHere)(
+test(
   "a raised revision behaves as after genuine etcdutl",
   async () => {
     const dir = tempDir();
@@ -204,7 +201,7 @@ async function newsAfterRestore(
   }
 }
 
-test.runIf(isHere)(
+test(
   "clients that had seen later revisions start again; after etcdutl's restore they miss changes",
   async () => {
     const dir = tempDir();
@@ -227,7 +224,7 @@ const endings = [
   { signal: "SIGKILL", flag: "--snapshot-count=50", version: "3.7" },
 ] as const;
 
-test.runIf(isHere).for(endings)(
+test.for(endings)(
   "taken over, ended by $signal ($flag), exported for $version: genuine etcd has all of it",
   { timeout: TIMEOUT_MS },
   async ({ signal, flag, version }) => {

@@ -14,13 +14,11 @@ import { runOwn } from "../integration/golden/run-ctl.ts";
 import { genuineCommand, type ServerCommand } from "../support/harness/server-command.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { genuineProgram } from "./etcdutl-process.ts";
 import { fillRich } from "./rich-state.ts";
 
 const dumpDb = genuineProgram("etcd-dump-db");
 const etcd = genuineCommand();
-if (dumpDb === undefined) console.log("dump-db: genuine etcd-dump-db is missing, left out");
 
 const BUCKETS = "alarm auth authRoles authUsers cluster key lease members members_removed meta";
 const COMMANDS = [
@@ -70,20 +68,17 @@ async function expectSame(path: string): Promise<void> {
   }
 }
 
-describe.runIf(dumpDb !== undefined)("beside genuine etcd-dump-db", () => {
+describe("beside genuine etcd-dump-db", () => {
   test.each(["3.7.1", "3.4.23"])("the snapshot of etcd %s", async (version) => {
     await expectSame(fixture(version));
   });
 
-  test.runIf(etcd !== undefined && isThorough)(
-    "users, leases and keys that are hard to print",
-    async () => {
-      const server = await ServerProcess.start(etcd as ServerCommand, { dataDir: tempDir() });
-      await fillRich(server);
-      await server.kill("SIGTERM");
-      await expectSame(join(server.dataDir, "member/snap/db"));
-    },
-  );
+  test("users, leases and keys that are hard to print", async () => {
+    const server = await ServerProcess.start(etcd as ServerCommand, { dataDir: tempDir() });
+    await fillRich(server);
+    await server.kill("SIGTERM");
+    await expectSame(join(server.dataDir, "member/snap/db"));
+  });
 });
 
 test("our own store and a database from the same snapshot give the same output", async () => {

@@ -17,7 +17,6 @@ import {
 } from "../support/harness/server-command.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl, runEtcdutl } from "./etcdutl-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { fillRich, richState } from "./rich-state.ts";
@@ -26,8 +25,6 @@ import { fill, put, visibleState } from "./visible-state.ts";
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
 const etcdutl = genuineEtcdutl() ?? "";
-const isHere = isThorough && etcdx !== undefined && etcd !== undefined && etcdutl !== "";
-if (!isHere) console.log("export: not thorough, or genuine etcd 3.7.4 is missing; left out");
 
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
@@ -67,7 +64,7 @@ function withoutKeys({ rich }: State): Partial<State["rich"]> {
   return rest;
 }
 
-test.runIf(isHere).for([
+test.for([
   { version: "3.7", writes: false },
   { version: "3.6", writes: true },
 ])(

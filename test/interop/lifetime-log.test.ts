@@ -4,13 +4,11 @@
 // except for the messages and fields listed here.
 
 import { expect, test } from "vitest";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import { calledEtcd, etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
 import { type LogLine, lifetimeLog } from "./cluster-lifetime.ts";
 import { foreignEtcdctls } from "./etcdctl-process.ts";
 
 const [ours, upstream, [etcdctl]] = [etcdxCommand(), genuineCommand(), foreignEtcdctls()];
-const isHere = orLeftOut(upstream !== undefined && etcdctl !== undefined, "etcd is not built");
 
 /** Steps of parts that etcdx does not have, or of events that it logs in one line. */
 const INTERNAL_STEPS = [
@@ -68,7 +66,7 @@ function authLines(lines: readonly LogLine[]): unknown[] {
     .map(({ ts, caller, "requested-by": _, ...rest }) => rest);
 }
 
-test.runIf(isHere)("the events of a cluster's lifetime are logged as etcd logs them", async () => {
+test("the events of a cluster's lifetime are logged as etcd logs them", async () => {
   if (ours === undefined || upstream === undefined || etcdctl === undefined)
     throw new Error("not built");
   const [theirs, own] = await Promise.all([

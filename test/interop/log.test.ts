@@ -12,11 +12,9 @@ import { smallLogServer } from "../integration/e2e/members.ts";
 import { genuineCommand } from "../support/harness/server-command.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
 
 const genuine = genuineCommand();
-if (genuine === undefined) console.log("log: no genuine etcd here, left out");
 
 const KEEPS_ALL = ["--max-snapshots=0", "--max-wals=0"];
 const SMALL_SEGMENTS = smallLogServer(2048);
@@ -47,35 +45,32 @@ function recordEnd(path: string, offset: number): number {
   }
 }
 
-test.runIf(genuine !== undefined && isThorough)(
-  "genuine etcd replays a WAL of many segments that we wrote, and we go on with its own",
-  async () => {
-    if (genuine === undefined) return;
-    const ownDir = tempDir();
-    const ours = await ServerProcess.start(SMALL_SEGMENTS, { dataDir: ownDir, args: KEEPS_ALL });
-    const { ports } = ours;
-    const revision = await fill(ours);
-    const expected = await visibleState(ours, revision);
-    await ours.kill("SIGKILL");
-    expect(filesEnding(ownDir, ".wal").length).toBeGreaterThan(4);
+test("genuine etcd replays a WAL of many segments that we wrote, and we go on with its own", async () => {
+  if (genuine === undefined) return;
+  const ownDir = tempDir();
+  const ours = await ServerProcess.start(SMALL_SEGMENTS, { dataDir: ownDir, args: KEEPS_ALL });
+  const { ports } = ours;
+  const revision = await fill(ours);
+  const expected = await visibleState(ours, revision);
+  await ours.kill("SIGKILL");
+  expect(filesEnding(ownDir, ".wal").length).toBeGreaterThan(4);
 
-    const goDir = tempDir();
-    mkdirSync(join(goDir, "member/snap"), { recursive: true });
-    cpSync(walOf(ownDir), walOf(goDir), { recursive: true });
-    tear(goDir);
-    const theirs = await ServerProcess.start(genuine, { dataDir: goDir, ports, args: KEEPS_ALL });
-    expect(await visibleState(theirs, revision)).toEqual(expected);
-    expect(filesEnding(goDir, ".broken")).toHaveLength(1);
-    await put(theirs, "theirs");
-    const changed = await visibleState(theirs, revision);
-    await theirs.kill("SIGKILL");
+  const goDir = tempDir();
+  mkdirSync(join(goDir, "member/snap"), { recursive: true });
+  cpSync(walOf(ownDir), walOf(goDir), { recursive: true });
+  tear(goDir);
+  const theirs = await ServerProcess.start(genuine, { dataDir: goDir, ports, args: KEEPS_ALL });
+  expect(await visibleState(theirs, revision)).toEqual(expected);
+  expect(filesEnding(goDir, ".broken")).toHaveLength(1);
+  await put(theirs, "theirs");
+  const changed = await visibleState(theirs, revision);
+  await theirs.kill("SIGKILL");
 
-    tear(goDir);
-    const back = await ServerProcess.start(SMALL_SEGMENTS, { dataDir: goDir, ports });
-    expect(await visibleState(back, revision)).toEqual(changed);
-    expect(back.log).toContain(
-      "truncated an incomplete record that a crash left at the end of the WAL",
-    );
-    await back.kill("SIGTERM");
-  },
-);
+  tear(goDir);
+  const back = await ServerProcess.start(SMALL_SEGMENTS, { dataDir: goDir, ports });
+  expect(await visibleState(back, revision)).toEqual(changed);
+  expect(back.log).toContain(
+    "truncated an incomplete record that a crash left at the end of the WAL",
+  );
+  await back.kill("SIGTERM");
+});

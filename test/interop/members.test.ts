@@ -19,8 +19,6 @@ import { problemsOf, writeSome } from "./member-swap.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcd !== undefined;
-if (!isHere) console.log("members: no genuine etcd here, left out");
 
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
@@ -95,30 +93,28 @@ async function checkLoad(cluster: TestCluster, result: LoadResult): Promise<void
   expect(await problemsOf(cluster, result)).toEqual([]);
 }
 
-test.runIf(isHere)(
-  "one member becomes three, five and three others, of both kinds, and nothing is lost",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const cluster = await start([ours]);
-    const load = new ClusterLoad(cluster.endpoints, LANES);
-    for (const command of [genuine, ours, genuine, ours]) {
-      const joined = await add(cluster, command);
-      // Until its automatic promotion, etcd rejects puts as a learner. Ours must not.
-      const put = () =>
-        cluster.ask(joined, (client) => client.unary(KVService.put, { key: Buffer.from("a") }));
-      if (command === genuine) await cluster.until("a put at the new member", put);
-      load.include(cluster.endpoints[joined] ?? "");
-      await writeSome(cluster, load, 300);
-    }
-    for (const _ of ["first", "second"]) {
-      await cluster.lead(0);
-      await remove(cluster, 0);
-      await writeSome(cluster, load, 300);
-    }
-    await checkLoad(cluster, await load.stop());
-    expect((await cluster.memberNames(0)).toSorted()).toEqual(["n3", "n4", "n5"]);
-  },
-);
+test("one member becomes three, five and three others, of both kinds, and nothing is lost", {
+  timeout: TIMEOUT_MS,
+}, async () => {
+  const cluster = await start([ours]);
+  const load = new ClusterLoad(cluster.endpoints, LANES);
+  for (const command of [genuine, ours, genuine, ours]) {
+    const joined = await add(cluster, command);
+    // Until its automatic promotion, etcd rejects puts as a learner. Ours must not.
+    const put = () =>
+      cluster.ask(joined, (client) => client.unary(KVService.put, { key: Buffer.from("a") }));
+    if (command === genuine) await cluster.until("a put at the new member", put);
+    load.include(cluster.endpoints[joined] ?? "");
+    await writeSome(cluster, load, 300);
+  }
+  for (const _ of ["first", "second"]) {
+    await cluster.lead(0);
+    await remove(cluster, 0);
+    await writeSome(cluster, load, 300);
+  }
+  await checkLoad(cluster, await load.stop());
+  expect((await cluster.memberNames(0)).toSorted()).toEqual(["n3", "n4", "n5"]);
+});
 
 /** Replaces the member with the client program, and starts the new one once it was added. */
 async function replace(cluster: TestCluster, at: number, command: ServerCommand): Promise<void> {
@@ -150,64 +146,60 @@ async function replace(cluster: TestCluster, at: number, command: ServerCommand)
   expect(cluster.members).toHaveLength(joined);
 }
 
-test.runIf(isHere)(
-  "a member that lives and one that is dead are replaced by others",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const cluster = await start([ours, genuine, ours]);
-    const load = new ClusterLoad([cluster.endpoints[2] ?? ""], LANES);
-    await replace(cluster, 0, genuine);
-    await writeSome(cluster, load, 300);
-    await cluster.kill(0);
-    await replace(cluster, 0, ours);
-    await writeSome(cluster, load, 300);
-    await checkLoad(cluster, await load.stop());
-    expect(await cluster.memberNames(0)).toHaveLength(3);
-  },
-);
+test("a member that lives and one that is dead are replaced by others", {
+  timeout: TIMEOUT_MS,
+}, async () => {
+  const cluster = await start([ours, genuine, ours]);
+  const load = new ClusterLoad([cluster.endpoints[2] ?? ""], LANES);
+  await replace(cluster, 0, genuine);
+  await writeSome(cluster, load, 300);
+  await cluster.kill(0);
+  await replace(cluster, 0, ours);
+  await writeSome(cluster, load, 300);
+  await checkLoad(cluster, await load.stop());
+  expect(await cluster.memberNames(0)).toHaveLength(3);
+});
 
-test.runIf(isHere)(
-  "a replacement that stopped after removing the dead member goes on",
-  { timeout: TIMEOUT_MS },
-  async () => {
-    const cluster = await start([ours, genuine, genuine]);
-    // Members refuse to add another one while this learner has not started.
-    const nobody = "http://127.0.0.1:1";
-    await change(cluster, "add", "nobody", "--learner", `--peer-urls=${nobody}`);
-    const id = await idText(cluster, 0);
-    await cluster.kill(0);
-    const joined = await cluster.announce(ours, {
-      change: async (name, url) => {
-        const endpoints = cluster.endpoints.slice(1).join();
-        const words = ["member", "replace", id, name, `--peer-urls=${url}`, "--wait=1ms"];
-        const run = () => runEtcdx(["ctl", `--endpoints=${endpoints}`, ...words]);
-        const stopped = await run();
-        expect(stopped.stdout).toContain(`Removing member ${id}\nAdding the new member`);
-        expect(stopped.stderr).toContain("run the same command again to continue");
-        const { stdout } = await ctl(cluster, "list");
-        expect(stdout).not.toContain(id);
-        const learner = stdout.split("\n").find((line) => line.endsWith("true"));
-        await change(cluster, "remove", learner?.split(",")[0] ?? "");
-        const wanted = `ETCD_INITIAL_ADVERTISE_PEER_URLS="${url}"`;
-        await cluster.until(
-          "a new member",
-          async () => (await run()).stdout.includes(wanted) || undefined,
-        );
-      },
-    });
-    cluster.members.splice(0, 1);
-    await cluster.begin(joined - 1, JOINING);
-    await change(cluster, "promote", await idText(cluster, joined - 1));
-    await cluster.sameHash();
-  },
-);
+test("a replacement that stopped after removing the dead member goes on", {
+  timeout: TIMEOUT_MS,
+}, async () => {
+  const cluster = await start([ours, genuine, genuine]);
+  // Members refuse to add another one while this learner has not started.
+  const nobody = "http://127.0.0.1:1";
+  await change(cluster, "add", "nobody", "--learner", `--peer-urls=${nobody}`);
+  const id = await idText(cluster, 0);
+  await cluster.kill(0);
+  const joined = await cluster.announce(ours, {
+    change: async (name, url) => {
+      const endpoints = cluster.endpoints.slice(1).join();
+      const words = ["member", "replace", id, name, `--peer-urls=${url}`, "--wait=1ms"];
+      const run = () => runEtcdx(["ctl", `--endpoints=${endpoints}`, ...words]);
+      const stopped = await run();
+      expect(stopped.stdout).toContain(`Removing member ${id}\nAdding the new member`);
+      expect(stopped.stderr).toContain("run the same command again to continue");
+      const { stdout } = await ctl(cluster, "list");
+      expect(stdout).not.toContain(id);
+      const learner = stdout.split("\n").find((line) => line.endsWith("true"));
+      await change(cluster, "remove", learner?.split(",")[0] ?? "");
+      const wanted = `ETCD_INITIAL_ADVERTISE_PEER_URLS="${url}"`;
+      await cluster.until(
+        "a new member",
+        async () => (await run()).stdout.includes(wanted) || undefined,
+      );
+    },
+  });
+  cluster.members.splice(0, 1);
+  await cluster.begin(joined - 1, JOINING);
+  await change(cluster, "promote", await idText(cluster, joined - 1));
+  await cluster.sameHash();
+});
 
 const pairs = [
   { from: "ours", to: "genuine", leader: ours, joiner: genuine },
   { from: "genuine", to: "ours", leader: genuine, joiner: ours },
 ];
 
-test.runIf(isHere).for(pairs)(
+test.for(pairs)(
   "a member that is $to gets 20,000 keys of one that is $from while puts go on",
   { timeout: TIMEOUT_MS },
   async ({ leader, joiner }) => {
@@ -221,7 +213,7 @@ test.runIf(isHere).for(pairs)(
   },
 );
 
-test.runIf(isHere).for(pairs)(
+test.for(pairs)(
   "a member that is $to and dies in its first snapshot of one that is $from gets another",
   { timeout: TIMEOUT_MS },
   async ({ leader, joiner }) => {
@@ -240,7 +232,7 @@ test.runIf(isHere).for(pairs)(
   },
 );
 
-test.runIf(isHere).for([
+test.for([
   { side: "ours", command: ours },
   { side: "genuine", command: genuine },
 ])(

@@ -16,8 +16,6 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcd !== undefined;
-if (!isHere) console.log("new voters: no genuine etcd here, left out");
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
 /** How long a call is given that must succeed, and one that cannot. */
@@ -54,7 +52,7 @@ async function members(cluster: TestCluster): Promise<readonly Member[]> {
   return (await call).members;
 }
 
-test.runIf(isHere).each([
+test.each([
   ["etcd", () => genuine, false],
   ["etcdx called etcd", () => calledEtcd(ours), false],
   ["etcdx", () => ours, true],
@@ -78,7 +76,7 @@ test.runIf(isHere).each([
   expect(await members(cluster)).toHaveLength(2);
 });
 
-test.runIf(isHere).each([
+test.each([
   ["ours", "etcdx", () => ours, 1],
   ["ours", "etcd", () => ours, 0],
   ["genuine", "etcdx", () => genuine, 1],

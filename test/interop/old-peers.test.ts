@@ -6,7 +6,6 @@ import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { TestCluster } from "../support/harness/cluster.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   distributionCommand,
   etcdxCommand,
@@ -32,7 +31,7 @@ async function replace(cluster: TestCluster, at: number): Promise<void> {
   cluster.member(at).command = etcdx;
 }
 
-describe.runIf(orLeftOut(old !== undefined, "etcd 3.4 is not installed"))("with etcd 3.4", () => {
+describe("with etcd 3.4", () => {
   test("a takeover is refused, and changes nothing, while a peer runs it", async () => {
     const cluster = await oldCluster();
     await replace(cluster, 0);

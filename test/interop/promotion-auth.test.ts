@@ -9,7 +9,6 @@ import { AuthService, ClusterService } from "../../src/api/gen/etcdserverpb.ts";
 import { TestAuthority } from "../support/harness/certificates.ts";
 import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   etcdxCommand,
   genuineCommand,
@@ -22,7 +21,6 @@ const programs = {
   etcd: genuineCommand() as ServerCommand,
 };
 type Program = keyof typeof programs;
-const isHere = orLeftOut(genuineCommand() !== undefined, "etcd is not built");
 
 /** Member 0 leads, member 1 follows. */
 async function start(leader: Program, follower: Program, options: ClusterOptions = {}) {
@@ -72,7 +70,7 @@ async function start(leader: Program, follower: Program, options: ClusterOptions
   return { cluster, alice, asRoot, add, added, started, promoted };
 }
 
-describe.runIf(isHere)("with authentication enabled", () => {
+describe("with authentication enabled", () => {
   test.each<[Program, Program]>([
     ["etcdx", "etcd"],
     ["etcd", "etcdx"],

@@ -20,8 +20,6 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcd !== undefined;
-if (!isHere) console.log("rejoin: no genuine etcd here, left out");
 const ours = etcdx as ServerCommand;
 const genuine = etcd as ServerCommand;
 const LAST = 2;
@@ -70,7 +68,7 @@ function lose({ dataDir }: { readonly dataDir: string }): void {
   rmSync(dataDir, { recursive: true });
 }
 
-test.runIf(isHere)("an etcd that has lost its disk stays away", async () => {
+test("an etcd that has lost its disk stays away", async () => {
   const cluster = await start(genuine, genuine);
   await cluster.kill(LAST);
   lose(cluster.member(LAST));
@@ -80,7 +78,7 @@ test.runIf(isHere)("an etcd that has lost its disk stays away", async () => {
   expect(process?.log).toContain("has already been bootstrapped");
 });
 
-test.runIf(isHere).each([
+test.each([
   ["ours", () => ours],
   ["genuine", () => genuine],
 ] as const)("one that has lost its disk comes back to members that are %s", async (_, other) => {
@@ -91,7 +89,7 @@ test.runIf(isHere).each([
   await expectReturn(cluster, id);
 });
 
-test.runIf(isHere)("one comes back to members that are genuine and have users", async () => {
+test("one comes back to members that are genuine and have users", async () => {
   const cluster = await start(genuine, ours);
   const id = await cluster.id(LAST);
   await cluster.ask(0, async (client) => {
@@ -118,27 +116,24 @@ test.runIf(isHere)("one comes back to members that are genuine and have users", 
   );
 });
 
-test.runIf(isHere)(
-  "one with an older copy of its data ends, and comes back when started",
-  async () => {
-    const cluster = await start(ours, ours);
-    const id = await cluster.id(LAST);
-    const member = cluster.member(LAST);
-    await cluster.kill(LAST, "SIGTERM");
-    const copy = `${member.dataDir}-copy`;
-    cpSync(member.dataDir, copy, { recursive: true });
-    await cluster.run(LAST);
-    await write(cluster, LAST);
-    await cluster.kill(LAST);
-    lose(member);
-    cpSync(copy, member.dataDir, { recursive: true });
-    await cluster.begin(LAST);
-    expect(await member.process?.exited()).toMatchObject({ code: 1 });
-    await expectReturn(cluster, id);
-  },
-);
+test("one with an older copy of its data ends, and comes back when started", async () => {
+  const cluster = await start(ours, ours);
+  const id = await cluster.id(LAST);
+  const member = cluster.member(LAST);
+  await cluster.kill(LAST, "SIGTERM");
+  const copy = `${member.dataDir}-copy`;
+  cpSync(member.dataDir, copy, { recursive: true });
+  await cluster.run(LAST);
+  await write(cluster, LAST);
+  await cluster.kill(LAST);
+  lose(member);
+  cpSync(copy, member.dataDir, { recursive: true });
+  await cluster.begin(LAST);
+  expect(await member.process?.exited()).toMatchObject({ code: 1 });
+  await expectReturn(cluster, id);
+});
 
-test.runIf(isHere)("the second member of a cluster starts with the flag as without", async () => {
+test("the second member of a cluster starts with the flag as without", async () => {
   const cluster = await TestCluster.start([genuine], tempDir());
   clusters.push(cluster);
   await cluster.announce(ours);

@@ -16,7 +16,6 @@ import { GrpcClient } from "../support/harness/grpc-client.ts";
 import { genuineCommand, type ServerCommand } from "../support/harness/server-command.ts";
 import { type Ports, ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl, genuineProgram, runEtcdutl } from "./etcdutl-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { fillRich } from "./rich-state.ts";
@@ -25,8 +24,6 @@ import { fill } from "./visible-state.ts";
 const etcd = genuineCommand();
 const etcdutl = genuineEtcdutl() ?? "";
 const etcdctl = genuineProgram("etcdctl") ?? "";
-const isHere = isThorough && etcd !== undefined && etcdutl !== "" && etcdctl !== "";
-if (!isHere) console.log("restored-cluster: not thorough, or genuine etcd is missing; left out");
 
 const genuine = etcd as ServerCommand;
 const disk = new NodeDisk();
@@ -99,7 +96,7 @@ async function stateOf(server: ServerProcess): Promise<unknown> {
   }
 }
 
-test.runIf(isHere)(
+test(
   "three members with users, restored and exported, are a cluster of genuine etcd",
   async () => {
     const dir = tempDir();

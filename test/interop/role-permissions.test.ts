@@ -11,12 +11,11 @@ import { genuineCommand, resolveServer } from "../support/harness/server-command
 import { ServerProcess } from "../support/harness/server-process.ts";
 
 const genuine = genuineCommand();
-if (genuine === undefined) console.log("role-permissions: no genuine etcd here, left out");
 
 const TYPES = [0, 1, 2] as const;
 type Grant = readonly [key: string, rangeEnd: string, type: (typeof TYPES)[number]];
 
-describe.runIf(genuine !== undefined)("the permissions of a role", () => {
+describe("the permissions of a role", () => {
   const servers: ServerProcess[] = [];
   const random = new SeededRandom(1);
   const pick = <T>(from: readonly T[]): T => from[random.intBelow(from.length)] as T;

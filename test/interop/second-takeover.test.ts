@@ -9,7 +9,6 @@ import { describe, expect, onTestFinished, test } from "vitest";
 import { AuthService, KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { freePort } from "../support/harness/free-port.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   etcdxCommand,
   genuineCommand,
@@ -72,7 +71,7 @@ class Directory {
   }
 }
 
-describe.runIf(orLeftOut(etcd !== undefined, "etcd is not built"))("a second takeover", () => {
+describe("a second takeover", () => {
   test.each([
     ["keys", ["trial1", "trial2"], ["after1", "after2", "after3"]],
     ["roles only", ["role:trial"], ["role:after"]],

@@ -7,7 +7,6 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { TestAuthority } from "../support/harness/certificates.ts";
 import { TestCluster } from "../support/harness/cluster.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   etcdxCommand,
   genuineCommand,
@@ -18,10 +17,6 @@ import { tempDir } from "../support/harness/temp-dir.ts";
 
 const ours = etcdxCommand();
 const genuine = genuineCommand();
-const isHere = orLeftOut(
-  ours !== undefined && genuine !== undefined,
-  "no genuine etcd here to compare the log with",
-);
 const LOGS = ["--log-level=info"];
 const TIMEOUT_MS = 240_000;
 /** After this line, the order of messages is not deterministic. */
@@ -116,7 +111,7 @@ const CHANGED = [
   "--quota-backend-bytes=-1",
 ];
 
-describe.runIf(isHere)("the log of a member", () => {
+describe("the log of a member", () => {
   const both = [genuine, ours] as [ServerCommand, ServerCommand];
 
   test("tells a start, a restart and a stop as etcd does", { timeout: TIMEOUT_MS }, async () => {

@@ -8,7 +8,6 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { GrpcClient } from "../support/harness/grpc-client.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   etcdxCommand,
   genuineCommand,
@@ -16,7 +15,6 @@ import {
 } from "../support/harness/server-command.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
-import { isThorough } from "../support/harness/thorough.ts";
 import { genuineEtcdutl } from "./etcdutl-process.ts";
 
 const own = join(import.meta.dirname, "../../bin/etcdutl");
@@ -44,7 +42,7 @@ const reached = (version: string) => `"new-storage-version":"${version}"`;
 const differs = (from: string) =>
   `"msg":"cluster version differs from storage version.","cluster-version":"3.7.0","storage-version":"${from}"`;
 
-test.runIf(orLeftOut(isThorough, "THOROUGH=1 runs it")).each(subjects)(
+test.each(subjects)(
   "$command.name brings a version that was migrated down back up, and refuses one it does not know",
   async ({ command, util }) => {
     const server = command as ServerCommand;

@@ -17,30 +17,26 @@ import { giveBack, problemsOf, replaceInPlace, writeSome } from "./member-swap.t
 
 const etcdx = etcdxCommand();
 const etcd = genuineCommand();
-const isHere = etcd !== undefined;
-if (!isHere) console.log("swap: no genuine etcd here, left out");
 
 const LANES = 8;
 /** Puts between two steps, so that each member has to catch up. */
 const PUTS_BETWEEN = 500;
 
-test.runIf(isHere)(
-  "a live cluster is swapped for ours and back without losing a write",
-  { timeout: 240_000 },
-  async () => {
-    const genuine = etcd as ServerCommand;
-    const cluster = await TestCluster.start([genuine, genuine, genuine], tempDir());
-    const load = new ClusterLoad(cluster.endpoints, LANES);
-    for (const at of [0, 1, 2]) {
-      await writeSome(cluster, load, PUTS_BETWEEN);
-      await replaceInPlace(cluster, at, at === 1 ? etcdx : asShipped(etcdx));
-    }
+test("a live cluster is swapped for ours and back without losing a write", {
+  timeout: 240_000,
+}, async () => {
+  const genuine = etcd as ServerCommand;
+  const cluster = await TestCluster.start([genuine, genuine, genuine], tempDir());
+  const load = new ClusterLoad(cluster.endpoints, LANES);
+  for (const at of [0, 1, 2]) {
     await writeSome(cluster, load, PUTS_BETWEEN);
-    for (const at of [0, 1, 2]) {
-      await giveBack(cluster, at, genuine);
-      await writeSome(cluster, load, PUTS_BETWEEN);
-    }
-    expect(await problemsOf(cluster, await load.stop())).toEqual([]);
-    await cluster.dispose();
-  },
-);
+    await replaceInPlace(cluster, at, at === 1 ? etcdx : asShipped(etcdx));
+  }
+  await writeSome(cluster, load, PUTS_BETWEEN);
+  for (const at of [0, 1, 2]) {
+    await giveBack(cluster, at, genuine);
+    await writeSome(cluster, load, PUTS_BETWEEN);
+  }
+  expect(await problemsOf(cluster, await load.stop())).toEqual([]);
+  await cluster.dispose();
+});

@@ -23,8 +23,6 @@ const programs = [
   genuineCommand(),
   ...(isThorough ? [...olderCommands(), distributionCommand()] : []),
 ].filter((each) => each !== undefined);
-const isHere = etcdx !== undefined && programs.length > 0;
-if (!isHere) console.log("takeover: no genuine etcd here, left out");
 
 const all = programs.flatMap((program) =>
   (["SIGTERM", "SIGKILL"] as const).flatMap((signal) =>
@@ -35,7 +33,7 @@ const cases = isThorough
   ? all
   : all.filter(({ signal, flag }) => signal === "SIGKILL" && flag !== undefined);
 
-test.runIf(isHere).for(cases)(
+test.for(cases)(
   "$program.name ended by $signal ($flag) is taken over with all it had",
   async ({ program, signal, flag }: (typeof cases)[number]) => {
     const dataDir = tempDir();

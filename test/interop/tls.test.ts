@@ -5,7 +5,6 @@
 import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../support/harness/certificates.ts";
 import { TestCluster } from "../support/harness/cluster.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import {
   calledEtcd,
   etcdxCommand,
@@ -17,38 +16,34 @@ import { Etcdctl, foreignEtcdctls } from "./etcdctl-process.ts";
 
 const ours = etcdxCommand();
 const genuine = genuineCommand();
-const isHere = orLeftOut(ours !== undefined && genuine !== undefined, "genuine etcd is not built");
 
-test.runIf(isHere)(
-  "two of ours and one of etcd form a cluster over TLS, for any etcdctl",
-  async () => {
-    const directory = tempDir();
-    const authority = await TestAuthority.create("authority", directory);
-    const member = await authority.issue("member");
-    const client = await authority.issue("client");
-    const commands = [ours, genuine, ours] as ServerCommand[];
-    const security = { ...member, caFile: authority.caFile };
-    const cluster = await TestCluster.start(commands, directory, { security });
-    const secured = [
-      `--cacert=${authority.caFile}`,
-      `--cert=${client.certFile}`,
-      `--key=${client.keyFile}`,
-    ];
-    for (const program of foreignEtcdctls()) {
-      for (const [at, endpoint] of cluster.endpoints.entries()) {
-        const etcdctl = new Etcdctl(program, `https://${endpoint}`);
-        expect(etcdctl.run([...secured, "put", `${program.name}/${at}`, "1"])).toMatchObject({
-          status: 0,
-        });
-        const { stdout } = etcdctl.run([...secured, "get", "--keys-only", `${program.name}/${at}`]);
-        expect(stdout).toContain(`${program.name}/${at}`);
-      }
+test("two of ours and one of etcd form a cluster over TLS, for any etcdctl", async () => {
+  const directory = tempDir();
+  const authority = await TestAuthority.create("authority", directory);
+  const member = await authority.issue("member");
+  const client = await authority.issue("client");
+  const commands = [ours, genuine, ours] as ServerCommand[];
+  const security = { ...member, caFile: authority.caFile };
+  const cluster = await TestCluster.start(commands, directory, { security });
+  const secured = [
+    `--cacert=${authority.caFile}`,
+    `--cert=${client.certFile}`,
+    `--key=${client.keyFile}`,
+  ];
+  for (const program of foreignEtcdctls()) {
+    for (const [at, endpoint] of cluster.endpoints.entries()) {
+      const etcdctl = new Etcdctl(program, `https://${endpoint}`);
+      expect(etcdctl.run([...secured, "put", `${program.name}/${at}`, "1"])).toMatchObject({
+        status: 0,
+      });
+      const { stdout } = etcdctl.run([...secured, "get", "--keys-only", `${program.name}/${at}`]);
+      expect(stdout).toContain(`${program.name}/${at}`);
     }
-    await cluster.dispose();
-  },
-);
+  }
+  await cluster.dispose();
+});
 
-test.runIf(isHere).each([
+test.each([
   ["etcd", genuine],
   ["etcdx", ours],
 ])("a member whose name %s does not allow logs Go's words for the alert", async (_, strict) => {
