@@ -4,7 +4,7 @@
 // all pages are checked before a tool opens a store.
 
 import type { Disk } from "../base/contracts/disk.ts";
-import { LmdbDamage, LmdbFile } from "../core/backend/index.ts";
+import { LmdbCorruptionError, LmdbFile } from "../core/backend/index.ts";
 import { OfflineError } from "./errors.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 import { type ReportProgress, throttleProgress } from "./progress.ts";
@@ -30,7 +30,7 @@ export function requireSoundStore(
       throw damaged(path, problem);
     });
   } catch (cause) {
-    if (!(cause instanceof LmdbDamage)) throw cause;
+    if (!(cause instanceof LmdbCorruptionError)) throw cause;
     throw damaged(path, cause.message);
   } finally {
     file.close();

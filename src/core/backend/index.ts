@@ -55,7 +55,7 @@ export { IMAGE_FORM, StoreImage } from "./lmdb-image.ts";
 export { IMAGE_HASH_BYTES, ImageIntake } from "./lmdb-image-intake.ts";
 export { LmdbLoad } from "./lmdb-load.ts";
 export { markStore, readStore } from "./lmdb-mark.ts";
-export { LmdbDamage } from "./lmdb-page.ts";
+export { LmdbCorruptionError } from "./lmdb-page.ts";
 export type { LmdbTree } from "./lmdb-tree.ts";
 export { type CommittedView, openLmdbView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";

@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { LmdbFile, openLmdbBackend } from "./index.ts";
-import { LmdbDamage, type StoreBytes } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
 const PAGE_BYTES = 4096;
 const KIND_AT = 18;
@@ -55,12 +55,12 @@ function fileOf(bytes: Uint8Array): StoreBytes {
   };
 }
 
-function damageOf(bytes: Uint8Array): LmdbDamage | undefined {
+function damageOf(bytes: Uint8Array): LmdbCorruptionError | undefined {
   try {
     new LmdbFile(fileOf(bytes)).checkBranches();
     return undefined;
   } catch (error) {
-    if (!(error instanceof LmdbDamage)) throw error;
+    if (!(error instanceof LmdbCorruptionError)) throw error;
     return error;
   }
 }
@@ -77,7 +77,7 @@ test("a sound store passes", () => {
 });
 
 /** The damage caused by a page of zeros. */
-function withoutPage(page: number): LmdbDamage | undefined {
+function withoutPage(page: number): LmdbCorruptionError | undefined {
   const at = page * PAGE_BYTES;
   return damageOf(changed((bytes) => bytes.fill(0, at, at + PAGE_BYTES)));
 }

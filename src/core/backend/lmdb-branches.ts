@@ -18,7 +18,7 @@ import {
   PAGE_LOWER,
   PAGE_UPPER,
 } from "./lmdb-format.ts";
-import { LmdbDamage, type PageSource, TreePage } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type PageSource, TreePage } from "./lmdb-page.ts";
 
 /** Maximum number of pages checked; a million keys have twice as many branches. */
 export const BRANCH_PAGES_MAX = 512;
@@ -41,7 +41,7 @@ interface Level {
  * Checks the root of each tree and the branches below it, level by level: each must be a page as
  * LMDB writes it, of the right kind, and lead to pages within the file. If a level has more pages
  * than `pagesMax` still allows, pages at equal distances are checked. Rows are not checked, except
- * in trees without branches. Throws an `LmdbDamage`.
+ * in trees without branches. Throws an `LmdbCorruptionError`.
  */
 export function checkBranches(
   source: PageSource,
@@ -49,7 +49,7 @@ export function checkBranches(
   pagesMax = BRANCH_PAGES_MAX,
 ): void {
   if (source.isLittle !== IS_LITTLE_ENDIAN) {
-    throw new LmdbDamage(0, "was written by a machine with a different byte order");
+    throw new LmdbCorruptionError(0, "was written by a machine with a different byte order");
   }
   const branch = new BranchPage(source);
   let left = pagesMax;
@@ -75,7 +75,7 @@ export function checkBranches(
 
 function checkRows(source: PageSource, number: number): void {
   if (!new TreePage(source, number).isLeaf) {
-    throw new LmdbDamage(number, "is a branch page, but should be a leaf page");
+    throw new LmdbCorruptionError(number, "is a branch page, but should be a leaf page");
   }
 }
 
@@ -101,14 +101,14 @@ class BranchPage {
     const own =
       (halves[0] as number) + ((halves[1] as number) + (halves[2] as number) * HALF) * HALF;
     if (own !== number || halves[3] !== 0)
-      throw new LmdbDamage(number, "has the wrong page number");
+      throw new LmdbCorruptionError(number, "has the wrong page number");
     if (((halves[PAGE_KIND / 2] as number) & KIND_MASK) !== KIND_BRANCH) {
-      throw new LmdbDamage(number, "is not a branch page");
+      throw new LmdbCorruptionError(number, "is not a branch page");
     }
     const lower = halves[PAGE_LOWER / 2] as number;
     const lowest = (halves[PAGE_UPPER / 2] as number) + LMDB_HEADER_BYTES;
     if (lower === 0 || lower % 2 !== 0 || lower + LMDB_HEADER_BYTES > lowest) {
-      throw new LmdbDamage(number, `has invalid free space, from ${lower} to ${lowest}`);
+      throw new LmdbCorruptionError(number, `has invalid free space, from ${lower} to ${lowest}`);
     }
     const end = (LMDB_HEADER_BYTES + lower) / 2;
     for (let place = LMDB_HEADER_BYTES / 2; place < end; place++) {
@@ -121,18 +121,21 @@ class BranchPage {
         !(start + NODE_HEADER_BYTES + keyBytes <= pageBytes)
       ) {
         const at = place - LMDB_HEADER_BYTES / 2;
-        throw new LmdbDamage(number, `node ${at} extends beyond the page`);
+        throw new LmdbCorruptionError(number, `node ${at} extends beyond the page`);
       }
       const high = halves[node + NODE_FLAGS / 2] as number;
       const child = (halves[node] as number) + ((halves[node + 1] as number) + high * HALF) * HALF;
       if (child < FIRST_TREE_PAGE || child >= pages) {
-        throw new LmdbDamage(number, `refers to page ${child}, but the store has ${pages} pages`);
+        throw new LmdbCorruptionError(
+          number,
+          `refers to page ${child}, but the store has ${pages} pages`,
+        );
       }
       children?.push(child);
     }
   }
 }
 
-function outside(number: number, pages: number): LmdbDamage {
-  return new LmdbDamage(number, `is referred to, but the store has ${pages} pages`);
+function outside(number: number, pages: number): LmdbCorruptionError {
+  return new LmdbCorruptionError(number, `is referred to, but the store has ${pages} pages`);
 }

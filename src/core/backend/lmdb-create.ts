@@ -15,7 +15,7 @@ import { requireSpace } from "./lmdb-space.ts";
 const DIRECTORY_MODE = 0o700;
 
 /** The real disk, as used by LMDB. */
-export const LOCAL_PLACES: DirectoryOps = {
+export const NODE_DIRECTORY_OPS: DirectoryOps = {
   makeDirectory: (path, mode) => void mkdirSync(path, { recursive: true, mode }),
   removeTree: (path) => rmSync(path, { recursive: true, force: true }),
   rename: renameSync,
@@ -32,7 +32,7 @@ function sync(path: string): void {
 }
 
 /** The directory in which a store is created. */
-function birthplace(store: string): string {
+function stagingDirectory(store: string): string {
   return `${store}.new`;
 }
 
@@ -42,20 +42,20 @@ function hasStore(directory: string): boolean {
 }
 
 /** Creates an empty store in a directory that has none. Durable when this resolves. */
-export async function ensureStore(directory: string, places: DirectoryOps): Promise<void> {
-  const making = birthplace(directory);
-  places.removeTree(making);
+export async function ensureStore(directory: string, directoryOps: DirectoryOps): Promise<void> {
+  const staging = stagingDirectory(directory);
+  directoryOps.removeTree(staging);
   if (hasStore(directory)) return;
   requireSpace(directory);
-  places.makeDirectory(making, DIRECTORY_MODE);
+  directoryOps.makeDirectory(staging, DIRECTORY_MODE);
   try {
-    await new LmdbEnvironment(making).close();
-    sync(join(making, DATA_FILE));
-    places.makeDirectory(directory, DIRECTORY_MODE);
-    places.rename(join(making, DATA_FILE), join(directory, DATA_FILE));
-    places.syncDirectory(directory);
+    await new LmdbEnvironment(staging).close();
+    sync(join(staging, DATA_FILE));
+    directoryOps.makeDirectory(directory, DIRECTORY_MODE);
+    directoryOps.rename(join(staging, DATA_FILE), join(directory, DATA_FILE));
+    directoryOps.syncDirectory(directory);
   } finally {
-    places.removeTree(making);
+    directoryOps.removeTree(staging);
   }
-  places.syncDirectory(dirname(directory));
+  directoryOps.syncDirectory(dirname(directory));
 }

@@ -4,7 +4,7 @@ import { compareBytes } from "../../base/bytes.ts";
 import { checkBranches } from "./lmdb-branches.ts";
 import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
 import { chooseMeta, type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
-import { LmdbDamage, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
 import { usedPages } from "./lmdb-used-pages.ts";
 
 /** A tree of 4 kB pages with LMDB's minimum of nodes per page is far flatter. */
@@ -24,7 +24,7 @@ type Visit = (key: Uint8Array, value: Uint8Array) => boolean | undefined;
 
 /**
  * The live store's file, read as bytes, never mapped or changed, in the state that a member would
- * start from. Throws a `LmdbDamage` for pages that LMDB cannot have written.
+ * start from. Throws an `LmdbCorruptionError` for pages that LMDB cannot have written.
  */
 export class LmdbFile {
   readonly #source: PageSource;
@@ -122,14 +122,14 @@ export class LmdbFile {
         const rows = this.#walk(tree, used, () => undefined);
         if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`);
       } catch (error) {
-        if (!(error instanceof LmdbDamage)) throw error;
+        if (!(error instanceof LmdbCorruptionError)) throw error;
         report(`${name}: ${error.message}`);
       }
     }
   }
 
   #cached(number: number, depth: number): TreePage {
-    if (depth > DEPTH_MAX) throw new LmdbDamage(number, "is too deep in the tree");
+    if (depth > DEPTH_MAX) throw new LmdbCorruptionError(number, "is too deep in the tree");
     const known = this.#cache.get(number);
     if (known !== undefined) return known;
     const page = new TreePage(this.#source, number);
@@ -150,11 +150,11 @@ export class LmdbFile {
     /** Keys of branches before the next row; only when walking forwards. */
     let atLeast: Uint8Array | undefined;
     const descend = (number: number, depth: number): boolean => {
-      if (depth > DEPTH_MAX) throw new LmdbDamage(number, "is too deep in the tree");
+      if (depth > DEPTH_MAX) throw new LmdbCorruptionError(number, "is too deep in the tree");
       if (used !== undefined) mark(used, number, 1, this.#source.pages);
       const page = new TreePage(this.#source, number);
       if (page.isLeaf !== (depth === tree.depth)) {
-        throw new LmdbDamage(
+        throw new LmdbCorruptionError(
           number,
           `is a leaf at depth ${depth}, but the tree has depth ${tree.depth}`,
         );
@@ -171,13 +171,13 @@ export class LmdbFile {
         if (before !== undefined && !this.#isFree(tree)) {
           const order = compareBytes(before, key);
           if (isBackwards ? order <= 0 : order >= 0) {
-            throw new LmdbDamage(number, `the key of node ${at} is out of order`);
+            throw new LmdbCorruptionError(number, `the key of node ${at} is out of order`);
           }
         }
         if (atLeast !== undefined && !this.#isFree(tree)) {
           const isAfter = before === undefined || compareBytes(before, atLeast) < 0;
           if (!isAfter || compareBytes(key, atLeast) < 0) {
-            throw new LmdbDamage(number, "has keys outside the range of its parent page");
+            throw new LmdbCorruptionError(number, "has keys outside the range of its parent page");
           }
         }
         atLeast = undefined;
@@ -205,7 +205,7 @@ function unlessDamaged<T>(action: () => T): T | undefined {
   try {
     return action();
   } catch (error) {
-    if (error instanceof LmdbDamage) return undefined;
+    if (error instanceof LmdbCorruptionError) return undefined;
     throw error;
   }
 }
@@ -229,7 +229,7 @@ function mark(used: Uint8Array, first: number, count: number, pages: number): vo
   for (let page = first; page < Math.min(first + count, pages); page++) {
     const bit = 1 << (page & 7);
     const bits = used[page >>> 3] ?? 0;
-    if ((bits & bit) !== 0) throw new LmdbDamage(page, "is used more than once");
+    if ((bits & bit) !== 0) throw new LmdbCorruptionError(page, "is used more than once");
     used[page >>> 3] = bits | bit;
   }
 }

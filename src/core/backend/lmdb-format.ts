@@ -38,8 +38,8 @@ export const NODE_HEADER_BYTES = 8;
 export const NODE_FLAGS = 4;
 export const NODE_KEY_SIZE = 6;
 /** The value is on overflow pages: first page, transaction and number of pages, 8 bytes each. */
-export const NODE_VALUE_APART = 0x01;
-export const NODE_APART_BYTES = 24;
+export const NODE_OVERFLOW = 0x01;
+export const NODE_OVERFLOW_BYTES = 24;
 /** The value describes a table. */
 export const NODE_IS_TABLE = 0x02;
 

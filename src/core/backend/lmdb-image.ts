@@ -14,7 +14,7 @@ import { LmdbFile } from "./lmdb-file.ts";
 import { FIRST_TREE_PAGE, LMDB_VERSION } from "./lmdb-format.ts";
 import { metaPages } from "./lmdb-mark.ts";
 import { newestMeta } from "./lmdb-meta.ts";
-import { LmdbDamage, type StoreBytes } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 import { type PageRun, runsOf } from "./lmdb-used-pages.ts";
 
 /** A member that names the same form can use the image. */
@@ -78,7 +78,7 @@ export class StoreImage {
 
   #readPages(part: Uint8Array): void {
     if (this.#file.readInto(part, this.#position) < part.length) {
-      throw new LmdbDamage(
+      throw new LmdbCorruptionError(
         Math.floor(this.#position / PAGE_BYTES),
         "is beyond the end of the file",
       );

@@ -11,7 +11,7 @@ import type { BaseView } from "./base-store.ts";
 import { LmdbEnvironment, PAGE_BYTES } from "./lmdb.ts";
 import { DATA_FILE, LMDB_HEADER_BYTES, PAGE_KIND, PAGE_LOWER } from "./lmdb-format.ts";
 import { openWithFile } from "./lmdb-leaves.ts";
-import { LmdbDamage } from "./lmdb-page.ts";
+import { LmdbCorruptionError } from "./lmdb-page.ts";
 import { OperationLog } from "./operation-log.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 
@@ -142,7 +142,7 @@ test.each([
   const descriptor = openSync(file, "r+");
   writeSync(descriptor, Buffer.of(0xfe, 0xfe), 0, 2, page * PAGE_BYTES + offset);
   closeSync(descriptor);
-  expect(() => rowsOf(environment)).toThrow(new LmdbDamage(page, problem));
+  expect(() => rowsOf(environment)).toThrow(new LmdbCorruptionError(page, problem));
 });
 
 test("a closed store can be closed again, and is not read", async () => {

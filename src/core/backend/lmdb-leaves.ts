@@ -8,7 +8,7 @@
 //   reuses a page of that state until the transaction ends, and has written it to the file before.
 // - The descriptor is of the file that LMDB has opened, see `openWithFile`.
 // - Nothing is kept from one walk to the next, so there is nothing to invalidate.
-// - A page that LMDB cannot have written throws a `LmdbDamage`.
+// - A page that LMDB cannot have written throws an `LmdbCorruptionError`.
 
 import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
 import { compareSlices } from "../../base/binary-string.ts";
@@ -23,11 +23,11 @@ import {
   NODE_FLAGS,
   NODE_HEADER_BYTES,
   NODE_KEY_SIZE,
-  NODE_VALUE_APART,
+  NODE_OVERFLOW,
   PAGE_KIND,
   PAGE_LOWER,
 } from "./lmdb-format.ts";
-import { LmdbDamage } from "./lmdb-page.ts";
+import { LmdbCorruptionError } from "./lmdb-page.ts";
 
 /** LMDB's own limit for the depth of a tree. */
 const DEPTH_MAX = 32;
@@ -80,14 +80,14 @@ export class LoadedPage {
     this.#number = number;
     this.#read(isHeaderFirst ? HEADER_BYTES : bytes.length);
     if (view.getBigUint64(0, IS_LITTLE) !== BigInt(number)) {
-      throw new LmdbDamage(number, "has the wrong page number");
+      throw new LmdbCorruptionError(number, "has the wrong page number");
     }
     const kind = view.getUint16(PAGE_KIND, IS_LITTLE) & KIND_MASK;
     this.isLeaf = kind === KIND_LEAF;
     this.count = view.getUint16(PAGE_LOWER, IS_LITTLE) >>> 1;
     const isTree = this.isLeaf || (kind === KIND_BRANCH && this.count > 0);
     if (!isTree || HEADER_BYTES + 2 * this.count > bytes.length) {
-      throw new LmdbDamage(number, "is not a tree page");
+      throw new LmdbCorruptionError(number, "is not a tree page");
     }
   }
 
@@ -98,7 +98,7 @@ export class LoadedPage {
     this.keyStart = start + NODE_HEADER_BYTES;
     if (this.keyStart > this.bytes.length) this.#overflows(at);
     this.keyEnd = this.keyStart + view.getUint16(start + NODE_KEY_SIZE, IS_LITTLE);
-    this.isOverflowValue = (view.getUint16(start + NODE_FLAGS, IS_LITTLE) & NODE_VALUE_APART) !== 0;
+    this.isOverflowValue = (view.getUint16(start + NODE_FLAGS, IS_LITTLE) & NODE_OVERFLOW) !== 0;
     const hasValue = this.isLeaf && !this.isOverflowValue;
     this.valueEnd = this.keyEnd + (hasValue ? view.getUint32(start, IS_LITTLE) : 0);
     if (this.valueEnd > this.bytes.length) this.#overflows(at);
@@ -136,13 +136,13 @@ export class LoadedPage {
   #read(length: number): void {
     const { bytes } = this;
     if (readSync(this.#descriptor, bytes, 0, length, this.#number * bytes.length) < length) {
-      throw new LmdbDamage(this.#number, "is beyond the end of the file");
+      throw new LmdbCorruptionError(this.#number, "is beyond the end of the file");
     }
     this.#isWhole = length === bytes.length;
   }
 
   #overflows(at: number): never {
-    throw new LmdbDamage(this.#number, `node ${at} extends beyond the page`);
+    throw new LmdbCorruptionError(this.#number, `node ${at} extends beyond the page`);
   }
 }
 
@@ -179,7 +179,7 @@ export class LeafReader {
     walk: Walk,
   ): boolean {
     invariant(this.#descriptor !== undefined, "a closed store is not read");
-    if (depth > DEPTH_MAX) throw new LmdbDamage(number, "is too deep in the tree");
+    if (depth > DEPTH_MAX) throw new LmdbCorruptionError(number, "is too deep in the tree");
     const page = this.#spare.pop() ?? new LoadedPage(this.#pageBytes);
     try {
       const hasBound = from !== undefined || to !== undefined;

@@ -6,7 +6,7 @@ import { open } from "lmdb";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
-import { type Backend, LmdbDamage, markStore, openLmdbBackend } from "./index.ts";
+import { type Backend, LmdbCorruptionError, markStore, openLmdbBackend } from "./index.ts";
 import { META_FLAGS, META_NOT_FLUSHED, META_TRANSACTION } from "./lmdb-format.ts";
 
 const PAGE_BYTES = 4096;
@@ -125,6 +125,6 @@ test("a store of which no state is whole is refused as it is", async () => {
   const path = await storedThrice(tempDir());
   forgetSync(path, (bytes) => bytes.fill(0, 2 * PAGE_BYTES));
   const before = readFileSync(path);
-  expect(() => markStore(disk, path)).toThrow(LmdbDamage);
+  expect(() => markStore(disk, path)).toThrow(LmdbCorruptionError);
   expect(readFileSync(path).equals(before)).toBe(true);
 });

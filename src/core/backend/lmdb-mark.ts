@@ -14,13 +14,13 @@ import {
   META_TRANSACTION,
 } from "./lmdb-format.ts";
 import { type Meta, unmarkedStates } from "./lmdb-meta.ts";
-import { LmdbDamage, type StoreBytes } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
 /**
  * Syncs a store that was never synced and records that in the file; leaves any other store
  * unchanged. Call it before the file at `path` is opened for writing. Uses the newest of the last
  * two states that has all its pages. Returns whether there was something to do. Throws an
- * `LmdbDamage` and leaves the file unchanged if neither state is complete.
+ * `LmdbCorruptionError` and leaves the file unchanged if neither state is complete.
  */
 export function markStore(disk: Disk, path: string): boolean {
   const states = readingOnly(disk, path, unmarkedStates);
@@ -64,7 +64,7 @@ function noteState(
 }
 
 /**
- * The state that a member would start from, for a file opened for reading. Throws an `LmdbDamage`
+ * The state that a member would start from, for a file opened for reading. Throws an `LmdbCorruptionError`
  * if it cannot be determined.
  */
 export function readStore(file: DiskFile): LmdbFile {
@@ -82,19 +82,19 @@ function readingOnly<T>(disk: Disk, path: string, use: (file: DiskFile) => T): T
 }
 
 function newestWhole(file: DiskFile, states: readonly Meta[]): Meta {
-  let first: LmdbDamage | undefined;
+  let first: LmdbCorruptionError | undefined;
   for (const state of states) {
     try {
       new LmdbFile(file, state).check((problem) => {
-        throw new LmdbDamage(0, `refers to an incomplete store (${problem})`);
+        throw new LmdbCorruptionError(0, `refers to an incomplete store (${problem})`);
       });
       return state;
     } catch (error) {
-      if (!(error instanceof LmdbDamage)) throw error;
+      if (!(error instanceof LmdbCorruptionError)) throw error;
       first ??= error;
     }
   }
-  throw first ?? new LmdbDamage(0, "refers to no store");
+  throw first ?? new LmdbCorruptionError(0, "refers to no store");
 }
 
 /** The fields after the file's own marks in a meta. */

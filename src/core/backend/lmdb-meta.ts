@@ -28,7 +28,7 @@ import {
   TABLE_ROOT,
   TABLE_ROWS,
 } from "./lmdb-format.ts";
-import { LmdbDamage, type StoreBytes } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
 /** A tree: its root page (undefined if it has no rows) and its expected size. */
 export interface Tree {
@@ -61,7 +61,10 @@ export function chooseMeta(file: StoreBytes): Meta {
   const roots = [chosen.free.root ?? 0, chosen.main.root ?? 0];
   const last = Math.max(...roots);
   if ((last + 1) * chosen.pageBytes <= file.size()) return chosen;
-  throw new LmdbDamage(last, `is beyond the end of the file, which has ${file.size()} bytes`);
+  throw new LmdbCorruptionError(
+    last,
+    `is beyond the end of the file, which has ${file.size()} bytes`,
+  );
 }
 
 /** The newest state, whether it is known to be on disk or not. */
@@ -87,9 +90,9 @@ interface Metas {
 
 function readMetas(file: StoreBytes): Metas {
   const first = readMeta(file, 0, true);
-  if (first === undefined) throw new LmdbDamage(0, "is not the start of a store of etcdx");
+  if (first === undefined) throw new LmdbCorruptionError(0, "is not the start of a store of etcdx");
   const second = readMeta(file, first.pageBytes, true);
-  if (second === undefined) throw new LmdbDamage(1, "is not a meta page");
+  if (second === undefined) throw new LmdbCorruptionError(1, "is not a meta page");
   const flushed = readMeta(file, first.pageBytes / 2, false);
   return { committed: [first, second], flushed };
 }

@@ -11,12 +11,12 @@ import {
   KIND_LEAF,
   KIND_MASK,
   KIND_OVERFLOW,
-  NODE_APART_BYTES,
   NODE_HEADER_BYTES as NODE_BYTES,
   NODE_FLAGS,
   NODE_IS_TABLE,
   NODE_KEY_SIZE,
-  NODE_VALUE_APART,
+  NODE_OVERFLOW,
+  NODE_OVERFLOW_BYTES,
   PAGE_KIND,
   PAGE_LOWER,
   PAGE_RUN,
@@ -24,8 +24,8 @@ import {
 } from "./lmdb-format.ts";
 
 /** A page that LMDB cannot have written. */
-export class LmdbDamage extends Error {
-  override readonly name = "LmdbDamage";
+export class LmdbCorruptionError extends Error {
+  override readonly name = "LmdbCorruptionError";
   readonly page: number;
   readonly problem: string;
 
@@ -66,15 +66,16 @@ export class TreePage {
     this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const kind = this.#view.getUint16(PAGE_KIND, isLittle) & KIND_MASK;
     if (kind !== KIND_LEAF && kind !== KIND_BRANCH)
-      throw new LmdbDamage(number, "is not a tree page");
+      throw new LmdbCorruptionError(number, "is not a tree page");
     this.isLeaf = kind === KIND_LEAF;
     const lower = this.#view.getUint16(PAGE_LOWER, isLittle);
     const upper = this.#view.getUint16(PAGE_UPPER, isLittle);
     if (lower % 2 !== 0 || lower > upper || upper > pageBytes - HEADER_BYTES) {
-      throw new LmdbDamage(number, `has invalid free space, from ${lower} to ${upper}`);
+      throw new LmdbCorruptionError(number, `has invalid free space, from ${lower} to ${upper}`);
     }
     this.count = lower / 2;
-    if (this.count === 0 && !this.isLeaf) throw new LmdbDamage(number, "refers to no page");
+    if (this.count === 0 && !this.isLeaf)
+      throw new LmdbCorruptionError(number, "refers to no page");
     for (let at = 0; at < this.count; at++) this.#checkNode(at, upper + HEADER_BYTES);
   }
 
@@ -83,12 +84,12 @@ export class TreePage {
     const end = this.#source.pageBytes;
     const isInside = start >= lowest && start + NODE_BYTES <= end;
     if (!isInside || this.#valueStart(start) > end || this.#inlineEnd(start) > end) {
-      throw new LmdbDamage(this.number, `node ${at} extends beyond the page`);
+      throw new LmdbCorruptionError(this.number, `node ${at} extends beyond the page`);
     }
     if (!this.isLeaf) return;
     const flags = this.#half(start + NODE_FLAGS);
-    if ((flags & ~(NODE_VALUE_APART | NODE_IS_TABLE)) === 0) return;
-    throw new LmdbDamage(this.number, `node ${at} has an unknown type`);
+    if ((flags & ~(NODE_OVERFLOW | NODE_IS_TABLE)) === 0) return;
+    throw new LmdbCorruptionError(this.number, `node ${at} has an unknown type`);
   }
 
   #nodeStart(at: number): number {
@@ -106,7 +107,7 @@ export class TreePage {
   #inlineEnd(start: number): number {
     const valueStart = this.#valueStart(start);
     if (!this.isLeaf) return valueStart;
-    return valueStart + (this.#isApart(start) ? NODE_APART_BYTES : this.#size(start));
+    return valueStart + (this.#isApart(start) ? NODE_OVERFLOW_BYTES : this.#size(start));
   }
 
   #size(start: number): number {
@@ -114,7 +115,7 @@ export class TreePage {
   }
 
   #isApart(start: number): boolean {
-    return (this.#half(start + NODE_FLAGS) & NODE_VALUE_APART) !== 0;
+    return (this.#half(start + NODE_FLAGS) & NODE_OVERFLOW) !== 0;
   }
 
   key(at: number): Uint8Array {
@@ -155,7 +156,7 @@ export class TreePage {
     const { isLittle } = this.#source;
     const kind = view.getUint16(PAGE_KIND, isLittle) & KIND_MASK;
     if (kind !== KIND_OVERFLOW || view.getUint32(PAGE_RUN, isLittle) < apart.count) {
-      throw new LmdbDamage(apart.first, "does not have the expected value");
+      throw new LmdbCorruptionError(apart.first, "does not have the expected value");
     }
     return bytes.subarray(HEADER_BYTES, HEADER_BYTES + size);
   }
@@ -165,14 +166,14 @@ export class TreePage {
 function readPages(source: PageSource, first: number, count: number): Uint8Array {
   const { file, pageBytes, pages, isLittle } = source;
   if (first < FIRST_TREE_PAGE || first + count > pages) {
-    throw new LmdbDamage(first, `is referred to, but the store has ${pages} pages`);
+    throw new LmdbCorruptionError(first, `is referred to, but the store has ${pages} pages`);
   }
   const bytes = file.read(first * pageBytes, count * pageBytes);
   if (bytes.length < count * pageBytes)
-    throw new LmdbDamage(first, "is beyond the end of the file");
+    throw new LmdbCorruptionError(first, "is beyond the end of the file");
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (view.getBigUint64(0, isLittle) !== BigInt(first)) {
-    throw new LmdbDamage(first, "has the wrong page number");
+    throw new LmdbCorruptionError(first, "has the wrong page number");
   }
   return bytes;
 }

@@ -10,11 +10,11 @@ import {
   KIND_BRANCH,
   KIND_LEAF,
   KIND_OVERFLOW,
-  NODE_APART_BYTES,
   NODE_FLAGS,
   NODE_HEADER_BYTES,
   NODE_KEY_SIZE,
-  NODE_VALUE_APART,
+  NODE_OVERFLOW,
+  NODE_OVERFLOW_BYTES,
   PAGE_KIND,
   PAGE_LOWER,
   PAGE_RUN,
@@ -287,12 +287,12 @@ export class LmdbTree {
     const valueBytes = valueEnd - valueStart;
     const headBytes = NODE_HEADER_BYTES + checkedKeyBytes(keyStart, keyEnd);
     const isApart = headBytes + valueBytes > this.#nodeBytesMax;
-    const nodeBytes = headBytes + (isApart ? NODE_APART_BYTES : valueBytes);
+    const nodeBytes = headBytes + (isApart ? NODE_OVERFLOW_BYTES : valueBytes);
     const leaf = this.#leaf;
     this.#makeRoom(nodeBytes);
     const at = leaf.add(nodeBytes, keyBuffer, keyStart, keyEnd);
     leaf.view.setUint32(at, valueBytes, IS_LITTLE);
-    leaf.view.setUint16(at + NODE_FLAGS, isApart ? NODE_VALUE_APART : 0, IS_LITTLE);
+    leaf.view.setUint16(at + NODE_FLAGS, isApart ? NODE_OVERFLOW : 0, IS_LITTLE);
     if (isApart) this.#putApart(at + headBytes, valueBuffer, valueStart, valueEnd);
     else this.#copier.copy(leaf.bytes, at + headBytes, valueBuffer, valueStart, valueEnd);
     this.rows++;

@@ -2,7 +2,7 @@
 
 import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
 import type { Tree } from "./lmdb-meta.ts";
-import { LmdbDamage, type PageSource, TreePage } from "./lmdb-page.ts";
+import { LmdbCorruptionError, type PageSource, TreePage } from "./lmdb-page.ts";
 
 /** Consecutive pages. */
 export interface PageRun {
@@ -12,13 +12,14 @@ export interface PageRun {
 
 /**
  * Marks the pages of these trees, one byte for each page of the store. Reads their branches, and
- * leaves only in trees that have values on pages of their own. Throws an `LmdbDamage`.
+ * leaves only in trees that have values on pages of their own. Throws an `LmdbCorruptionError`.
  */
 export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Array {
   const used = new Uint8Array(source.pages);
   const take = (first: number, count: number): void => {
     const isInside = first >= FIRST_TREE_PAGE && first + count <= source.pages;
-    if (!isInside || used[first] !== 0) throw new LmdbDamage(first, "does not belong to its tree");
+    if (!isInside || used[first] !== 0)
+      throw new LmdbCorruptionError(first, "does not belong to its tree");
     used.fill(1, first, first + count);
   };
   for (const { root, depth, hasOverflows } of trees) {
@@ -26,7 +27,8 @@ export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Arra
       take(number, 1);
       if (height === 1 && !hasOverflows) return;
       const page = new TreePage(source, number);
-      if (page.isLeaf !== (height === 1)) throw new LmdbDamage(number, "has the wrong kind");
+      if (page.isLeaf !== (height === 1))
+        throw new LmdbCorruptionError(number, "has the wrong kind");
       for (let at = 0; at < page.count; at++) {
         if (!page.isLeaf) {
           descend(page.child(at), height - 1);

@@ -2,7 +2,12 @@
 
 import { join } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
-import { type EtcdTable, etcdValue, LmdbDamage, LmdbFile } from "../../core/backend/index.ts";
+import {
+  type EtcdTable,
+  etcdValue,
+  LmdbCorruptionError,
+  LmdbFile,
+} from "../../core/backend/index.ts";
 import { BoltError, BoltReader, checkBolt } from "../../core/bolt/index.ts";
 import { diskCause, diskRemedy } from "../disk-problem.ts";
 import { type Findings, REMEDY_RESTORE } from "../finding.ts";
@@ -80,7 +85,7 @@ async function useLmdb(
       lmdb,
     });
   } catch (error) {
-    if (!(error instanceof LmdbDamage)) throw error;
+    if (!(error instanceof LmdbCorruptionError)) throw error;
     findings.error(path, error.message, REMEDY_RESTORE);
   }
 }

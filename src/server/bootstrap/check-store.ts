@@ -8,7 +8,7 @@ import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import {
   type Backend,
-  LmdbDamage,
+  LmdbCorruptionError,
   type LmdbFile,
   openMemoryBackend,
   readStore,
@@ -38,7 +38,7 @@ export function checkStore(disk: Disk, paths: DataPaths): StoredState | undefine
       file.close();
     }
   } catch (cause) {
-    throw cause instanceof LmdbDamage ? damaged(paths, cause) : storeError(paths, cause);
+    throw cause instanceof LmdbCorruptionError ? damaged(paths, cause) : storeError(paths, cause);
   }
 }
 
@@ -59,7 +59,7 @@ function stateIn(store: LmdbFile): StoredState {
   return rows;
 }
 
-function damaged({ data, storeFile }: DataPaths, damage: LmdbDamage): DamagedStoreError {
+function damaged({ data, storeFile }: DataPaths, damage: LmdbCorruptionError): DamagedStoreError {
   return new DamagedStoreError(
     `the store ${storeFile} is corrupt: ${damage.message}; restore the whole data directory ` +
       `from a copy or a snapshot (for details, run etcdx util check --data-dir ${data})`,

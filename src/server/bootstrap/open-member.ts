@@ -256,7 +256,7 @@ async function openStore(disk: Disk, paths: DataPaths): Promise<Backend> {
   try {
     const isThere = (disk.stat(paths.storeFile)?.size ?? 0) > 0;
     if (isThere) markStore(disk, paths.storeFile);
-    return await openLmdbBackend(paths.store, { places: disk });
+    return await openLmdbBackend(paths.store, { directoryOps: disk });
   } catch (cause) {
     throw storeError(paths, cause);
   }
