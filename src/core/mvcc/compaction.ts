@@ -28,8 +28,8 @@ interface Run {
   readonly previous: number;
   /** The hash pass, if it is enabled and not done yet. */
   hash: HashJob | undefined;
-  /** The passes after the hash: superseded rows and tombstones, then the graves. */
-  phase: "rows" | "graves";
+  /** The passes after the hash: superseded rows and tombstones, then the index's tombstone entries. */
+  phase: "rows" | "index";
   from: Uint8Array;
   readonly doomed: DeleteQueue;
   /** Whether no more rows are searched until `doomed` is empty. */
@@ -40,7 +40,7 @@ interface Run {
  * Removes the rows that compactions have made unreachable. Every row names the one it superseded,
  * so the rows written since the last compaction lead to all the garbage: the superseded rows, and
  * the tombstones below the target. Older live rows are never visited. A tombstone at the target
- * itself stays until the next compaction, as in etcd 3.7. Graves whose tombstone is gone go last.
+ * itself stays until the next compaction, as in etcd 3.7. Index entries whose tombstone is gone go last.
  *
  * Rows are removed in the table's order, so that a page is written once for many of them. A row is
  * thus never removed before its predecessor, which a restart could not find otherwise.
@@ -180,9 +180,9 @@ export class Compactor {
   /** One slice of the removal; true at the end. */
   #remove(run: Run, rowsMax: number, pagesMax: number): boolean {
     if (run.isDraining) this.#removeRows(run, rowsMax, pagesMax);
-    else if (run.phase === "graves") return this.#removeGraves(run, rowsMax);
+    else if (run.phase === "index") return this.#removeTombstoneEntries(run, rowsMax);
     else if (this.#findRows(run, rowsMax)) {
-      run.phase = "graves";
+      run.phase = "index";
       run.from = new Uint8Array(0);
       run.isDraining = true;
     } else run.isDraining = run.doomed.size >= QUEUED_ROWS_MAX;
@@ -230,13 +230,13 @@ export class Compactor {
     return ended;
   }
 
-  /** Also removes graves that a crash has left without their tombstone. */
-  #removeGraves(run: Run, rowsMax: number): boolean {
-    if (!this.#index.graves.prepareScan(rowsMax)) return false;
+  /** Also removes entries that a crash has left without their tombstone. */
+  #removeTombstoneEntries(run: Run, rowsMax: number): boolean {
+    if (!this.#index.tombstones.prepareScan(rowsMax)) return false;
     const doomed: Uint8Array[] = [];
     let rows = 0;
     let ended = true;
-    this.#index.graves.scan(run.from, undefined, (values, start, end) => {
+    this.#index.tombstones.scan(run.from, undefined, (values, start, end) => {
       this.#head.read(values, start);
       const pair = new KvView(values, this.#head.keyValueStart, end);
       if (rows === rowsMax) {
@@ -248,7 +248,7 @@ export class Compactor {
       if (pair.modRevision < run.target) doomed.push(Uint8Array.prototype.slice.call(pair.key));
       return true;
     });
-    for (const key of doomed) this.#index.graves.delete(key);
+    for (const key of doomed) this.#index.tombstones.delete(key);
     return ended;
   }
 }

@@ -75,14 +75,14 @@ export class KeyHistory {
       }
       return --left >= 0;
     };
-    const { heads, graves } = this.#index;
+    const { heads, tombstones } = this.#index;
     for (const span of spans) {
       if (isOneKey(span)) {
-        const row = heads.get(span.from) ?? graves.get(span.from);
+        const row = heads.get(span.from) ?? tombstones.get(span.from);
         if (row !== undefined) visit(row, 0, row.length);
       } else {
         heads.scan(span.from, span.to, visit);
-        if (graves.mayHoldRows) graves.scan(span.from, span.to, visit);
+        if (tombstones.mayHoldRows) tombstones.scan(span.from, span.to, visit);
       }
       if (left < 0) return undefined;
     }

@@ -46,8 +46,8 @@ export class RowWriter {
   #oldLease = 0n;
   readonly #previous = new Mark();
   readonly #jump = new Mark();
-  readonly #headMark = new Mark();
-  readonly #graveMark = new Mark();
+  readonly #headRevision = new Mark();
+  readonly #tombstoneRevision = new Mark();
   readonly #putKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
   /** The new head row's part before its pair, built while the old row is still valid. */
@@ -75,7 +75,7 @@ export class RowWriter {
     const buffer = backend.putBuffer;
     const end = writeKeyValue(buffer, start, key, value, createRevision, main, version, lease);
     backend.endPut(writeTrailer(buffer, end, this.#previous, this.#jump), "absent");
-    if (found === "grave") this.#index.graves.delete(key);
+    if (found === "grave") this.#index.tombstones.delete(key);
     if (isApart) this.#putHeadApart(key, createRevision, main, version, lease, follows);
     else this.#putHead(key, buffer, start, end, follows);
     if (lease !== this.#oldLease) this.#moveLease(key, lease);
@@ -124,9 +124,9 @@ export class RowWriter {
     start: number,
     end: number,
   ): boolean {
-    const { heads, graves } = this.#index;
+    const { heads, tombstones } = this.#index;
     const { keyStart, keyEnd } = plain;
-    if (graves.mayHoldRows && graves.get(buffer.subarray(keyStart, keyEnd)) !== undefined) {
+    if (tombstones.mayHoldRows && tombstones.get(buffer.subarray(keyStart, keyEnd)) !== undefined) {
       return false;
     }
     const at = heads.beginFirst(buffer, keyStart, keyEnd, HEAD_OVERHEAD_BYTES + end - start);
@@ -163,7 +163,7 @@ export class RowWriter {
       this.#bury(key, main, sub, found);
       return;
     }
-    if (found === "grave") this.#index.graves.delete(key);
+    if (found === "grave") this.#index.tombstones.delete(key);
     if (isApart) this.#putHeadApart(key, createRevision, main, version, lease, follows);
     else this.#putHead(key, pair.buffer, pair.start, pair.end, follows);
   }
@@ -173,13 +173,14 @@ export class RowWriter {
    * one is of the given revision or a later one.
    */
   settle(key: Uint8Array, main: number, sub: number): boolean {
-    const { heads, graves } = this.#index;
-    const isInHeads = this.#readInto(this.#headMark, heads.get(key));
-    const isInGraves = this.#readInto(this.#graveMark, graves.get(key));
-    const newest = isInHeads && !(isInGraves && isBefore(this.#headMark, this.#graveMark));
-    if (isInHeads && isInGraves) (newest ? graves : heads).delete(key);
-    if (!isInHeads && !isInGraves) return false;
-    const mark = newest ? this.#headMark : this.#graveMark;
+    const { heads, tombstones } = this.#index;
+    const isInHeads = this.#readInto(this.#headRevision, heads.get(key));
+    const isInTombstones = this.#readInto(this.#tombstoneRevision, tombstones.get(key));
+    const newest =
+      isInHeads && !(isInTombstones && isBefore(this.#headRevision, this.#tombstoneRevision));
+    if (isInHeads && isInTombstones) (newest ? tombstones : heads).delete(key);
+    if (!isInHeads && !isInTombstones) return false;
+    const mark = newest ? this.#headRevision : this.#tombstoneRevision;
     return mark.main > main || (mark.main === main && mark.sub >= sub);
   }
 
@@ -201,7 +202,7 @@ export class RowWriter {
     let old = head ?? this.#index.heads.get(key);
     let found: Found = "head";
     if (old === undefined) {
-      old = this.#index.graves.mayHoldRows ? this.#index.graves.get(key) : undefined;
+      old = this.#index.tombstones.mayHoldRows ? this.#index.tombstones.get(key) : undefined;
       found = old === undefined ? "nothing" : "grave";
     }
     if (old === undefined) {
@@ -234,17 +235,17 @@ export class RowWriter {
   }
 
   #bury(key: Uint8Array, main: number, sub: number, found: Found): StoredEvent {
-    const { heads, graves } = this.#index;
+    const { heads, tombstones } = this.#index;
     if (found === "head") {
       heads.delete(key);
       this.#index.counts.note(key, -1);
     }
     const room = HEAD_OVERHEAD_BYTES + key.length + KEY_VALUE_OVERHEAD_BYTES;
-    const at = graves.beginPut(key, room, this.#writer);
+    const at = tombstones.beginPut(key, room, this.#writer);
     const buffer = this.#backend.putBuffer;
     const start = this.#copyBefore(buffer, at);
     const end = writeModRevision(buffer, writeKeyField(buffer, start, key), main);
-    graves.endPut(end, belowOf(found, "grave"));
+    tombstones.endPut(end, belowOf(found, "grave"));
     return new TombstoneEvent(buffer, start, end, main, sub);
   }
 

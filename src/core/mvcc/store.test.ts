@@ -130,7 +130,7 @@ class Pair {
   async close(): Promise<void> {
     this.#range("\0", "\0", 0);
     this.#hash();
-    // A crash may leave graves that a compaction has emptied; the next one takes them along.
+    // A crash may leave tombstone entries that a compaction has emptied; the next one takes them along.
     if (this.#wasCrashed) {
       this.#txn([{ do: "put", key: "a", size: 0, lease: 0n }]);
       await this.#compact(0, 0);
