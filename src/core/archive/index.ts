@@ -16,7 +16,7 @@ export {
   type Window,
   windowOf,
 } from "./chains.ts";
-export { type Mark, Marks } from "./marks.ts";
+export { Marks, type TimeMark } from "./marks.ts";
 export {
   decodeSegment,
   encodeSegment,

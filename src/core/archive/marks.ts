@@ -4,7 +4,7 @@
 const MARKS_MAX = 65_536;
 
 /** By this time a member had applied this entry, and its store had this revision. */
-export interface Mark {
+export interface TimeMark {
   readonly index: number;
   readonly revision: number;
   readonly unixMs: number;
@@ -12,18 +12,18 @@ export interface Mark {
 
 /** Marks by increasing index. Dropping one only makes the time of its entries later. */
 export class Marks {
-  #marks: Mark[] = [];
+  #marks: TimeMark[] = [];
   #lastIndex = 0;
 
   get lastIndex(): number {
     return this.#lastIndex;
   }
 
-  get all(): readonly Mark[] {
+  get all(): readonly TimeMark[] {
     return this.#marks;
   }
 
-  add(mark: Mark): void {
+  add(mark: TimeMark): void {
     if (mark.index <= this.#lastIndex) return;
     this.#lastIndex = mark.index;
     if (this.#marks.at(-1)?.unixMs === mark.unixMs) this.#marks.pop();
@@ -32,7 +32,7 @@ export class Marks {
   }
 
   /** Removes and returns the marks up to this entry. */
-  take(index: number): Mark[] {
+  take(index: number): TimeMark[] {
     return this.#marks.splice(0, this.#marks.findLastIndex((mark) => mark.index <= index) + 1);
   }
 }

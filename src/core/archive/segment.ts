@@ -14,7 +14,7 @@ import {
   encodeEntry,
   entrySize,
 } from "../raft/index.ts";
-import type { Mark } from "./marks.ts";
+import type { TimeMark } from "./marks.ts";
 
 const FORMAT = "etcdx archive 1";
 const HASH_BYTES = 32;
@@ -34,7 +34,7 @@ export interface Segment {
 export interface SegmentBody {
   /** The fingerprint of the entry before the first; 0 if unknown. */
   readonly previous: number;
-  readonly marks: readonly Mark[];
+  readonly marks: readonly TimeMark[];
   readonly entries: readonly Entry[];
 }
 

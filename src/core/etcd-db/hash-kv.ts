@@ -3,8 +3,8 @@
 import { crc32c } from "../../base/crc32c.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { BoltReader } from "../bolt/index.ts";
+import { FingerprintTable, TABLE_VALUE_MAX } from "./fingerprint-table.ts";
 import { KeyRows } from "./key-rows.ts";
-import { KeyTable, TABLE_VALUE_MAX } from "./key-table.ts";
 import { LiveKeys } from "./live-keys.ts";
 import { readRevisions } from "./revisions.ts";
 
@@ -28,7 +28,7 @@ export type DatabaseHashKv =
  * whether or not the others have been removed yet. A tombstone at the compact revision never
  * counts.
  *
- * Reads the bucket once, or twice after a compaction; the `KeyTable` then holds the keys with rows
+ * Reads the bucket once, or twice after a compaction; the `FingerprintTable` then holds the keys with rows
  * from before the compaction.
  */
 export function hashKv(reader: BoltReader, revision: number): DatabaseHashKv {
@@ -51,7 +51,7 @@ export function hashKv(reader: BoltReader, revision: number): DatabaseHashKv {
   return { kind: "hash", hash, hashRevision: upTo, compactRevision: compact };
 }
 
-function isKept(rows: KeyRows, keep: KeyTable, ordinal: number): boolean {
+function isKept(rows: KeyRows, keep: FingerprintTable, ordinal: number): boolean {
   if (rows.isTombstone) return false;
   rows.readUserKey();
   return keep.get(rows.bytes, rows.userKeyStart, rows.userKeyEnd) === ordinal;
@@ -64,8 +64,8 @@ const SUPERSEDED = TABLE_VALUE_MAX;
  * For every key with a row at or below `compact`: the ordinal of that row if it is the key's newest
  * at `upTo` or, if no key exists then, at `compact`.
  */
-function findKept(reader: BoltReader, upTo: number, compact: number): KeyTable {
-  const table = new KeyTable();
+function findKept(reader: BoltReader, upTo: number, compact: number): FingerprintTable {
+  const table = new FingerprintTable();
   const rows = new KeyRows(reader);
   let ordinal = 0;
   let endsWithPut = false;
@@ -85,7 +85,7 @@ function findKept(reader: BoltReader, upTo: number, compact: number): KeyTable {
   return hasKeys || upTo <= compact ? table : findKept(reader, compact, compact);
 }
 
-function hasNumber(table: KeyTable): boolean {
+function hasNumber(table: FingerprintTable): boolean {
   let has = false;
   table.each((value) => {
     has = value !== SUPERSEDED;

@@ -25,9 +25,9 @@ export { type BucketEdit, editedPairs } from "./bucket-edit.ts";
 export { copyDatabase, editDatabase } from "./database-copy.ts";
 export { DatabaseWriter, writeDatabase } from "./database-writer.ts";
 export { EtcdDbError } from "./errors.ts";
+export { FingerprintTable, keyFingerprint } from "./fingerprint-table.ts";
 export { type DatabaseHashKv, hashKv } from "./hash-kv.ts";
 export { KeyRows } from "./key-rows.ts";
-export { KeyTable, keyFingerprint } from "./key-table.ts";
 export {
   type RestoredMember,
   type RestoreOptions,

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { FingerprintTable } from "./fingerprint-table.ts";
 import type { KeyRows } from "./key-rows.ts";
-import { KeyTable } from "./key-table.ts";
 
 const LIVE = 1;
 const DEAD = 2;
 
 /** Counts the keys that exist after the rows added so far. */
 export class LiveKeys {
-  readonly #states = new KeyTable();
+  readonly #states = new FingerprintTable();
   count = 0;
 
   /** Adds the scan's current row. */

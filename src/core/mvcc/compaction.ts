@@ -4,7 +4,7 @@ import { failpoint } from "../../base/failpoint.ts";
 import type { Backend } from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
-import { Head, Mark, readTrailer } from "./head.ts";
+import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { KvView } from "./kv-view.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
@@ -54,8 +54,8 @@ export class Compactor {
   readonly #computesHashes: boolean;
   readonly #due: Due[] = [];
   readonly #hashes: StoredHash[] = [];
-  readonly #previous = new Mark();
-  readonly #jump = new Mark();
+  readonly #previous = new RevisionRef();
+  readonly #jump = new RevisionRef();
   readonly #head = new Head();
   #run: Run | undefined;
   /** Rows removed since the start. */

@@ -2,7 +2,7 @@
 
 import type { Backend } from "../backend/index.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
-import { Mark, readTrailer } from "./head.ts";
+import { RevisionRef, readTrailer } from "./head.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { RevisionSet } from "./revision-set.ts";
 
@@ -41,7 +41,7 @@ export function hashAtRest(
 /** Whether any key existed at a revision. */
 function hasKeys(rows: Rows, at: number): boolean {
   const [from, to] = [encodeRevision(0, 0, false), encodeRevision(at + 1, 0, false)];
-  const [previous, jump] = [new Mark(), new Mark()];
+  const [previous, jump] = [new RevisionRef(), new RevisionRef()];
   const superseded = new RevisionSet();
   let endsWithPut = false;
   rows.scan("key", from, to, (_keys, keyStart, keyEnd, values, _start, end) => {

@@ -3,7 +3,7 @@
 import { crc32c } from "../../base/crc32c.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type Backend, etcdValueEnd, HASHED_BYTES_PER_STEP } from "../backend/index.ts";
-import { Mark, readTrailer } from "./head.ts";
+import { RevisionRef, readTrailer } from "./head.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { RevisionSet } from "./revision-set.ts";
 
@@ -52,8 +52,8 @@ export class HashJob {
   readonly #superseded = new RevisionSet();
   /** The first pass ends at this revision. */
   readonly #collectTo: number;
-  readonly #previous = new Mark();
-  readonly #jump = new Mark();
+  readonly #previous = new RevisionRef();
+  readonly #jump = new RevisionRef();
   #pass: "collect" | "hash" | "done";
   #from: Uint8Array;
   #hash = crc32c(BUCKET);

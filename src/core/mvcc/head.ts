@@ -61,8 +61,8 @@ export class Head {
   }
 }
 
-/** A mark of a revision, or none. Reused. */
-export class Mark {
+/** A reference to a revision, or to none. Reused. */
+export class RevisionRef {
   main = 0;
   sub = 0;
   tombstone = false;
@@ -75,7 +75,7 @@ export class Mark {
     this.isSet = true;
   }
 
-  copy(other: Mark): void {
+  copy(other: RevisionRef): void {
     this.main = other.main;
     this.sub = other.sub;
     this.tombstone = other.tombstone;
@@ -125,8 +125,8 @@ export function writeNextHead(
   sub: number,
   old: Head,
   buffer: Uint8Array,
-  previous: Mark,
-  jump: Mark,
+  previous: RevisionRef,
+  jump: RevisionRef,
 ): number {
   jump.clear();
   if (old.depth >= DEPTH_MAX) return writeFirstHead(into, start, flags, sub);
@@ -145,7 +145,12 @@ export function writeNextHead(
 }
 
 /** Writes the trailer of a row of `key`; returns the position after it. */
-export function writeTrailer(into: Uint8Array, start: number, previous: Mark, jump: Mark): number {
+export function writeTrailer(
+  into: Uint8Array,
+  start: number,
+  previous: RevisionRef,
+  jump: RevisionRef,
+): number {
   let at = start;
   if (previous.isSet) {
     at = previous.write(into, at);
@@ -157,7 +162,12 @@ export function writeTrailer(into: Uint8Array, start: number, previous: Mark, ju
 }
 
 /** Reads the trailer of a row that ends at `end`; clears the marks that it does not hold. */
-export function readTrailer(buffer: Uint8Array, end: number, previous: Mark, jump: Mark): void {
+export function readTrailer(
+  buffer: Uint8Array,
+  end: number,
+  previous: RevisionRef,
+  jump: RevisionRef,
+): void {
   const position = { at: end - 1 - (buffer[end - 1] as number) };
   previous.clear();
   jump.clear();

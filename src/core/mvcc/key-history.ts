@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { compareSlices } from "../../base/binary-string.ts";
-import { Head, Mark, readTrailer } from "./head.ts";
+import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { HistoryQuery, HistorySlice, SliceBuilder } from "./history.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeySpan } from "./key-set.ts";
@@ -17,7 +17,7 @@ const SEEK_ROWS_MAX = 8192;
  * A key's changes that are still to be read, oldest last. Rows link only backward, so the others
  * are found when the one before them has been read.
  */
-type Changes = Mark[];
+type Changes = RevisionRef[];
 
 /** Reads the history of few keys through the index: its cost does not depend on other keys. */
 export class KeyHistory {
@@ -40,16 +40,16 @@ export class KeyHistory {
   ): HistorySlice | undefined {
     const keys = this.#changedKeys(spans, from);
     if (keys === undefined) return undefined;
-    const start = new Mark();
+    const start = new RevisionRef();
     start.set(from, -1, false);
     this.#rowsRead = 0;
     for (const changes of keys) {
       this.#seek(changes, start);
       if (this.#rowsRead > SEEK_ROWS_MAX) return undefined;
     }
-    keys.sort((a, b) => compareMarks(oldest(b), oldest(a)));
+    keys.sort((a, b) => compareRevisions(oldest(b), oldest(a)));
     for (let changes = keys.pop(); changes !== undefined; changes = keys.pop()) {
-      const mark = changes.pop() as Mark;
+      const mark = changes.pop() as RevisionRef;
       if (mark.main > to || !slice.goesOn(mark.main, mark.sub)) break;
       const row = this.#rows.lent(mark.main, mark.sub, mark.tombstone);
       if (row !== undefined) slice.add(mark.tombstone, row, 0, row.length);
@@ -69,7 +69,7 @@ export class KeyHistory {
       this.#fields.read(buffer, this.#head.keyValueStart, end);
       const { modRevision, createRevision } = this.#fields;
       if (modRevision >= since) {
-        const mark = new Mark();
+        const mark = new RevisionRef();
         mark.set(modRevision, this.#head.sub, createRevision === 0);
         keys.push([mark]);
       }
@@ -90,16 +90,16 @@ export class KeyHistory {
   }
 
   /** Adds earlier changes, until the last one is the first after `passed`. */
-  #seek(changes: Changes, passed: Mark): void {
+  #seek(changes: Changes, passed: RevisionRef): void {
     for (;;) {
       const { main, sub, tombstone } = oldest(changes);
       const row = this.#rows.lent(main, sub, tombstone);
       if (row === undefined) return;
       this.#rowsRead++;
-      const [previous, jump] = [new Mark(), new Mark()];
+      const [previous, jump] = [new RevisionRef(), new RevisionRef()];
       readTrailer(row, row.length, previous, jump);
-      if (!previous.isSet || compareMarks(previous, passed) <= 0) return;
-      changes.push(jump.isSet && compareMarks(jump, passed) > 0 ? jump : previous);
+      if (!previous.isSet || compareRevisions(previous, passed) <= 0) return;
+      changes.push(jump.isSet && compareRevisions(jump, passed) > 0 ? jump : previous);
     }
   }
 }
@@ -109,17 +109,18 @@ export function isOneKey({ from, to }: KeySpan): boolean {
   return compareSlices(from, 0, from.length, to, 0, from.length) === 0;
 }
 
-const oldest = (changes: Changes): Mark => changes[changes.length - 1] as Mark;
+const oldest = (changes: Changes): RevisionRef => changes[changes.length - 1] as RevisionRef;
 
-const compareMarks = (a: Mark, b: Mark): number => a.main - b.main || a.sub - b.sub;
+const compareRevisions = (a: RevisionRef, b: RevisionRef): number =>
+  a.main - b.main || a.sub - b.sub;
 
 /** Where a key belongs among keys whose oldest changes descend. */
-function placeOf(mark: Mark, keys: readonly Changes[]): number {
+function placeOf(mark: RevisionRef, keys: readonly Changes[]): number {
   let low = 0;
   let high = keys.length;
   while (low < high) {
     const middle = (low + high) >> 1;
-    if (compareMarks(oldest(keys[middle] as Changes), mark) > 0) low = middle + 1;
+    if (compareRevisions(oldest(keys[middle] as Changes), mark) > 0) low = middle + 1;
     else high = middle;
   }
   return low;

@@ -7,7 +7,7 @@ import {
   FLAG_APART,
   HEAD_OVERHEAD_BYTES,
   Head,
-  Mark,
+  RevisionRef,
   TRAILER_BYTES_MAX,
   TRAILER_BYTES_MIN,
   writeFirstHead,
@@ -44,10 +44,10 @@ export class RowWriter {
   readonly #oldFields = new PairFields();
   /** The lease of the pair that a change replaces. */
   #oldLease = 0n;
-  readonly #previous = new Mark();
-  readonly #jump = new Mark();
-  readonly #headRevision = new Mark();
-  readonly #tombstoneRevision = new Mark();
+  readonly #previous = new RevisionRef();
+  readonly #jump = new RevisionRef();
+  readonly #headRevision = new RevisionRef();
+  readonly #tombstoneRevision = new RevisionRef();
   readonly #putKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
   /** The new head row's part before its pair, built while the old row is still valid. */
@@ -184,7 +184,7 @@ export class RowWriter {
     return mark.main > main || (mark.main === main && mark.sub >= sub);
   }
 
-  #readInto(mark: Mark, row: Uint8Array | undefined): boolean {
+  #readInto(mark: RevisionRef, row: Uint8Array | undefined): boolean {
     if (row === undefined) return false;
     this.#old.read(row, 0);
     this.#oldFields.read(row, this.#old.keyValueStart, row.length);
@@ -297,7 +297,7 @@ function belowOf(found: Found, table: "head" | "grave"): Existence {
   return found === table ? "present" : "absent";
 }
 
-function isBefore(a: Mark, b: Mark): boolean {
+function isBefore(a: RevisionRef, b: RevisionRef): boolean {
   return a.main < b.main || (a.main === b.main && a.sub < b.sub);
 }
 

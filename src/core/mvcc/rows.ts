@@ -2,7 +2,7 @@
 
 import { etcdValueEnd, type RowStore } from "../backend/index.ts";
 import type { Arena } from "./arena.ts";
-import { Mark, readTrailer } from "./head.ts";
+import { RevisionRef, readTrailer } from "./head.ts";
 import { KvView } from "./kv-view.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
@@ -12,8 +12,8 @@ export class Rows {
   readonly #arena: Arena;
   readonly #plainKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
-  readonly #previous = new Mark();
-  readonly #jump = new Mark();
+  readonly #previous = new RevisionRef();
+  readonly #jump = new RevisionRef();
 
   constructor(backend: RowStore, arena: Arena) {
     this.#backend = backend;
@@ -38,7 +38,7 @@ export class Rows {
    * Follows a key's history from `mark`, which is above `revision`, to the newest row at or below
    * `revision`. Sets `mark` to it, or clears `mark` if there is none.
    */
-  walkBack(mark: Mark, revision: number): void {
+  walkBack(mark: RevisionRef, revision: number): void {
     while (mark.isSet && mark.main > revision) {
       const row = this.#row(mark.main, mark.sub, mark.tombstone);
       if (row === undefined) {

@@ -6,10 +6,10 @@ import {
   decodeSegment,
   fingerprintOf,
   hasNext,
-  type Mark,
   type Position,
   type SegmentBody,
   SegmentError,
+  type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { ENCRYPTED_SUFFIX, type SegmentFile } from "../../member/index.ts";
@@ -31,7 +31,7 @@ export type ChainPart =
       readonly kind: "entries";
       readonly file: SegmentFile;
       readonly entries: readonly Entry[];
-      readonly marks: readonly Mark[];
+      readonly marks: readonly TimeMark[];
     }
   /** The next entry is later than the time. */
   | { readonly kind: "later" }
@@ -141,7 +141,7 @@ export class ChainReader {
 }
 
 /** Stops at the first later mark, so that a clock that was set back lets no later entry in. */
-function lastIndexBy(untilMs: number, marks: readonly Mark[], file: SegmentFile) {
+function lastIndexBy(untilMs: number, marks: readonly TimeMark[], file: SegmentFile) {
   const late = marks.findIndex(({ unixMs }) => unixMs > untilMs);
   if (late >= 0) return marks[late - 1]?.index;
   return file.unixMs <= untilMs ? file.lastIndex : marks.at(-1)?.index;
@@ -156,7 +156,7 @@ function isOfHistory(body: SegmentBody, file: SegmentFile, at: Applied): boolean
   const term = body.entries[at.index - file.firstIndex]?.term ?? at.term;
   const fingerprint = fingerprintIn(body, file, at.index) || at.fingerprint;
   // An entry adds at most one revision.
-  const isReachable = ({ index, revision }: Mark): boolean => {
+  const isReachable = ({ index, revision }: TimeMark): boolean => {
     const [entries, revisions] = [index - at.index, revision - at.revision];
     return revisions >= Math.min(entries, 0) && revisions <= Math.max(entries, 0);
   };

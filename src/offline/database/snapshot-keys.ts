@@ -2,7 +2,7 @@
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import type { BoltReader } from "../../core/bolt/index.ts";
-import { KeyRows, KeyTable, readRevisions } from "../../core/etcd-db/index.ts";
+import { FingerprintTable, KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
 import { OfflineError } from "../errors.ts";
 import { type OpenDatabase, readDatabase } from "./database-file.ts";
 
@@ -45,7 +45,7 @@ export class SnapshotKeys {
   /** Reading backwards, the first row of a key is its newest. */
   #collect(): void {
     const rows = this.#rows;
-    const seen = new KeyTable();
+    const seen = new FingerprintTable();
     for (let found = rows.last(); found; found = rows.previous()) {
       if (rows.main > this.revision) continue;
       rows.readUserKey();

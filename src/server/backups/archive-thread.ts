@@ -7,7 +7,7 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { LogFields, Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { Mark } from "../../core/archive/index.ts";
+import type { TimeMark } from "../../core/archive/index.ts";
 import type { DataPaths, Identity } from "../../member/index.ts";
 import { encrypted } from "../../platform/age.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -30,7 +30,7 @@ export interface ArchiveJob {
 
 /** One is in flight at a time. */
 export interface ArchiveRequest {
-  readonly marks: readonly Mark[];
+  readonly marks: readonly TimeMark[];
   /** `last`: the member stops. */
   readonly kind: "marks" | "due" | "last";
   readonly storeBytes: number;

@@ -10,8 +10,8 @@ import {
   encodeSegment,
   expiredSegments,
   fingerprintOf,
-  type Mark,
   Marks,
+  type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
@@ -71,7 +71,7 @@ export class ArchiveWriter {
     this.#movedPath = join(this.#path, ".moved");
   }
 
-  mark(mark: Mark): void {
+  mark(mark: TimeMark): void {
     this.#marks.add(mark);
   }
 

@@ -15,28 +15,32 @@ import { DataDirError, type DataPaths } from "./data-dir.ts";
  * - `rejoining`: it gives up its place in the cluster for another one.
  */
 const marks = ["lost-entries", "rejoining"] as const;
-export type Mark = (typeof marks)[number];
+export type MarkerFile = (typeof marks)[number];
 
-function pathOf({ member }: DataPaths, name: Mark): string {
+function pathOf({ member }: DataPaths, name: MarkerFile): string {
   return join(member, name);
 }
 
-export function isMarked(disk: Disk, paths: DataPaths, name: Mark): boolean {
+export function isMarked(disk: Disk, paths: DataPaths, name: MarkerFile): boolean {
   return disk.stat(pathOf(paths, name)) !== undefined;
 }
 
 /** Durable when this returns. */
-export function mark(disk: Disk, paths: DataPaths, name: Mark, reason: string): void {
+export function mark(disk: Disk, paths: DataPaths, name: MarkerFile, reason: string): void {
   if (isMarked(disk, paths, name)) return;
   writeSmallFile(disk, pathOf(paths, name), `${reason}\n`);
 }
 
-function textOf(disk: Disk, paths: DataPaths, name: Mark): string | undefined {
+function textOf(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefined {
   const path = pathOf(paths, name);
   return disk.stat(path) && readSmallFile(disk, path).trim();
 }
 
-export function refuseMarked(disk: Disk, paths: DataPaths, names: readonly Mark[] = marks): void {
+export function refuseMarked(
+  disk: Disk,
+  paths: DataPaths,
+  names: readonly MarkerFile[] = marks,
+): void {
   for (const name of names) {
     const text = textOf(disk, paths, name);
     if (text !== undefined) throw new DataDirError(text);
@@ -59,7 +63,7 @@ export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] 
 }
 
 /** Durable when this returns. */
-export function unmark(disk: Disk, paths: DataPaths, name: Mark): void {
+export function unmark(disk: Disk, paths: DataPaths, name: MarkerFile): void {
   if (!isMarked(disk, paths, name)) return;
   disk.removeFile(pathOf(paths, name));
   disk.syncDirectory(paths.member);

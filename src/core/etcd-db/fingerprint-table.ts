@@ -13,7 +13,7 @@ export const TABLE_VALUE_MAX = 0xffff_ffff;
  * bytes per slot and at most four slots for three keys, doubling, so 21 to 43 bytes per key of any
  * length. The chance that two of a billion keys share a fingerprint is 1 in 10^11.
  */
-export class KeyTable {
+export class FingerprintTable {
   #words = new Uint32Array(SLOTS_MIN * WORDS);
   #mask = SLOTS_MIN - 1;
   size = 0;

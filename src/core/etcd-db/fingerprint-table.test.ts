@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { KeyTable } from "./key-table.ts";
+import { FingerprintTable } from "./fingerprint-table.ts";
 
 const utf8 = new TextEncoder();
 
@@ -19,7 +19,7 @@ function similarKeys(): Uint8Array[] {
 }
 
 test("every key keeps its own number while the table grows", () => {
-  const table = new KeyTable();
+  const table = new FingerprintTable();
   const keys = similarKeys();
   keys.forEach((key, index) => {
     expect(table.set(key, 0, key.length, index + 1)).toBe(0);
@@ -37,7 +37,7 @@ test("every key keeps its own number while the table grows", () => {
 });
 
 test("a key counts by its bytes, wherever they lie", () => {
-  const table = new KeyTable();
+  const table = new FingerprintTable();
   const around = utf8.encode("xxkeyyy");
   table.set(around, 2, 5, 7);
   expect(table.get(utf8.encode("key"), 0, 3)).toBe(7);
@@ -45,7 +45,7 @@ test("a key counts by its bytes, wherever they lie", () => {
 });
 
 test("numbers are handed over until it is enough", () => {
-  const table = new KeyTable();
+  const table = new FingerprintTable();
   for (const key of ["a", "b", "c"]) table.set(utf8.encode(key), 0, 1, key.charCodeAt(0));
   const seen: number[] = [];
   table.each((value) => seen.push(value) < 2);
