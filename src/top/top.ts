@@ -113,8 +113,8 @@ export class Top {
   }
 
   get #screen(): Screen {
-    const escapeForTerminal = this.#isHelping ? this.#help : this.#screens[this.#chosen];
-    return this.#palette ?? escapeForTerminal ?? this.#help;
+    const shown = this.#isHelping ? this.#help : this.#screens[this.#chosen];
+    return this.#palette ?? shown ?? this.#help;
   }
 
   /** All rows of the screen, top to bottom. */

@@ -15,11 +15,11 @@ import { recoveryTarget } from "../flags/recovery-flags.ts";
 import { prefixRange } from "../key-range.ts";
 import { leaseHex } from "../print/lease-hex.ts";
 import { offlineNow } from "../util/database.ts";
-import { bringBack, hasExpired, isLockKey } from "./bring-back.ts";
 import { clusterSource, readingOptions } from "./cluster-source.ts";
 import { eachPair } from "./key-source.ts";
 import { type HistoryQuery, type PrefixHistory, prefixHistory } from "./prefix-history.ts";
 import { Records } from "./records.ts";
+import { hasExpired, isLockKey, restoreKey } from "./restore-key.ts";
 
 /** Writes in flight. */
 const WRITERS = 16;
@@ -202,7 +202,7 @@ async function write({ call, client, options }: HistoryQuery, steps: readonly St
   const writer = async (): Promise<void> => {
     for (let step = steps[next++]; step !== undefined; step = steps[next++]) {
       const { name, before } = step;
-      const outcome = await bringBack(client, bytesOf(name), step, before, options()).catch(
+      const outcome = await restoreKey(client, bytesOf(name), step, before, options()).catch(
         (error: unknown) => {
           // A lease may have keys outside the prefix; that must not stop the other writes.
           if (!before?.lease || !isDenied(error)) throw error;

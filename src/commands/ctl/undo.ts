@@ -10,8 +10,13 @@ import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
 import { identityFlag } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
-import { bringBack, hasExpired, isLockKey, lastVersionBefore } from "../../cli/keys/bring-back.ts";
 import { Records } from "../../cli/keys/records.ts";
+import {
+  hasExpired,
+  isLockKey,
+  lastVersionBefore,
+  restoreKey,
+} from "../../cli/keys/restore-key.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
 
 export const undo = command({
@@ -89,7 +94,7 @@ async function run(call: Call): Promise<number> {
       if (!values.bool("drop-expired-leases")) throw leaseExpired(before);
       before = { ...before, lease: 0n };
     }
-    const outcome = isDryRun ? "done" : await bringBack(client, key, kvs[0], before, options);
+    const outcome = isDryRun ? "done" : await restoreKey(client, key, kvs[0], before, options);
     if (outcome === "done") return before;
     throw before !== undefined && outcome === "leaseExpired"
       ? leaseExpired(before)

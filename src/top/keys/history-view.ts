@@ -5,8 +5,8 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { equalBytes } from "../../base/bytes.ts";
 import { localTime } from "../../base/local-time.ts";
 import { failureText } from "../../cli/failures/failure-text.ts";
-import { bringBack, isLockKey } from "../../cli/keys/bring-back.ts";
 import { oldestRevision } from "../../cli/keys/past.ts";
+import { isLockKey, restoreKey } from "../../cli/keys/restore-key.ts";
 import { RevisionTimes } from "../../cli/keys/revision-times.ts";
 import { changesAfter, type KeyVersion, keyVersions } from "../../cli/keys/versions.ts";
 import type { Client } from "../../client/index.ts";
@@ -146,7 +146,7 @@ export class HistoryView {
       const earlier = await this.#versionAt(key, revision);
       if (now === undefined && isLockKey(key, earlier?.lease ?? 0n))
         return `not changed: ${name} is of a lock or an election (see etcdx ctl undo --help)`;
-      const outcome = await bringBack(this.#access, key, now, earlier, callOptions());
+      const outcome = await restoreKey(this.#access, key, now, earlier, callOptions());
       await this.read();
       this.#cursor.at = 0;
       return {

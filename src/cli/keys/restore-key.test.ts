@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { isLockKey } from "./bring-back.ts";
+import { isLockKey } from "./restore-key.ts";
 
 test.each([
   ["/lock/694d77aa9e38260f", 0x694d77aa9e38260fn, true],

@@ -71,7 +71,7 @@ export function isLeaseNotFound(error: unknown): boolean {
  * Gives a key an earlier value together with the lease that it had then, or deletes it. Writes
  * nothing if the key is no longer as `now` says, or if that lease has expired.
  */
-export async function bringBack(
+export async function restoreKey(
   caller: Caller,
   key: Uint8Array,
   now: Pick<KeyValue, "modRevision"> | undefined,
