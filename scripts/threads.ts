@@ -19,7 +19,6 @@ export const threads: Readonly<Record<string, string>> = {
   /** Hashes passwords. */
   "password-thread": "src/server/auth/password-thread.ts",
   /** Reads long lists. */
-  "list-thread": "src/server/grpc/kv/list-thread.ts",
   /** Serves connections of clients. */
   "client-thread": "src/server/clients/client-thread.ts",
 };

@@ -13,7 +13,6 @@ import {
   type RangeCount,
   type RangeReader,
   type RangeStore,
-  type UnreadRange,
 } from "../mvcc/index.ts";
 import { heldBytesOf } from "./apply-context.ts";
 import { hasFilters, limited, orderOf, passes, projectionOf, sortKeyOf } from "./range.ts";
@@ -117,19 +116,6 @@ export class SlicedRange {
     else if (this.#gap !== undefined) this.#countGap(this.#gap, rowsMax);
     else this.#countLeft(reader, rowsMax);
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
-  }
-
-  /** What remains to be read, if all of it goes to the output as it is stored. */
-  get unread(): UnreadRange | undefined {
-    const { limit, keysOnly } = this.#request;
-    return this.#output === undefined || limit > 0 || keysOnly ? undefined : this.#reader?.unread;
-  }
-
-  /** Ends the range, after another reader has found so many pairs in `unread`. */
-  finishWith(pairs: number): RangeResult {
-    this.#read += pairs;
-    this.#passing = this.#read;
-    return this.#finish(this.#kvs);
   }
 
   /** Memory of the pairs that were kept for the result since the last call. */

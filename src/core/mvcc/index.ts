@@ -30,7 +30,6 @@
  * (`core/mvcc/watch`), and when to run `compactStep` and the steps of a hash (the shell).
  */
 
-export { readCommittedPairs } from "./committed-pairs.ts";
 export type { StoredEvent } from "./event.ts";
 export type { HashJob, StoredHash } from "./hash.ts";
 export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";
@@ -42,7 +41,7 @@ export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";
 export type { LeaseList } from "./lease-keys.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
-export { RangeReader, type UnreadRange } from "./range-reader.ts";
+export { RangeReader } from "./range-reader.ts";
 export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";
 export { INLINE_BYTES_MAX } from "./row-writer.ts";
 export {

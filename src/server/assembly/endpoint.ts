@@ -29,7 +29,6 @@ import {
   MaintenanceService,
   type Methods,
   RangeStreamService,
-  RangeWorker,
   SlowRequests,
   SnapshotService,
   SpaceCheck,
@@ -259,7 +258,6 @@ function unaryMethods(
     space,
     slices,
     access,
-    lists: rangeWorkerOf(base),
     entryBytesMax: base.memory.entryBytesMax,
     until: (holds, timeoutMs) => replica.until(holds, timeoutMs),
   });
@@ -289,22 +287,6 @@ function unaryMethods(
   return unary(
     new Map([...kv.methods(), ...timed(new Map(others), slowRequests), ...healthMethods()]),
   );
-}
-
-/** Reads long lists from the disk, after a commit of all that is applied. */
-function rangeWorkerOf({ paths, backend, member, load, cleanup, logger }: MemberBase): RangeWorker {
-  const commit = (): Promise<void> => {
-    backend.wantIndex();
-    return member.commitStore();
-  };
-  const lists = new RangeWorker({
-    directory: paths.store,
-    commit,
-    freeBytes: () => load.freeBytes,
-    logger,
-  });
-  cleanup.add(() => lists.close());
-  return lists;
 }
 
 function streamMethods(base: MemberBase, { access }: Logins, slowRequests: SlowRequests): Methods {

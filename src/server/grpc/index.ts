@@ -27,7 +27,6 @@ export { healthMethods, healthStreams } from "./health-service.ts";
 export { timed } from "./interceptors.ts";
 export { KvService } from "./kv/kv.ts";
 export { RangeStreamService } from "./kv/range-stream-service.ts";
-export { RangeWorker } from "./kv/range-worker.ts";
 export { SpaceCheck } from "./kv/space-check.ts";
 export type { LeaderLeases, LeaseAnswer } from "./lease/leader-leases.ts";
 export { LeaseService, leaseTimeToLive } from "./lease/lease.ts";

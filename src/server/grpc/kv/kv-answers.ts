@@ -42,7 +42,6 @@ import type { RequestTimes } from "../time-spent.ts";
 import { AnswerPages } from "./answer-pages.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
-import type { RangeWorker } from "./range-worker.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
 import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
 
@@ -62,8 +61,6 @@ export interface KvAnswersDependencies {
   readonly slowRequests: SlowRequests;
   readonly slices: Slices;
   readonly access: Access;
-  /** Reads long lists in a worker thread; without it they are read in slices. */
-  readonly lists?: RangeWorker | undefined;
 }
 
 /** Encodes results as answers and warns about slow ones. */
@@ -72,16 +69,14 @@ export class KvAnswers {
   readonly #slow: SlowRequests;
   readonly #slices: Slices;
   readonly #access: Access;
-  readonly #lists: RangeWorker | undefined;
   readonly #headers: HeaderWriter;
   #writer = new WireWriter(ANSWER_BUFFER_BYTES);
 
-  constructor({ replica, slowRequests, slices, access, lists }: KvAnswersDependencies) {
+  constructor({ replica, slowRequests, slices, access }: KvAnswersDependencies) {
     this.#replica = replica;
     this.#slow = slowRequests;
     this.#slices = slices;
     this.#access = access;
-    this.#lists = lists;
     this.#headers = new HeaderWriter(replica.clusterId, replica.memberId);
   }
 
@@ -110,8 +105,7 @@ export class KvAnswers {
       this.#access.range(call, request) ?? skippedInRange(this.#replica.store, request);
     if (refusal !== undefined) return refuse(call, refusal);
     if (request.rangeEnd.length > 0) {
-      const lists = isWholeRange(request) ? this.#lists : undefined;
-      return this.#manyKeys(call, request, times, requestBytes, lists);
+      return this.#manyKeys(call, request, times, requestBytes);
     }
     if (isWholeRange(request)) return this.#oneKey(call, request, times, requestBytes);
     const beganMs = this.now();
@@ -143,34 +137,17 @@ export class KvAnswers {
   readonly #writePair: PairSink = (buffer, start, end) =>
     writePair(this.#writer, buffer, start, end);
 
-  #manyKeys(
-    call: UnaryCall,
-    range: RangeRequest,
-    times: RequestTimes,
-    requestBytes: number,
-    lists?: RangeWorker,
-  ): void {
+  #manyKeys(call: UnaryCall, range: RangeRequest, times: RequestTimes, requestBytes: number): void {
     const request: Request = { kind: "range", range };
     const pages = new AnswerPages(() => this.#emptyWriter());
     const beganMs = this.now();
-    const readInSlices = (): void => {
-      if (this.#slices.run(work.step, call.peerAddress)) return;
-      work.close();
-      refuse(call, rpcErrors.requestTooManyRequests);
-    };
-    const work: LongRange = new LongRange({
+    const work = new LongRange({
       call,
       store: this.#replica.store,
       request: range,
       pages,
       writeHeader: (writer, revision) =>
         this.#headers.write(writer, revision, this.#replica.status().term),
-      handOver:
-        lists &&
-        ((unread) =>
-          lists.read(unread, call, (rest) => {
-            if (!work.takeBack(rest)) readInSlices();
-          })),
       refuse: ({ error }) => {
         this.#slow.rangeDone(false, beganMs);
         refuse(call, applyErrorStatus[error]);
@@ -182,7 +159,9 @@ export class KvAnswers {
         this.#finished("Range", call, times, request, requestBytes, result, length);
       },
     });
-    readInSlices();
+    if (this.#slices.run(work.step, call.peerAddress)) return;
+    work.close();
+    refuse(call, rpcErrors.requestTooManyRequests);
   }
 
   /** Runs a read-only transaction on the state and answers. */

@@ -15,7 +15,6 @@ import { DeleteCheck, type Until } from "../delete-check.ts";
 import { refuse, type UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
 import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
-import type { RangeWorker } from "./range-worker.ts";
 import type { SpaceCheck } from "./space-check.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./validate.ts";
 
@@ -27,7 +26,6 @@ export interface KvOptions {
   readonly space: SpaceCheck;
   readonly slices: Slices;
   readonly access: Access;
-  readonly lists?: RangeWorker | undefined;
   /** Memory for the changes of one request; unlimited by default. */
   readonly entryBytesMax?: number;
   readonly until?: Until;

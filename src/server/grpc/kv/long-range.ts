@@ -1,20 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { RangeRequest } from "../../../api/gen/etcdserverpb.ts";
-import { freeBytes } from "../../../base/free-bytes.ts";
 import type { WireWriter } from "../../../base/wire-writer.ts";
 import { type ErrorResult, type RangeResult, SlicedRange } from "../../../core/apply/index.ts";
-import type { RangeStore, UnreadRange } from "../../../core/mvcc/index.ts";
+import type { RangeStore } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import { type AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
 import { writePair, writePairs, writeRangeEnd } from "./kv-encoding.ts";
-import type { ListPages } from "./list-thread.ts";
 
 /** Keys visited in one slice: less than a millisecond. */
 const ROWS_PER_PIECE = 1000;
-
-/** From this size on, another thread may read the rest of the range. */
-export const LONG_BYTES: number = 4 * 1024 * 1024;
 
 export interface LongRangeOptions {
   readonly call: UnaryCall;
@@ -24,8 +19,6 @@ export interface LongRangeOptions {
   /** Writes the answer's header. */
   readonly writeHeader: (writer: WireWriter, revision: number) => void;
   readonly refuse: (result: ErrorResult) => void;
-  /** Has another thread read the rest of a long range, and passes the outcome to `takeBack`. */
-  readonly handOver?: ((unread: UnreadRange) => void) | undefined;
   /** The answer is in the pages. */
   readonly respond: (result: RangeResult) => void;
 }
@@ -38,11 +31,9 @@ export class LongRange {
   /** If pairs are written as they are read: the revision of their header. */
   #revision: number | undefined;
   #encoded = 0;
-  #handOver: LongRangeOptions["handOver"];
 
   constructor(options: LongRangeOptions) {
     this.#options = options;
-    this.#handOver = options.handOver;
     const { pages, store, request } = options;
     this.#run = new SlicedRange(store, request, {
       begin: (revision) => {
@@ -58,49 +49,17 @@ export class LongRange {
     this.#options.pages.discard();
   }
 
-  /** Does one slice; true if the range is answered or handed over, or its caller has left. */
+  /** Does one slice; true if the range is answered, or its caller has left. */
   readonly step = (): boolean => {
     const { call, pages } = this.#options;
     if (!call.ended && this.#piece()) return true;
     // The call has failed because of its size.
     if (!call.ended) call.making(pages.turn() + this.#run.takeHeldBytes());
-    if (!call.ended) return this.#handOverIfLong();
-    this.close();
-    call.release();
-    return true;
-  };
-
-  #handOverIfLong(): boolean {
-    const { call, pages } = this.#options;
-    const handOver = this.#handOver;
-    const unread = handOver && pages.length >= LONG_BYTES && this.#run.unread;
-    if (!unread) return false;
-    this.#handOver = undefined;
-    // No step runs meanwhile, and the pages of a cancelled call are no longer counted.
-    call.onCancel(() => this.close());
-    handOver(unread);
-    return true;
-  }
-
-  /** Takes the outcome of `RangeWorker.read`; false if `step` has to read on. */
-  takeBack(rest: ListPages | number | undefined): boolean {
-    const { call, pages, respond } = this.#options;
-    // Unless memory has become free meanwhile, this fails the call.
-    if (typeof rest === "number" && call.making(rest)) call.making(-rest);
-    if (typeof rest === "object") {
-      if (call.ended) rest.pages.forEach(freeBytes);
-      else if (call.making(pages.append(rest.pages))) {
-        const result = this.#run.finishWith(rest.count);
-        writeRangeEnd(pages.writer, result);
-        respond(result);
-        return true;
-      }
-    }
     if (!call.ended) return false;
     this.close();
     call.release();
     return true;
-  }
+  };
 
   #piece(): boolean {
     if (this.#revision !== undefined && !this.#hasHeader) this.#writeHeader(this.#revision);
