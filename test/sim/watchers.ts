@@ -2,7 +2,7 @@
 
 import { Event } from "../../src/api/gen/mvccpb.ts";
 import { WireReader } from "../../src/base/wire-reader.ts";
-import type { WatchDelivery, WatchSink, WatchStream } from "../../src/core/mvcc/watch/index.ts";
+import type { HubStream, WatchDelivery, WatchSink } from "../../src/core/mvcc/watch/index.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
 import type { SimMember, SimWorld } from "./contracts.ts";
 import { expectThat } from "./failure.ts";
@@ -21,7 +21,7 @@ export class Watcher implements WatchSink {
   readonly #number: number;
   readonly #random: SeededRandom;
   #member: SimMember | undefined;
-  #stream: WatchStream | undefined;
+  #stream: HubStream | undefined;
   /** The first revision that it has not seen. */
   next = 2;
   #resumes = 0;

@@ -64,8 +64,8 @@ export class AuditedCall implements ProposingCall {
     this.#call.observe(observer);
   }
 
-  making(bytes: number, consequence?: string): boolean {
-    return this.#call.making(bytes, consequence);
+  reserveResponseBytes(bytes: number, consequence?: string): boolean {
+    return this.#call.reserveResponseBytes(bytes, consequence);
   }
 
   onCancel(listener: (reason: CancelReason) => void): void {

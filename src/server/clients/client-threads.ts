@@ -8,7 +8,7 @@ import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { LocalCalls, Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
 import type { ClientUrls } from "./client-ports.ts";
-import { answerQuestion, type ForwardedHttpRequest } from "./main-thread-http-proxy.ts";
+import { type ForwardedHttpRequest, serveForwardedRequest } from "./main-thread-http-proxy.ts";
 import { PageChannel } from "./page-channel.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import type { SharedLoad } from "./shared-load.ts";
@@ -224,7 +224,7 @@ class ClientThread {
 
   #answer(question: ForwardedHttpRequest): void {
     if (this.#endpoints === undefined) return;
-    answerQuestion(this.#endpoints, question).then(
+    serveForwardedRequest(this.#endpoints, question).then(
       (answer) => this.tell({ kind: "http", answer }),
       (error: unknown) => {
         const fields = { path: question.path, error: errorText(error) };

@@ -86,7 +86,7 @@ export class MainThreadHttpProxy implements Endpoints {
 }
 
 /** Serves an HTTP request that a client thread has forwarded. */
-export async function answerQuestion(
+export async function serveForwardedRequest(
   endpoints: Endpoints,
   { id, path, method, url, headers, remoteAddress }: ForwardedHttpRequest,
 ): Promise<HttpAnswer> {

@@ -7,7 +7,6 @@ import { WireWriter } from "../../base/wire-writer.ts";
 import { heldBytesOf, type OperationResult } from "../../core/apply/index.ts";
 import type { KvView } from "../../core/mvcc/index.ts";
 import type { UnaryCall } from "../h2/index.ts";
-import { AnswerPages, PAGE_BYTES } from "./kv/answer-pages.ts";
 import {
   framedResponse,
   writeKv,
@@ -15,6 +14,7 @@ import {
   writeResultBody,
   writeSucceeded,
 } from "./kv/kv-encoding.ts";
+import { PAGE_BYTES, ResponsePages } from "./kv/response-pages.ts";
 import { writeInnerHeader } from "./response-header.ts";
 
 /** Pairs encoded in one step. */
@@ -68,7 +68,7 @@ export function* respondInSteps(
   header: Uint8Array,
 ): Steps<number> {
   const { call, consequence } = receiver;
-  const isHeld = call.making(heldBytesIn(result), consequence);
+  const isHeld = call.reserveResponseBytes(heldBytesIn(result), consequence);
   const body = isHeld ? yield* bodyOf(receiver, result) : [];
   if (call.ended) {
     call.release();
@@ -83,7 +83,7 @@ export function* respondInSteps(
 /** The fields after the header; incomplete if the call has ended. */
 function* bodyOf(receiver: Receiver, result: OperationResult): Steps<readonly Uint8Array[]> {
   const { call, consequence } = receiver;
-  const pages = new AnswerPages(() => new WireWriter(FIRST_PAGE_BYTES));
+  const pages = new ResponsePages(() => new WireWriter(FIRST_PAGE_BYTES));
   switch (result.kind) {
     case "txn": {
       writeSucceeded(pages.writer, result.succeeded);
@@ -113,13 +113,13 @@ function* bodyOf(receiver: Receiver, result: OperationResult): Steps<readonly Ui
     case "put":
       writeResultBody(pages.writer, result);
   }
-  call.making(pages.writer.length, consequence);
+  call.reserveResponseBytes(pages.writer.length, consequence);
   return pages.parts;
 }
 
 function* writeAll(
   { call, consequence }: Receiver,
-  pages: AnswerPages,
+  pages: ResponsePages,
   kvs: readonly KvView[],
   write: (kv: KvView) => void,
 ): Steps<void> {
@@ -127,7 +127,7 @@ function* writeAll(
   for (const kv of kvs) {
     write(kv);
     if (++pairs % PAIRS_PER_STEP !== 0 && pages.writer.length < PAGE_BYTES) continue;
-    if (!call.making(pages.turn(), consequence)) return;
+    if (!call.reserveResponseBytes(pages.turn(), consequence)) return;
     yield;
   }
 }

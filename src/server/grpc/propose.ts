@@ -12,7 +12,7 @@ export interface ProposingCall extends UnaryCall {
   applied?(result: ApplyResult, error: RpcError | undefined, caller?: Caller): void;
 }
 
-export function tellApplied(call: ProposingCall, result: ApplyResult, caller?: Caller): void {
+export function reportApplied(call: ProposingCall, result: ApplyResult, caller?: Caller): void {
   call.applied?.(
     result,
     result.kind === "error" ? applyErrorStatus[result.error] : undefined,
@@ -29,7 +29,7 @@ export function proposeFor(
 ): void {
   replica.propose(prepared, {
     applied: (result) => {
-      tellApplied(call, result, prepared.caller);
+      reportApplied(call, result, prepared.caller);
       if (call.ended) return call.release();
       if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
       else answer(result);

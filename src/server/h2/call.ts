@@ -55,7 +55,7 @@ export interface UnaryCall extends CallInfo {
    * Counts bytes of an answer that is being built. After `false` the endpoint holds too much for
    * slow clients, and the call has failed; its error begins with `consequence`, if given.
    */
-  making(bytes: number, consequence?: string): boolean;
+  reserveResponseBytes(bytes: number, consequence?: string): boolean;
   /** Ends the call with a status other than OK. */
   fail(code: number, message: string, trailers?: Trailers): void;
   /**

@@ -214,7 +214,7 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
     this.#isWorking = true;
     this.begin();
     const lent = lend(request);
-    this.hears(lent);
+    this.observeRequest(lent);
     this.#handler(this, lent);
     reclaim(lent);
   }
@@ -266,7 +266,7 @@ class LocalUnaryCall extends LocalServerCall implements UnaryCall, LocalCall {
     this.#onCancel = listener;
   }
 
-  protected override tell(reason: CancelReason): void {
+  protected override notifyCancel(reason: CancelReason): void {
     this.#onCancel?.(reason);
     if (!this.#isWorking) this.#released();
   }
@@ -326,7 +326,7 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
       const message = this.#waiting.shift();
       if (message === undefined) break;
       const lent = lend(message);
-      this.hears(lent);
+      this.observeRequest(lent);
       this.#handler?.onMessage(lent);
       reclaim(lent);
     }
@@ -388,7 +388,7 @@ class LocalStreamCall extends LocalServerCall implements StreamCall, LocalCall {
     queueMicrotask(() => this.listener.onReleased());
   }
 
-  protected override tell(reason: CancelReason): void {
+  protected override notifyCancel(reason: CancelReason): void {
     this.#handler?.onCancel(reason);
   }
 }

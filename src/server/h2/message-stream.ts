@@ -126,7 +126,7 @@ export class MessageStream extends ServerStream implements StreamCall {
   override message(flag: number, message: Buffer): boolean {
     const plain = this.plain(flag, message);
     if (plain !== undefined) {
-      this.hears(plain);
+      this.observeRequest(plain);
       this.#listener?.onMessage(plain);
       reclaim(plain);
     }
@@ -162,7 +162,7 @@ export class MessageStream extends ServerStream implements StreamCall {
     this.#listener?.onDrain?.();
   }
 
-  protected override tell(reason: CancelReason): void {
+  protected override notifyCancel(reason: CancelReason): void {
     this.#listener?.onCancel(reason);
   }
 }

@@ -59,7 +59,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
   protected abstract drop(): void;
 
   /** Tells the handler, if there is one, that the call ended without it. */
-  protected abstract tell(reason: CancelReason): void;
+  protected abstract notifyCancel(reason: CancelReason): void;
 
   observe(observer: CallObserver): void {
     this.#observers ??= [];
@@ -88,7 +88,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     if (this.ended) return;
     this.#leave(code, "cancelled");
     this.sendEnd(code, message, NO_TRAILERS);
-    this.tell("cancelled");
+    this.notifyCancel("cancelled");
   }
 
   /** The client has cancelled the call or has gone. */
@@ -96,7 +96,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     this.drop();
     if (this.ended) return;
     this.#leave(GrpcCode.canceled, reason);
-    this.tell(reason);
+    this.notifyCancel(reason);
   }
 
   deadlineReached(): void {
@@ -104,7 +104,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     this.#leave(GrpcCode.deadlineExceeded, "deadline");
     this.drop();
     this.sendEnd(GrpcCode.deadlineExceeded, "context deadline exceeded", NO_TRAILERS);
-    this.tell("deadline");
+    this.notifyCancel("deadline");
   }
 
   /** Ends the call, without its handler. */
@@ -126,7 +126,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     for (const observer of this.#observers) observer.ended?.(code, message);
   }
 
-  making(bytes: number, consequence?: string): boolean {
+  reserveResponseBytes(bytes: number, consequence?: string): boolean {
     if (this.ended) return false;
     this.#madeBytes += bytes;
     if (this.host.makingGrew(bytes) || this.#madeBytes <= SMALL_RESPONSE_BYTES) return true;
@@ -137,7 +137,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
   }
 
   /** To be called with each request before the handler gets it. */
-  protected hears(message: Uint8Array): void {
+  protected observeRequest(message: Uint8Array): void {
     if (this.#observers === undefined) return;
     for (const observer of this.#observers) observer.received?.(message);
   }

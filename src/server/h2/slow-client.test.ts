@@ -161,7 +161,7 @@ describe("answers that are held for all clients together", () => {
   const making = (answer: Promise<void>): Method => ({
     kind: "unary",
     handler: (call) => {
-      if (call.making(page.length)) void answer.then(() => call.respondPages([page]));
+      if (call.reserveResponseBytes(page.length)) void answer.then(() => call.respondPages([page]));
     },
   });
 

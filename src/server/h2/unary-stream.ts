@@ -87,7 +87,7 @@ export class UnaryStream extends ServerStream implements UnaryCall {
     this.isWorking = true;
     this.begin();
     const lent = lend(request);
-    this.hears(lent);
+    this.observeRequest(lent);
     this.#handler(this, lent);
     reclaim(lent);
   }
@@ -138,7 +138,7 @@ export class UnaryStream extends ServerStream implements UnaryCall {
     super.finish(code, message);
   }
 
-  protected override tell(reason: CancelReason): void {
+  protected override notifyCancel(reason: CancelReason): void {
     this.#listener?.(reason);
   }
 }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WatchSession } from "../../../src/server/grpc/watch/watch-session.ts";
+import type { ServerWatchSession } from "../../../src/server/grpc/watch/server-watch-session.ts";
 
-type Call = WatchSession["call"];
+type Call = ServerWatchSession["call"];
 
 /** A call whose messages wait, one behind the other, as long as `delayMs` says for each. */
 class HeldCall {
@@ -43,8 +43,8 @@ class HeldCall {
 
 /** Lets the answers of a watch stream wait without holding any other stream. */
 export function heldSession<Session>(session: Session, delayMs: () => number): Session {
-  const { call, onDrain } = session as WatchSession;
-  const held = new HeldCall(call, delayMs, () => onDrain.call(session as WatchSession));
+  const { call, onDrain } = session as ServerWatchSession;
+  const held = new HeldCall(call, delayMs, () => onDrain.call(session as ServerWatchSession));
   const replaced = new Proxy(call, {
     get: (target, name) => {
       if (name === "write") return held.write.bind(held);

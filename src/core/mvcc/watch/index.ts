@@ -49,8 +49,8 @@ export {
   type WatchStats,
 } from "./watch-hub.ts";
 export type {
+  HubStream,
   WatchDelivery,
   WatchRange,
   WatchSink,
-  WatchStream,
 } from "./watcher.ts";

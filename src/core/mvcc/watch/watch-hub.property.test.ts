@@ -2,7 +2,7 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { DEFAULT_WATCH_LIMITS, type WatchDelivery, WatchHub, type WatchStream } from "./index.ts";
+import { DEFAULT_WATCH_LIMITS, type HubStream, type WatchDelivery, WatchHub } from "./index.ts";
 import { type NaiveOperation, NaiveStore } from "./testing/naive-store.ts";
 import { eventsOf, RecordingSink } from "./testing/recording-sink.ts";
 
@@ -104,7 +104,7 @@ class World {
     },
   });
   readonly sinks = Array.from({ length: STREAMS }, () => new RecordingSink(HELD_MAX));
-  readonly streams: WatchStream[] = this.sinks.map((sink) => this.hub.openStream(sink));
+  readonly streams: HubStream[] = this.sinks.map((sink) => this.hub.openStream(sink));
   readonly watchers: Expectation[] = [];
 
   run(next: Action): void {

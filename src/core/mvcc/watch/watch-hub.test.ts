@@ -2,7 +2,7 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { InvariantError } from "../../../base/invariant.ts";
-import { DEFAULT_WATCH_LIMITS, type WatchCreate, WatchHub, type WatchStream } from "./index.ts";
+import { DEFAULT_WATCH_LIMITS, type HubStream, type WatchCreate, WatchHub } from "./index.ts";
 import { NaiveStore } from "./testing/naive-store.ts";
 import { eventsOf, RecordingSink } from "./testing/recording-sink.ts";
 import { Watcher } from "./watcher.ts";
@@ -392,7 +392,7 @@ describe("WatchHub", () => {
   it("lets a sink close its stream while history is handed out", () => {
     const { store, hub } = setUp();
     fill(store, hub, 10);
-    let stream: WatchStream | undefined;
+    let stream: HubStream | undefined;
     let delivered = 0;
     stream = hub.openStream({
       deliver() {

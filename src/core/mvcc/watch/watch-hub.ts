@@ -7,7 +7,7 @@ import { requestProgress, settleProgress, tickProgress } from "./progress.ts";
 import { LiveFanOut } from "./synced.ts";
 import { CatchUp } from "./unsynced.ts";
 import { watchRange } from "./watch-range.ts";
-import { Watcher, type WatcherOptions, type WatchSink, WatchStream } from "./watcher.ts";
+import { HubStream, Watcher, type WatcherOptions, type WatchSink } from "./watcher.ts";
 import { WatcherStates } from "./watcher-states.ts";
 
 /** A watcher as requested by a client. */
@@ -49,7 +49,7 @@ export class WatchHub {
   readonly #states: WatcherStates;
   readonly #live: LiveFanOut;
   readonly #catchUp: CatchUp;
-  readonly #streams = new Set<WatchStream>();
+  readonly #streams = new Set<HubStream>();
   /** Everything up to here was sent, or is known to be missing at a watcher. */
   #revision: number;
 
@@ -67,14 +67,14 @@ export class WatchHub {
     return this.#revision;
   }
 
-  openStream(sink: WatchSink): WatchStream {
-    const stream = new WatchStream(sink);
+  openStream(sink: WatchSink): HubStream {
+    const stream = new HubStream(sink);
     this.#streams.add(stream);
     return stream;
   }
 
   /** Removes all watchers of the stream; its sink is not called any more. */
-  closeStream(stream: WatchStream): void {
+  closeStream(stream: HubStream): void {
     if (stream.closed) return;
     stream.closed = true;
     stream.ready = false;
@@ -87,7 +87,7 @@ export class WatchHub {
   /**
    * Adds a watcher. Its events come later: from `notify`, or from `step` if it starts in the past.
    */
-  create(stream: WatchStream, request: WatchCreate): WatchCreated {
+  create(stream: HubStream, request: WatchCreate): WatchCreated {
     if (request.startRevision < 0) return { ok: false, refusal: "compacted" };
     const range = watchRange(request.key, request.rangeEnd);
     if (range === undefined) return { ok: false, refusal: "empty-range" };
@@ -114,7 +114,7 @@ export class WatchHub {
    * Returns whether the id was in use, even by a watcher that a compaction has cancelled. No more
    * events are sent for it.
    */
-  cancel(stream: WatchStream, id: bigint): boolean {
+  cancel(stream: HubStream, id: bigint): boolean {
     const watcher = stream.watchers.get(id);
     if (watcher === undefined) return stream.compactedIds.delete(id);
     this.#states.close(watcher);
@@ -146,7 +146,7 @@ export class WatchHub {
   }
 
   /** The stream's sink has room again. */
-  resume(stream: WatchStream): void {
+  resume(stream: HubStream): void {
     if (stream.closed || stream.ready) return;
     stream.ready = true;
     settleProgress(stream, this.#revision);
@@ -154,12 +154,12 @@ export class WatchHub {
   }
 
   /** A client requests the progress of its stream. */
-  requestProgress(stream: WatchStream): void {
+  requestProgress(stream: HubStream): void {
     requestProgress(stream, this.#revision);
   }
 
   /** The stream's progress interval is over. */
-  tickProgress(stream: WatchStream): void {
+  tickProgress(stream: HubStream): void {
     tickProgress(stream, this.#revision);
   }
 

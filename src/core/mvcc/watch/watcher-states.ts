@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { invariant } from "../../../base/invariant.ts";
-import type { WatchDelivery, Watcher, WatchStream } from "./watcher.ts";
+import type { HubStream, WatchDelivery, Watcher } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
 
 /**
@@ -74,7 +74,7 @@ export class WatcherStates {
   }
 
   /** The stream has room again: its victims join the queue. */
-  releaseVictims(stream: WatchStream): void {
+  releaseVictims(stream: HubStream): void {
     for (const watcher of [...stream.victims]) this.toUnsynced(watcher);
   }
 

@@ -61,7 +61,7 @@ export interface WatcherOptions {
 /** One watcher of one stream. Only the modules of this folder write its fields. */
 export class Watcher {
   readonly id: bigint;
-  readonly stream: WatchStream;
+  readonly stream: HubStream;
   readonly options: WatcherOptions;
   state: WatcherState = "closed";
   /**
@@ -76,7 +76,7 @@ export class Watcher {
   /** A periodic progress response is due, because no event was sent since the last one. */
   progressDue = true;
 
-  constructor(id: bigint, stream: WatchStream, options: WatcherOptions, nextRevision: number) {
+  constructor(id: bigint, stream: HubStream, options: WatcherOptions, nextRevision: number) {
     this.id = id;
     this.stream = stream;
     this.options = options;
@@ -90,7 +90,7 @@ export class Watcher {
 }
 
 /** The watchers that share one sink. Only the modules of this folder write its fields. */
-export class WatchStream {
+export class HubStream {
   readonly sink: WatchSink;
   readonly watchers: Map<bigint, Watcher> = new Map();
   /**

@@ -30,7 +30,7 @@ class FakeCall implements UnaryCall {
 
   release(): void {}
 
-  making(): boolean {
+  reserveResponseBytes(): boolean {
     return true;
   }
 

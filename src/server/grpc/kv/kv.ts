@@ -14,7 +14,7 @@ import type { Access } from "../auth/access.ts";
 import { DeleteCheck, type Until } from "../delete-check.ts";
 import { refuse, type UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
-import { KvAnswers, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-answers.ts";
+import { KvResponder, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-responder.ts";
 import type { SpaceCheck } from "./space-check.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./validate.ts";
 
@@ -35,7 +35,7 @@ export interface KvOptions {
 export class KvService {
   readonly #replica: KvOptions["replica"];
   readonly #txnOperationsMax: () => number;
-  readonly #answers: KvAnswers;
+  readonly #responder: KvResponder;
   readonly #space: SpaceCheck;
   readonly #access: Access;
   readonly #deletes: DeleteCheck;
@@ -55,7 +55,7 @@ export class KvService {
       bytesMax,
       until,
     });
-    this.#answers = new KvAnswers(options);
+    this.#responder = new KvResponder(options);
   }
 
   methods(): UnaryMethods {
@@ -76,9 +76,9 @@ export class KvService {
     request.key = Buffer.from(request.key);
     if (request.rangeEnd.length > 0) request.rangeEnd = Buffer.from(request.rangeEnd);
     if (request.serializable) {
-      return this.#answers.range(call, request, this.#answers.atOnce(), message.length);
+      return this.#responder.range(call, request, this.#responder.atOnce(), message.length);
     }
-    this.#replica.read(new RangeWaiter(this.#answers, call, request, message.length));
+    this.#replica.read(new RangeWaiter(this.#responder, call, request, message.length));
   };
 
   readonly #put = (call: UnaryCall, message: Uint8Array): void => {
@@ -101,8 +101,8 @@ export class KvService {
     const error = checkTxn(txn, this.#txnOperationsMax());
     if (error !== undefined) refuse(call, error);
     else if (isSerializable(txn))
-      this.#answers.readTxn(call, txn, this.#answers.atOnce(), message.length);
-    else this.#replica.read(new ReadTxnWaiter(this.#answers, call, txn, message.length));
+      this.#responder.readTxn(call, txn, this.#responder.atOnce(), message.length);
+    else this.#replica.read(new ReadTxnWaiter(this.#responder, call, txn, message.length));
   };
 
   readonly #compact = (call: UnaryCall, message: Uint8Array): void => {
@@ -121,7 +121,7 @@ export class KvService {
     const error =
       checkWrite(request, this.#txnOperationsMax()) ?? this.#deletes.fullLease(call, request);
     if (error !== undefined) return refuse(call, error);
-    const waiter = new WriteWaiter(this.#answers, call, this.#replica, request, messageBytes);
+    const waiter = new WriteWaiter(this.#responder, call, this.#replica, request, messageBytes);
     if (!this.#deletes.concerns(request)) return this.#replica.propose(prepared, waiter);
     this.#deletes.check(call, request, () => this.#replica.propose(prepared, waiter));
   }

@@ -5,8 +5,8 @@ import type { WireWriter } from "../../../base/wire-writer.ts";
 import { type ErrorResult, type RangeResult, SlicedRange } from "../../../core/apply/index.ts";
 import type { RangeStore } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
-import { type AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
 import { writePair, writePairs, writeRangeEnd } from "./kv-encoding.ts";
+import { PAGE_BYTES, type ResponsePages } from "./response-pages.ts";
 
 /** Keys visited in one slice: less than a millisecond. */
 const ROWS_PER_PIECE = 1000;
@@ -15,7 +15,7 @@ export interface LongRangeOptions {
   readonly call: UnaryCall;
   readonly store: RangeStore;
   readonly request: RangeRequest;
-  readonly pages: AnswerPages;
+  readonly pages: ResponsePages;
   /** Writes the answer's header. */
   readonly writeHeader: (writer: WireWriter, revision: number) => void;
   readonly refuse: (result: ErrorResult) => void;
@@ -54,7 +54,7 @@ export class LongRange {
     const { call, pages } = this.#options;
     if (!call.ended && this.#piece()) return true;
     // The call has failed because of its size.
-    if (!call.ended) call.making(pages.turn() + this.#run.takeHeldBytes());
+    if (!call.ended) call.reserveResponseBytes(pages.turn() + this.#run.takeHeldBytes());
     if (!call.ended) return false;
     this.close();
     call.release();

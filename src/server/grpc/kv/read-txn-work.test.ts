@@ -33,7 +33,7 @@ class FakeCall implements UnaryCall {
 
   release(): void {}
 
-  making(): boolean {
+  reserveResponseBytes(): boolean {
     return true;
   }
 

@@ -8,9 +8,9 @@ import { type ErrorResult, planReadTxn, type ReadTxnPlan } from "../../../core/a
 import type { MvccStore, ReadSnapshot } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import { writeInnerHeader } from "../response-header.ts";
-import { AnswerPages, PAGE_BYTES } from "./answer-pages.ts";
 import { framedResponse, writeSucceeded } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
+import { PAGE_BYTES, ResponsePages } from "./response-pages.ts";
 
 /** Most ranges of a transaction are short. */
 const FIRST_PAGE_BYTES = 1024;
@@ -95,12 +95,12 @@ export class ReadTxnWork {
   /** Ends with a yield, so that a call that has failed meanwhile gets no further. */
   *#read(request: RangeRequest): Steps<readonly Uint8Array[]> {
     const { call, refuse } = this.#options;
-    const pages = new AnswerPages(() => new WireWriter(FIRST_PAGE_BYTES));
+    const pages = new ResponsePages(() => new WireWriter(FIRST_PAGE_BYTES));
     const range = new LongRange({
       ...{ call, request, pages, refuse },
       store: this.#snapshot,
       writeHeader: writeInnerHeader,
-      respond: () => void call.making(pages.writer.length),
+      respond: () => void call.reserveResponseBytes(pages.writer.length),
     });
     this.#ranges.push(range);
     for (let isDone = false; !isDone; yield) isDone = range.step();

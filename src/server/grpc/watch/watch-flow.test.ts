@@ -5,7 +5,7 @@ import { WatchRequest } from "../../../api/gen/etcdserverpb.ts";
 import { DEFAULT_WATCH_LIMITS } from "../../../core/mvcc/watch/index.ts";
 import { NaiveStore } from "../../../core/mvcc/watch/testing/naive-store.ts";
 import { eventRevisions, WatchRig } from "../testing/watch-rig.ts";
-import { STREAM_BUFFER_BYTES_MAX, STREAM_CONTROL_BYTES_MAX } from "./watch-session.ts";
+import { STREAM_BUFFER_BYTES_MAX, STREAM_CONTROL_BYTES_MAX } from "./server-watch-session.ts";
 
 const VALUE_BYTES = 100_000;
 const RESPONSE_BYTES_MAX = VALUE_BYTES + 200;

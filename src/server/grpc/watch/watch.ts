@@ -5,23 +5,23 @@ import type { Random } from "../../../base/contracts/random.ts";
 import { heldWatch } from "../../../base/failpoint.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
 import { wantsLeader } from "../gate.ts";
-import { WatchEncoder } from "./watch-encoding.ts";
 import {
   type ResponseMemory,
+  ServerWatchSession,
   type SessionContext,
   type StartTimer,
   type StreamObserver,
   type WatchAccess,
   type WatchCall,
-  WatchSession,
-} from "./watch-session.ts";
+} from "./server-watch-session.ts";
+import { WatchEncoder } from "./watch-encoding.ts";
 
 export type {
   StartTimer,
   StreamObserver,
   WatchAccess,
   WatchCall,
-} from "./watch-session.ts";
+} from "./server-watch-session.ts";
 
 /** The endpoint's calls for one stream. */
 export interface WatchStreamHandler {
@@ -60,7 +60,7 @@ const PROGRESS_JITTER_PARTS = 10;
 /** `etcdserverpb.Watch/Watch`: turns streams of requests into watchers of the hub. */
 export class WatchService {
   readonly #context: SessionContext;
-  readonly #sessions = new Set<WatchSession>();
+  readonly #sessions = new Set<ServerWatchSession>();
   #stopped = false;
   /** The auth revision at the last permission check; 0 while authentication is disabled. */
   #rightsRevision = 0;
@@ -85,7 +85,7 @@ export class WatchService {
 
   /** Opens a stream: the handler of the service's only method. */
   readonly watch = (call: WatchCall): WatchStreamHandler => {
-    const session = heldWatch(new WatchSession(call, this.#context));
+    const session = heldWatch(new ServerWatchSession(call, this.#context));
     this.#sessions.add(session);
     if (this.#stopped) session.fail(rpcErrors.stopped);
     return session;

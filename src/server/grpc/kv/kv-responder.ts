@@ -34,15 +34,15 @@ import {
   LARGE_BYTES,
   respondInSteps,
 } from "../large-response.ts";
-import { tellApplied } from "../propose.ts";
+import { reportApplied } from "../propose.ts";
 import { HeaderWriter } from "../response-header.ts";
 import { refuse } from "../service.ts";
 import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
-import { AnswerPages } from "./answer-pages.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
+import { ResponsePages } from "./response-pages.ts";
 import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
 
 /** The parts of the member needed for answers. */
@@ -56,7 +56,7 @@ const EMPTY_RANGE: RangeResult = {
   ...{ kind: "range", kvs: [], pairs: 0, projection: "full", more: false, count: 0, revision: 0 },
 };
 
-export interface KvAnswersDependencies {
+export interface KvResponderDependencies {
   readonly replica: KvReplica;
   readonly slowRequests: SlowRequests;
   readonly slices: Slices;
@@ -64,7 +64,7 @@ export interface KvAnswersDependencies {
 }
 
 /** Encodes results as answers and warns about slow ones. */
-export class KvAnswers {
+export class KvResponder {
   readonly #replica: KvReplica;
   readonly #slow: SlowRequests;
   readonly #slices: Slices;
@@ -72,7 +72,7 @@ export class KvAnswers {
   readonly #headers: HeaderWriter;
   #writer = new WireWriter(ANSWER_BUFFER_BYTES);
 
-  constructor({ replica, slowRequests, slices, access }: KvAnswersDependencies) {
+  constructor({ replica, slowRequests, slices, access }: KvResponderDependencies) {
     this.#replica = replica;
     this.#slow = slowRequests;
     this.#slices = slices;
@@ -112,7 +112,8 @@ export class KvAnswers {
     const result = executeRange(this.#replica.store, request);
     this.#slow.rangeDone(result.kind === "range", beganMs);
     if (result.kind === "error") refuse(call, applyErrorStatus[result.error]);
-    else if (isLargeResult(result) && !call.making(heldBytesIn(result))) return call.release();
+    else if (isLargeResult(result) && !call.reserveResponseBytes(heldBytesIn(result)))
+      return call.release();
     else this.#operation(call, result, this.#replica.store.currentRevision);
     const finished: Request = { kind: "range", range: request };
     this.#finished("Range", call, times, finished, requestBytes, result);
@@ -129,7 +130,8 @@ export class KvAnswers {
     const result = { ...EMPTY_RANGE, revision, count, pairs: count };
     writeRangeEnd(writer, result);
     this.#slow.rangeDone(true, beganMs);
-    if (writer.length > LARGE_BYTES && !call.making(writer.length)) return call.release();
+    if (writer.length > LARGE_BYTES && !call.reserveResponseBytes(writer.length))
+      return call.release();
     call.respond(writer.view());
     this.#finished("Range", call, times, { kind: "range", range }, requestBytes, result);
   }
@@ -139,7 +141,7 @@ export class KvAnswers {
 
   #manyKeys(call: UnaryCall, range: RangeRequest, times: RequestTimes, requestBytes: number): void {
     const request: Request = { kind: "range", range };
-    const pages = new AnswerPages(() => this.#emptyWriter());
+    const pages = new ResponsePages(() => this.#emptyWriter());
     const beganMs = this.now();
     const work = new LongRange({
       call,
@@ -293,19 +295,19 @@ export class KvAnswers {
 
 /** A call whose answer is being prepared. If its client has left, it gets none. */
 abstract class WaitingCall implements RequestTimes {
-  protected readonly answers: KvAnswers;
+  protected readonly responder: KvResponder;
   protected readonly call: UnaryCall;
   readonly startedMs: number;
   readonly turn: Turn;
   reachedMs = Number.NaN;
   protected readonly requestBytes: number;
 
-  constructor(answers: KvAnswers, call: UnaryCall, requestBytes: number) {
-    this.answers = answers;
+  constructor(responder: KvResponder, call: UnaryCall, requestBytes: number) {
+    this.responder = responder;
     this.call = call;
     this.requestBytes = requestBytes;
-    this.startedMs = answers.now();
-    this.turn = answers.upcomingTurn;
+    this.startedMs = responder.now();
+    this.turn = responder.upcomingTurn;
   }
 
   get isGone(): boolean {
@@ -321,15 +323,20 @@ abstract class WaitingCall implements RequestTimes {
 export class RangeWaiter extends WaitingCall implements ReadWaiter {
   readonly #request: RangeRequest;
 
-  constructor(answers: KvAnswers, call: UnaryCall, request: RangeRequest, requestBytes: number) {
-    super(answers, call, requestBytes);
+  constructor(
+    responder: KvResponder,
+    call: UnaryCall,
+    request: RangeRequest,
+    requestBytes: number,
+  ) {
+    super(responder, call, requestBytes);
     this.#request = request;
   }
 
   serve(): void {
     if (this.call.ended) return this.call.release();
-    this.reachedMs = this.answers.turnAnswersMs;
-    this.answers.range(this.call, this.#request, this, this.requestBytes);
+    this.reachedMs = this.responder.turnAnswersMs;
+    this.responder.range(this.call, this.#request, this, this.requestBytes);
   }
 }
 
@@ -337,15 +344,15 @@ export class RangeWaiter extends WaitingCall implements ReadWaiter {
 export class ReadTxnWaiter extends WaitingCall implements ReadWaiter {
   readonly #request: TxnRequest;
 
-  constructor(answers: KvAnswers, call: UnaryCall, request: TxnRequest, requestBytes: number) {
-    super(answers, call, requestBytes);
+  constructor(responder: KvResponder, call: UnaryCall, request: TxnRequest, requestBytes: number) {
+    super(responder, call, requestBytes);
     this.#request = request;
   }
 
   serve(): void {
     if (this.call.ended) return this.call.release();
-    this.reachedMs = this.answers.turnAnswersMs;
-    this.answers.readTxn(this.call, this.#request, this, this.requestBytes);
+    this.reachedMs = this.responder.turnAnswersMs;
+    this.responder.readTxn(this.call, this.#request, this, this.requestBytes);
   }
 }
 
@@ -355,32 +362,32 @@ export class WriteWaiter extends WaitingCall implements ProposalWaiter {
   readonly #request: Request;
 
   constructor(
-    answers: KvAnswers,
+    responder: KvResponder,
     call: UnaryCall,
     replica: KvReplica,
     request: Request,
     requestBytes: number,
   ) {
-    super(answers, call, requestBytes);
+    super(responder, call, requestBytes);
     this.#replica = replica;
     this.#request = request;
   }
 
   applied(result: ApplyResult): void {
-    tellApplied(this.call, result);
+    reportApplied(this.call, result);
     const request = this.#request;
     if (
       result.kind === "compaction" &&
       request.kind === "compaction" &&
       request.compaction.physical
     ) {
-      this.reachedMs = this.answers.turnAnswersMs;
+      this.reachedMs = this.responder.turnAnswersMs;
       this.#replica.whenCompacted(() => this.#answer(result));
     } else this.#answer(result);
   }
 
   #answer(result: ApplyResult): void {
     if (this.call.ended) return this.call.release();
-    this.answers.result(this.call, result, this, this.#request, this.requestBytes);
+    this.responder.result(this.call, result, this, this.#request, this.requestBytes);
   }
 }

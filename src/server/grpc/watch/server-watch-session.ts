@@ -9,12 +9,12 @@ import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
 import type {
+  HubStream,
   WatchDelivery,
   WatchHub,
   WatchRange,
   WatchRefusal,
   WatchSink,
-  WatchStream,
 } from "../../../core/mvcc/watch/index.ts";
 import type { StreamCall } from "../../h2/index.ts";
 import type { Access } from "../auth/access.ts";
@@ -80,7 +80,7 @@ export interface SessionContext {
   readonly fragmentBytes: number;
   /** The hub may have work. */
   readonly wake: () => void;
-  readonly onClosed: (session: WatchSession) => void;
+  readonly onClosed: (session: ServerWatchSession) => void;
 }
 
 /**
@@ -130,10 +130,10 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
 };
 
 /** One `Watch` stream of one client: its requests in, its watchers' responses out. */
-export class WatchSession implements WatchSink {
+export class ServerWatchSession implements WatchSink {
   readonly call: WatchCall;
   readonly #context: SessionContext;
-  readonly #stream: WatchStream;
+  readonly #stream: HubStream;
   /** The caller that created the last watcher. A token may expire before its stream ends. */
   #caller = NOBODY;
   #closed = false;

@@ -14,7 +14,7 @@ const PAGE_CAPACITY_BYTES = 2 * PAGE_BYTES + 64 * 1024;
  * that is borrowed for this turn; later parts go to separate pages, which the connection takes over
  * without a copy.
  */
-export class AnswerPages {
+export class ResponsePages {
   #writer: WireWriter | undefined;
   /** Bytes in the previous pages. */
   #whole = 0;
