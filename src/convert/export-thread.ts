@@ -3,17 +3,16 @@
 // The thread that exports one committed state of the store: it answers each request with the next
 // bytes.
 
-import { on } from "node:events";
-import { parentPort, workerData } from "node:worker_threads";
-import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { openLmdbView } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import { readRevisions, writeDatabase } from "../core/etcd-db/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
+import { transferring } from "../platform/call-channel.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { createSha256 } from "../platform/sha256.ts";
 import { letOthersIn, yieldToOtherThreads } from "../platform/thread-priority.ts";
+import { serveParentThread } from "../platform/worker-thread.ts";
 import { exportRows } from "./export-rows.ts";
 import { snapshotOf } from "./exported-snapshot.ts";
 import { ImageExport } from "./image-export.ts";
@@ -33,24 +32,10 @@ export interface ExportJob {
   readonly recipients?: readonly string[] | undefined;
 }
 
-/** Requests the next chunk, after the end the end again; or ends the thread. */
-export type ExportRequest =
-  /** `room`: memory that may be used for the answer. */
-  | { readonly kind: "next"; readonly room: Uint8Array<ArrayBuffer> | undefined }
-  | { readonly kind: "close" };
-
-export type ExportAnswer =
-  /** `revision` is 0 for an image. */
-  | {
-      readonly kind: "written";
-      readonly sizeBytes: number;
-      readonly snapshot: Snapshot;
-      readonly revision: number;
-    }
+/** The next bytes, or the end with the SHA-256 of all of them. */
+export type ExportChunk =
   | { readonly kind: "chunk"; readonly bytes: Uint8Array<ArrayBuffer> }
-  /** The end: the SHA-256 of everything. */
-  | { readonly kind: "end"; readonly hash: Uint8Array }
-  | { readonly kind: "failed"; readonly message: string };
+  | { readonly kind: "end"; readonly hash: Uint8Array };
 
 /** A state that can be read once, in order. */
 interface Exported {
@@ -71,7 +56,7 @@ function exportDatabase(store: string, file: TemporaryFile): Exported {
 }
 
 /** Returns the next response on each call, after the end the end again. */
-type Chunks = (memory?: Uint8Array<ArrayBuffer>) => ExportAnswer | Promise<ExportAnswer>;
+type Chunks = (memory?: Uint8Array<ArrayBuffer>) => ExportChunk | Promise<ExportChunk>;
 
 function plainChunks(exported: Exported, chunkBytes: number) {
   const digest = createSha256();
@@ -115,32 +100,36 @@ async function encryptedChunks(
   };
 }
 
-async function serve({ form, store, path, chunkBytes, recipients = [] }: ExportJob): Promise<void> {
-  yieldToOtherThreads();
-  const port = parentPort;
-  invariant(port !== null, "the export runs in a thread of its own");
+let exported: Exported | undefined;
+let chunks: Chunks | undefined;
+
+async function start({ form, store, path, chunkBytes, recipients = [] }: ExportJob) {
   const disk = new NodeDisk();
   const file = new TemporaryFile(disk, path);
-  const exported =
-    form === "image" ? new ImageExport(disk, store, file) : exportDatabase(store, file);
+  exported = form === "image" ? new ImageExport(disk, store, file) : exportDatabase(store, file);
   const { sizeBytes, snapshot } = exported;
   const revision = form === "image" ? 0 : readRevisions(new BoltReader(file.source)).current;
   const plain = plainChunks(exported, chunkBytes);
-  const next = recipients.length === 0 ? plain : await encryptedChunks(plain, recipients);
-  port.postMessage({ kind: "written", sizeBytes, snapshot, revision } satisfies ExportAnswer);
-  for await (const [request] of on(port, "message") as AsyncIterable<[ExportRequest]>) {
-    if (request.kind === "close") break;
-    const response = await next(request.room);
-    letOthersIn();
-    port.postMessage(response, response.kind === "chunk" ? [response.bytes.buffer] : []);
-  }
-  exported.close();
-  port.close();
+  chunks = recipients.length === 0 ? plain : await encryptedChunks(plain, recipients);
+  return { sizeBytes, snapshot, revision };
 }
 
-try {
-  await serve(workerData);
-} catch (error) {
-  const message = errorText(error);
-  parentPort?.postMessage({ kind: "failed", message } satisfies ExportAnswer);
+/** `memory` may be used for the result. */
+async function next(memory: Uint8Array<ArrayBuffer> | undefined): Promise<ExportChunk> {
+  invariant(chunks !== undefined, "chunks are requested between start and close");
+  const chunk = await chunks(memory);
+  letOthersIn();
+  return chunk.kind === "chunk" ? transferring(chunk, chunk.bytes.buffer) : chunk;
 }
+
+function close(): void {
+  exported?.close();
+  exported = undefined;
+  chunks = undefined;
+}
+
+const calls = { start, next, close };
+export type ExportCalls = typeof calls;
+
+yieldToOtherThreads();
+serveParentThread(calls);

@@ -61,7 +61,7 @@ test("after an image that nobody reads to its end, the store uses its free pages
     (async () => {
       while ((await started.next()).kind !== "end");
     })(),
-  ).rejects.toThrow("the export was stopped");
+  ).rejects.toThrow("thread was stopped");
   for (let round = 1; round <= 4; round++) await rewrite(backend, round);
   const sizeBytes = backend.sizeBytes();
   for (let round = 5; round <= 10; round++) await rewrite(backend, round);

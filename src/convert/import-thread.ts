@@ -2,10 +2,8 @@
 //
 // The thread that builds a store from a database while the member runs.
 
-import { parentPort, workerData } from "node:worker_threads";
 import { META_KEYS } from "../api/storage-schema.ts";
 import { silentLogger } from "../base/contracts/logger.ts";
-import { errorText } from "../base/error-text.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import { readAppliedEntry } from "../core/etcd-db/index.ts";
@@ -14,6 +12,7 @@ import { decodeMembershipV2 } from "../core/snap/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { yieldToOtherThreads } from "../platform/thread-priority.ts";
+import { serveParentThread } from "../platform/worker-thread.ts";
 import { importRows } from "./import-rows.ts";
 
 export interface ImportJob {
@@ -26,10 +25,6 @@ export interface ImportJob {
   /** The members as the dump of a version 2 store, for databases from before 3.6. */
   readonly membership: Uint8Array;
 }
-
-export type ImportAnswer =
-  | { readonly kind: "imported"; readonly rows: number }
-  | { readonly kind: "failed"; readonly message: string };
 
 const DIRECTORY_MODE = 0o700;
 
@@ -71,13 +66,8 @@ async function addMembership(directory: string, dump: Uint8Array): Promise<void>
   }
 }
 
-async function serve(job: ImportJob): Promise<ImportAnswer> {
-  try {
-    yieldToOtherThreads();
-    return { kind: "imported", rows: await importStore(job) };
-  } catch (error) {
-    return { kind: "failed", message: errorText(error) };
-  }
-}
+const calls = { importStore };
+export type ImportCalls = typeof calls;
 
-parentPort?.postMessage(await serve(workerData));
+yieldToOtherThreads();
+serveParentThread(calls);

@@ -14,7 +14,7 @@
 // Not here: when to do so, and a member's other files (`server`, `offline`).
 
 export { type ExportEdits, exportRows } from "./export-rows.ts";
-export type { ExportForm } from "./export-thread.ts";
+export type { ExportChunk, ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows } from "./import-rows.ts";
-export { type ExportChunk, type StartedExport, StoreExport } from "./store-export.ts";
+export { type StartedExport, StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

@@ -91,5 +91,5 @@ test("an export that cannot begin, or that is closed, says so", async () => {
   const rest = async (): Promise<void> => {
     while ((await started.next()).kind !== "end");
   };
-  await expect(rest()).rejects.toThrow("the export was stopped");
+  await expect(rest()).rejects.toThrow("thread was stopped");
 });

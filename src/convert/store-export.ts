@@ -1,17 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { Worker } from "node:worker_threads";
-import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import type { Snapshot } from "../core/raft/index.ts";
-import type { ExportAnswer, ExportJob, ExportRequest } from "./export-thread.ts";
+import { transferring } from "../platform/call-channel.ts";
+import { WorkerThread } from "../platform/worker-thread.ts";
+import type { ExportCalls, ExportChunk, ExportJob } from "./export-thread.ts";
 
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
-
-/** The next bytes of the database, or its end with the SHA-256 of all of them. */
-export type ExportChunk = Extract<ExportAnswer, { readonly kind: "chunk" | "end" }>;
 
 export interface StartedExport {
   readonly export: StoreExport;
@@ -28,38 +25,24 @@ export interface StartedExport {
  * at a time; it is overwritten after the next one was requested.
  */
 export class StoreExport {
-  readonly #worker: Worker;
-  /** Waiting callers, in the order of their requests. */
-  readonly #waiting: PromiseWithResolvers<ExportAnswer>[] = [];
+  readonly #thread = new WorkerThread<ExportCalls>(threadUrl("export-thread", import.meta.url), {
+    name: "store export",
+  });
   /** The chunks requested in advance. */
-  readonly #ahead: Promise<ExportAnswer>[] = [];
+  readonly #ahead: Promise<ExportChunk>[] = [];
   /** The last returned chunk: it is free when another one is requested. */
   #given: Uint8Array<ArrayBuffer> | undefined;
-  #failure: Error | undefined;
 
-  private constructor(job: ExportJob) {
-    const url = threadUrl("export-thread", import.meta.url);
-    this.#worker = new Worker(url, { workerData: job, name: "store export" });
-    this.#worker.unref();
-    this.#worker.on("message", (answer: ExportAnswer) => this.#answered(answer));
-    this.#worker.on("error", (error) => {
-      const text = `the thread that exports the store failed: ${errorText(error)}`;
-      this.#fail(new Error(text, { cause: error }));
-    });
-    this.#worker.on("exit", () => this.#fail(new Error("the export was stopped")));
-  }
+  private constructor() {}
 
   /**
    * Starts exporting the committed state. Returns the size of the database in bytes once it is
    * written; from then on the store is no longer needed. Rejects if that fails.
    */
   static async start(job: ExportJob): Promise<StartedExport> {
-    const started = new StoreExport(job);
+    const started = new StoreExport();
     try {
-      const answer = await started.#expect();
-      if (answer.kind !== "written") throw new Error(`unexpected ${answer.kind}`);
-      const { sizeBytes, snapshot, revision } = answer;
-      return { export: started, sizeBytes, snapshot, revision };
+      return { export: started, ...(await started.#thread.call("start", job)) };
     } catch (error) {
       started.close();
       throw error;
@@ -72,41 +55,25 @@ export class StoreExport {
     while (this.#ahead.length < AHEAD_MAX) this.#request();
     const first = this.#ahead.shift();
     invariant(first !== undefined, "chunks are asked for ahead");
-    const answer = await first;
-    if (answer.kind === "chunk") this.#given = answer.bytes;
-    else if (answer.kind !== "end") throw new Error(`unexpected ${answer.kind}`);
-    return answer;
+    const chunk = await first;
+    if (chunk.kind === "chunk") this.#given = chunk.bytes;
+    return chunk;
   }
 
   /** Requests a chunk, and returns the memory of an earlier one for it. */
-  #request(room?: Uint8Array<ArrayBuffer>): void {
-    const answered = this.#expect();
+  #request(memory?: Uint8Array<ArrayBuffer>): void {
+    const chunk = this.#thread.call("next", memory && transferring(memory, memory.buffer));
     // The next caller gets the error.
-    answered.catch(() => {});
-    this.#ahead.push(answered);
-    const request: ExportRequest = { kind: "next", room };
-    this.#worker.postMessage(request, room ? [room.buffer] : []);
+    chunk.catch(() => {});
+    this.#ahead.push(chunk);
   }
 
-  /** Frees everything; pending requests are not answered. */
+  /** Frees everything; later requests reject. */
   close(): void {
-    this.#worker.postMessage({ kind: "close" } satisfies ExportRequest);
-  }
-
-  #expect(): Promise<ExportAnswer> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
-    const waiting = Promise.withResolvers<ExportAnswer>();
-    this.#waiting.push(waiting);
-    return waiting.promise;
-  }
-
-  #answered(answer: ExportAnswer): void {
-    if (answer.kind === "failed") this.#fail(new Error(answer.message));
-    else this.#waiting.shift()?.resolve(answer);
-  }
-
-  #fail(error: Error): void {
-    this.#failure ??= error;
-    for (const waiting of this.#waiting.splice(0)) waiting.reject(this.#failure);
+    this.#thread
+      .call("close")
+      .finally(() => this.#thread.stop())
+      // A thread that has failed holds nothing.
+      .catch(() => {});
   }
 }

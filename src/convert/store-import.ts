@@ -1,27 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { once } from "node:events";
-import { Worker } from "node:worker_threads";
 import { threadUrl } from "../base/thread-url.ts";
-import type { ImportAnswer, ImportJob } from "./import-thread.ts";
+import { WorkerThread } from "../platform/worker-thread.ts";
+import type { ImportCalls, ImportJob } from "./import-thread.ts";
 
 /** Builds a store from a database in a separate thread; returns the number of rows. */
 export async function importInWorker(job: ImportJob): Promise<number> {
-  const worker = new Worker(threadUrl("import-thread", import.meta.url), {
-    workerData: job,
-    name: "store import",
-  });
-  const ended = once(worker, "exit");
-  const answered = Promise.withResolvers<ImportAnswer>();
-  worker.on("message", answered.resolve);
-  worker.on("error", answered.reject);
-  worker.on("exit", () => answered.reject(new Error("the import thread exited early")));
+  const url = threadUrl("import-thread", import.meta.url);
+  const thread = new WorkerThread<ImportCalls>(url, { name: "store import" });
   try {
-    const answer = await answered.promise;
-    if (answer.kind === "failed") throw new Error(answer.message);
-    return answer.rows;
+    return await thread.call("importStore", job);
   } finally {
-    void worker.terminate();
-    await ended;
+    await thread.stop();
   }
 }

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { once } from "node:events";
-import { Worker } from "node:worker_threads";
 import { threadUrl } from "../../base/thread-url.ts";
+import { WorkerThread } from "../../platform/worker-thread.ts";
 import { OfflineError } from "../errors.ts";
 import type { ReportProgress } from "../progress.ts";
-import type { BuildAnswer, BuildJob } from "./build-thread.ts";
+import type { BuildCalls, BuildJob, BuildParent } from "./build-thread.ts";
 import type { RestoreNote } from "./restore-build.ts";
 
 const NURSERY_MIB = 3;
@@ -33,37 +32,20 @@ export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<v
 export async function runInWorker(job: BuildJob, hooks: BuildHooks): Promise<unknown> {
   const { report, note, signal } = hooks;
   if (signal.aborted) throw new StoppedError("stopped");
-  const worker = new Worker(threadUrl("build-thread", import.meta.url), {
-    workerData: job,
+  const thread = new WorkerThread<BuildCalls>(threadUrl("build-thread", import.meta.url), {
     name: "directory builder",
+    handlers: { report, note } satisfies BuildParent,
     // Rows are short-lived, so a large nursery has no benefit.
     resourceLimits: { maxYoungGenerationSizeMb: NURSERY_MIB },
   });
-  const ended = once(worker, "exit");
-  const done = Promise.withResolvers<unknown>();
-  const stop = (): void => done.reject(new StoppedError("stopped"));
+  const stop = (): void => void thread.stop(new StoppedError("stopped"));
   signal.addEventListener("abort", stop);
-  worker.on("error", (error) => done.reject(error));
-  worker.on("exit", () => done.reject(new Error("the build thread exited early")));
-  worker.on("message", (answer: BuildAnswer) => {
-    switch (answer.kind) {
-      case "progress":
-        return report(answer.done, answer.total);
-      case "note":
-        return note(answer.note);
-      case "built":
-        return done.resolve(answer.result);
-      case "refused":
-        return done.reject(new OfflineError(answer.message));
-      case "broken":
-        return done.reject(answer.error);
-    }
-  });
   try {
-    return await done.promise;
+    const outcome = await thread.call("build", job);
+    if (outcome.kind === "rejected") throw new OfflineError(outcome.message);
+    return outcome.result;
   } finally {
     signal.removeEventListener("abort", stop);
-    void worker.terminate();
-    await ended;
+    await thread.stop();
   }
 }

@@ -3,10 +3,9 @@
 // The thread that builds a directory. Its work blocks on the disk, so the main thread stays free
 // for signals and the progress.
 
-import { parentPort, workerData } from "node:worker_threads";
-import { invariant } from "../../base/invariant.ts";
 import { BackendError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { serveParentThread } from "../../platform/worker-thread.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
 import { buildDefragmented, type DefragmentJob } from "./defragment-build.ts";
@@ -21,22 +20,19 @@ export type BuildJob = { readonly spelling: Spelling } & (
   | ({ readonly kind: "changes" } & ChangesJob)
 );
 
-export type BuildAnswer =
-  | { readonly kind: "progress"; readonly done: number; readonly total: number }
-  | { readonly kind: "note"; readonly note: RestoreNote }
-  | { readonly kind: "built"; readonly result: unknown }
-  /** Messages for the user. */
-  | { readonly kind: "refused"; readonly message: string }
-  | { readonly kind: "broken"; readonly error: unknown };
+export interface BuildParent {
+  report(done: number, total: number): void;
+  note(note: RestoreNote): void;
+}
 
-async function serve(job: BuildJob): Promise<void> {
-  const port = parentPort;
-  invariant(port !== null, "a directory is built in a thread of its own");
-  const answer = (message: BuildAnswer): void => port.postMessage(message);
-  const progress = (done: number, total: number): void => {
-    answer({ kind: "progress", done, total });
-  };
-  const note = (about: RestoreNote): void => answer({ kind: "note", note: about });
+type BuildOutcome =
+  | { readonly kind: "built"; readonly result: unknown }
+  /** With a message for the user. */
+  | { readonly kind: "rejected"; readonly message: string };
+
+async function build(job: BuildJob): Promise<BuildOutcome> {
+  const progress = (done: number, total: number): void => parent.notify("report", done, total);
+  const note = (about: RestoreNote): void => parent.notify("note", about);
   const disk = new NodeDisk();
   try {
     let result: unknown;
@@ -45,13 +41,16 @@ async function serve(job: BuildJob): Promise<void> {
     else if (job.kind === "restore") await buildRestored(disk, job, { progress, note });
     else if (job.kind === "export") await buildExported(disk, job, progress);
     else buildDefragmented(disk, job, progress);
-    answer({ kind: "built", result });
+    return { kind: "built", result };
   } catch (cause) {
     const failure = describeFailure(cause, job.spelling);
     const isForUser = failure instanceof OfflineError || failure instanceof BackendError;
-    if (isForUser) answer({ kind: "refused", message: failure.message });
-    else answer({ kind: "broken", error: failure });
+    if (isForUser) return { kind: "rejected", message: failure.message };
+    throw failure;
   }
 }
 
-await serve(workerData);
+const calls = { build };
+export type BuildCalls = typeof calls;
+
+const parent = serveParentThread<BuildParent>(calls);

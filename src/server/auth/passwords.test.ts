@@ -37,7 +37,7 @@ test("there is room for so many, and what waits fails when the thread ends", asy
   const made = passwords();
   const asked = Array.from({ length: WAITING_MAX }, () => made.hash("x"));
   expect(made.hasRoom).toBe(false);
-  await Promise.all([expect(Promise.all(asked)).rejects.toThrow("has exited"), made.stop()]);
+  await Promise.all([expect(Promise.all(asked)).rejects.toThrow("was stopped"), made.stop()]);
   expect(made.hasRoom).toBe(true);
   for (const each of asked) await each.catch(() => {});
 });

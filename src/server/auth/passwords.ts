@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createHmac, randomBytes } from "node:crypto";
-import { Worker } from "node:worker_threads";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { PasswordAnswer, PasswordJob } from "./password-thread.ts";
+import { WorkerThread } from "../../platform/worker-thread.ts";
+import type { PasswordCalls } from "./password-thread.ts";
 
 /** Passwords that wait for the thread; further ones are refused. */
 export const WAITING_MAX = 256;
@@ -15,12 +15,7 @@ const FINGERPRINT_KEY_BYTES = 32;
 /** Whether the caller no longer waits for the answer. */
 type IsOver = () => boolean;
 
-interface Waiting {
-  readonly job: PasswordJob;
-  readonly isOver: IsOver;
-  readonly resolve: (answer: PasswordAnswer) => void;
-  readonly reject: (error: Error) => void;
-}
+type Thread = WorkerThread<PasswordCalls>;
 
 /**
  * Hashes and checks passwords outside the event loop. Successful checks are cached under
@@ -31,9 +26,10 @@ export class Passwords {
   readonly #cost: number;
   readonly #fingerprintKey = randomBytes(FINGERPRINT_KEY_BYTES);
   readonly #verified = new Set<string>();
-  readonly #waiting: Waiting[] = [];
-  #worker: Worker | undefined;
-  #isAtWork = false;
+  #thread: Thread | undefined;
+  #waiting = 0;
+  /** Settles when the last waiting request has. */
+  #queue: Promise<unknown> = Promise.resolve();
 
   /** `cost`: of new hashes, as a power of two. */
   constructor(cost: number) {
@@ -42,13 +38,12 @@ export class Passwords {
 
   /** Whether another request is accepted. */
   get hasRoom(): boolean {
-    return this.#waiting.length < WAITING_MAX;
+    return this.#waiting < WAITING_MAX;
   }
 
   /** The hash of a new password; undefined if it is too long, or the caller no longer waits. */
-  async hash(password: string, isOver: IsOver = () => false): Promise<Uint8Array | undefined> {
-    const answer = await this.#ask({ kind: "hash", password, cost: this.#cost }, isOver);
-    return answer instanceof Uint8Array ? answer : undefined;
+  hash(password: string, isOver: IsOver = () => false): Promise<Uint8Array | undefined> {
+    return this.#enqueue(isOver, (thread) => thread.call("hashPassword", password, this.#cost));
   }
 
   /** Whether it was found correct before; does not wait. */
@@ -64,8 +59,9 @@ export class Passwords {
     const fingerprint = this.#fingerprint(password, hash);
     if (this.#verified.has(fingerprint)) return true;
     // The store's memory cannot be transferred to another thread.
-    const job = { kind: "compare", password, hash: Uint8Array.from(hash) } as const;
-    if ((await this.#ask(job, isOver)) !== true) return false;
+    const copy = Uint8Array.from(hash);
+    const compare = (thread: Thread) => thread.call("isPassword", password, copy);
+    if ((await this.#enqueue(isOver, compare)) !== true) return false;
     this.#verified.add(fingerprint);
     for (const oldest of this.#verified) {
       if (this.#verified.size <= VERIFIED_MAX) break;
@@ -76,9 +72,7 @@ export class Passwords {
 
   /** Ends the thread; waiting requests fail. */
   async stop(): Promise<void> {
-    const worker = this.#worker;
-    this.#worker = undefined;
-    await worker?.terminate();
+    await this.#thread?.stop();
   }
 
   #fingerprint(password: string, hash: Uint8Array): string {
@@ -88,41 +82,19 @@ export class Passwords {
       .digest("latin1");
   }
 
-  #ask(job: PasswordJob, isOver: IsOver): Promise<PasswordAnswer> {
-    return new Promise((resolve, reject) => {
-      this.#waiting.push({ job, isOver, resolve, reject });
-      this.#next();
-    });
-  }
-
-  /** Gives the thread the oldest waiting request; skips those whose caller has gone. */
-  #next(): void {
-    if (this.#isAtWork) return;
-    while (this.#waiting[0]?.isOver() === true) this.#waiting.shift()?.resolve(undefined);
-    const [first] = this.#waiting;
-    if (first === undefined) return;
-    this.#isAtWork = true;
-    this.#worker ??= this.#start();
-    this.#worker.postMessage(first.job);
-  }
-
-  /** The thread starts with the first password: most members never need it. */
-  #start(): Worker {
-    const url = threadUrl("password-thread", import.meta.url);
-    const worker = new Worker(url, { name: "passwords" });
-    worker.unref();
-    worker.on("message", (answer: PasswordAnswer) => {
-      this.#isAtWork = false;
-      this.#waiting.shift()?.resolve(answer);
-      this.#next();
-    });
-    const ended = (error: Error): void => {
-      if (this.#worker === worker) this.#worker = undefined;
-      this.#isAtWork = false;
-      for (const { reject } of this.#waiting.splice(0)) reject(error);
-    };
-    worker.on("error", ended);
-    worker.on("exit", () => ended(new Error("the password thread has exited")));
-    return worker;
+  /** Runs requests one at a time, so that those whose caller has gone can be skipped. */
+  #enqueue<T>(isOver: IsOver, run: (thread: Thread) => Promise<T>): Promise<T | undefined> {
+    // The thread starts with the first password: most members never need it.
+    if (this.#thread?.isRunning !== true) {
+      const url = threadUrl("password-thread", import.meta.url);
+      this.#thread = new WorkerThread(url, { name: "password" });
+    }
+    const thread = this.#thread;
+    this.#waiting++;
+    const result = this.#queue
+      .then(() => (isOver() ? undefined : run(thread)))
+      .finally(() => this.#waiting--);
+    this.#queue = result.catch(() => {});
+    return result;
   }
 }
