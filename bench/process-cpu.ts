@@ -2,6 +2,7 @@
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
+import { cpus } from "node:os";
 
 let ticksPerSecond = 0;
 
@@ -25,4 +26,11 @@ function cpuMicros(path: string): number {
   const ticks = Number(fields[11]) + Number(fields[12]);
   if (!Number.isFinite(ticks)) throw new Error(`${path} is not understood: ${text}`);
   return (ticks * 1_000_000) / ticksPerSecond;
+}
+
+/** Returns a function that has the percentage of all CPU time of the machine that was used since. */
+export function trackMachineLoad(): () => number {
+  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+  const [startMs, startIdleMs] = [performance.now(), idleMs()];
+  return () => Math.round(100 * (1 - (idleMs() - startIdleMs) / (performance.now() - startMs)));
 }

@@ -2,13 +2,6 @@
 
 import { readFileSync } from "node:fs";
 
-export function residentMegabytes(pid: number): number {
-  const text = readFileSync(`/proc/${pid}/status`, "latin1");
-  const kilobytes = /^VmRSS:\s+(\d+) kB$/m.exec(text)?.[1];
-  if (kilobytes === undefined) throw new Error(`/proc/${pid}/status is not understood:\n${text}`);
-  return Number(kilobytes) / 1024;
-}
-
 /** Memory that the kernel cannot reclaim; 0 for a process that has exited. */
 export function anonymousMegabytes(pid: number): number {
   try {

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// Controls the load generator, whose source is in test/interop/go/load.
+// The load generator, whose source is in test/interop/go/load.
 
-import { type ChildProcessWithoutNullStreams, execFileSync, spawn } from "node:child_process";
+import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { createInterface } from "node:readline";
+import { LineProcess } from "../line-process.ts";
 
 const program = join(import.meta.dirname, "../../test/interop/bin/go-load");
+
+/** The generator's workloads are sized to take etcd about this long on two cores. */
+export const ROUND_SECONDS = 1.5;
 
 export interface Workload {
   readonly name: string;
@@ -15,8 +18,8 @@ export interface Workload {
 }
 
 export interface RoundSize {
-  /** Multiplies the operations of a round. */
-  readonly scale: number;
+  /** Scales the operations of a round to about this time on etcd and two cores. */
+  readonly seconds: number;
   /** Replaces the workload's number of concurrent callers. */
   readonly callers?: number;
 }
@@ -31,52 +34,21 @@ export interface Round {
   readonly cpuMicros: number;
 }
 
-export function hasGoLoad(): boolean {
-  return existsSync(program);
+export function requireGoLoad(): void {
+  if (!existsSync(program)) throw new Error("the benchmark needs Go: run npm run interop:build");
 }
 
 export function listWorkloads(): readonly Workload[] {
   return JSON.parse(execFileSync(program, ["-list"], { encoding: "utf8" })) as Workload[];
 }
 
-/** A generator that is connected to one cluster. */
-export class GoLoad {
-  readonly #child: ChildProcessWithoutNullStreams;
-  readonly #lines: AsyncIterator<string>;
-  readonly #closed = Promise.withResolvers<unknown>();
-  #errors = "";
-
-  constructor(flags: readonly string[]) {
-    this.#child = spawn(program, flags);
-    this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
-    const keep = (text: unknown): void => {
-      this.#errors += String(text);
-    };
-    this.#child.stderr.on("data", keep);
-    this.#child.stdin.on("error", keep);
-    this.#child.on("error", keep).once("close", this.#closed.resolve);
-  }
-
-  /** Waits until the data set is stored. */
-  async ready(): Promise<void> {
-    await this.#line();
-  }
-
-  /** Throws if a request fails or a response is wrong. */
-  async run(name: string, { scale, callers }: RoundSize): Promise<Round> {
-    this.#child.stdin.write(`${JSON.stringify({ name, scale, callers })}\n`);
-    return JSON.parse(await this.#line()) as Round;
-  }
-
-  async stop(): Promise<void> {
-    this.#child.kill("SIGKILL");
-    await this.#closed.promise;
-  }
-
-  async #line(): Promise<string> {
-    const next = await this.#lines.next();
-    if (next.done !== true) return next.value;
-    await this.#closed.promise;
-    throw new Error(`the load generator failed: ${this.#errors}`);
-  }
+/** Starts a generator, and waits until it is ready. `cleanup` stops it. */
+export async function startGoLoad(
+  flags: readonly string[],
+  cleanup: AsyncDisposableStack,
+): Promise<LineProcess> {
+  const load = new LineProcess("the load generator", [program, ...flags]);
+  cleanup.defer(() => load.kill());
+  await load.read();
+  return load;
 }

@@ -5,8 +5,9 @@ import { join } from "node:path";
 import { TestAuthority } from "../../test/support/harness/certificates.ts";
 import { type SecurityFiles, TestCluster } from "../../test/support/harness/cluster.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import type { LineProcess } from "../line-process.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
-import { GoLoad, type Round, type RoundSize } from "./go-load.ts";
+import { ROUND_SECONDS, type Round, type RoundSize, startGoLoad } from "./go-load.ts";
 
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const LOG_CHARACTERS_SHOWN = 2000;
@@ -24,9 +25,9 @@ export interface ClusterPlan {
 export class LoadedCluster {
   readonly name: string;
   readonly #cluster: TestCluster;
-  readonly #load: GoLoad;
+  readonly #load: LineProcess;
 
-  private constructor(name: string, cluster: TestCluster, load: GoLoad) {
+  private constructor(name: string, cluster: TestCluster, load: LineProcess) {
     this.name = name;
     this.#cluster = cluster;
     this.#load = load;
@@ -49,16 +50,15 @@ export class LoadedCluster {
     });
     cleanup.defer(() => cluster.dispose());
     const scheme = security === undefined ? "http" : "https";
-    const load = new GoLoad([
+    const flags = [
       `-endpoints=${cluster.endpoints.map((endpoint) => `${scheme}://${endpoint}`).join()}`,
       `-pids=${cluster.processes.map(({ pid }) => pid).join()}`,
       ...[`-keys=${plan.keys}`, `-seed=${plan.seed}`],
       ...(security === undefined
         ? []
         : [`-cacert=${security.caFile}`, `-cert=${security.certFile}`, `-key=${security.keyFile}`]),
-    ]);
-    cleanup.defer(() => load.stop());
-    await load.ready();
+    ];
+    const load = await startGoLoad(flags, cleanup);
     return new LoadedCluster(command.name, cluster, load);
   }
 
@@ -66,9 +66,11 @@ export class LoadedCluster {
     return this.#cluster.processes.map(({ pid }) => pid);
   }
 
-  async run(workload: string, size: RoundSize): Promise<Round> {
+  /** Throws if a request fails or a response is wrong. */
+  async run(workload: string, { seconds, callers }: RoundSize): Promise<Round> {
+    const order = { name: workload, scale: seconds / ROUND_SECONDS, callers };
     try {
-      return await this.#load.run(workload, size);
+      return JSON.parse(await this.#load.request(JSON.stringify(order))) as Round;
     } catch (cause) {
       const logs = this.#cluster.processes.map(({ log }) => log.slice(-LOG_CHARACTERS_SHOWN));
       throw new Error(`${workload} failed on ${this.name}\n${logs.join("\n---\n")}`, { cause });

@@ -5,7 +5,7 @@
 import { setTimeout as delay } from "node:timers/promises";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { processCpuMicros } from "../process-cpu.ts";
-import type { Round, RoundSize } from "./go-load.ts";
+import { ROUND_SECONDS, type Round, type RoundSize } from "./go-load.ts";
 import { type ClusterPlan, LoadedCluster } from "./loaded-cluster.ts";
 import type { Total, WorkloadResult } from "./report.ts";
 import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
@@ -42,10 +42,10 @@ const SETTLE_MS = 1500;
 const SETTLE_PERIODS_MAX = 10;
 const IDLE_MS = 10_000;
 /**
- * A throttled disk has more keys, and one round that contains a whole flush of their index. One
+ * A throttled disk has one long round, which contains a whole flush of the key index. A flush
  * begins after as many puts as there are keys, so a round with its warm-up has slightly more.
  */
-const DISK = { keysFactor: 2, scaleFactor: 19, callers: 256 };
+const DISK = { secondsFactor: 10, callers: 256 };
 
 async function measure(cluster: LoadedCluster, row: string, workload: string, plan: Plan) {
   plan.signal.throwIfAborted();
@@ -114,7 +114,7 @@ export async function tlsPart(names: readonly string[], plan: Plan): Promise<Par
     if (name !== "tls-idle") workloads.push(await alternate(clusters, name, plan));
   }
   if (!names.includes("tls-idle")) return { workloads, totals: [] };
-  const idleMs = IDLE_MS * Math.min(1, plan.scale);
+  const idleMs = IDLE_MS * Math.min(1, plan.seconds / ROUND_SECONDS);
   await delay(idleMs / 2);
   const before = clusters.map(cpuMicros);
   await delay(idleMs);
@@ -126,7 +126,7 @@ export async function tlsPart(names: readonly string[], plan: Plan): Promise<Par
 async function settledBytes(disk: ThrottledDisk, plan: Plan): Promise<number> {
   for (let period = 0; period < SETTLE_PERIODS_MAX; period++) {
     const before = disk.writtenBytes();
-    await delay(SETTLE_MS * Math.min(1, plan.scale));
+    await delay(SETTLE_MS * Math.min(1, plan.seconds / ROUND_SECONDS));
     if (disk.writtenBytes() === before) break;
   }
   return disk.writtenBytes();
@@ -134,7 +134,7 @@ async function settledBytes(disk: ThrottledDisk, plan: Plan): Promise<number> {
 
 /** Puts, while the values that earlier puts to random keys have replaced are removed. */
 async function duringCompaction(cluster: LoadedCluster, disk: ThrottledDisk, plan: Plan) {
-  const half = { ...plan, scale: plan.scale / 2 };
+  const half = { ...plan, seconds: plan.seconds / 2 };
   disk.limit(cluster.pids, FAST_IOPS);
   await cluster.run("put", half);
   disk.limit(cluster.pids, SLOW_IOPS);
@@ -145,7 +145,7 @@ async function duringCompaction(cluster: LoadedCluster, disk: ThrottledDisk, pla
 /** One member, which has a disk to itself as in production. */
 export async function diskPart(names: readonly string[], plan: Plan): Promise<PartResult> {
   const rows = names.map((name) => ({ name, rounds: [] as Round[][], values: [] as number[] }));
-  const long = { ...plan, scale: plan.scale * DISK.scaleFactor, callers: DISK.callers };
+  const long = { ...plan, seconds: plan.seconds * DISK.secondsFactor, callers: DISK.callers };
   for (const command of plan.commands) {
     await using cleanup = new AsyncDisposableStack();
     let disk: ThrottledDisk;
@@ -156,8 +156,7 @@ export async function diskPart(names: readonly string[], plan: Plan): Promise<Pa
       console.error(`Use --dir with a directory on a slow volume instead. ${error}`);
       return { workloads: [], totals: [] };
     }
-    const keys = plan.keys * DISK.keysFactor;
-    const one = { ...plan, keys, members: 1, isSecure: false, parentDir: disk.directory };
+    const one = { ...plan, members: 1, isSecure: false, parentDir: disk.directory };
     const cluster = await LoadedCluster.start(command, one, cleanup);
     for (const { name, rounds, values } of rows) {
       if (name === "disk-compaction") {

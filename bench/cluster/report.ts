@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Results as Markdown. Every list of values has the subject first, then the reference, if any.
 
+import { table } from "../pages.ts";
 import type { Round } from "./go-load.ts";
 
 export interface WorkloadResult {
@@ -36,6 +37,7 @@ const columns: readonly (readonly [string, Measure])[] = [
 ];
 
 function figure(value: number): string {
+  if (Number.isNaN(value)) return "";
   return value.toLocaleString("en-US", { maximumSignificantDigits: 3 });
 }
 
@@ -44,12 +46,7 @@ function ratio([subject = Number.NaN, reference = Number.NaN]: readonly number[]
 }
 
 function times(value: number): string {
-  return `${value.toFixed(2)}×`;
-}
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  const rule = head.map((_, at) => (at === 0 ? "---" : "--:"));
-  return [head, rule, ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
+  return Number.isFinite(value) ? `${value.toFixed(2)}×` : "";
 }
 
 /** Each cell has the subject's value, the reference's, and their ratio. */

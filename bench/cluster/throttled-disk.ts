@@ -2,9 +2,7 @@
 // A file system whose write IOPS and bandwidth are limited, like those of a cloud volume: ext4 on a
 // loop device, and a cgroup for the processes that use it. Needs root.
 
-import { execFileSync } from "node:child_process";
 import {
-  existsSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -14,13 +12,12 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
+import { createCgroup, run } from "../system.ts";
 
 /** The file is sparse. */
 const DISK_BYTES = 16 * 1024 ** 3;
 const BYTES_PER_SECOND = 125_000_000;
 const SECTOR_BYTES = 512;
-const CGROUP_V1 = "/sys/fs/cgroup/blkio";
-const CGROUP_V2 = "/sys/fs/cgroup";
 
 export interface ThrottledDisk {
   readonly directory: string;
@@ -30,20 +27,11 @@ export interface ThrottledDisk {
   writtenBytes(): number;
 }
 
-function run(program: string, ...args: string[]): string {
-  return execFileSync(program, args, { encoding: "utf8", stdio: "pipe" }).trim();
-}
-
 /** Throws if this machine does not allow it. `cleanup` removes whatever was created. */
 export function createThrottledDisk(parent: string, cleanup: AsyncDisposableStack): ThrottledDisk {
   const home = mkdtempSync(join(parent, "etcdx-disk-"));
   cleanup.defer(() => rmdirSync(home));
-  const isV1 = existsSync(CGROUP_V1);
-  const cgroup = join(isV1 ? CGROUP_V1 : CGROUP_V2, basename(home));
-  mkdirSync(cgroup);
-  cleanup.defer(() => rmdirSync(cgroup));
-  if (!isV1 && !existsSync(join(cgroup, "io.max")))
-    throw new Error("cgroups have no io controller");
+  const cgroup = createCgroup("blkio", basename(home), cleanup);
 
   const [image, directory] = [join(home, "image"), join(home, "mount")];
   writeFileSync(image, "");
@@ -61,17 +49,17 @@ export function createThrottledDisk(parent: string, cleanup: AsyncDisposableStac
   const attribute = (name: string): string =>
     readFileSync(join("/sys/block", basename(device), name), "latin1").trim();
   const set = (name: string, value: string): void =>
-    writeFileSync(join(cgroup, name), `${attribute("dev")} ${value}`);
+    cgroup.write(name, `${attribute("dev")} ${value}`);
   return {
     directory,
     limit: (pids, iops) => {
       // What was written without a limit must not wait for one.
       run("sync", "--file-system", directory);
-      if (isV1) {
+      if (cgroup.isV1) {
         set("blkio.throttle.write_iops_device", `${iops}`);
         set("blkio.throttle.write_bps_device", `${BYTES_PER_SECOND}`);
       } else set("io.max", `wiops=${iops} wbps=${BYTES_PER_SECOND}`);
-      for (const pid of pids) writeFileSync(join(cgroup, "cgroup.procs"), `${pid}`);
+      for (const pid of pids) cgroup.write("cgroup.procs", pid);
     },
     writtenBytes: () => Number(attribute("stat").split(/\s+/)[6]) * SECTOR_BYTES,
   };

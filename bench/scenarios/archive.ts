@@ -1,66 +1,44 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-import { ServerProcess } from "../../test/support/harness/server-process.ts";
 import { runProgram } from "../run-program.ts";
-import type { Figure, Scenario, Size } from "./scenario.ts";
+import { toolOf } from "../servers.ts";
+import { startMember } from "./members.ts";
+import type { Scenario, ScenarioContext } from "./scenario.ts";
 import { putsUntil } from "./steady-load.ts";
 
-const LOAD = { connections: 64, inFlight: 1 };
-const KEYS = 100_000;
-/** The load lasts this many times the length of a burst, so that it includes archive intervals. */
-const BURSTS = 4;
+const CONNECTIONS = 64;
+const SECONDS_FACTOR = 4;
 
-async function puts(command: ServerCommand, args: readonly string[], { seconds }: Size) {
-  const server = await ServerProcess.start(command, { args });
-  try {
-    if (args.length > 0) await server.logged("made a backup");
-    const summary = await putsUntil(server, LOAD, KEYS, delay(seconds * BURSTS * 1000));
-    await server.kill("SIGTERM");
-    return summary;
-  } finally {
-    await server.dispose();
-  }
+async function puts(context: ScenarioContext, args: readonly string[]) {
+  const { server } = await startMember(context, { args });
+  if (args.length > 0) await server.logged("made a backup");
+  const seconds = context.seconds * SECONDS_FACTOR;
+  const summary = await putsUntil(server, context.keys, delay(seconds * 1000), CONNECTIONS);
+  await server.kill("SIGTERM");
+  return { ...summary, perSecond: summary.count / seconds };
 }
 
-async function round(command: ServerCommand, size: Size): Promise<Figure[]> {
-  if (command.name !== "etcdx") return [];
-  const plain = await puts(command, [], size);
-  const perSecond = plain.count / (size.seconds * BURSTS);
-  const figures: Figure[] = [
-    { row: "puts without archive", value: perSecond, unit: "/s", wants: "more" },
-  ];
-  const directory = mkdtempSync(join(size.parentDir, "etcdx-bench-archive-"));
-  try {
-    const backups = join(directory, "backups");
-    const flags = [`--backup-dir=${backups}`, "--archive", `--audit-log=${directory}/audit.log`];
-    const both = await puts(command, [...flags, "--log-level=info"], size);
-    const restore = ["util", "snapshot", "restore", `--from=${backups}`, "--to=latest"];
-    const words = [...command.words.slice(0, -1), ...restore, `--data-dir=${directory}/restored`];
-    const { millis, residentMegabytes } = await runProgram(words);
-    const row = "with archive and audit log";
-    return [
-      ...figures,
-      { row: `${row}: throughput`, value: both.count / plain.count, unit: "×", wants: "more" },
-      { row: `${row}: p99`, value: both.p99Micros / plain.p99Micros, unit: "×", wants: "less" },
-      { row: "restore: entries", value: (1000 * both.count) / millis, unit: "/s", wants: "more" },
-      { row: "restore: resident", value: residentMegabytes, unit: "MB", wants: "less" },
-    ];
-  } finally {
-    rmSync(directory, { recursive: true, force: true });
-  }
-}
-
-/** What the archive and the audit log cost one member, and how fast the archive is restored. */
 export const archive: Scenario = {
   name: "archive",
-  asked: {
-    "with archive and audit log: throughput": "≥ 0.95",
-    "with archive and audit log: p99": "≤ 1.05",
-    "restore: entries": "≥ 50,000 /s",
+  text: "64 clients write to one member for 6 s, without and then with `--archive` and `--audit-log`. Then the archive is restored.",
+  needsEtcdx: true,
+  async round(context) {
+    const { command, directory } = context;
+    const backups = join(directory, "backups");
+    const flags = [`--backup-dir=${backups}`, "--archive", `--audit-log=${directory}/audit.log`];
+    const plain = await puts(context, []);
+    const both = await puts(context, [...flags, "--log-level=info"]);
+    const restore = ["snapshot", "restore", `--from=${backups}`, "--to=latest"];
+    const target = `--data-dir=${directory}/restored`;
+    const { millis } = await runProgram([...toolOf(command, "util"), ...restore, target]);
+    return [
+      { row: "puts per second without", value: plain.perSecond },
+      { row: "puts per second with both", value: both.perSecond },
+      { row: "put p99 without, ms", value: plain.p99Micros / 1000 },
+      { row: "put p99 with both, ms", value: both.p99Micros / 1000 },
+      { row: "restored entries per second", value: (1000 * both.count) / millis },
+    ];
   },
-  open: async (command, size) => ({ round: () => round(command, size), dispose: async () => {} }),
 };

@@ -1,111 +1,80 @@
 // SPDX-License-Identifier: Apache-2.0
-// Compares our server with etcd in situations beyond a burst of equal requests. See
-// bench/README.md.
+// The scenarios: situations that a workload cannot show. See bench/README.md.
 
-import { tmpdir } from "node:os";
-import { parseArgs } from "node:util";
-import { resolveServer, type ServerCommand } from "../../test/support/harness/server-command.ts";
-import { smokeNotice } from "../table.ts";
+import { mkdtempSync, rmSync } from "node:fs";
+import { join } from "node:path";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { totalsTable } from "../cluster/report.ts";
+import type { Options } from "../options.ts";
+import { MACHINE, publish } from "../pages.ts";
+import { isEtcdx } from "../servers.ts";
 import { archive } from "./archive.ts";
+import { bursts } from "./bursts.ts";
 import { clientThreads } from "./client-threads.ts";
-import { compaction } from "./compaction.ts";
-import { defragment } from "./defragment.ts";
-import { failovers } from "./failovers.ts";
-import { files, offline } from "./files.ts";
-import { kubernetes } from "./kubernetes.ts";
-import { largeLists, manyKeys } from "./large-lists.ts";
-import { largeValues } from "./large-values.ts";
-import { leaseStorm } from "./lease.ts";
-import { million } from "./million.ts";
-import { overload, overloadThreads } from "./overload.ts";
-import { restarts } from "./restarts.ts";
-import { runScenario } from "./run.ts";
-import type { Scenario, Size } from "./scenario.ts";
-import { starts } from "./starts.ts";
-import { formatFigures, type Line } from "./table.ts";
-import { watchMany } from "./watch.ts";
+import { putFlood } from "./flood.ts";
+import { largeStore } from "./large-store.ts";
+import { maintenance } from "./maintenance.ts";
+import { memory } from "./memory.ts";
+import { nodeClient } from "./node-client.ts";
+import { medians, violations } from "./report.ts";
+import { followerRestart } from "./restarts.ts";
+import type { Figure, Scenario } from "./scenario.ts";
 
-const scenarios: readonly Scenario[] = [
-  million,
-  largeLists,
-  manyKeys,
-  largeValues,
-  starts,
-  restarts,
-  failovers,
-  kubernetes,
-  clientThreads,
-  overload,
-  overloadThreads,
+const SCENARIOS: readonly Scenario[] = [
+  largeStore,
+  maintenance,
+  followerRestart,
+  bursts,
+  putFlood,
+  memory,
   archive,
-  watchMany,
-  leaseStorm,
-  compaction,
-  defragment,
-  offline,
-  files,
+  clientThreads,
+  nodeClient,
 ];
 
-const usage = `node bench/scenarios/main.ts [options]
-  --subject S    etcdx (default), etcd, distribution or a command line
-  --against S    the reference, named the same way; without it only the subject runs
-  --only a,b     scenarios: ${scenarios.map((each) => each.name).join(", ")}
-  --rounds N     rounds per server, in turn; the median counts (3)
-  --seconds N    wished length of a burst (2.5)
-  --keys N       keys or revisions of the large stores (1000000)
-  --dir D        where the data directories go (the temporary directory)
-  --smoke        everything once and tiny: checks the harness, measures nothing`;
-
-const smoke = { keys: 2000, watchers: 100, leases: 200, leaseTtl: 6, seconds: 0.05 };
-
-function server(text: string): ServerCommand {
-  const command = resolveServer(text);
-  if (command === undefined) throw new Error(`the server ${JSON.stringify(text)} is not here`);
-  return command;
+export function listScenarios(): readonly Scenario[] {
+  return SCENARIOS;
 }
 
-function chosen(words: string | undefined): readonly Scenario[] {
-  if (words === undefined) return scenarios;
-  return words.split(",").map((word) => {
-    const found = scenarios.find((each) => each.name === word.trim());
-    if (found === undefined) throw new Error(`no scenario ${JSON.stringify(word)}\n${usage}`);
-    return found;
-  });
+async function runRound(scenario: Scenario, command: ServerCommand, options: Options) {
+  options.signal.throwIfAborted();
+  if (scenario.needsEtcdx === true && !isEtcdx(command)) return [];
+  await using cleanup = new AsyncDisposableStack();
+  const directory = mkdtempSync(join(options.parentDir, "etcdx-bench-"));
+  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+  const startMs = performance.now();
+  const figures = await scenario.round({ ...options, command, directory, cleanup });
+  const seconds = (performance.now() - startMs) / 1000;
+  console.error(`  ${scenario.name}, ${command.name}: took ${seconds.toFixed(0)} s`);
+  return figures;
 }
 
-async function main(): Promise<void> {
-  const { values } = parseArgs({
-    options: {
-      subject: { type: "string", default: "etcdx" },
-      against: { type: "string" },
-      only: { type: "string" },
-      rounds: { type: "string", default: "3" },
-      seconds: { type: "string", default: "2.5" },
-      keys: { type: "string", default: "1000000" },
-      dir: { type: "string", default: tmpdir() },
-      smoke: { type: "boolean", default: false },
-      help: { type: "boolean", default: false },
-    },
-  });
-  if (values.help) {
-    console.log(usage);
-    return;
+export async function runScenarios(selected: readonly string[], options: Options): Promise<void> {
+  const { commands, rounds = 1 } = options;
+  const names = commands.map(({ name }) => name);
+  const method =
+    rounds === 1 ? "each figure is a single measurement" : `medians of ${rounds} rounds`;
+  const sections = [`On ${MACHINE}; ${method}.`];
+  const failures: string[] = [];
+  for (const scenario of SCENARIOS.filter(({ name }) => selected.includes(name))) {
+    const servers = commands.map((command) => ({ command, figures: [] as Figure[] }));
+    for (let round = 0; round < rounds; round++) {
+      for (const { command, figures } of servers) {
+        figures.push(...(await runRound(scenario, command, options)));
+      }
+    }
+    const measured = servers.filter(({ figures }) => figures.length > 0);
+    const rows = medians(measured.map(({ figures }) => figures));
+    const columns = names.filter((_, at) => servers[at]?.figures.length);
+    sections.push(`### ${scenario.name}`, scenario.text, totalsTable(columns, rows));
+    const [subject] = servers;
+    if (subject !== undefined && isEtcdx(subject.command)) {
+      failures.push(...violations(subject.figures).map((text) => `${scenario.name}: ${text}`));
+    }
   }
-  const full = { keys: Number(values.keys), watchers: 10_000, leases: 100_000, leaseTtl: 60 };
-  const size: Size = {
-    parentDir: values.dir,
-    ...(values.smoke ? smoke : { ...full, seconds: Number(values.seconds) }),
-  };
-  const commands = [server(values.subject)];
-  if (values.against !== undefined) commands.push(server(values.against));
-  const rounds = values.smoke ? 1 : Number(values.rounds);
-  const lines: Line[] = [];
-  for (const scenario of chosen(values.only)) {
-    lines.push(...(await runScenario(scenario, commands, size, rounds)));
-  }
-  const names = commands.map((command) => command.name);
-  if (values.smoke) console.log(`\n${smokeNotice}`);
-  console.log(`\n${new Date().toISOString()}\n\n${formatFigures(names, lines)}`);
+  const report = sections.join("\n\n");
+  console.log(`\n${report}`);
+  if (options.updatesDocs) publish("bench/README.md", "scenarios", report);
+  for (const failure of failures) console.error(`Failed: ${failure}`);
+  if (failures.length > 0) process.exitCode = 1;
 }
-
-await main();

@@ -7,8 +7,15 @@ import {
   UnaryConnection,
 } from "../../test/support/harness/unary-connection.ts";
 import { type LatencySummary, summarize } from "../latency.ts";
-import { type Shape, tooShort } from "../load.ts";
-import { keyAt, type Operation, preload } from "../rows.ts";
+import { keyAt, type Operation, put } from "../rows.ts";
+
+/** Number of connections, and of requests in flight on each. */
+interface Shape {
+  readonly connections: number;
+  readonly inFlight: number;
+}
+
+export const PIPELINED: Shape = { connections: 100, inFlight: 10 };
 
 /** The maximum number of latencies kept; enough for minutes with 10 connections. */
 const samplesMax = 4_000_000;
@@ -18,22 +25,34 @@ export interface SteadyLoad {
   readonly operation: Operation;
   readonly shape: Shape;
   readonly keyCount: number;
+  /** The load ends after this many requests. */
+  readonly count?: number;
 }
 
-/** Sends puts until `until` resolves, and waits for the pending answers. */
+/** Sends one put at a time on each connection until `until` resolves. */
 export function putsUntil(
   server: ServerProcess,
-  shape: Shape,
   keyCount: number,
   until: Promise<unknown>,
+  connections = 10,
 ): Promise<LatencySummary> {
-  return requestsUntil(server.ports.client, { operation: preload, shape, keyCount }, until);
+  const shape = { connections, inFlight: 1 };
+  return requestsUntil(server.ports.client, { operation: put, shape, keyCount }, until);
 }
 
-/** Sends requests with constant concurrency until `until` resolves. */
+/** Sends `count` pipelined requests. */
+export function sendRequests(port: number, operation: Operation, keyCount: number, count: number) {
+  const never = new Promise(() => {});
+  return requestsUntil(port, { operation, shape: PIPELINED, keyCount, count }, never);
+}
+
+/**
+ * Sends requests with constant concurrency until `until` resolves, and waits for the pending
+ * responses. Throws unless all succeed.
+ */
 export async function requestsUntil(
   port: number,
-  { operation, shape, keyCount }: SteadyLoad,
+  { operation, shape, keyCount, count }: SteadyLoad,
   until: Promise<unknown>,
 ): Promise<LatencySummary> {
   const failure = Promise.withResolvers<never>();
@@ -50,10 +69,13 @@ export async function requestsUntil(
     next() {
       if (isOver) return undefined;
       sent += 1;
+      isOver = sent === count;
       return { path, message: operation.frame(keyAt((sent - 1) % keyCount)) };
     },
     ended(_call, took, answerBytes) {
-      if (answerBytes < answerBytesMin) return failure.reject(tooShort(answerBytes));
+      if (answerBytes < answerBytesMin) {
+        return failure.reject(new Error(`a ${operation.name} has failed: ${answerBytes} bytes`));
+      }
       if (answers < samplesMax) micros[answers] = took;
       answers += 1;
       finishWhenIdle();
@@ -67,7 +89,7 @@ export async function requestsUntil(
   );
   try {
     for (const connection of opened) connection.pump();
-    await Promise.race([until, failure.promise]);
+    await Promise.race([until, idle.promise, failure.promise]);
     isOver = true;
     finishWhenIdle();
     await Promise.race([idle.promise, failure.promise]);

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { summaryTable, workloadTable } from "../../../bench/cluster/report.ts";
-import { selectNames } from "../../../bench/cluster/select.ts";
+import { summaryTable, totalsTable, workloadTable } from "../../../bench/cluster/report.ts";
+import { readOptions } from "../../../bench/options.ts";
+import { medians, violations } from "../../../bench/scenarios/report.ts";
+import { selectNames } from "../../../bench/select.ts";
 
 function round(seconds: number, slowestMillis = 9) {
   return { operations: 1000, seconds, p99Millis: seconds, slowestMillis, cpuMicros: seconds * 1e5 };
@@ -29,5 +31,30 @@ test("workloads are selected by name or pattern, and keep their order", () => {
   expect(selectNames(names)).toEqual(names);
   expect(selectNames(names, "put,get")).toEqual(["get", "put"]);
   expect(selectNames(names, "put*")).toEqual(["put", "put-1mb"]);
-  expect(() => selectNames(names, "get,list")).toThrow('no workload matches "list"');
+  expect(() => selectNames(names, "get,list")).toThrow('no row matches "list"');
+});
+
+test("a scenario's rows are matched by name, also if one server lacks some", () => {
+  const subject = [3, 1, 2].map((value) => ({ row: "peak", value }));
+  const rows = medians([[{ row: "limited", value: 7 }, ...subject], [{ row: "peak", value: 4 }]]);
+  expect(totalsTable(["a", "b"], rows).split("\n").slice(2)).toEqual([
+    "| limited | 7 |  |  |",
+    "| peak | 2 | 4 | 0.50× |",
+  ]);
+});
+
+test("one round beyond a limit fails a scenario", () => {
+  const rounds = [0, 1, 0].map((value) => ({ row: "elections", value, limit: 0 }));
+  expect(violations([...rounds, { row: "puts", value: 9 }])).toEqual([
+    "elections: 1, but at most 0 is allowed",
+  ]);
+});
+
+test.each([
+  ["--update-docs --only put", "--update-docs excludes --only"],
+  ["faults --update-docs --seconds 2", "--update-docs excludes --seconds"],
+  ["fault", 'there is no part "fault"'],
+  ["--list --keys 150", "--keys must be a positive multiple of 100"],
+])("the arguments %s are rejected", (words, message) => {
+  expect(() => readOptions(words.split(" "), new AbortController().signal)).toThrow(message);
 });

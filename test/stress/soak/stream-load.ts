@@ -2,7 +2,6 @@
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { grpcFrame } from "../../../bench/rows.ts";
-import { countEvents } from "../../../bench/scenarios/watch-message.ts";
 import {
   LeaseKeepAliveRequest,
   LeaseService,
@@ -12,6 +11,7 @@ import {
 import type { Init } from "../../../src/api/message-codec.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { StreamConnection } from "../../support/harness/stream-connection.ts";
+import { countEvents } from "./watch-message.ts";
 import { keyAt, keyCount, type Workload } from "./workload.ts";
 
 const watchConnections = 4;

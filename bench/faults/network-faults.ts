@@ -1,0 +1,173 @@
+// SPDX-License-Identifier: Apache-2.0
+// All members are on the loopback device of the trial's network namespace. Each has its own group
+// ID, by which nftables tells who has opened a connection.
+
+import { createSocket } from "node:dgram";
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import type { ClusterMember } from "../../test/support/harness/cluster.ts";
+import { run } from "../system.ts";
+import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
+
+const FIRST_GROUP_ID = 61_000;
+const LINK_DELAY_MS = 300;
+
+/** Selects peer connections by the positions of the member that opens them and of the other one. */
+type Links = (from: number, to: number) => boolean;
+
+function createFirewall(): void {
+  run("setpriv", "--version");
+  run(
+    "nft",
+    `table ip bench {
+      chain marks { type filter hook output priority -150; }
+      chain relays { type nat hook output priority -100; }
+      chain drops { type filter hook input priority 0; }
+    }`,
+  );
+}
+
+/** Gives each member its group ID. Returns the connections as nftables expressions. */
+function identifyLinks(members: readonly ClusterMember[], links: Links) {
+  return members.flatMap((member, from) => {
+    const group = FIRST_GROUP_ID + from;
+    wrapCommand(member, "setpriv", `--regid=${group}`, "--clear-groups");
+    return members
+      .filter((_, to) => from !== to && links(from, to))
+      .map(({ ports }) => ({ port: ports.peer, match: `skgid ${group} tcp dport ${ports.peer}` }));
+  });
+}
+
+function partition(fault: Omit<Fault, "prepare">, links: Links): Fault {
+  return {
+    ...fault,
+    prepare() {
+      createFirewall();
+      return {
+        beforeStart(members) {
+          for (const { match } of identifyLinks(members, links)) {
+            run("nft", `add rule ip bench marks ${match} ct mark set 1`);
+          }
+        },
+        async apply(_, ms) {
+          run("nft", "add rule ip bench drops ct mark 1 counter drop");
+          await delay(ms);
+          const rules = run("nft", "list chain ip bench drops");
+          run("nft", "flush chain ip bench drops");
+          const packets = Number(/packets (\d+)/.exec(rules)?.[1]);
+          return evidence(packets > 0, `${packets} packets dropped`);
+        },
+      };
+    },
+  };
+}
+
+/** Forwards in order, each chunk after the delay that applied when it arrived. */
+function forward(from: Socket, to: Socket, link: { delayMs: number; delayedBytes: number }): void {
+  let sent: Promise<unknown> = Promise.resolve();
+  const later = (send: () => unknown): void => {
+    sent = Promise.all([sent, link.delayMs > 0 && delay(link.delayMs)]).then(send);
+  };
+  from.on("data", (chunk: Buffer) => {
+    if (link.delayMs > 0) link.delayedBytes += chunk.length;
+    later(() => to.write(chunk));
+  });
+  // "close" follows an error.
+  from.on("error", () => {}).on("close", () => later(() => to.end()));
+}
+
+const slowLink: Fault = {
+  name: "slow-link",
+  text: `TCP relays delay the member's peer traffic by ${LINK_DELAY_MS} ms in each direction.`,
+  targets: EITHER_ROLE,
+  prepare() {
+    createFirewall();
+    const link = { delayMs: 0, delayedBytes: 0 };
+    return {
+      async beforeStart(members) {
+        const links = identifyLinks(members, (from, to) => from === FAULTY || to === FAULTY);
+        for (const { port, match } of links) {
+          const relay = createServer({ noDelay: true }, (near) => {
+            const far = connect({ host: "127.0.0.1", port, noDelay: true });
+            forward(near, far, link);
+            forward(far, near, link);
+          });
+          await once(relay.listen(0, "127.0.0.1"), "listening");
+          const address = relay.address() as AddressInfo;
+          run("nft", `add rule ip bench relays ${match} redirect to :${address.port}`);
+        }
+      },
+      async apply(_, ms) {
+        link.delayMs = LINK_DELAY_MS;
+        await delay(ms);
+        link.delayMs = 0;
+        return evidence(link.delayedBytes > 0, `${Math.ceil(link.delayedBytes / 1000)} kB delayed`);
+      },
+    };
+  },
+};
+
+/** Resolves every name to 127.0.0.1, and to no other kind of record (RFC 1035, section 4.1). */
+function dnsResponse(query: Buffer): Buffer {
+  const typeAt = query.indexOf(0, 12) + 1;
+  const isAddress = query.readUInt16BE(typeAt) === 1;
+  const header = [0x81, 0x80, 0, 1, 0, isAddress ? 1 : 0, 0, 0, 0, 0];
+  const record = isAddress ? [0xc0, 12, 0, 1, 0, 1, 0, 0, 0, 0, 0, 4, 127, 0, 0, 1] : [];
+  const question = query.subarray(12, typeAt + 4);
+  return Buffer.from([...query.subarray(0, 2), ...header, ...question, ...record]);
+}
+
+const deadDns: Fault = {
+  name: "dead-dns",
+  text: "Peer URLs have host names, and the DNS server stops responding. The member is killed, so that the others keep resolving its name.",
+  targets: ["follower"],
+  async prepare({ directory }) {
+    const configuration = join(directory, "resolv.conf");
+    writeFileSync(configuration, "nameserver 127.0.0.1\n");
+    run("mount", "--bind", configuration, "/etc/resolv.conf");
+    let isDead = false;
+    let ignored = 0;
+    const server = createSocket("udp4", (query, { port, address }) => {
+      if (isDead) ignored++;
+      else server.send(dnsResponse(query), port, address);
+    });
+    await once(server.bind(53, "127.0.0.1"), "listening");
+    return {
+      beforeStart(members) {
+        for (const member of members) {
+          Object.assign(member, { peerUrl: `http://${member.name}.test:${member.ports.peer}` });
+        }
+      },
+      async apply(cluster, ms) {
+        isDead = true;
+        await Promise.all([delay(ms), faultyProcess(cluster).kill("SIGKILL")]);
+        isDead = false;
+        return evidence(ignored > 0, `${ignored} queries ignored`);
+      },
+    };
+  },
+};
+
+export const networkFaults: readonly Fault[] = [
+  deadDns,
+  slowLink,
+  partition(
+    {
+      name: "one-way-partition",
+      text: "A firewall drops all packets of connections to the member's peer port. The connections that the member opens still work.",
+      targets: EITHER_ROLE,
+    },
+    (_, to) => to === FAULTY,
+  ),
+  partition(
+    {
+      name: "partial-partition",
+      text: "A firewall drops all packets between the member and the leader. Both still reach the third member.",
+      targets: ["follower"],
+    },
+    (from, to) => [from, to].every((at) => at === FAULTY || at === FAULTY + 1),
+  ),
+];

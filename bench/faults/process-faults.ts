@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { closeSync, constants, openSync, readFileSync, readSync, writeSync } from "node:fs";
+import { basename, join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { KVService } from "../../src/api/gen/etcdserverpb.ts";
+import type { TestCluster } from "../../test/support/harness/cluster.ts";
+import { createCgroup, run } from "../system.ts";
+import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
+
+const CPU = { quotaMicros: 2000, periodMicros: 100_000 };
+const PIPE_POLL_MS = 50;
+/** The time for a member to write what it has buffered. */
+const PIPE_DRAIN_MS = 2000;
+
+function signalFault(name: string, signal: NodeJS.Signals): Fault {
+  return {
+    name,
+    text: `The member gets ${signal}, and is not restarted.`,
+    targets: EITHER_ROLE,
+    prepare: () => ({
+      async apply(cluster) {
+        const member = faultyProcess(cluster);
+        const wasRunning = !member.hasExited;
+        const startMs = performance.now();
+        await member.kill(signal);
+        return evidence(wasRunning, `exit after ${Math.round(performance.now() - startMs)} ms`);
+      },
+    }),
+  };
+}
+
+const pause: Fault = {
+  name: "pause",
+  text: "The member gets SIGSTOP, and SIGCONT at the end.",
+  targets: EITHER_ROLE,
+  prepare: () => ({
+    async apply(cluster, ms) {
+      const member = faultyProcess(cluster);
+      await member.pause();
+      await delay(ms);
+      const [, state] = /\) (\w) /.exec(readFileSync(`/proc/${member.pid}/stat`, "latin1")) ?? [];
+      member.resume();
+      return evidence(state === "T", `process state ${state}`);
+    },
+  }),
+};
+
+const cpuStarvation: Fault = {
+  name: "cpu-starvation",
+  text: "A cgroup limits the member to 2 ms of CPU time in every 100 ms.",
+  targets: EITHER_ROLE,
+  runsAlone: true,
+  prepare({ directory, cleanup }) {
+    const cgroup = createCgroup("cpu", basename(directory), cleanup);
+    const limit = (micros: number | undefined): void => {
+      if (!cgroup.isV1) return cgroup.write("cpu.max", `${micros ?? "max"} ${CPU.periodMicros}`);
+      cgroup.write("cpu.cfs_period_us", CPU.periodMicros);
+      cgroup.write("cpu.cfs_quota_us", micros ?? -1);
+    };
+    return {
+      async apply(cluster, ms, undo) {
+        cgroup.write("cgroup.procs", faultyProcess(cluster).pid);
+        undo.defer(() => limit(undefined));
+        limit(CPU.quotaMicros);
+        await delay(ms);
+        limit(undefined);
+        const periods = Number(/^nr_throttled (\d+)/m.exec(cgroup.read("cpu.stat"))?.[1]);
+        return evidence(periods > 0, `throttled in ${periods} periods`);
+      },
+    };
+  },
+};
+
+/** Repeats a read or write of a non-blocking pipe until it would block. */
+function untilBlocked(transfer: () => void): void {
+  try {
+    for (;;) transfer();
+  } catch (error) {
+    if ((error as NodeJS.ErrnoException).code !== "EAGAIN") throw error;
+  }
+}
+
+/** Compacts through a healthy member. Every member logs that. */
+function compact(cluster: TestCluster): Promise<unknown> {
+  return cluster.ask(FAULTY + 1, async (client) => {
+    const { header } = await client.unary(KVService.range, { key: Uint8Array.of(0) });
+    await client.unary(KVService.compact, { revision: header?.revision ?? 0 });
+  });
+}
+
+const unreadLog: Fault = {
+  name: "unread-log",
+  text: "The pipe of the member's server log is full and is not read. A compaction makes the member log.",
+  targets: EITHER_ROLE,
+  prepare({ directory, cleanup }) {
+    const path = join(directory, "log");
+    run("mkfifo", path);
+    const pipe = openSync(path, constants.O_RDWR | constants.O_NONBLOCK);
+    cleanup.defer(() => closeSync(pipe));
+    const buffer = Buffer.alloc(64 * 1024);
+    let log = "";
+    const read = (): void =>
+      untilBlocked(() => {
+        const length = readSync(pipe, buffer);
+        log += buffer.toString("latin1", 0, length);
+      });
+    let reading = setInterval(read, PIPE_POLL_MS);
+    cleanup.defer(() => clearInterval(reading));
+    return {
+      argsOf: () => ["--log-level=info"],
+      beforeStart: ([member]) => {
+        if (member) wrapCommand(member, "sh", "-c", 'exec "$@" >"$0" 2>&1', path);
+      },
+      async apply(cluster, ms) {
+        clearInterval(reading);
+        untilBlocked(() => writeSync(pipe, "\n".repeat(4096)));
+        untilBlocked(() => writeSync(pipe, "\n"));
+        const startMs = Date.now();
+        // The response can time out, because the fault has begun.
+        await Promise.all([delay(ms), compact(cluster).catch(() => {})]);
+        const endMs = Date.now();
+        reading = setInterval(read, PIPE_POLL_MS);
+        await delay(PIPE_DRAIN_MS);
+        const times = [...log.matchAll(/"ts":"(.*?)"/g)].map(([, time = ""]) => Date.parse(time));
+        const lines = times.filter((time) => time >= startMs && time < endMs).length;
+        return evidence(lines > 0, `log lines delayed: ${lines}`);
+      },
+    };
+  },
+};
+
+const none: Fault = {
+  name: "none",
+  text: "No fault, for reference.",
+  targets: ["cluster"],
+  prepare: () => ({ apply: async () => "none needed" }),
+};
+
+export const processFaults: readonly Fault[] = [
+  none,
+  signalFault("kill", "SIGKILL"),
+  signalFault("sigterm", "SIGTERM"),
+  pause,
+  cpuStarvation,
+  unreadLog,
+];

@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: Apache-2.0
+// One fault on one cluster. This program runs in its own network, mount and PID namespaces, so its
+// firewall rules, mounts and processes end with it. It prints "ready" or an outcome, and after a
+// line of input applies the fault and prints the outcome. It stops when its input is closed.
+
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
+import { TestCluster } from "../../test/support/harness/cluster.ts";
+import type { ServerCommand } from "../../test/support/harness/server-command.ts";
+import { startGoLoad } from "../cluster/go-load.ts";
+import { trackMachineLoad } from "../process-cpu.ts";
+import { run } from "../system.ts";
+import { CASES } from "./cases.ts";
+import { FAULTY, type PreparedFault } from "./fault.ts";
+import type { Observation, Outcome } from "./report.ts";
+
+const MEMBERS = 3;
+/** Longer than any step of a trial may take. */
+const OVERTIME_MS_MAX = 180_000;
+
+export interface TrialOrder {
+  readonly name: string;
+  readonly server: ServerCommand;
+  readonly directory: string;
+  readonly faultMs: number;
+  readonly recoveryMs: number;
+  /** Where the ends of the members' logs are saved. */
+  readonly logFile: string;
+}
+
+async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<Outcome> {
+  const { server, directory, faultMs } = order;
+  const chosen = CASES.find(({ name }) => name === order.name);
+  if (chosen === undefined) throw new Error(`there is no fault ${order.name}`);
+  let fault: PreparedFault;
+  try {
+    run("ip", "link", "set", "lo", "up");
+    fault = await chosen.fault.prepare({ server, directory, cleanup });
+  } catch (error) {
+    return { kind: "skipped", reason: String(error) };
+  }
+  const cluster = await TestCluster.start(Array(MEMBERS).fill(server), directory, {
+    argsOf: (at) => fault.argsOf?.(at) ?? [],
+    prepare: async (members) => fault.beforeStart?.(members),
+  });
+  cleanup.defer(async () => {
+    writeFileSync(order.logFile, cluster.processes.map(({ log }) => log).join("\n---\n"));
+    await cluster.dispose();
+  });
+  await fault.beforeLoad?.(cluster);
+  const leader = chosen.target === "follower" ? FAULTY + 1 : FAULTY;
+  await cluster.lead(leader);
+  const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
+  const healthy = urls.filter((_, at) => chosen.target === "cluster" || at !== FAULTY);
+  const load = await startGoLoad([`-endpoints=${urls}`, `-observe=${healthy}`], cleanup);
+  console.log("ready");
+  await once(process.stdin, "data");
+
+  if ((await cluster.leader()) !== leader) throw new Error("the leader changed before the fault");
+  await load.request("start");
+  const busyPercent = trackMachineLoad();
+  const undo = cleanup.use(new AsyncDisposableStack());
+  const [evidence, observation] = await Promise.all([
+    fault.apply(cluster, faultMs, undo),
+    delay(faultMs + order.recoveryMs).then(() => load.request("stop")),
+  ]);
+  return {
+    kind: "measured",
+    evidence,
+    busyPercent: busyPercent(),
+    ...(JSON.parse(observation) as Observation),
+  };
+}
+
+async function main(order: TrialOrder): Promise<void> {
+  await using cleanup = new AsyncDisposableStack();
+  const failed = (reason: unknown): Outcome => ({ kind: "failed", reason: String(reason) });
+  const outcome = await Promise.race([
+    trial(order, cleanup).catch(failed),
+    once(process.stdin.resume(), "end").then(() => failed("interrupted")),
+    delay(order.faultMs + OVERTIME_MS_MAX, failed("timed out")),
+  ]);
+  console.log(JSON.stringify(outcome));
+}
+
+// The parent may be gone, which must not prevent the cleanup.
+process.stdout.on("error", () => {});
+await main(JSON.parse(process.argv[2] ?? "") as TrialOrder);
+process.exit();

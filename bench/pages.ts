@@ -1,0 +1,44 @@
+// SPDX-License-Identifier: Apache-2.0
+// Markdown tables, and the marked parts of the manual that hold them.
+
+import { readFileSync, writeFileSync } from "node:fs";
+import { cpus } from "node:os";
+import { join } from "node:path";
+
+export type Cells = readonly string[];
+
+export const MACHINE = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
+export const SMOKE_NOTICE = "A smoke run only checks the program: these figures mean nothing.";
+
+export function table(head: Cells, rows: readonly Cells[], alignment = "--:"): string {
+  const rule = head.map((_, at) => (at === 0 ? "---" : alignment));
+  return [head, rule, ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
+}
+
+/** The rows of the table in `text`, without its head. */
+export function rowsOf(text: string): Cells[] {
+  const lines = text.split("\n").filter((line) => line.startsWith("|"));
+  const cells = (line: string) =>
+    line
+      .trim()
+      .split(/(?<!\\)\|/)
+      .slice(1, -1);
+  return lines.slice(2).map((line) => cells(line).map((cell) => cell.trim()));
+}
+
+/** Replaces what is between `<!-- NAME -->` and `<!-- end of NAME -->`. */
+export function replacePart(page: string, name: string, update: (old: string) => string): string {
+  const part = new RegExp(`(?<=<!-- ${name} -->\n).*?(?=<!-- end of ${name} -->)`, "s");
+  if (!part.test(page)) throw new Error(`the page has no part "${name}"`);
+  return page.replace(part, (old) => `\n${update(old)}\n\n`);
+}
+
+/** Rewrites a file of this repository. */
+export function updatePage(path: string, update: (page: string) => string): void {
+  const file = join(import.meta.dirname, "..", path);
+  writeFileSync(file, update(readFileSync(file, "utf8")));
+}
+
+export function publish(path: string, part: string, text: string): void {
+  updatePage(path, (page) => replacePart(page, part, () => text));
+}

@@ -1,0 +1,38 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { existsSync } from "node:fs";
+import { dirname, join, resolve } from "node:path";
+import { resolveServer, type ServerCommand } from "../test/support/harness/server-command.ts";
+
+/** Resolves `etcdx`, `etcd`, a built checkout of etcdx or a program, each with optional flags. */
+export function serverNamed(text: string): ServerCommand {
+  const [first = "", ...flags] = text.trim().split(/\s+/);
+  const launcher = resolve(first, "bin/etcdx");
+  const command =
+    first.includes("/") && existsSync(launcher)
+      ? { name: `etcdx in ${first}`, words: [process.execPath, launcher, "server"] }
+      : resolveServer(first);
+  if (command === undefined) throw new Error(`${first} is not here: run npm run interop:build`);
+  return { ...withFlags(command, ...flags), name: [command.name, ...flags].join(" ") };
+}
+
+export function withFlags(command: ServerCommand, ...flags: readonly string[]): ServerCommand {
+  return { ...command, words: [...command.words, ...flags] };
+}
+
+/** True for any build of etcdx. */
+export function isEtcdx({ words }: ServerCommand): boolean {
+  return words.includes("server");
+}
+
+/** Like `asShipped` of the harness, for any build of etcdx. */
+export function shipped(command: ServerCommand): ServerCommand {
+  return { ...command, isShipped: isEtcdx(command) };
+}
+
+/** The words that start the server's own etcdctl or etcdutl. */
+export function toolOf(command: ServerCommand, tool: "ctl" | "util"): string[] {
+  const { words } = command;
+  if (isEtcdx(command)) return [...words.slice(0, words.indexOf("server")), tool];
+  return [join(dirname(words[0] ?? ""), tool === "ctl" ? "etcdctl" : "etcdutl")];
+}
