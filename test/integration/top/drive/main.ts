@@ -11,7 +11,7 @@ import { steps } from "./steps.ts";
 import { Tmux } from "./tmux.ts";
 
 const root = join(import.meta.dirname, "../../../..");
-const stepCount = process.argv.includes("--first") ? 1 : undefined;
+const isFirstOnly = process.argv.includes("--first");
 const command = genuineCommand();
 if (command === undefined) {
   throw new Error("genuine etcd is not here: run node scripts/interop-build.ts");
@@ -19,10 +19,10 @@ if (command === undefined) {
 const tmux = new Tmux({ columns: 80, rows: 24 }, root);
 const cluster = await TestCluster.start([command, command, command], tmux.dir);
 try {
-  await writeKeys(cluster.endpoints);
+  if (!isFirstOnly) await writeKeys(cluster.endpoints);
   tmux.command(`stty -a > ${tmux.dir}/before; echo ready`);
   await tmux.until(/^ready$/m);
-  for (const [name, step] of Object.entries(steps).slice(0, stepCount)) {
+  for (const [name, step] of Object.entries(steps).slice(0, isFirstOnly ? 1 : undefined)) {
     const startMs = performance.now();
     await step({ tmux, cluster });
     console.log(`passed: ${name}, ${((performance.now() - startMs) / 1000).toFixed(1)} s`);
