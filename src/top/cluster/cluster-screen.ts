@@ -44,22 +44,22 @@ interface ChartKind {
   readonly colour: Colour;
   readonly title: (value: number | undefined) => string;
   /** Whether the title has room for the value of the highest bar. */
-  readonly tellsMost: boolean;
+  readonly showsMax: boolean;
 }
 
 const rate = (name: string) => (value: number | undefined) =>
   `${name} ${value === undefined ? "-" : `${countText(value)}/s`}`;
-const slowest = (name: string) => (value: number | undefined) =>
-  `${name}, slowest 1% ${value === undefined || value === 0 ? "-" : `within ${countText(value)} ms`}`;
+const p99 = (name: string) => (value: number | undefined) =>
+  `${name} p99 ${value === undefined || value === 0 ? "-" : `≤ ${countText(value)} ms`}`;
 
 const CHARTS: readonly (readonly [ChartKind, ChartKind])[] = [
   [
-    { name: "writes", colour: "green", title: rate("WRITES"), tellsMost: true },
-    { name: "reads", colour: "cyan", title: rate("READS"), tellsMost: true },
+    { name: "writes", colour: "green", title: rate("WRITES"), showsMax: true },
+    { name: "reads", colour: "cyan", title: rate("READS"), showsMax: true },
   ],
   [
-    { name: "putMs", colour: "yellow", title: slowest("PUT"), tellsMost: false },
-    { name: "diskSyncMs", colour: "magenta", title: slowest("DISK SYNC"), tellsMost: false },
+    { name: "putMs", colour: "yellow", title: p99("PUT"), showsMax: false },
+    { name: "diskSyncMs", colour: "magenta", title: p99("DISK SYNC"), showsMax: false },
   ],
 ];
 
@@ -176,8 +176,8 @@ export class ClusterScreen implements Screen {
       const drawn = values.map((some) => chart(some, half - 2, height));
       const title = pair.flatMap((kind, side) => {
         const text = ` ${kind.title(this.#state.history.last?.[kind.name])}`;
-        const most = Math.max(0, ...(values[side] ?? []).map((value) => value ?? 0));
-        const scale = kind.tellsMost && most > 0 ? `most ${countText(most)}/s ` : "";
+        const max = Math.max(0, ...(values[side] ?? []).map((value) => value ?? 0));
+        const scale = kind.showsMax && max > 0 ? `max ${countText(max)}/s ` : "";
         const room = half - widthOf(text);
         return [
           { text, bold: true },

@@ -80,7 +80,7 @@ export function pictureOf({ buffer, cols, rows }: Terminal): string {
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="${-MARGIN} ${-MARGIN} ${width} ${height}" xml:space="preserve">
 <title>etcdx top</title>
 <style>
-text { font: ${FONT_SIZE}px ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace }
+text { font: ${FONT_SIZE}px ui-monospace, Menlo, Consolas, "DejaVu Sans Mono", monospace; white-space: pre }
 rect, path { shape-rendering: crispEdges }
 .bold { font-weight: bold }
 .dim { fill-opacity: 0.65 }

@@ -20,7 +20,7 @@ export const alarm = (member: number, name: string): string =>
 export function status(member: number, leader: number, more: Partial<StatusResponse> = {}) {
   return StatusResponse.create({
     header: { clusterId: 1n, memberId: idOf(member), revision: 12_845_551, raftTerm: leader + 1 },
-    version: "3.7.4",
+    version: "3.7.3",
     dbSize: 2.1 * GB,
     dbSizeInUse: 2.0 * GB,
     dbSizeQuota: 8 * GB,
@@ -120,7 +120,7 @@ export function degradedCluster(): ClusterState {
   const state = wellCluster();
   const upgraded = (member: number, leader: number, errors: string[] = []): StatusResponse => {
     const dbSizeQuota = (member === 1 ? 2.1 : 8) * GB;
-    return status(member, leader, { version: "3.7.5", dbSizeQuota, errors });
+    return status(member, leader, { version: "3.7.4", dbSizeQuota, errors });
   };
   for (const [member, atMs] of [
     [3, START_MS + 19_000],
