@@ -1,4 +1,4 @@
-# npm run archive && docker build -f deploy/Dockerfile -t etcdx release
+# npm run tarball && docker build -f deploy/Dockerfile -t etcdx release
 
 FROM debian:bookworm-slim AS unpacked
 ARG TARGETARCH

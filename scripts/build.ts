@@ -41,7 +41,7 @@ const dist = join(output, "dist");
 /** The code that reads this file expects it in its own folder. */
 const KUBERNETES_FIELDS = "fields.json.br";
 
-/** Undefined without Git, or in a source archive, which may be unpacked inside another repository. */
+/** Undefined without Git, or in a source tarball, which may be unpacked inside another repository. */
 function commit(): string | undefined {
   if (!existsSync(join(root, ".git"))) return undefined;
   const words = ["describe", "--always", "--dirty", "--abbrev=8", "--exclude=*"];

@@ -263,11 +263,11 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
 );
 
 // In this file, so that the tests run one after the other: packing rebuilds `dist`.
-test.runIf(orLeftOut(isThorough, "a step of CI makes the archive"))(
-  "the archive runs where there is no Node: unpacked into an empty folder, its own does it all",
+test.runIf(orLeftOut(isThorough, "a step of CI makes the release tarball"))(
+  "the release tarball runs where there is no Node: unpacked into an empty folder, its own does it all",
   async () => {
     const folder = tempDir();
-    const script = [join(root, "scripts/archive.ts"), machine, `--to=${folder}`];
+    const script = [join(root, "scripts/release-tarball.ts"), machine, `--to=${folder}`];
     execFileSync(process.execPath, script, { stdio: "pipe" });
     const title = `etcdx-${ETCDX_VERSION}-linux-${machine}`;
     expect(readdirSync(folder)).toEqual([`${title}.tar.gz`]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The arm64 archive under qemu-user. Emulation does not show arm64's weaker memory ordering.
+// The arm64 release tarball under qemu-user. Emulation does not show arm64's weaker memory ordering.
 
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
@@ -11,9 +11,14 @@ import { expectRun, native, root, startMember } from "./programs.ts";
 export async function checkArm64(cwd: string): Promise<void> {
   const qemu = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu"];
   expectRun(cwd, [...qemu, "-version"]);
-  expectRun(cwd, [process.execPath, join(root, "scripts/archive.ts"), "arm64", `--to=${cwd}`]);
-  const archive = readdirSync(cwd).find((name) => name.endsWith(".tar.gz")) ?? "";
-  expectRun(cwd, ["tar", "-xzf", archive, "--strip-components=1"]);
+  expectRun(cwd, [
+    process.execPath,
+    join(root, "scripts/release-tarball.ts"),
+    "arm64",
+    `--to=${cwd}`,
+  ]);
+  const tarball = readdirSync(cwd).find((name) => name.endsWith(".tar.gz")) ?? "";
+  expectRun(cwd, ["tar", "-xzf", tarball, "--strip-components=1"]);
   const arm = [...qemu, join(cwd, "lib/node"), join(cwd, "lib/etcdx/bin/etcdx")];
   expectRun(cwd, [...arm, "server", "--version"], { prints: /linux\/arm64/ });
   expectRun(cwd, [...arm, "init", `n1=127.0.0.1:${await freePort()}`, "--dir=c"]);

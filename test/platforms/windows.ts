@@ -74,9 +74,9 @@ export async function checkWindows(cwd: string): Promise<void> {
 function install(cwd: string): Readonly<Record<string, string>> {
   const unpack = (directory: string, what: string): void => {
     const printed = runNpm(["pack", "--prefer-offline", "--pack-destination", cwd, what]);
-    const archive = printed.trim().split("\n").at(-1) ?? "";
+    const tarball = printed.trim().split("\n").at(-1) ?? "";
     mkdirSync(join(cwd, directory), { recursive: true });
-    expectRun(cwd, ["tar", "-xzf", archive, "--strip-components=1", "-C", directory]);
+    expectRun(cwd, ["tar", "-xzf", tarball, "--strip-components=1", "-C", directory]);
   };
   unpack("node", NODE);
   unpack("node_modules/etcdx", ".");

@@ -92,7 +92,7 @@ cd "$(dirname "$0")"
 umask 027
 fail() { echo "Error: $*" >&2; exit 1; }
 
-[ -x /opt/etcdx/bin/etcdx ] || fail "/opt/etcdx/bin/etcdx is missing: install the archive first"
+[ -x /opt/etcdx/bin/etcdx ] || fail "/opt/etcdx/bin/etcdx is missing: install the release tarball first"
 identity="${name} of cluster ${clusterId}"
 if [ -e /etc/etcdx/identity ]; then
   found=$(cat /etc/etcdx/identity)

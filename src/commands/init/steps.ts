@@ -45,7 +45,7 @@ function install(cluster: ClusterDirectory, members: readonly Member[]): string[
 function start(cluster: ClusterDirectory, members: readonly Member[]): Step {
   const title = `start ${members.length === 1 ? members[0]?.name : "the members"}`;
   if (!members.some(isLocal)) {
-    const needs = "Each machine needs systemd, and the etcdx archive in /opt/etcdx";
+    const needs = "Each machine needs systemd, and the etcdx release tarball in /opt/etcdx";
     return [`Install and ${title}. ${needs}`, install(cluster, members)];
   }
   const commands = members.map(({ name }) => {

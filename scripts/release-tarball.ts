@@ -5,7 +5,7 @@
  * dependencies, at the versions of the lock file, and this repository's pinned Node.
  * docs/running.md lists the requirements for a machine, and the build fails if a binary needs more.
  *
- *     node scripts/archive.ts [amd64] [arm64] [--to=<folder>]
+ *     node scripts/release-tarball.ts [amd64] [arm64] [--to=<folder>]
  */
 import { execFileSync } from "node:child_process";
 import {
@@ -42,7 +42,7 @@ function versionOf(packageFolder: string): string {
   return String(JSON.parse(readFileSync(join(packageFolder, "package.json"), "utf8")).version);
 }
 
-/** Fills `folder` with the archive's content. */
+/** Fills `folder` with the tarball's content. */
 function fill(folder: string, packed: string, machine: string, stage: string): void {
   const target = ["--os=linux", `--cpu=${machine}`, "--libc=glibc"];
   const library = join(folder, "lib/etcdx");
@@ -81,10 +81,10 @@ function main(): void {
   const wanted = positionals.length === 0 ? Object.keys(machines) : positionals;
   const unknown = wanted.find((name) => !(name in machines));
   if (unknown !== undefined) {
-    throw new Error(`no archive for ${unknown}: choose from ${Object.keys(machines).join(", ")}`);
+    throw new Error(`no tarball for ${unknown}: choose from ${Object.keys(machines).join(", ")}`);
   }
   const output = resolve(values.to);
-  const stage = mkdtempSync(join(tmpdir(), "etcdx-archive-"));
+  const stage = mkdtempSync(join(tmpdir(), "etcdx-tarball-"));
   try {
     runNpm(["pack", "--pack-destination", stage]);
     const version = versionOf(root);
@@ -93,10 +93,10 @@ function main(): void {
       const title = `etcdx-${version}-linux-${name}`;
       const packed = join(stage, `etcdx-${version}.tgz`);
       fill(join(stage, title), packed, machines[name] ?? name, stage);
-      const archive = join(output, `${title}.tar.gz`);
+      const tarball = join(output, `${title}.tar.gz`);
       const owner = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
-      execFileSync("tar", [...owner, "-czf", archive, "-C", stage, title]);
-      console.log(archive);
+      execFileSync("tar", [...owner, "-czf", tarball, "-C", stage, title]);
+      console.log(tarball);
     }
   } finally {
     rmSync(stage, { recursive: true, force: true });
