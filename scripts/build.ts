@@ -189,12 +189,16 @@ async function buildOclif(): Promise<Metafile> {
   return metafile;
 }
 
-/** Loaded on demand by `src/platform/x509-library.ts`. */
-async function buildX509(): Promise<Metafile> {
-  const contents = `require("reflect-metadata");
-    module.exports = { x509: require("@peculiar/x509"), asn1: require("asn1js") };`;
+/** Libraries that `platform/x509-library.ts` and `base/text-width.ts` load on demand. */
+const ON_DEMAND: Readonly<Record<string, string>> = {
+  "x509.cjs": `require("reflect-metadata");
+    module.exports = { x509: require("@peculiar/x509"), asn1: require("asn1js") };`,
+  "string-width.cjs": 'module.exports = require("string-width");',
+};
+
+async function buildOnDemand([name, contents]: [string, string]): Promise<Metafile> {
   const { outdir, ...options } = shared;
-  const outfile = join(outdir, "x509.cjs");
+  const outfile = join(outdir, name);
   const stdin = { contents, resolveDir: root };
   return (await build({ ...options, stdin, outfile, format: "cjs" })).metafile;
 }
@@ -276,7 +280,7 @@ if (process.argv.includes("--check")) {
   const metafiles = await Promise.all([
     buildMain(),
     buildOclif(),
-    buildX509(),
+    ...Object.entries(ON_DEMAND).map(buildOnDemand),
     buildModules(),
     buildLibrary(shared),
   ]);

@@ -1,20 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/**
- * A size in powers of a thousand: one decimal below ten, none from there on,
- * where halves go to the even number, as in Go.
- */
+const UNITS = ["B", "kB", "MB", "GB", "TB", "PB", "EB"] as const;
+
+/** Bytes as etcd prints them: decimal units, one decimal place below ten. `20 kB`, `2.1 GB`. */
 export function siBytes(bytes: number): string {
   if (bytes < 10) return `${bytes} B`;
-  const units = ["B", "kB", "MB", "GB", "TB", "PB"];
-  let unit = 0;
-  let size = bytes;
-  while (size >= 1000 && unit < units.length - 1) {
-    size /= 1000;
-    unit++;
-  }
-  const rounded = Math.floor(size * 10 + 0.5) / 10;
-  if (rounded < 10) return `${rounded.toFixed(1)} ${units[unit]}`;
-  const isHalf = rounded % 1 === 0.5;
-  return `${isHalf ? 2 * Math.round(rounded / 2) : Math.round(rounded)} ${units[unit]}`;
+  const power = Math.min(Math.floor(Math.log10(bytes) / 3 + 1e-12), UNITS.length - 1);
+  const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
+  return `${value < 10 ? value.toFixed(1) : roundToEven(value)} ${UNITS[power]}`;
+}
+
+/** Rounded like in Go: a half goes to the even number. */
+function roundToEven(value: number): number {
+  const below = Math.floor(value);
+  return value - below === 0.5 && below % 2 === 0 ? below : Math.round(value);
 }

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import stringWidth from "string-width";
 import { decodeBytes } from "../base/byte-text.ts";
 import { localTime } from "../base/local-time.ts";
 import { printable, escapeForTerminal as quoted, WIDTH_CHANGERS } from "../base/terminal-text.ts";
+import { isPlainAscii, widthOf } from "../base/text-width.ts";
 
 export { isReadable } from "../base/terminal-text.ts";
+export { widthOf };
 
 /**
  * Makes text from a server safe for the screen: no control characters, no line breaks, and nothing
@@ -14,12 +15,6 @@ export { isReadable } from "../base/terminal-text.ts";
 export function escapeForTerminal(told: string | Uint8Array): string {
   const text = printable(typeof told === "string" ? told : decodeBytes(told));
   return WIDTH_CHANGERS.test(text) ? quoted(told) : text;
-}
-
-const PLAIN = /^[ -[\]-~]*$/;
-
-export function widthOf(text: string): number {
-  return PLAIN.test(text) ? text.length : stringWidth(text);
 }
 
 /** Pads or truncates a text to an exact width; `…` replaces the rest. */
@@ -38,12 +33,12 @@ export function fitRight(text: string, width: number): string {
 let segments: Intl.Segmenter | undefined;
 
 function cut(text: string, width: number): string {
-  if (PLAIN.test(text)) return `${text.slice(0, width - 1)}…`;
+  if (isPlainAscii(text)) return `${text.slice(0, width - 1)}…`;
   segments ??= new Intl.Segmenter(undefined, { granularity: "grapheme" });
   let out = "";
   let used = 0;
   for (const { segment } of segments.segment(text)) {
-    const own = stringWidth(segment);
+    const own = widthOf(segment);
     if (used + own > width - 1) break;
     out += segment;
     used += own;

@@ -67,10 +67,7 @@ function copyDisk(from: SimDisk): SimDisk {
 function copyStore(from: MemoryDisk): MemoryDisk {
   const copy = new MemoryDisk();
   for (const [number, table] of from.tables.entries()) {
-    const cursor = table.cursor("");
-    for (; cursor.key !== undefined; cursor.advance()) {
-      if (cursor.value !== undefined) copy.tables[number]?.set(cursor.key, cursor.value);
-    }
+    for (const [key, value] of table.entries()) copy.tables[number]?.set(key, value);
   }
   return copy;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Member } from "../../api/gen/etcdserverpb.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import type { EndpointHashKv, EndpointHealth, EndpointStatus } from "./printable.ts";
 
 /** Titles and cells of an answer that is a list. */
@@ -47,10 +48,10 @@ function statusRow({ endpoint, status }: EndpointStatus): string[] {
     memberId.toString(16),
     status.version,
     status.storageVersion,
-    formatSize(status.dbSize),
-    formatSize(status.dbSizeInUse),
+    siBytes(status.dbSize),
+    siBytes(status.dbSizeInUse),
     unusedShare(status.dbSize, status.dbSizeInUse),
-    formatSize(status.dbSizeQuota),
+    siBytes(status.dbSizeQuota),
     String(status.leader === memberId),
     String(status.isLearner),
     String(status.raftTerm),
@@ -90,20 +91,4 @@ export function memberColumns(members: readonly Member[]): Columns {
       String(member.isLearner),
     ]),
   };
-}
-
-const sizeUnits = ["B", "kB", "MB", "GB", "TB", "PB", "EB"] as const;
-
-/** Bytes in decimal units, one decimal place below ten: `20 kB`, `2.1 GB`. */
-export function formatSize(bytes: number): string {
-  if (bytes < 10) return `${bytes} B`;
-  const power = Math.min(Math.floor(Math.log10(bytes) / 3 + 1e-12), sizeUnits.length - 1);
-  const value = Math.floor((bytes / 1000 ** power) * 10 + 0.5) / 10;
-  return `${value < 10 ? value.toFixed(1) : roundToEven(value)} ${sizeUnits[power]}`;
-}
-
-/** Rounded like in Go: a half goes to the even number. */
-function roundToEven(value: number): number {
-  const below = Math.floor(value);
-  return value - below === 0.5 && below % 2 === 0 ? below : Math.round(value);
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Member } from "../../api/gen/etcdserverpb.ts";
-import { type Columns, formatSize, hashKvColumns, healthColumns } from "./columns.ts";
+import { siBytes } from "../../base/si-bytes.ts";
+import { type Columns, hashKvColumns, healthColumns } from "./columns.ts";
 import { fittedTable, widthOf } from "./fitted-table.ts";
 import type { EndpointStatus, Print, Printer } from "./printable.ts";
 
@@ -53,10 +54,10 @@ function statusColumns(list: readonly EndpointStatus[]): Columns {
       roleOf(status),
       String(status.raftTerm),
       String(status.raftAppliedIndex),
-      formatSize(status.dbSize),
-      formatSize(status.dbSizeInUse),
+      siBytes(status.dbSize),
+      siBytes(status.dbSizeInUse),
       // Older members do not tell it.
-      status.dbSizeQuota === 0 ? "" : formatSize(status.dbSizeQuota),
+      status.dbSizeQuota === 0 ? "" : siBytes(status.dbSizeQuota),
       status.errors.map(alarmText).join(", "),
     ]),
   };

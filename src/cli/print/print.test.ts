@@ -9,7 +9,8 @@ import {
   WatchResponse,
 } from "../../api/gen/etcdserverpb.ts";
 import { Event, KeyValue } from "../../api/gen/mvccpb.ts";
-import { formatSize, statusColumns } from "./columns.ts";
+import { siBytes } from "../../base/si-bytes.ts";
+import { statusColumns } from "./columns.ts";
 import { jsonString } from "./json-text.ts";
 import type { Print } from "./printable.ts";
 import { createPrinter } from "./printer.ts";
@@ -30,7 +31,7 @@ test.each([
   [1_000_000, "1.0 MB"],
   [2_147_483_648, "2.1 GB"],
 ])("%d bytes are %s", (bytes, text) => {
-  expect(formatSize(bytes)).toBe(text);
+  expect(siBytes(bytes)).toBe(text);
 });
 
 test("a store without a size has nothing unused", () => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { widthOf } from "../../base/text-width.ts";
 import {
   type Columns,
   hashKvColumns,
@@ -24,7 +25,7 @@ export function drawTable({ titles, rows }: Columns): string {
   const heads = titles.map((title) => title.replaceAll("_", " ").toUpperCase());
   const cells = rows.map((row) => row.map((cell) => cell.trim()));
   const widths = heads.map((head, index) =>
-    Math.max(...[head, ...cells.map((row) => row[index] ?? "")].map(displayWidth)),
+    Math.max(...[head, ...cells.map((row) => row[index] ?? "")].map(widthOf)),
   );
   const rule = (left: string, middle: string, right: string): string =>
     `${left}${widths.map((width) => "─".repeat(width + 2)).join(middle)}${right}\n`;
@@ -40,23 +41,11 @@ export function drawTable({ titles, rows }: Columns): string {
 }
 
 function centre(text: string, width: number): string {
-  const space = width - displayWidth(text);
+  const space = width - widthOf(text);
   const left = Math.floor(space / 2);
   return " ".repeat(left) + text + " ".repeat(space - left);
 }
 
 function right(text: string, width: number): string {
-  return " ".repeat(width - displayWidth(text)) + text;
-}
-
-const wide =
-  /[\u1100-\u115f\u2e80-\ua4cf\uac00-\ud7a3\uf900-\ufaff\ufe30-\ufe6f\uff00-\uff60\uffe0-\uffe6]|\p{Extended_Pictographic}/u;
-
-/** The width of a text on a terminal. */
-function displayWidth(text: string): number {
-  let width = 0;
-  for (const character of text) {
-    if (!/\p{M}/u.test(character)) width += wide.test(character) ? 2 : 1;
-  }
-  return width;
+  return " ".repeat(width - widthOf(text)) + text;
 }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { formatSize } from "../print/columns.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import type { Terminal } from "../terminal/terminal.ts";
 
 /** Redraw interval of the line; shorter work shows none. */
@@ -50,10 +50,10 @@ export interface WorkDone {
 /** `120 MB of 752 MB, 16%, 80 MB/s, 8s left`. */
 export function progressLine({ done, total, seconds }: WorkDone): string {
   const rate = seconds > 0 ? done / seconds : 0;
-  const parts = [`${formatSize(done)} of ${formatSize(total)}`];
+  const parts = [`${siBytes(done)} of ${siBytes(total)}`];
   if (total > 0) parts.push(`${Math.floor((done * 100) / total)}%`);
   if (rate > 0) {
-    parts.push(`${formatSize(Math.round(rate))}/s`, `${Math.ceil((total - done) / rate)}s left`);
+    parts.push(`${siBytes(Math.round(rate))}/s`, `${Math.ceil((total - done) / rate)}s left`);
   }
   return parts.join(", ");
 }

@@ -3,6 +3,7 @@
 import { binaryString } from "../../base/binary-string.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { FolderSizes, type Size } from "../../base/folder-sizes.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { counted } from "../../cli/counted.ts";
 import { boolFlag, int64Flag } from "../../cli/flags/flag.ts";
@@ -10,7 +11,6 @@ import { keyFlags } from "../../cli/flags/key-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { historySizes } from "../../cli/keys/history-sizes.ts";
 import { readPrefix } from "../../cli/keys/listing.ts";
-import { formatSize } from "../../cli/print/columns.ts";
 
 export const du = command({
   words: ["du"],
@@ -50,8 +50,8 @@ function run(call: Call): Promise<number> {
       const old = history && (history.get(binaryString(name)) ?? 0);
       const total = bytes + (old ?? 0);
       const columns = isForPeople
-        ? `${formatSize(total).padStart(7)} ${counted(keys, "key").padStart(14)}  ` +
-          (old === undefined ? "" : `${formatSize(old).padStart(7)} history  `)
+        ? `${siBytes(total).padStart(7)} ${counted(keys, "key").padStart(14)}  ` +
+          (old === undefined ? "" : `${siBytes(old).padStart(7)} history  `)
         : `${total}\t${keys}\t${old === undefined ? "" : `${old}\t`}`;
       records.write(
         () => ({ folder: name, keys, bytes: total, history_bytes: old }),

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { formatGoDuration, nanosecondsToMs } from "../../base/go-duration.ts";
+import { siBytes } from "../../base/si-bytes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
-import { formatSize } from "../../cli/print/columns.ts";
 import { logToConsole } from "../../cli/util/console-log.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { requireFlags } from "../../cli/util/required-flags.ts";
@@ -55,7 +55,7 @@ function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "b
       logToConsole(terminal, `${CALLER}:532`, "defragmenting", [
         ["path", path],
         ["current-db-size-bytes", bytes],
-        ["current-db-size", formatSize(bytes)],
+        ["current-db-size", siBytes(bytes)],
       ]);
     },
     done: (path, bytesBefore, bytes) => {
@@ -64,7 +64,7 @@ function logged({ terminal }: Call, clear: () => void): Pick<DefragmentHooks, "b
         ["path", path],
         ["current-db-size-bytes-diff", bytes - bytesBefore],
         ["current-db-size-bytes", bytes],
-        ["current-db-size", formatSize(bytes)],
+        ["current-db-size", siBytes(bytes)],
         ["took", formatGoDuration(process.hrtime.bigint() - start)],
       ]);
     },

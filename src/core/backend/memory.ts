@@ -147,11 +147,9 @@ function scanTable(
   visit: RowVisitor,
 ): boolean {
   const end = to === undefined ? undefined : binaryString(to, 0, to.length);
-  const cursor = table.cursor(binaryString(from, 0, from.length));
-  for (; cursor.key !== undefined; cursor.advance()) {
-    if (end !== undefined && cursor.key >= end) return true;
-    const key = bytesOf(cursor.key);
-    const value = cursor.value as Uint8Array;
+  for (const [text, value] of table.entries(binaryString(from, 0, from.length))) {
+    if (end !== undefined && text >= end) return true;
+    const key = bytesOf(text);
     if (!visit(key, 0, key.length, value, 0, value.length)) return false;
   }
   return true;
@@ -159,9 +157,7 @@ function scanTable(
 
 function copyOf(table: OrderedMap<Uint8Array>): OrderedMap<Uint8Array> {
   const copy = new OrderedMap<Uint8Array>();
-  for (const cursor = table.cursor(""); cursor.key !== undefined; cursor.advance()) {
-    copy.set(cursor.key, cursor.value as Uint8Array);
-  }
+  for (const [key, value] of table.entries()) copy.set(key, value);
   return copy;
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ByteArena } from "../../base/byte-arena.ts";
 import { readVarint } from "../../base/varint.ts";
 import { type Backend, etcdValueEnd } from "../backend/index.ts";
-import type { Arena } from "./arena.ts";
 import { PutEvent, type StoredEvent, TombstoneEvent } from "./event.ts";
 import type { KeySet } from "./key-set.ts";
 import { KvView, TAG_KEY, writeKeyField, writeModRevision } from "./kv-view.ts";
@@ -52,7 +52,7 @@ export function bumpAfter(backend: Backend, revision: number): number | undefine
 }
 
 /** Reads rows of `key` as events; see `MvccStore.eventsFrom`. */
-export function readHistory(backend: Backend, arena: Arena, query: HistoryQuery): HistorySlice {
+export function readHistory(backend: Backend, arena: ByteArena, query: HistoryQuery): HistorySlice {
   const slice = new SliceBuilder(arena, query);
   const { keys: wanted } = query;
   const position = { at: 0 };
@@ -76,14 +76,14 @@ export class SliceBuilder implements HistorySlice {
   readonly events: StoredEvent[] = [];
   nextRevision: number;
   nextSub = 0;
-  readonly #arena: Arena;
+  readonly #arena: ByteArena;
   readonly #query: HistoryQuery;
   #rows = 0;
   #bytes = 0;
   #main = 0;
   #sub = 0;
 
-  constructor(arena: Arena, query: HistoryQuery) {
+  constructor(arena: ByteArena, query: HistoryQuery) {
     this.#arena = arena;
     this.#query = query;
     this.nextRevision = query.to + 1;
@@ -117,7 +117,7 @@ export class SliceBuilder implements HistorySlice {
 }
 
 function put(
-  arena: Arena,
+  arena: ByteArena,
   values: Uint8Array,
   start: number,
   end: number,
@@ -130,7 +130,7 @@ function put(
 
 /** A tombstone's row has only the key; its event also has the revision. */
 function tombstone(
-  arena: Arena,
+  arena: ByteArena,
   values: Uint8Array,
   start: number,
   end: number,
@@ -141,6 +141,6 @@ function tombstone(
   const at = arena.reserve(end - start + MOD_REVISION_BYTES);
   const { buffer } = arena;
   const stop = writeModRevision(buffer, writeKeyField(buffer, at, key), main);
-  arena.take(stop);
+  arena.commit(stop);
   return new TombstoneEvent(buffer, at, stop, main, sub);
 }

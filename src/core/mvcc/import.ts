@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { ByteArena } from "../../base/byte-arena.ts";
 import type { RowStore } from "../backend/index.ts";
-import { Arena } from "./arena.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KvView } from "./kv-view.ts";
 import { PlainPair } from "./plain-pair.ts";
@@ -26,7 +26,7 @@ export class KeyRowImporter {
 
   constructor(backend: ImportTarget, keyPartBytes?: number) {
     this.#backend = backend;
-    const arena = new Arena();
+    const arena = new ByteArena();
     const index = new KeyIndex(backend, new Rows(backend, arena), arena, keyPartBytes);
     this.#writer = new RowWriter(backend, index);
   }

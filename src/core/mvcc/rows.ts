@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ByteArena } from "../../base/byte-arena.ts";
 import { etcdValueEnd, type RowStore } from "../backend/index.ts";
-import type { Arena } from "./arena.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
 import { KvView } from "./kv-view.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
@@ -9,13 +9,13 @@ import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 /** Rows of the table `key`, by revision. */
 export class Rows {
   readonly #backend: RowStore;
-  readonly #arena: Arena;
+  readonly #arena: ByteArena;
   readonly #plainKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
   readonly #previous = new RevisionRef();
   readonly #jump = new RevisionRef();
 
-  constructor(backend: RowStore, arena: Arena) {
+  constructor(backend: RowStore, arena: ByteArena) {
     this.#backend = backend;
     this.#arena = arena;
   }

@@ -3,6 +3,7 @@
 // Texts of the engine's values, in the words and forms of etcd's raft library, for log lines and
 // the transcripts of the scripted scenarios. IDs are hexadecimal.
 
+import { goQuoteBytes } from "../../base/go-quote.ts";
 import { decodeConfChangeEntry } from "./codec.ts";
 import { formatConfChanges } from "./confchange/parse.ts";
 import type { TrackedConfig } from "./tracker/progress-tracker.ts";
@@ -46,62 +47,6 @@ export function roleName(role: Role): string {
 
 export function messageTypeName(type: number): string {
   return MESSAGE_NAMES.get(type) ?? `${type}`;
-}
-
-const ESCAPES: ReadonlyMap<string, string> = new Map([
-  ['"', '\\"'],
-  ["\\", "\\\\"],
-  ["\n", "\\n"],
-  ["\t", "\\t"],
-  ["\r", "\\r"],
-  ["\u0007", "\\a"],
-  ["\b", "\\b"],
-  ["\f", "\\f"],
-  ["\v", "\\v"],
-]);
-
-/** Bytes in Go's double-quoted form: printable text as it is, everything else escaped. */
-export function quoteBytes(bytes: Uint8Array): string {
-  let text = "";
-  let position = 0;
-  while (position < bytes.length) {
-    const size = utf8SizeAt(bytes, position);
-    const point = size === 0 ? "" : utf8.decode(bytes.subarray(position, position + size));
-    text += point === "" ? `\\x${twoDigits(bytes[position] ?? 0)}` : quotePoint(point);
-    position += Math.max(size, 1);
-  }
-  return `"${text}"`;
-}
-
-const utf8 = new TextDecoder("utf-8", { ignoreBOM: true });
-const strictUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
-/** The length of the valid sequence that starts here, or 0 if there is none. */
-function utf8SizeAt(bytes: Uint8Array, position: number): number {
-  const first = bytes[position] ?? 0;
-  const size = first < 0x80 ? 1 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : 4;
-  if (position + size > bytes.length) return 0;
-  try {
-    const point = strictUtf8.decode(bytes.subarray(position, position + size));
-    return [...point].length === 1 ? size : 0;
-  } catch {
-    // Not valid here: the caller escapes the first byte and continues after it.
-    return 0;
-  }
-}
-
-function twoDigits(value: number): string {
-  return value.toString(16).padStart(2, "0");
-}
-
-function quotePoint(point: string): string {
-  const short = ESCAPES.get(point);
-  if (short !== undefined) return short;
-  if (point === " " || /^[\p{L}\p{M}\p{N}\p{P}\p{S}]$/u.test(point)) return point;
-  const code = point.codePointAt(0) ?? 0;
-  if (code < 0x80) return `\\x${twoDigits(code)}`;
-  if (code < 0x1_0000) return `\\u${code.toString(16).padStart(4, "0")}`;
-  return `\\U${code.toString(16).padStart(8, "0")}`;
 }
 
 export function describeHardState(state: HardState): string {
@@ -150,14 +95,14 @@ export function describeConfChange(change: ConfChangeV2): string {
   for (const { type, nodeId } of change.changes) {
     text += ` changes:{type:ConfChange${CHANGE_NAMES[type]} node_id:${nodeId}}`;
   }
-  return change.context.length > 0 ? `${text} context:${quoteBytes(change.context)}` : text;
+  return change.context.length > 0 ? `${text} context:${goQuoteBytes(change.context)}` : text;
 }
 
 /** `<term>/<index> <type> <payload>`. */
 export function describeEntry(entry: Entry): string {
   const payload =
     entry.type === EntryType.normal
-      ? quoteBytes(entry.data)
+      ? goQuoteBytes(entry.data)
       : formatConfChanges(decodeConfChangeEntry(entry).changes);
   const text = `${entry.term}/${entry.index} ${ENTRY_NAMES[entry.type]}`;
   return payload === "" ? text : `${text} ${payload}`;

@@ -77,7 +77,6 @@ export {
   describeSoftState,
   describeTrackedConfig,
   messageTypeName,
-  quoteBytes,
   type Role,
   roleName,
 } from "./describe.ts";

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { goQuoteBytes } from "../../base/go-quote.ts";
+
 /**
  * Encodes `grpc-message`: UTF-8, with everything but printable ASCII, and the percent sign
  * itself, as %XX.
@@ -21,14 +23,7 @@ const QUOTED_BYTES_MAX = 4096;
 
 /** Quotes a text like Go's %q, for the octets that a header can have. */
 export function quoted(text: string): string {
-  let out = '"';
-  for (const byte of Buffer.from(text.slice(0, QUOTED_BYTES_MAX), "latin1")) {
-    if (byte === 0x22 || byte === 0x5c) out += `\\${String.fromCharCode(byte)}`;
-    else if (byte >= 0x20 && byte <= 0x7e) out += String.fromCharCode(byte);
-    else if (byte === 0x09) out += "\\t";
-    else out += `\\x${byte.toString(16).padStart(2, "0")}`;
-  }
-  return `${out}"`;
+  return goQuoteBytes(Buffer.from(text.slice(0, QUOTED_BYTES_MAX), "latin1"));
 }
 
 const unitMs: ReadonlyMap<string, number> = new Map([

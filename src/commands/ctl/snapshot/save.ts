@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { formatGoDuration } from "../../../base/go-duration.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../../cli/connect.ts";
 import { PartFile } from "../../../cli/ctl/part-file.ts";
 import { pickSnapshotSource } from "../../../cli/ctl/snapshot-source.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { formatSize } from "../../../cli/print/columns.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import { type LogFields, logLine } from "../../../cli/terminal/log-line.ts";
 import { catchStopSignals } from "../../../cli/terminal/stop-signals.ts";
@@ -106,7 +106,7 @@ async function save(saving: Saving): Promise<string> {
     part.finish();
     info(log, `${CALLER}:111`, "fetched snapshot", [
       ["endpoint", endpoint],
-      ["size", formatSize(part.sizeBytes)],
+      ["size", siBytes(part.sizeBytes)],
       ["took", formatGoDuration(process.hrtime.bigint() - start)],
       ["etcd-version", version],
     ]);

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { formatSize } from "../../../cli/print/columns.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
 import { offlineNow } from "../../../cli/util/database.ts";
@@ -100,7 +100,7 @@ function cellsOf(backup: Listed): string[] {
     ...when,
     cluster,
     String(revision ?? "-"),
-    formatSize(bytes),
+    siBytes(bytes),
     hash,
     stateOf(backup),
     window === undefined ? "-" : pointText(window),

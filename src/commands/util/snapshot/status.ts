@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { goJsonString } from "../../../base/go-json.ts";
+import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, ExitCode } from "../../../cli/failures/exit-code.ts";
-import { formatSize } from "../../../cli/print/columns.ts";
 import { databaseOptions } from "../../../cli/util/database.ts";
 import { reading } from "../../../cli/util/reading.ts";
 import { printReport, reportFormat } from "../../../cli/util/report.ts";
@@ -42,7 +42,7 @@ async function run(call: Call): Promise<number> {
       hash.toString(16),
       String(revision),
       String(totalKeys),
-      formatSize(totalSizeBytes),
+      siBytes(totalSizeBytes),
       version,
     ],
     fields: [
