@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  type Environment,
+  flagVariables,
+  SHADOWED_VARIABLE,
+  variableOf,
+} from "../../base/flag-input.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import { type LogFields, logLine } from "../terminal/log-line.ts";
 import type { Terminal } from "../terminal/terminal.ts";
@@ -11,7 +17,7 @@ export interface EnvironmentSource {
   readonly values: FlagValues;
   /** The flags that environment variables can set. */
   readonly names: readonly string[];
-  readonly environment: Readonly<Record<string, string | undefined>>;
+  readonly environment: Environment;
   readonly terminal: Terminal;
   /** Variables that the command reads itself. */
   readonly claimed: readonly string[];
@@ -29,30 +35,23 @@ export interface EnvironmentSource {
  */
 export function applyEnvironment(source: EnvironmentSource): void {
   const { values, environment, terminal } = source;
-  const taken = new Map<string, boolean>();
   const overridden = source.isExact ? [] : overriddenLogin(values);
-  for (const name of source.names) {
-    const variable = variableName(name);
-    const given = values.changed(name) || overridden.includes(name);
-    const text = environment[variable] ?? "";
-    // An empty variable counts as unknown, unless the flag was given.
-    if (given || text !== "") taken.set(variable, given);
-    if (!given && text !== "" && !values.assign(name, text).ok) values.clear(name);
-  }
-  for (const [variable, value] of Object.entries(environment)) {
-    if (!variable.startsWith(PREFIX)) continue;
-    if (source.claimed.includes(variable) && value !== "") continue;
-    const conflict = taken.get(variable);
-    if (conflict === true && source.isExact) {
-      terminal.error(logLine("fatal", conflictFields(variable)));
-      throw new CommandFailure(ExitCode.error, "");
+  const isGiven = (flag: string): boolean => values.changed(flag) || overridden.includes(flag);
+  for (const variable of flagVariables(environment, PREFIX, source.names, isGiven)) {
+    const { name, text, state } = variable;
+    if (variable.state === "used") {
+      if (!values.assign(variable.flag, text).ok) values.clear(variable.flag);
+      continue;
     }
-    if (conflict === undefined) {
-      const isKnown = source.names.some((name) => variableName(name) === variable);
+    if (source.claimed.includes(name) && text !== "") continue;
+    if (state !== "shadowed") {
       const line = source.isPersonHelped
-        ? unknownWarning(variable, isKnown)
-        : logLine("warn", unknownFields(variable, value ?? ""));
+        ? unknownWarning(name, state === "empty")
+        : logLine("warn", unknownFields(name, text));
       terminal.error(line);
+    } else if (source.isExact) {
+      terminal.error(logLine("fatal", conflictFields(name)));
+      throw new CommandFailure(ExitCode.error, "");
     }
   }
 }
@@ -70,18 +69,13 @@ function unknownWarning(variable: string, isKnown: boolean): string {
 }
 
 export function variableName(flag: string): string {
-  return PREFIX + flag.toUpperCase().replaceAll("-", "_");
+  return variableOf(PREFIX, flag);
 }
-
-// The doubled closing bracket is etcd's (pkg/flags/flag.go, v3.7.4).
-const CONFLICT_TEXT =
-  "conflicting environment variable is shadowed by corresponding command-line flag " +
-  "(either unset environment variable or disable flag))";
 
 function conflictFields(variable: string): LogFields {
   return [
     ["caller", "flags/flag.go:86"],
-    ["msg", CONFLICT_TEXT],
+    ["msg", SHADOWED_VARIABLE],
     ["environment-variable", variable],
   ];
 }

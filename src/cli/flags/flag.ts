@@ -1,13 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { formatGoDuration, parseGoDuration } from "../../base/go-duration.ts";
-import {
-  type Parsed,
-  parseGoBoolean,
-  parseGoInt64,
-  parseGoInteger,
-  strconvError,
-} from "../../base/go-number.ts";
+import { parseScalar } from "../../base/flag-input.ts";
+import { formatGoDuration } from "../../base/go-duration.ts";
+import type { Parsed } from "../../base/go-number.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { invariant } from "../../base/invariant.ts";
 import { parseCommaList } from "./comma-list.ts";
@@ -74,25 +69,8 @@ export function valueWord(flag: Flag): string {
 }
 
 export function parseFlagValue(flag: Flag, text: string): Parsed<FlagValue> {
-  switch (flag.kind) {
-    case "bool":
-      return parseGoBoolean(text);
-    case "string":
-      return { ok: true, value: text };
-    case "int64":
-      return parseGoInt64(text, 0);
-    case "uint":
-      return parseUint(text);
-    case "duration":
-      return parseGoDuration(text);
-    case "strings":
-      return parseCommaList(text);
-  }
-}
-
-function parseUint(text: string): Parsed<bigint> {
-  const parsed = parseGoInteger(text, { signed: false, bits: 64 });
-  return parsed.ok ? parsed : { ok: false, error: strconvError("ParseUint", text, parsed.reason) };
+  if (flag.kind === "string") return { ok: true, value: text };
+  return flag.kind === "strings" ? parseCommaList(text) : parseScalar(flag.kind, text);
 }
 
 /** A value as on the command line; lists in brackets. */

@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  type Environment,
+  type FlagVariable,
+  flagVariables,
+  SHADOWED_VARIABLE,
+} from "../../base/flag-input.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { nearestWord } from "../../base/nearest-word.ts";
 import type { ConfigLine } from "./config-line.ts";
@@ -8,8 +14,7 @@ import { flagTable } from "./flag-table.ts";
 import { type FlagValue, parseFlagValue } from "./flag-value.ts";
 import { removedFlags, successorOf } from "./removed-flags.ts";
 
-/** Environment variables, as in `process.env`. */
-export type Environment = Readonly<Record<string, string | undefined>>;
+export type { Environment };
 
 export interface EnvironmentResult {
   readonly values: ReadonlyMap<string, FlagValue>;
@@ -34,18 +39,21 @@ export function readEnvironment(
 ): EnvironmentResult {
   const lines: ConfigLine[] = [];
   const values = new Map<string, FlagValue>();
-  const used = new Set<string>();
   const refusals: string[] = [];
   const version = environment["ETCD_VERSION"] ?? "";
   if (version !== "") {
     const fields = { key: "ETCD_VERSION", value: version };
     lines.push(line("warn", "cannot set special environment variable", fields));
   }
+  const rows = [...flagTable, ...removed, ...removedFlags.filter(({ name }) => given.has(name))];
+  const names = rows.map(({ name }) => name);
+  const found = flagVariables(environment, "ETCD_", names, (name) => given.has(name)).filter(
+    ({ name, text }) => name !== "ETCD_VERSION" || text === "",
+  );
   // etcd visits its flags by name, and reports the last failure.
-  for (const row of [...flagTable, ...removed].sort((a, b) => (a.name < b.name ? -1 : 1))) {
-    const text = row.env === "ETCD_VERSION" ? "" : (environment[row.env] ?? "");
-    if (text === "" || given.has(row.name)) continue;
-    used.add(row.env);
+  for (const row of rows.sort((a, b) => (a.name < b.name ? -1 : 1))) {
+    const text = found.find(({ name, state }) => name === row.env && state === "used")?.text;
+    if (text === undefined) continue;
     const parsed = parseFlagValue(row, text);
     if (!parsed.ok) {
       refusals.push(`invalid value ${goQuote(text)} for ${row.env}: ${parsed.error}`);
@@ -55,38 +63,19 @@ export function readEnvironment(
     const fields = { "variable-name": row.env, "variable-value": text };
     lines.push(line("info", "recognized and used environment variable", fields));
   }
-  const conflicts = checkOthers(environment, given, used, lines);
+  lines.push(...found.filter(({ state }) => state === "unknown" || state === "empty").map(warning));
+  const conflicts = found
+    .filter(({ state }) => state === "shadowed")
+    .map(({ name }) => line("fatal", SHADOWED_VARIABLE, { "environment-variable": name }));
   return { values, lines, refusals, conflicts };
 }
 
-/** Warns about variables without a flag; answers lines for those that a flag shadows. */
-function checkOthers(
-  environment: Environment,
-  given: ReadonlyMap<string, FlagValue>,
-  used: ReadonlySet<string>,
-  lines: ConfigLine[],
-): ConfigLine[] {
-  const conflicts: ConfigLine[] = [];
-  const shadowed = new Set(
-    [...flagTable, ...removedFlags].filter((row) => given.has(row.name)).map((row) => row.env),
-  );
-  for (const [name, value] of Object.entries(environment)) {
-    if (value === undefined || used.has(name)) continue;
-    if (name === "ETCD_VERSION" && value !== "") continue;
-    if (shadowed.has(name)) {
-      const message =
-        "conflicting environment variable is shadowed by corresponding command-line flag (either unset environment variable or disable flag))";
-      conflicts.push(line("fatal", message, { "environment-variable": name }));
-    } else if (name.startsWith("ETCD_")) {
-      const nearest = nearestWord(name.slice("ETCD_".length), variables);
-      const fields = {
-        "environment-variable": `${name}=${value}`,
-        "did-you-mean": successorOf(name) ?? (nearest && `ETCD_${nearest}`),
-      };
-      lines.push(line("warn", "unrecognized environment variable", fields));
-    }
-  }
-  return conflicts;
+function warning({ name, text }: FlagVariable): ConfigLine {
+  const nearest = nearestWord(name.slice("ETCD_".length), variables);
+  return line("warn", "unrecognized environment variable", {
+    "environment-variable": `${name}=${text}`,
+    "did-you-mean": successorOf(name) ?? (nearest && `ETCD_${nearest}`),
+  });
 }
 
 function line(

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { variableOf } from "../../base/flag-input.ts";
+
 /** How an option is parsed; the names follow Go's `flag` package and etcd's own types. */
 export type FlagType =
   | "string"
@@ -85,7 +87,7 @@ export function row(
     isOwn: options.isOwn === true,
     group,
     help,
-    env: `ETCD_${name.toUpperCase().replaceAll("-", "_")}`,
+    env: variableOf("ETCD_", name),
     yaml: options.yaml === undefined ? name : (options.yaml ?? undefined),
     values: options.values ?? [],
     support: options.support ?? "full",

@@ -1,12 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { parseGoDuration } from "../../base/go-duration.ts";
-import {
-  type IntegerFormat,
-  parseGoBoolean,
-  parseGoInteger,
-  strconvError,
-} from "../../base/go-number.ts";
+import { parseScalar, type ScalarType } from "../../base/flag-input.ts";
 import { goQuote } from "../../base/go-quote.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import { joinUrls, type MemberUrl, parseMemberUrls } from "../../cluster-urls/index.ts";
@@ -26,14 +20,6 @@ export type FlagValueResult =
   | { readonly ok: true; readonly value: FlagValue }
   | { readonly ok: false; readonly error: string };
 
-const integerRanges: ReadonlyMap<string, IntegerFormat> = new Map([
-  ["int", { signed: true, bits: 64 }],
-  ["int64", { signed: true, bits: 64 }],
-  ["uint", { signed: false, bits: 64 }],
-  ["uint64", { signed: false, bits: 64 }],
-  ["uint32", { signed: false, bits: 32 }],
-]);
-
 const refuse = (error: string): FlagValueResult => ({ ok: false, error });
 const accept = (value: FlagValue): FlagValueResult => ({ ok: true, value });
 
@@ -46,22 +32,14 @@ export function parseFlagValue(row: FlagRow, text: string, current?: FlagValue):
     case "string":
     case "ignored":
       return accept({ kind: "text", text });
-    case "bool": {
-      const bool = parseGoBoolean(text);
-      return bool.ok ? accept({ kind: "bool", bool: bool.value }) : refuse("parse error");
-    }
+    case "bool":
     case "int":
     case "int64":
     case "uint":
     case "uint64":
     case "uint32":
-      return parseInteger(row, text);
-    case "duration": {
-      const duration = parseGoDuration(text);
-      return duration.ok
-        ? accept({ kind: "duration", nanoseconds: duration.value })
-        : refuse("parse error");
-    }
+    case "duration":
+      return scalarValue(row.type, text);
     case "urls":
     case "urls-or-any":
       return parseUrls(row, text, current);
@@ -78,15 +56,17 @@ export function parseFlagValue(row: FlagRow, text: string, current?: FlagValue):
   }
 }
 
-function parseInteger(row: FlagRow, text: string): FlagValueResult {
-  const range = integerRanges.get(row.type) ?? { signed: true, bits: 64 };
-  const parsed = parseGoInteger(text, range);
-  if (parsed.ok) return accept({ kind: "integer", integer: parsed.value });
-  if (row.type === "uint32") {
+function scalarValue(type: ScalarType, text: string): FlagValueResult {
+  const parsed = parseScalar(type, text);
+  if (!parsed.ok) {
     // This one is etcd's own type, which hands strconv's error through.
-    return refuse(strconvError("ParseUint", text, parsed.reason));
+    if (type === "uint32") return refuse(parsed.error);
+    return refuse(parsed.isOutOfRange ? "value out of range" : "parse error");
   }
-  return refuse(parsed.reason === "syntax" ? "parse error" : "value out of range");
+  const { value } = parsed;
+  if (typeof value === "boolean") return accept({ kind: "bool", bool: value });
+  if (type === "duration") return accept({ kind: "duration", nanoseconds: value });
+  return accept({ kind: "integer", integer: value });
 }
 
 function parseUrls(row: FlagRow, text: string, current: FlagValue | undefined): FlagValueResult {
