@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "./contracts/disk.ts";
+import { FILE_MODE } from "./file-modes.ts";
 
 const SLICE_BYTES = 1 << 20;
-const FILE_MODE = 0o600;
 
 /** Copies the files with matching names from a directory, durably; blocks of zeros become holes. */
 export function copyDirectory(disk: Disk, from: string, to: string, names: RegExp): void {

@@ -2,8 +2,8 @@
 
 import { dirname } from "node:path";
 import type { Disk } from "./contracts/disk.ts";
+import { FILE_MODE } from "./file-modes.ts";
 
-const FILE_MODE = 0o600;
 const BYTES_MAX = 64 * 1024;
 
 /** The text of a marker or record file, up to `BYTES_MAX`. */

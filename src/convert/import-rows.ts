@@ -5,6 +5,7 @@ import { META_KEYS } from "../api/storage-schema.ts";
 import type { Clock } from "../base/contracts/clock.ts";
 import type { Disk, DiskFile } from "../base/contracts/disk.ts";
 import type { Logger } from "../base/contracts/logger.ts";
+import { FILE_MODE } from "../base/file-modes.ts";
 import {
   type Boundary,
   createLmdbStore,
@@ -34,7 +35,6 @@ const SORT_WORKER_BYTES_MIN = 32 << 20;
 const SYNC_AHEAD_BYTES = 32 << 20;
 /** Directory for sorting the rows, beside the store. */
 const SCRATCH_NAME = "import.tmp";
-const FILE_MODE = 0o600;
 
 /** Tables whose rows members of 3.4 and 3.5 do not read. */
 const MEMBERSHIP_TABLES: ReadonlySet<EtcdTable> = new Set([

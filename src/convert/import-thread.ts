@@ -4,6 +4,7 @@
 
 import { META_KEYS } from "../api/storage-schema.ts";
 import { silentLogger } from "../base/contracts/logger.ts";
+import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import { readAppliedEntry } from "../core/etcd-db/index.ts";
@@ -25,8 +26,6 @@ export interface ImportJob {
   /** The members as the dump of a version 2 store, for databases from before 3.6. */
   readonly membership: Uint8Array;
 }
-
-const DIRECTORY_MODE = 0o700;
 
 async function importStore(job: ImportJob): Promise<number> {
   const { database, directory, index, term, membership } = job;

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk, DiskFile } from "../base/contracts/disk.ts";
+import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
 import type { ByteSink, ByteSource } from "../core/bolt/index.ts";
 import { letOthersIn } from "../platform/thread-priority.ts";
-
-const FILE_MODE = 0o600;
 
 /** A file without a name, which is written in any order and read once from its start. */
 export class TemporaryFile implements ByteSink {

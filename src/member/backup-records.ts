@@ -5,6 +5,7 @@
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
+import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
 import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
 import { readRevisions, readTrailer } from "../core/etcd-db/index.ts";
@@ -12,7 +13,6 @@ import type { BackupFile, BackupRecord } from "../core/recovery/index.ts";
 import { backupsAmong, backupTime, isEncrypted } from "./backup-files.ts";
 
 const FORMAT = 1;
-const DIRECTORY_MODE = 0o700;
 
 export function recordsDirectory(directory: string): string {
   return join(directory, ".records");

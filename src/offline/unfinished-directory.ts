@@ -3,10 +3,10 @@
 import { basename, dirname, join } from "node:path";
 import { type Disk, DiskError } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
+import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { FileLock, LockHeldError } from "../platform/file-lock.ts";
 import { OfflineError } from "./errors.ts";
 
-const DIRECTORY_MODE = 0o700;
 const SUFFIX = ".unfinished";
 /** In the temporary name: suffixes of parts that were already renamed. */
 const GIVEN = "given";
@@ -79,7 +79,8 @@ export class UnfinishedDirectory {
     };
     try {
       const others = disk.list(this.path).filter((name) => name !== MEMBER);
-      for (const name of others) makeDurableDirectory(disk, join(this.#frame, GIVEN, name), 0o700);
+      for (const name of others)
+        makeDurableDirectory(disk, join(this.#frame, GIVEN, name), DIRECTORY_MODE);
       for (const name of [...others, MEMBER]) give(name);
     } catch (cause) {
       for (const name of given) disk.rename(join(this.#target, name), join(this.path, name));

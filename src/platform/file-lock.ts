@@ -15,6 +15,7 @@ import fs from "node:fs";
 import { getSystemErrorName } from "node:util";
 import { open } from "lmdb";
 import { errorText } from "../base/error-text.ts";
+import { FILE_MODE } from "../base/file-modes.ts";
 import { errorCode } from "../base/system-error.ts";
 import { findForeignLock } from "./foreign-lock.ts";
 import { findSocketHolder, removeSockets } from "./socket-lock.ts";
@@ -26,7 +27,6 @@ const RELEASED = "lock.released";
 const TABLE_FILE = "lock.mdb";
 /** Room for its readers: more than processes that look at the same time. */
 const TABLE_BYTES = 12_288;
-const FILE_MODE = 0o600;
 /** Files that LMDB cannot read, as after a power failure: nothing in them is ever synced. */
 const DAMAGED = "DAMAGED";
 const ENVIRONMENT_BYTES = 65_536;

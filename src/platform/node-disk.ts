@@ -20,6 +20,7 @@ import {
   type DiskStat,
   type OpenMode,
 } from "../base/contracts/disk.ts";
+import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
 import { makeDirectories } from "./make-directories.ts";
 import { syncPath, syncPathAsync } from "./sync-path.ts";
@@ -223,7 +224,7 @@ export class NodeDisk implements Disk {
     return this.#zeroBlock;
   }
 
-  open(path: string, mode: OpenMode, permissions = 0o600): DiskFile {
+  open(path: string, mode: OpenMode, permissions = FILE_MODE): DiskFile {
     const descriptor = attempt("open", path, () =>
       fs.openSync(path, OPEN_FLAGS[mode], permissions),
     );

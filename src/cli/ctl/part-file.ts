@@ -2,11 +2,11 @@
 
 import fs from "node:fs";
 import { dirname } from "node:path";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
-const FILE_MODE = 0o600;
 /** A snapshot is a database, whose size is a multiple of this, and a hash. */
 const SIZE_UNIT = 512;
 const HASH_BYTES = 32;

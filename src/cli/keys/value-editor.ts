@@ -10,6 +10,7 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { decodeBytes } from "../../base/byte-text.ts";
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { errorText } from "../../base/error-text.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 
 const NEWLINE = 0x0a;
 const RETURN = 0x0d;
@@ -34,7 +35,7 @@ export async function editValue({ key, before, environment, write }: Editing): P
   const old = before?.value ?? EMPTY_BYTES;
   const folder = mkdtempSync(join(tmpdir(), "etcdx-edit-"));
   const file = join(folder, `value${/^\s*[[{]/.test(decodeBytes(old)) ? ".json" : ".txt"}`);
-  writeFileSync(file, old, { mode: 0o600 });
+  writeFileSync(file, old, { mode: FILE_MODE });
   let isKept = false;
   try {
     await runEditor(environment, file);

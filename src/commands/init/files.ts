@@ -5,12 +5,10 @@
 import { randomBytes } from "node:crypto";
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
 import { syncPath } from "../../platform/sync-path.ts";
-
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 
 /** Texts by file name. */
 export type Files = Readonly<Record<string, string>>;

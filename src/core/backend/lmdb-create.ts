@@ -6,13 +6,12 @@
 
 import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
+import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import type { DirectoryOps } from "./backend.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { DATA_FILE } from "./lmdb-format.ts";
 import { requireSpace } from "./lmdb-space.ts";
-
-const DIRECTORY_MODE = 0o700;
 
 /** The real disk, as used by LMDB. */
 export const NODE_DIRECTORY_OPS: DirectoryOps = {

@@ -2,14 +2,12 @@
 
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { EMPTY_HARD_STATE, type Entry, type HardState, isEmptyHardState } from "../raft/index.ts";
 import { RecordEncoder } from "./encoder.ts";
 import { WalError } from "./errors.ts";
 import { SEGMENT_BYTES, type SegmentName, segmentName } from "./format.ts";
 import { listSegments } from "./segments.ts";
-
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 
 export interface WalOptions {
   /** Size at which a segment is cut, in bytes. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 
 const COPY_BYTES = 1 << 20;
 
@@ -15,7 +16,7 @@ export interface WalRepair {
 }
 
 function copyTo(disk: Disk, source: DiskFile, path: string): void {
-  const target = disk.open(path, "create", 0o600);
+  const target = disk.open(path, "create", FILE_MODE);
   try {
     const size = source.size();
     for (let at = 0; at < size; at += COPY_BYTES) target.write(source.read(at, COPY_BYTES), at);

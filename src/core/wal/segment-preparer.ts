@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 
 /** Written and synced in one step: small enough not to delay concurrent commits. */
 const STEP_BYTES = 1 << 20;
@@ -120,7 +121,7 @@ export class SegmentPreparer {
 
   #create(): DiskFile {
     this.#path = `${this.#directory}/${this.#count++ % 2}.tmp`;
-    const file = this.#disk.open(this.#path, "create", 0o600);
+    const file = this.#disk.open(this.#path, "create", FILE_MODE);
     this.#file = file;
     this.#filled = 0;
     file.truncate(this.#segmentBytes);

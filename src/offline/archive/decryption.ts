@@ -3,12 +3,12 @@
 import { resolve } from "node:path";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { decrypted, isWrongIdentity } from "../../platform/age.ts";
 import { isEncryptedFile } from "../database/database-file.ts";
 import { OfflineError } from "../errors.ts";
 
 const CHUNK_BYTES = 1024 * 1024;
-const FILE_MODE = 0o600;
 
 /** The bytes of a file, decrypted if it is encrypted. */
 export async function* plainBytes(

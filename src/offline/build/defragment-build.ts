@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "../../base/contracts/disk.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import { copyDatabase, writeDatabase } from "../../core/etcd-db/index.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
@@ -11,8 +12,6 @@ export interface DefragmentJob {
   /** The copy to make. */
   readonly to: string;
 }
-
-const FILE_MODE = 0o600;
 
 /** Copies an etcd database row by row, durably, with pages of the same size. */
 export function buildDefragmented(

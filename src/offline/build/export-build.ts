@@ -3,6 +3,7 @@
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { copyDirectory } from "../../base/copy-directory.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { type ExportEdits, exportRows } from "../../convert/index.ts";
 import { decodeRequest } from "../../core/apply/index.ts";
 import { type Backend, openLmdbBackend } from "../../core/backend/index.ts";
@@ -17,8 +18,6 @@ import type { ReportProgress } from "../progress.ts";
 import { requireSoundStore } from "../sound-store.ts";
 import { atMost, minorOf, type StorageVersion, versionEdits } from "./version-edits.ts";
 
-const FILE_MODE = 0o600;
-const DIRECTORY_MODE = 0o700;
 /** The complete input of an export, for a thread. */
 export interface ExportJob {
   /** The exported member. */

@@ -5,6 +5,7 @@ import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
+import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { importRows } from "../../convert/index.ts";
 import { fingerprintOf } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
@@ -21,7 +22,6 @@ import type { ArchiveSource, Target } from "../archive/target.ts";
 import { checkHash } from "../check/check-hash.ts";
 import { OfflineError } from "../errors.ts";
 
-const DIRECTORY_MODE = 0o700;
 const COMPACTION_STEP = { maxOperations: 10_000 };
 /** Of writes that wait for the disk. */
 const BUFFER_BYTES_MAX = 32 * 1024 * 1024;

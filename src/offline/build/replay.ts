@@ -4,6 +4,7 @@ import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { copyDirectory } from "../../base/copy-directory.ts";
+import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { openLmdbBackend } from "../../core/backend/index.ts";
 import { lastValidSnapshot, readLog } from "../../core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../../member/index.ts";
@@ -17,7 +18,6 @@ import {
 import { OfflineError } from "../errors.ts";
 import { requireSoundStore } from "../sound-store.ts";
 
-const DIRECTORY_MODE = 0o700;
 const STORES = /^store\.(?:lmdb|received-[0-9a-f]+)$/;
 
 /**

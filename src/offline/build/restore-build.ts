@@ -3,6 +3,7 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
 import { importRows } from "../../convert/index.ts";
@@ -38,8 +39,6 @@ import type { Replayed } from "./replay-archive.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
 
-const FILE_MODE = 0o600;
-const DIRECTORY_MODE = 0o700;
 const TERM = 1;
 /** In the data directory during the build: a member's state with its whole log applied. */
 const REPLAYED = "replayed";

@@ -6,6 +6,7 @@
 import { dirname, join } from "node:path";
 import { CLUSTER_KEYS, META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { exportRows } from "../../convert/index.ts";
 import { lmdbFormat, readStore } from "../../core/backend/index.ts";
 import { writeDatabase } from "../../core/etcd-db/index.ts";
@@ -16,7 +17,6 @@ import { OfflineError } from "../errors.ts";
 import { requireSoundStore } from "../sound-store.ts";
 import { type StorageVersion, versionEdits } from "./version-edits.ts";
 
-const FILE_MODE = 0o600;
 const { DATA_FILE, LMDB_MAGIC, META_MAGIC } = lmdbFormat;
 
 /**

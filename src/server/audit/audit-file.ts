@@ -3,12 +3,12 @@
 import { closeSync, openSync, statSync } from "node:fs";
 import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
 import type { AuditConfig } from "../config/index.ts";
 
-const FILE_MODE = 0o600;
 const NEWLINE = Buffer.from("\n");
 
 type FileConfig = Pick<AuditConfig, "path" | "fileBytesMax" | "filesMax">;

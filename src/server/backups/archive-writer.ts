@@ -5,6 +5,7 @@ import type { CreateDigest } from "../../base/contracts/digest.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import {
   chainStart,
   encodeSegment,
@@ -31,8 +32,6 @@ import type { PendingUpload } from "./uploads.ts";
 const CALLER = "backups/archive-writer.ts";
 /** A segment is built in memory; one entry may exceed this. */
 const SEGMENT_BYTES_MAX = 8 * 1024 * 1024;
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 
 export interface ArchiveWriterOptions {
   readonly config: BackupConfig;

@@ -5,6 +5,7 @@ import type { Digest } from "../../base/contracts/digest.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import {
   type BackupFile,
   type BackupRecord,
@@ -77,7 +78,7 @@ export class BackupDirectory {
   /** Creates the directory if it is missing. */
   list(): BackupFile[] {
     const { disk } = this.#options;
-    disk.makeDirectory(this.#path, 0o700);
+    disk.makeDirectory(this.#path, DIRECTORY_MODE);
     return listBackups(disk, this.#path);
   }
 
@@ -189,7 +190,7 @@ export class BackupDirectory {
       `${backupName(unixMs)}.${identity.memberId.toString(16)}.unfinished`,
     );
     await this.#requireSpace(source.sizeBytes + HASH_BYTES);
-    const file = disk.open(unfinished, "create", 0o600);
+    const file = disk.open(unfinished, "create", FILE_MODE);
     try {
       const { length, hash } = await this.#write(source, file, signal);
       if (isPlain) file.write(hash, length);

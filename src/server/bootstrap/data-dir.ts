@@ -5,6 +5,7 @@ import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { errorText } from "../../base/error-text.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { LayoutError, StoreSpaceError } from "../../core/backend/index.ts";
 import type { DataPaths } from "../../member/index.ts";
 
@@ -12,8 +13,6 @@ export { type DataPaths, dataPaths } from "../../member/index.ts";
 
 const CALLER = "bootstrap/data-dir.ts";
 const DATA_FLAG = "--data-dir";
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 /** The remedy if writing into a directory fails for other reasons than permissions. */
 const WRITE_FIXES: Readonly<Record<string, string>> = {
   EEXIST: "part of the path is a dangling symbolic link: remove it",

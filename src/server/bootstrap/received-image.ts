@@ -2,11 +2,10 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { ImageIntake, LmdbFile, lmdbFormat } from "../../core/backend/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 /** After this many bytes they are synced in the background, so that little is left for the end. */
 const SYNC_BYTES = 32 << 20;
 

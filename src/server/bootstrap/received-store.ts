@@ -7,6 +7,7 @@
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { importInWorker } from "../../convert/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
@@ -16,7 +17,6 @@ import type { DataPaths } from "./data-dir.ts";
 import { takeImage } from "./received-image.ts";
 
 const CALLER = "bootstrap/received-store.ts";
-const FILE_MODE = 0o600;
 /** Files with this prefix are deleted at a start. */
 const DATABASE_NAME = "tmp-received";
 const UNFINISHED_NAME = "store.receiving";

@@ -6,6 +6,7 @@ import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
+import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { localData } from "./local-data.ts";
@@ -13,7 +14,6 @@ import { markRejoining, unmark } from "./marks.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
 const CALLER = "bootstrap/rejoin.ts";
-const DIRECTORY_MODE = 0o700;
 /** Segments, the next segment in preparation, and the copy that a repair leaves. */
 const WAL_FILE = /^([0-9a-f]{16}-[0-9a-f]{16}\.wal(\.broken)?|\d\.tmp)$/;
 

@@ -13,11 +13,11 @@ import { readFile, unlink, writeFile } from "node:fs/promises";
 import { basename, dirname, extname, join } from "node:path";
 import { promisify } from "node:util";
 import { gzip } from "node:zlib";
+import { FILE_MODE } from "../../base/file-modes.ts";
 
 const MIB = 1024 * 1024;
 const DAY_MS = 24 * 60 * 60 * 1000;
 const SIZE_MIB_DEFAULT = 100;
-const FILE_MODE = 0o600;
 
 export interface LogRotation {
   /** The file is rotated before it exceeds this size; 0 means 100. */

@@ -6,6 +6,7 @@ import { X509Certificate } from "node:crypto";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { issueCertificate, keyText, newKey } from "../../platform/certificates.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
 
@@ -14,8 +15,6 @@ const DAY_MS = 24 * 60 * 60 * 1000;
 const YEAR_DAYS = 365;
 /** A certificate that expires within this time is replaced at the start. */
 const RENEW_DAYS = 30;
-const DIRECTORY_MODE = 0o700;
-const FILE_MODE = 0o600;
 
 export interface SelfSignedOptions {
   readonly directory: string;

@@ -7,6 +7,7 @@ import { inspect } from "node:util";
 import { type RenderOptions, render } from "ink";
 import { createElement } from "react";
 import { errorText } from "../../base/error-text.ts";
+import { FILE_MODE } from "../../base/file-modes.ts";
 import { escapeForTerminal } from "../text.ts";
 import type { Top } from "../top.ts";
 import { InkScreen } from "./ink-screen.ts";
@@ -72,7 +73,7 @@ function failureLine(error: unknown): string {
   const path = join(tmpdir(), `etcdx-top-${process.pid}.txt`);
   const text = `Error: top failed: ${escapeForTerminal(errorText(error))}`;
   try {
-    writeFileSync(path, `${inspect(error)}\n`, { mode: 0o600, flag: "wx" });
+    writeFileSync(path, `${inspect(error)}\n`, { mode: FILE_MODE, flag: "wx" });
     return `${text}; see ${path} for details`;
   } catch {
     return text;

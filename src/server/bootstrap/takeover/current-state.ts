@@ -13,6 +13,7 @@ import type { Disk } from "../../../base/contracts/disk.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import { copyDirectory } from "../../../base/copy-directory.ts";
 import { errorText } from "../../../base/error-text.ts";
+import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import type { ImportDependencies } from "../../../convert/index.ts";
 import { type Boundary, markStore, openLmdbBackend } from "../../../core/backend/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
@@ -23,8 +24,6 @@ import { openGoDatabase } from "./go-database.ts";
 import { type GoLog, readGoLog, termAt } from "./go-log.ts";
 import { databasePath, importDatabase } from "./import-database.ts";
 import { isCopyOf, stateDigest } from "./state-digest.ts";
-
-const DIRECTORY_MODE = 0o700;
 
 export type Holder = "store" | "database";
 

@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../../base/contracts/disk.ts";
+import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import { type ImportDependencies, importRows } from "../../../convert/index.ts";
 import { openLmdbBackend } from "../../../core/backend/index.ts";
 import { BoltError } from "../../../core/bolt/index.ts";
@@ -15,7 +16,6 @@ import { type GoLog, keysOfVersion2, readGoLog, rebuildMembership, termAt } from
 import { checkServed } from "./served-directory.ts";
 
 const CALLER = "takeover/import-database.ts";
-const DIRECTORY_MODE = 0o700;
 
 export interface TakeoverDependencies extends ImportDependencies {
   /** Rejects if the member's peers cannot run together with this version. */
