@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { GrpcCode } from "../api/rpc-errors.ts";
+import { EMPTY_BUFFER } from "../base/bytes.ts";
 import { asError } from "../base/error-text.ts";
 import { Fifo } from "../base/fifo.ts";
 import { encodeFrame, encodeSettings, encodeUint32, encodeWindowUpdate } from "../http2/encode.ts";
@@ -47,7 +48,6 @@ const RESET_CODES: Readonly<Record<number, number>> = {
   11: GrpcCode.resourceExhausted,
   12: GrpcCode.permissionDenied,
 };
-const NO_BYTES = Buffer.alloc(0);
 
 export interface SessionEvents {
   /** The peer has sent its settings. */
@@ -305,7 +305,7 @@ export class Session implements FrameSink, Carrier {
           this.#streamWindow = value;
       }
     }
-    this.#write(encodeFrame(FRAME_SETTINGS, FLAG_ACK, 0, NO_BYTES));
+    this.#write(encodeFrame(FRAME_SETTINGS, FLAG_ACK, 0, EMPTY_BUFFER));
     if (!this.#isReady) {
       this.#isReady = true;
       this.#events.onReady();

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { copyBytes } from "../base/bytes.ts";
+import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import { ETCD_TABLES, etcdValueEnd, type PinnedView } from "../core/backend/index.ts";
 import type { DatabaseWriter } from "../core/etcd-db/index.ts";
-
-const START = new Uint8Array(0);
 
 /** Rows that replace the store's or are added to them, by table; without a value, a row is omitted. */
 export type ExportEdits = ReadonlyMap<
@@ -29,7 +27,7 @@ export function exportRows(
       continue;
     }
     const hasTrailers = table === "key";
-    view.scan(table, START, undefined, (keys, keyStart, keyEnd, values, start, end) => {
+    view.scan(table, EMPTY_BYTES, undefined, (keys, keyStart, keyEnd, values, start, end) => {
       const valueEnd = hasTrailers ? etcdValueEnd(values, start, end) : end;
       writer.putPair(keys, keyStart, keyEnd, values, start, valueEnd);
       return true;
@@ -45,7 +43,7 @@ function putEdited(
 ): void {
   const rows = new Map<string, Uint8Array>();
   const nameOf = (key: Uint8Array): string => Buffer.from(key).toString("latin1");
-  view.scan(table, START, undefined, (keys, keyStart, keyEnd, values, start, end) => {
+  view.scan(table, EMPTY_BYTES, undefined, (keys, keyStart, keyEnd, values, start, end) => {
     rows.set(nameOf(keys.subarray(keyStart, keyEnd)), copyBytes(values.subarray(start, end)));
     return true;
   });
@@ -54,6 +52,6 @@ function putEdited(
     else rows.set(nameOf(key), value);
   }
   for (const name of [...rows.keys()].sort()) {
-    writer.put(Buffer.from(name, "latin1"), rows.get(name) ?? START);
+    writer.put(Buffer.from(name, "latin1"), rows.get(name) ?? EMPTY_BYTES);
   }
 }

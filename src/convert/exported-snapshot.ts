@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { CLUSTER_KEYS, META_KEYS } from "../api/storage-schema.ts";
-import { copyBytes } from "../base/bytes.ts";
+import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
 import type { PinnedView, Table } from "../core/backend/index.ts";
 import { decodeMember } from "../core/membership/index.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../core/raft/index.ts";
 import { encodeMembershipV2 } from "../core/snap/index.ts";
-
-const START = new Uint8Array(0);
 
 /**
  * The position of an exported state in the log and the members at that position, as in raft's
@@ -38,7 +36,7 @@ export function snapshotOf(view: Pick<PinnedView, "scan">): Snapshot {
 /** The rows of a small table by their keys as text. */
 function rowsOf(view: Pick<PinnedView, "scan">, table: Table): Map<string, Uint8Array> {
   const rows = new Map<string, Uint8Array>();
-  view.scan(table, START, undefined, (keys, keyStart, keyEnd, values, start, end) => {
+  view.scan(table, EMPTY_BYTES, undefined, (keys, keyStart, keyEnd, values, start, end) => {
     rows.set(text(keys.subarray(keyStart, keyEnd)), copyBytes(values.subarray(start, end)));
     return true;
   });

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../base/bytes.ts";
 import { invariant } from "../base/invariant.ts";
 import {
   type Boundary,
@@ -16,7 +17,6 @@ import type { ImportTarget } from "../core/mvcc/index.ts";
 import { HEADER_BYTES } from "./run-records.ts";
 import type { StagedRows } from "./staged-rows.ts";
 
-const NONE = new Uint8Array(0);
 /** Initial room for a large row; it grows to the largest. */
 const ROW_BYTES = 64 * 1024;
 
@@ -33,7 +33,7 @@ export class ImportStore implements ImportTarget {
   readonly #revisions: LmdbTree;
   /** A row of `key` that is too large for a leaf. */
   #row = new Uint8Array(ROW_BYTES);
-  #rowKey: Uint8Array = NONE;
+  #rowKey: Uint8Array = EMPTY_BYTES;
   /** Whether the current row of `key` is written in its final place. */
   #isInLeaf = false;
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../src/base/bytes.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import type { Timers } from "../../src/base/contracts/timers.ts";
 import type { MemberChange, RequestKind } from "../../src/core/apply/index.ts";
@@ -8,7 +9,7 @@ import type { Lessor } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
 import { MvccStore, type StoredEvent } from "../../src/core/mvcc/index.ts";
 import { WatchHub } from "../../src/core/mvcc/watch/index.ts";
-import { type Message, MessageType, NO_BYTES, RawNode } from "../../src/core/raft/index.ts";
+import { type Message, MessageType, RawNode } from "../../src/core/raft/index.ts";
 import { DEFAULT_LOG_MEMORY, RequestIds } from "../../src/core/replica/index.ts";
 import { raftLimits } from "../../src/server/assembly/engines.ts";
 import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
@@ -309,7 +310,7 @@ export class Member implements SimMember {
   #sendSnapshot(message: Message): void {
     if (this.store.hasPartialWrite) return void this.#waitingSnapshots.push(message);
     const { world } = this.machine;
-    const snapshot = { data: NO_BYTES, metadata: this.replica.snapshotPosition };
+    const snapshot = { data: EMPTY_BYTES, metadata: this.replica.snapshotPosition };
     world.coverage.saw("a snapshot was sent");
     world.network.sendSnapshot(this, { ...message, snapshot }, copyState(this.backend));
   }

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { AlarmMember, AlarmType } from "../../api/gen/etcdserverpb.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Backend } from "../backend/index.ts";
-
-const NOTHING: Uint8Array = new Uint8Array(0);
 
 /** A problem and the member that has it. */
 export interface Alarm {
@@ -65,7 +64,7 @@ export class AlarmSet {
     const existing = this.#alarms.get(nameOf(memberID, type));
     if (existing !== undefined) return existing;
     const alarm = { memberID, alarm: type };
-    this.#backend.put("alarm", AlarmMember.encode(alarm), NOTHING);
+    this.#backend.put("alarm", AlarmMember.encode(alarm), EMPTY_BYTES);
     this.#add(alarm);
     this.#changed?.(alarm, true);
     return alarm;

@@ -28,6 +28,7 @@
 
 import { closeSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
 import { syncOpenFlags } from "../../base/sync-open-flags.ts";
@@ -39,7 +40,6 @@ import { TABLES } from "./tables.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
 const STEP_BYTES = 2 * 1024 * 1024;
-const START = new Uint8Array(0);
 const FILES = ["data.mdb", "lock.mdb"] as const;
 
 /** The directory of a store's copy. */
@@ -135,7 +135,8 @@ export class StoreCopy {
   /** Collects rows of the current table, up to the wanted amount. */
   #gather(log: OperationLog, wanted: number): void {
     const table = this.#table;
-    const from = this.#last === undefined ? START : Buffer.concat([this.#last, Uint8Array.of(0)]);
+    const from =
+      this.#last === undefined ? EMPTY_BYTES : Buffer.concat([this.#last, Uint8Array.of(0)]);
     const isEnd = this.#source.scan(table, from, undefined, (keys, start, end, values, at, to) => {
       const key = Uint8Array.prototype.slice.call(keys, start, end);
       const operation = log.beginPut(table, key, to - at);

@@ -2,6 +2,7 @@
 
 import { ByteCopier } from "../../base/byte-copier.ts";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { PageRuns } from "../../base/page-runs.ts";
 import { BackendError, KEY_BYTES_MAX } from "./backend.ts";
@@ -23,7 +24,6 @@ import {
 } from "./lmdb-format.ts";
 
 const TWO_32 = 2 ** 32;
-const NO_KEY = new Uint8Array(0);
 
 /** Consecutive pages in a file, written by one transaction. */
 export class LmdbPages {
@@ -177,7 +177,7 @@ function copyKey(to: Uint8Array, at: number, from: Uint8Array, start: number, en
 class BranchLevel {
   readonly #page: NodePage;
   /** The lowest key below the page; the first node in the page itself has none. */
-  #firstKey: Uint8Array = NO_KEY;
+  #firstKey: Uint8Array = EMPTY_BYTES;
   pageCount = 0;
 
   constructor(pages: LmdbPages) {
@@ -219,7 +219,7 @@ class BranchLevel {
 
   #begin(key: Uint8Array, child: number): void {
     this.#firstKey = key;
-    this.#put(NO_KEY, child);
+    this.#put(EMPTY_BYTES, child);
   }
 
   #put(key: Uint8Array, child: number): void {

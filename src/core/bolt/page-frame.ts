@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { compareSlices } from "../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { BoltError } from "./errors.ts";
 import {
   ELEMENT_BUCKET,
@@ -22,8 +23,6 @@ const SCAN_GAP_PAGES = 16;
 /** The largest page with its overflow pages: a value in bbolt may have 2 GiB, in etcd 1.5 MiB. */
 const RUN_BYTES_MAX = 512 * 1024 * 1024;
 
-const EMPTY = new Uint8Array(0);
-
 /**
  * One page of a tree in memory, checked and parsed: the positions of its keys and values within
  * `bytes`. A frame has one buffer, which the next page overwrites. It holds the page or, when pages
@@ -32,8 +31,8 @@ const EMPTY = new Uint8Array(0);
 export class PageFrame {
   readonly #source: ByteSource;
   readonly #meta: Meta;
-  bytes: Uint8Array = EMPTY;
-  #view = viewOf(EMPTY);
+  bytes: Uint8Array = EMPTY_BYTES;
+  #view = viewOf(EMPTY_BYTES);
   /** The part of the file that `bytes` holds, as file positions. */
   #from = 0;
   #to = 0;

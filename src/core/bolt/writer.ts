@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { ELEMENT_BUCKET, PAGE_BYTES_DEFAULT, PAGE_FREELIST } from "./format.ts";
 import { encodeMeta, type Meta } from "./meta.ts";
@@ -13,7 +14,6 @@ export const FILL_PERCENT_DEFAULT = 90;
 const NESTING_MAX = 16;
 
 const encoder = new TextEncoder();
-const EMPTY = new Uint8Array(0);
 
 export interface BoltWriterOptions {
   /** A power of two from 1024 to 65536; 4096 when absent. */
@@ -55,7 +55,7 @@ export class BoltWriter {
     invariant(txid >= 1n, "a transaction is numbered from 1");
     this.#options = { pageBytes, fillPercent, storesFreelist, txid };
     this.#output = new PageOutput(sink, pageBytes);
-    this.#current = this.#begin(EMPTY, 0n);
+    this.#current = this.#begin(EMPTY_BYTES, 0n);
   }
 
   #begin(name: Uint8Array, sequence: bigint): TreeWriter {

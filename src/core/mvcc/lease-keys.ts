@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import type { RowStore } from "../backend/index.ts";
@@ -9,7 +10,6 @@ import { KeyTable, type Writer } from "./key-table.ts";
 const LEASE_BYTES = 8;
 /** Converts an ID without the intermediate values that `Buffer.writeBigUInt64BE` allocates. */
 const ID_VIEW = new DataView(new ArrayBuffer(LEASE_BYTES));
-const NO_KEY = new Uint8Array(0);
 const TABLES = {
   direct: "leaseKeys",
   long: "leaseKeysLong",
@@ -93,7 +93,7 @@ export class LeaseKeys {
   /** The keys of a lease that the open transaction has attached or detached, once per move. */
   #movedKeys(lease: bigint): string[] {
     if (this.#moves === undefined) return [];
-    const prefix = binaryString(rowKey(lease, NO_KEY));
+    const prefix = binaryString(rowKey(lease, EMPTY_BYTES));
     const keys: string[] = [];
     for (const reader = new WireReader(this.#moves.view()); reader.position < reader.end; ) {
       const row = binaryString(reader.bytes());
@@ -112,7 +112,7 @@ export class LeaseKeys {
     const known = this.#sizes.get(lease);
     if (known !== undefined) return known;
     const size = { keys: 0, keyBytes: 0 };
-    const from = rowKey(lease, NO_KEY);
+    const from = rowKey(lease, EMPTY_BYTES);
     this.#table.scan(from, endOf(lease), (_buffer, start, end) => {
       size.keyBytes += end - start;
       return ++size.keys < SAMPLED_KEYS;
@@ -127,7 +127,7 @@ export class LeaseKeys {
 
   /** The keys of a lease in byte order, as copies, without the open transaction's moves. */
   of(lease: bigint): Uint8Array[] {
-    const keys = this.from(lease, NO_KEY, Number.POSITIVE_INFINITY);
+    const keys = this.from(lease, EMPTY_BYTES, Number.POSITIVE_INFINITY);
     const moved = this.#movedKeys(lease);
     if (moved.length === 0) return keys;
     // Each move has added or removed its key, so toggling the key undoes it.
@@ -149,7 +149,7 @@ export class LeaseKeys {
 
 /** The last ID in this order is -1: nothing follows its keys. */
 function endOf(lease: bigint): Uint8Array | undefined {
-  return lease === -1n ? undefined : rowKey(lease + 1n, NO_KEY);
+  return lease === -1n ? undefined : rowKey(lease + 1n, EMPTY_BYTES);
 }
 
 function rowKey(lease: bigint, key: Uint8Array): Uint8Array {

@@ -5,6 +5,7 @@
 //
 // Written by hand for speed: each write encodes and decodes its entry several times.
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { varintBytes } from "../../base/varint.ts";
 import { WireError, type WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
@@ -18,7 +19,6 @@ import {
   type Message,
   type MessageDraft,
   MessageType,
-  NO_BYTES,
   NONE,
   type Snapshot,
   type SnapshotMetadata,
@@ -79,7 +79,7 @@ export function decodeEntry(reader: WireReader): Entry {
   let type: EntryType = EntryType.normal;
   let term = 0;
   let index = 0;
-  let data = NO_BYTES;
+  let data = EMPTY_BYTES;
   while (reader.position < reader.end) {
     const tag = reader.uint32();
     if (tag === BYTES_4) data = reader.bytes();
@@ -203,7 +203,7 @@ export function encodeSnapshot(snapshot: Snapshot, writer: WireWriter): void {
 
 /** The data shares memory with the input. */
 export function decodeSnapshot(reader: WireReader): Snapshot {
-  let data = NO_BYTES;
+  let data = EMPTY_BYTES;
   let metadata: SnapshotMetadata = { confState: EMPTY_CONF_STATE, index: 0, term: 0 };
   while (reader.position < reader.end) {
     const tag = reader.uint32();

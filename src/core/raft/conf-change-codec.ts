@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import type { WireWriter } from "../../base/wire-writer.ts";
 import {
@@ -10,7 +11,6 @@ import {
   type ConfChangeV2,
   type Entry,
   EntryType,
-  NO_BYTES,
   NONE,
 } from "./types.ts";
 
@@ -46,7 +46,7 @@ export function decodeConfChange(bytes: Uint8Array): ConfChange {
   let id = 0n;
   let type: ConfChangeType = ConfChangeType.addNode;
   let nodeId = NONE;
-  let context = NO_BYTES;
+  let context = EMPTY_BYTES;
   while (reader.position < reader.end) {
     const tag = reader.uint32();
     if (tag === 8) id = reader.uint64();
@@ -93,7 +93,7 @@ export function decodeConfChangeV2(bytes: Uint8Array): ConfChangeV2 {
   const reader = new WireReader(bytes);
   let transition: ConfChangeTransition = ConfChangeTransition.auto;
   const changes: ConfChangeSingle[] = [];
-  let context = NO_BYTES;
+  let context = EMPTY_BYTES;
   while (reader.position < reader.end) {
     const tag = reader.uint32();
     if (tag === 8) transition = transitionOf(reader.uint32());

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { entrySize } from "./codec.ts";
-import { type Entry, EntryType, NO_BYTES } from "./types.ts";
+import { type Entry, EntryType } from "./types.ts";
 
 const CAPACITY_INITIAL = 64;
 /** Fills empty slots, so that dropped entries can be garbage-collected. */
-const VACANT: Entry = { type: EntryType.normal, term: 0, index: 0, data: NO_BYTES };
+const VACANT: Entry = { type: EntryType.normal, term: 0, index: 0, data: EMPTY_BYTES };
 
 /**
  * A run of consecutive entries, addressed by their index, that grows at its end and is dropped from

@@ -126,7 +126,6 @@ export {
   isSameHardState,
   type Message,
   MessageType,
-  NO_BYTES,
   NONE,
   type Snapshot,
   type SnapshotMetadata,

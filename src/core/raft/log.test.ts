@@ -2,15 +2,16 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { RaftLog } from "./log.ts";
 import { silentRaftLogger } from "./logger.ts";
 import { MemoryStorage } from "./memory-storage.ts";
-import { EMPTY_CONF_STATE, type Entry, NO_BYTES } from "./types.ts";
+import { EMPTY_CONF_STATE, type Entry } from "./types.ts";
 
 const NO_LIMIT = Number.POSITIVE_INFINITY;
 
 function entries(from: number, terms: readonly number[]): Entry[] {
-  return terms.map((term, i) => ({ type: 0, term, index: from + i, data: NO_BYTES }));
+  return terms.map((term, i) => ({ type: 0, term, index: from + i, data: EMPTY_BYTES }));
 }
 
 function newLog(terms: readonly number[], maxApplyingBytes = NO_LIMIT) {
@@ -169,7 +170,7 @@ describe("the log over storage that lags behind", () => {
     const { log } = newLog([1, 1]);
     log.commitTo(1);
     const confState = { ...EMPTY_CONF_STATE, voters: [1n] };
-    log.restore({ data: NO_BYTES, metadata: { confState, index: 9, term: 3 } });
+    log.restore({ data: EMPTY_BYTES, metadata: { confState, index: 9, term: 3 } });
     expect([log.firstIndex(), log.lastIndex(), log.committed]).toEqual([10, 9, 9]);
     expect([log.term(9), log.term(8), log.term(10)]).toEqual([3, "compacted", "unavailable"]);
     expect(log.hasNextCommitted(true)).toBe(false);

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { EntryDeque } from "./entry-deque.ts";
 import type { StorageResult } from "./errors.ts";
@@ -10,12 +11,11 @@ import {
   EMPTY_HARD_STATE,
   type Entry,
   type HardState,
-  NO_BYTES,
   type Snapshot,
 } from "./types.ts";
 
 const NO_SNAPSHOT: Snapshot = {
-  data: NO_BYTES,
+  data: EMPTY_BYTES,
   metadata: { confState: EMPTY_CONF_STATE, index: 0, term: 0 },
 };
 

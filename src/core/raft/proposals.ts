@@ -2,12 +2,13 @@
 //
 // Proposals at the leader, and its own proposal to leave a joint configuration.
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { decodeConfChangeEntry } from "./codec.ts";
 import { describeConfChange, describeTrackedConfig, hex } from "./describe.ts";
 import { type ProposeResult, refusalText } from "./errors.ts";
 import type { Raft } from "./raft.ts";
 import { appendData, appendProposals, broadcastAppend } from "./replication.ts";
-import { type ConfChangeV2, type Entry, EntryType, NO_BYTES, NONE } from "./types.ts";
+import { type ConfChangeV2, type Entry, EntryType, NONE } from "./types.ts";
 
 /** Whether this leader accepts proposals: not after its removal or during a transfer. */
 function mayPropose(raft: Raft): boolean {
@@ -49,7 +50,7 @@ function checkConfChange(raft: Raft, entry: Entry, offset: number): Entry {
       `${raft.hexId} ignoring conf change ${describeConfChange(change)} at config ` +
         `${describeTrackedConfig(raft.tracker.config)}: ${reason}`,
     );
-    return { type: EntryType.normal, term: 0, index: 0, data: NO_BYTES };
+    return { type: EntryType.normal, term: 0, index: 0, data: EMPTY_BYTES };
   }
   raft.pendingConfIndex = raft.log.lastIndex() + offset + 1;
   return entry;
@@ -79,7 +80,7 @@ export function appliedTo(raft: Raft, index: number, bytes: number): void {
 /** Proposes to leave the joint configuration. If that is refused, the next entry tries again. */
 function leaveJoint(raft: Raft): void {
   const config = describeTrackedConfig(raft.tracker.config);
-  const entry = { type: EntryType.confChangeV2, term: 0, index: 0, data: NO_BYTES };
+  const entry = { type: EntryType.confChangeV2, term: 0, index: 0, data: EMPTY_BYTES };
   if (proposeEntries(raft, [entry]) === "ok") {
     raft.logger.info(`initiating automatic transition out of joint configuration ${config}`);
   } else {

@@ -3,6 +3,7 @@
 // Cases beyond the scripted scenarios: reads, limits, and the contract of RawNode itself.
 
 import { describe, expect, it } from "vitest";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { asConfChangeV2 } from "./codec.ts";
 import type { RaftConfig } from "./config.ts";
 import { MemoryStorage } from "./memory-storage.ts";
@@ -16,7 +17,6 @@ import {
   EMPTY_HARD_STATE,
   EntryType,
   type Message,
-  NO_BYTES,
   MessageType as T,
 } from "./types.ts";
 
@@ -33,7 +33,7 @@ class TestMember {
   constructor(voters: readonly bigint[], config: Partial<RaftConfig> = {}) {
     const confState = { ...EMPTY_CONF_STATE, voters };
     const metadata = { confState, index: 1, term: 1 };
-    this.storage.applySnapshot({ data: NO_BYTES, metadata });
+    this.storage.applySnapshot({ data: EMPTY_BYTES, metadata });
     this.storage.setHardState({ term: 1, vote: 0n, commit: 1 });
     this.raft = new RawNode({ ...BASE, id: 1n, storage: this.storage, applied: 1, ...config });
   }
@@ -110,7 +110,7 @@ describe("reads at a leader", () => {
     leader.work();
     const first = leader.takeSent(T.MsgHeartbeat);
     expect(first.map(({ to }) => to)).toEqual([2n, 3n]);
-    expect(Buffer.from(first[0]?.context ?? NO_BYTES).toString("hex")).toBe("0100000000000000");
+    expect(Buffer.from(first[0]?.context ?? EMPTY_BYTES).toString("hex")).toBe("0100000000000000");
     leader.raft.readIndex(bytes("b"));
     leader.work();
     const second = leader.takeSent(T.MsgHeartbeat);
@@ -193,7 +193,7 @@ describe("reads at a leader", () => {
   it("are not answered by a removed leader that leaves one voter behind", () => {
     const leader = new TestMember([1n, 2n]).lead();
     leader.acknowledge();
-    leader.raft.applyConfChange({ id: 0n, type: 1, nodeId: 1n, context: NO_BYTES });
+    leader.raft.applyConfChange({ id: 0n, type: 1, nodeId: 1n, context: EMPTY_BYTES });
     leader.raft.readIndex(bytes("a"));
     leader.work();
     expect(leader.reads).toEqual([]);
@@ -247,7 +247,7 @@ describe("proposals", () => {
     alone.work();
     expect(alone.raft.proposeAll([new Uint8Array(6), new Uint8Array(4)])).toBe("ok");
     expect(alone.raft.proposeAll([new Uint8Array(0), new Uint8Array(1)])).toBe("dropped");
-    expect(alone.raft.propose(NO_BYTES)).toBe("ok");
+    expect(alone.raft.propose(EMPTY_BYTES)).toBe("ok");
     alone.work();
     expect(alone.raft.propose(new Uint8Array(10))).toBe("ok");
   });
@@ -299,7 +299,7 @@ describe("a message that does not belong here", () => {
 
   it("is ignored when its entries have gaps, or acknowledge what was never sent", () => {
     const follower = new TestMember([1n, 2n]);
-    const entry = { type: EntryType.normal, term: 3, index: 5, data: NO_BYTES };
+    const entry = { type: EntryType.normal, term: 3, index: 5, data: EMPTY_BYTES };
     follower.answer(T.MsgApp, { term: 3, logTerm: 1, index: 1, entries: [entry] });
     expect(follower.storage.lastIndex()).toBe(1);
     const leader = new TestMember([1n, 2n]).lead();
@@ -321,7 +321,7 @@ describe("an append to a follower", () => {
   it("below its commit index is answered with that index", () => {
     const follower = new TestMember([1n, 2n]);
     const entries = [2, 3, 4].map(
-      (index) => ({ type: 0, term: 3, index, data: NO_BYTES }) as const,
+      (index) => ({ type: 0, term: 3, index, data: EMPTY_BYTES }) as const,
     );
     follower.answer(T.MsgApp, { term: 3, logTerm: 1, index: 1, entries, commit: 4 });
     expect(follower.takeSent(T.MsgAppResp).map(({ index }) => index)).toEqual([4]);
@@ -351,7 +351,7 @@ describe("a transfer of leadership", () => {
     const leader = new TestMember([1n, 2n]).lead();
     leader.acknowledge();
     leader.raft.transferLeader(2n);
-    leader.raft.applyConfChange({ id: 0n, type: 1, nodeId: 2n, context: NO_BYTES });
+    leader.raft.applyConfChange({ id: 0n, type: 1, nodeId: 2n, context: EMPTY_BYTES });
     expect(leader.raft.basicStatus().leadTransferee).toBe(0n);
   });
 });
@@ -360,7 +360,7 @@ describe("a snapshot under way", () => {
   it("holds appends back until it is reported", () => {
     const leader = new TestMember([1n, 2n, 3n]).lead();
     leader.acknowledge();
-    leader.storage.createSnapshot(2, undefined, NO_BYTES);
+    leader.storage.createSnapshot(2, undefined, EMPTY_BYTES);
     leader.storage.compact(2);
     leader.answer(T.MsgAppResp, { index: 1, reject: true }, 3n);
     const state = (): string | undefined => leader.raft.status().progress.get(3n)?.describe();
@@ -391,11 +391,11 @@ describe("a new group", () => {
       [1, 1, 1],
       [1, 1, 2],
     ]);
-    expect(Buffer.from(ready.entries[0]?.data ?? NO_BYTES).toString("hex")).toBe(
+    expect(Buffer.from(ready.entries[0]?.data ?? EMPTY_BYTES).toString("hex")).toBe(
       `10001802 2203${Buffer.from("two").toString("hex")}`.replace(" ", ""),
     );
     expect(raft.status().config.voters.ids).toEqual([2n, 7n]);
-    expect(() => raft.bootstrap([{ id: 2n, context: NO_BYTES }])).toThrow("nonempty storage");
+    expect(() => raft.bootstrap([{ id: 2n, context: EMPTY_BYTES }])).toThrow("nonempty storage");
   });
 });
 
@@ -449,7 +449,7 @@ describe("the contract", () => {
 
   it("starts where storage says, and refuses a log that lost committed entries", () => {
     const storage = new MemoryStorage();
-    storage.append([{ type: 0, term: 4, index: 1, data: NO_BYTES }]);
+    storage.append([{ type: 0, term: 4, index: 1, data: EMPTY_BYTES }]);
     storage.setHardState({ term: 5, vote: 3n, commit: 1 });
     const { term, vote, commit, role } = new RawNode({ ...BASE, id: 1n, storage }).basicStatus();
     expect([term, vote, commit, role]).toEqual([5, 3n, 1, "follower"]);
@@ -459,7 +459,7 @@ describe("the contract", () => {
 
   it("breaks when a change is applied that does not fit", () => {
     const member = new TestMember([1n]);
-    const remove = asConfChangeV2({ id: 0n, type: 1, nodeId: 1n, context: NO_BYTES });
+    const remove = asConfChangeV2({ id: 0n, type: 1, nodeId: 1n, context: EMPTY_BYTES });
     expect(() => member.raft.applyConfChange(remove)).toThrow("removed all voters");
   });
 });

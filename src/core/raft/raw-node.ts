@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { type BootstrapPeer, bootstrapState } from "./bootstrap.ts";
 import { asConfChangeV2, encodeConfChange, encodeConfChangeV2, encoded } from "./codec.ts";
@@ -27,7 +28,6 @@ import {
   isEmptyHardState,
   type Message,
   MessageTypeSet,
-  NO_BYTES,
   NONE,
   MessageType as T,
 } from "./types.ts";
@@ -120,7 +120,7 @@ export class RawNode {
     raft.log.append(entries);
     raft.log.commitTo(hardState.commit);
     for (const { id: nodeId } of peers) {
-      const change = { id: 0n, type: ConfChangeType.addNode, nodeId, context: NO_BYTES };
+      const change = { id: 0n, type: ConfChangeType.addNode, nodeId, context: EMPTY_BYTES };
       applyConfChange(raft, asConfChangeV2(change));
     }
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Raft } from "./raft.ts";
 import { decodeReadNumber } from "./read-only-queue.ts";
 import { broadcastHeartbeat } from "./replication.ts";
-import { createMessage, type Message, NO_BYTES, NONE, MessageType as T } from "./types.ts";
+import { createMessage, type Message, NONE, MessageType as T } from "./types.ts";
 
 /**
  * Maximum number of reads that wait at a leader, for its first commit or for a quorum; further ones
@@ -76,7 +77,7 @@ export function confirmReads(raft: Raft, from: bigint, context: Uint8Array): voi
 /** Answers a reader: this member by a read state, a follower by a message. */
 function respondRead(raft: Raft, request: Message, index: number): void {
   if (request.from === NONE || request.from === raft.id) {
-    raft.readStates.push({ index, requestCtx: request.entries[0]?.data ?? NO_BYTES });
+    raft.readStates.push({ index, requestCtx: request.entries[0]?.data ?? EMPTY_BYTES });
     return;
   }
   const { from: to, entries } = request;

@@ -2,6 +2,7 @@
 //
 // How a leader's log gets to the others: appends, snapshots, heartbeats, and the commit index.
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hex } from "./describe.ts";
 import { isRefusal } from "./errors.ts";
@@ -14,7 +15,6 @@ import {
   draftMessage,
   type Entry,
   EntryType,
-  NO_BYTES,
   type Snapshot,
   MessageType as T,
 } from "./types.ts";
@@ -82,7 +82,7 @@ function acknowledgeOwn(raft: Raft, index: number): void {
 /** Becomes leader after a won election: the leader's term starts with an empty entry. */
 export function becomeLeader(raft: Raft): void {
   raft.beginLeading();
-  const accepted = appendData(raft, [NO_BYTES]);
+  const accepted = appendData(raft, [EMPTY_BYTES]);
   invariant(accepted, "the empty entry of a new leader was dropped");
   raft.logger.info(`${raft.hexId} became leader at term ${raft.term}`);
 }

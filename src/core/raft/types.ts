@@ -60,8 +60,6 @@ export const APPEND_THREAD = 0xffff_ffff_ffff_ffffn;
 /** The address of the work that applies committed entries (asynchronous writes). */
 export const APPLY_THREAD = 0xffff_ffff_ffff_fffen;
 
-export const NO_BYTES: Uint8Array = new Uint8Array(0);
-
 /** One position of the log. Its bytes never change once the entry exists. */
 export interface Entry {
   readonly type: EntryType;

@@ -2,6 +2,7 @@
 //
 // Conf changes of the log, as seen by raft and by membership.
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
   type Applier,
@@ -18,7 +19,6 @@ import {
   decodeConfChange,
   type Entry,
   EntryType,
-  NO_BYTES,
   NONE,
   type RawNode,
 } from "../raft/index.ts";
@@ -28,7 +28,7 @@ const NO_CHANGE: ConfChange = {
   id: 0n,
   type: ConfChangeType.addNode,
   nodeId: NONE,
-  context: NO_BYTES,
+  context: EMPTY_BYTES,
 };
 interface AppliedConfChange {
   readonly result: MembersResult | MembersRefusedResult;

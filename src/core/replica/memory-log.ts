@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ConfState, type MemoryStorage, NO_BYTES } from "../raft/index.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
+import type { ConfState, MemoryStorage } from "../raft/index.ts";
 import { DEFAULT_LOG_MEMORY, type LogMemory, MEMORY_LOG_COMPACTION_STEP } from "./limits.ts";
 
 /** What stays of a log that was too large, so that not every entry makes it so again. */
@@ -62,7 +63,7 @@ export class MemoryLog {
       if (keptBytes > 0 && storage.dataBytes <= keptBytes) return;
     }
     // Members that need the removed entries get the state instead, so raft must know of a snapshot.
-    storage.createSnapshot(appliedIndex, confState, NO_BYTES);
+    storage.createSnapshot(appliedIndex, confState, EMPTY_BYTES);
     storage.compact(dropped);
   }
 

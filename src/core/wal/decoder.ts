@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { WireReader } from "../../base/wire-reader.ts";
@@ -8,7 +9,6 @@ import { FRAME_HEADER_BYTES, paddingBytes, RecordType, SECTOR_BYTES } from "./fo
 
 /** Read size. Entries share memory with the bytes read, so each kept entry keeps this much. */
 const WINDOW_BYTES = 1 << 20;
-const EMPTY = new Uint8Array(0);
 
 /**
  * The last record read, overwritten by the next. There is no object per record: opening a WAL reads
@@ -44,7 +44,7 @@ export class SegmentDecoder {
   readonly #file: DiskFile;
   readonly #size: number;
   readonly #isLast: boolean;
-  #window: Uint8Array = EMPTY;
+  #window: Uint8Array = EMPTY_BYTES;
   #windowStart = 0;
   #offset: number;
   #crc: number;
@@ -52,7 +52,7 @@ export class SegmentDecoder {
     type: 0,
     offset: 0,
     number: 0,
-    bytes: EMPTY,
+    bytes: EMPTY_BYTES,
     start: 0,
     end: 0,
   };

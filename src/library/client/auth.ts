@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { AuthService } from "../../api/gen/etcdserverpb.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { aString, check, checkProperties, rule } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { checkNamed, keyRange, type Range } from "./ranges.ts";
@@ -20,7 +21,6 @@ const USER = {
     (value) => Array.isArray(value) && value.every((role) => typeof role === "string"),
   ),
 };
-const NO_NAMESPACE = new Uint8Array();
 
 /** Role-based access control: users have roles, and roles have permissions on keys. */
 export class Auth {
@@ -117,5 +117,5 @@ export class Auth {
 function rangeOf(keys: Key | Range) {
   if (isKey(keys)) return { key: keyBytes(keys) };
   checkNamed(keys);
-  return keyRange(keys, NO_NAMESPACE);
+  return keyRange(keys, EMPTY_BYTES);
 }

@@ -2,9 +2,10 @@
 
 import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
-import { decodeConfChange, type Entry, EntryType, NO_BYTES } from "../../core/raft/index.ts";
+import { decodeConfChange, type Entry, EntryType } from "../../core/raft/index.ts";
 import { memberChangeOf } from "../../core/replica/index.ts";
 import { dataPaths } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -19,7 +20,7 @@ function openLogOfThree(disk: SimDisk, commit: number): OpenedLog {
   disk.makeDirectory(PATHS.member);
   const founding = { members, name: "a", token: "t" };
   const { wal } = foundMember(disk, PATHS, openMemoryBackend(new MemoryDisk()), founding);
-  const entry = (index: number): Entry => ({ type: 0, term: 4, index, data: NO_BYTES });
+  const entry = (index: number): Entry => ({ type: 0, term: 4, index, data: EMPTY_BYTES });
   const entries = Array.from({ length: LAST - 3 }, (_, at) => entry(at + 4));
   wal.append({ term: 4, vote: 0n, commit }, entries);
   wal.close();

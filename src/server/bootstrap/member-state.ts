@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ETCD_VERSION } from "../../api/versions.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import {
@@ -16,12 +17,7 @@ import {
   storedClusterVersion,
   tooOldFor,
 } from "../../core/membership/index.ts";
-import {
-  EMPTY_CONF_STATE,
-  type HardState,
-  MemoryStorage,
-  NO_BYTES,
-} from "../../core/raft/index.ts";
+import { EMPTY_CONF_STATE, type HardState, MemoryStorage } from "../../core/raft/index.ts";
 import {
   lastValidSnapshot,
   type OpenedWal,
@@ -273,7 +269,7 @@ function storageOf(
   const confState = { ...EMPTY_CONF_STATE, voters: idsOf(false), learners: idsOf(true) };
   if (start.index > 0) {
     storage.applySnapshot({
-      data: NO_BYTES,
+      data: EMPTY_BYTES,
       metadata: { confState, index: start.index, term: start.term },
     });
   } else storage.setConfState(confState);

@@ -72,5 +72,3 @@ export interface CallerText {
   readonly certificateName?: string | undefined;
   readonly fields: readonly (readonly [name: string, value: string])[];
 }
-
-export const NO_BYTES: Uint8Array = new Uint8Array(0);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { bytesIn } from "../../base/bytes.ts";
+import { bytesIn, EMPTY_BYTES } from "../../base/bytes.ts";
 import { freeBytes, takeJoined } from "../../base/free-bytes.ts";
 import type {
   CallInfo,
@@ -14,7 +14,6 @@ import {
   CALLERS_MAX,
   type CallerText,
   methodAndCaller,
-  NO_BYTES,
   NO_TIMEOUT,
   ToClient,
   ToMember,
@@ -105,7 +104,7 @@ export class RpcForwarder {
   }
 
   #stream(method: number, call: StreamCall): StreamListener {
-    const id = this.#begin(ToMember.stream, method, call, NO_BYTES);
+    const id = this.#begin(ToMember.stream, method, call, EMPTY_BYTES);
     const passed = new PassedStream(id, call, this.#requests);
     this.#open[id] = passed;
     return passed;
@@ -145,7 +144,7 @@ class PassedUnary {
 
   constructor(id: number, call: UnaryCall, requests: RingWriter) {
     this.#call = call;
-    call.onCancel(() => requests.write(ToMember.cancel, id, 0, 0, NO_BYTES));
+    call.onCancel(() => requests.write(ToMember.cancel, id, 0, 0, EMPTY_BYTES));
   }
 
   takePages(pages: readonly Uint8Array[]): void {
@@ -173,7 +172,7 @@ class PassedStream implements StreamListener {
     this.#requests = requests;
   }
 
-  #tell(kind: number, first = 0, payload: Uint8Array = NO_BYTES): void {
+  #tell(kind: number, first = 0, payload: Uint8Array = EMPTY_BYTES): void {
     this.#requests.write(kind, this.#id, first, 0, payload);
   }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { bytesIn } from "../../base/bytes.ts";
+import { bytesIn, EMPTY_BYTES } from "../../base/bytes.ts";
 import { FREED_BYTES_MIN, joinBytes } from "../../base/free-bytes.ts";
 import {
   type AnswerListener,
@@ -14,7 +14,6 @@ import {
   type CallerText,
   callerOf,
   methodOf,
-  NO_BYTES,
   NO_TIMEOUT,
   SHARED_MAX,
   ToClient,
@@ -178,7 +177,7 @@ class RemoteClient implements AnswerListener {
     const { length } = message;
     if (length < FREED_BYTES_MIN) return this.sendMessage(ToClient.message, 0, message, length);
     this.thread.sendPages([joinBytes([message])]);
-    return this.sendMessage(ToClient.messagePages, 0, NO_BYTES, length);
+    return this.sendMessage(ToClient.messagePages, 0, EMPTY_BYTES, length);
   }
 
   protected sendMessage(kind: number, first: number, payload: Uint8Array, bytes: number): boolean {
@@ -188,11 +187,11 @@ class RemoteClient implements AnswerListener {
   }
 
   onEnd(code: number, message: string): void {
-    this.endWith(ToClient.end, code, message === "" ? NO_BYTES : Buffer.from(message));
+    this.endWith(ToClient.end, code, message === "" ? EMPTY_BYTES : Buffer.from(message));
   }
 
   onReleased(): void {
-    this.endWith(ToClient.released, 0, NO_BYTES);
+    this.endWith(ToClient.released, 0, EMPTY_BYTES);
   }
 
   protected endWith(kind: number, code: number, payload: Uint8Array): void {
@@ -207,7 +206,7 @@ class RemoteClient implements AnswerListener {
     return true;
   }
 
-  #write(kind: number, first = 0, payload: Uint8Array = NO_BYTES): void {
+  #write(kind: number, first = 0, payload: Uint8Array = EMPTY_BYTES): void {
     this.thread.answers.write(kind, this.id, first, 0, payload);
   }
 }
@@ -236,6 +235,6 @@ class UnaryClient extends RemoteClient {
   onPages(pages: readonly Uint8Array[]): void {
     if (!this.leave()) return;
     this.thread.sendPages(pages);
-    this.thread.answers.write(ToClient.answerPages, this.id, 0, 0, NO_BYTES);
+    this.thread.answers.write(ToClient.answerPages, this.id, 0, 0, EMPTY_BYTES);
   }
 }

@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { copySlice } from "../../base/bytes.ts";
+import { copySlice, EMPTY_BUFFER } from "../../base/bytes.ts";
 import { bufferView, freeBytes } from "../../base/free-bytes.ts";
 import { putUint32 } from "../../http2/frames.ts";
 
 /** Small pieces share chunks of at most this size. */
 const SHARED_CHUNK_BYTES_MAX = 16 * 1024;
-const NO_BYTES = Buffer.alloc(0);
 
 /**
  * Waiting bytes, first in, first out. Pieces are copied and small ones share chunks, so that a
@@ -90,7 +89,7 @@ export class ByteQueue {
   /** The first contiguous bytes, in place: valid until they are skipped. */
   front(): Buffer {
     const chunk = this.#chunks[0];
-    if (chunk === undefined) return NO_BYTES;
+    if (chunk === undefined) return EMPTY_BUFFER;
     return chunk.subarray(this.#start, this.#chunks.length === 1 ? this.#end : chunk.length);
   }
 

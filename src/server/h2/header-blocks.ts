@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BUFFER } from "../../base/bytes.ts";
 import { HpackDecoder, HpackError } from "../../http2/hpack/hpack-decoder.ts";
 import type { HeldBytes } from "./held-bytes.ts";
 import type { H2Limits } from "./limits.ts";
@@ -10,8 +11,6 @@ import { type RequestHead, readHead } from "./request-head.ts";
 const CACHE_SLOTS = 16;
 /** Longer blocks are always decoded: copying and comparing them would cost as much. */
 const CACHED_BLOCK_BYTES_MAX = 256;
-
-const NOTHING = Buffer.alloc(0);
 
 interface CachedBlock {
   readonly bytes: Uint8Array;
@@ -32,7 +31,7 @@ export class HeaderBlocks {
   readonly #cache = new Array<CachedBlock | undefined>(CACHE_SLOTS).fill(undefined);
   readonly #held: HeldBytes;
   /** The collected pieces of a block in several frames. */
-  #collected: Buffer = NOTHING;
+  #collected: Buffer = EMPTY_BUFFER;
   #collectedBytes = 0;
 
   constructor(methods: MethodTable, limits: H2Limits, held: HeldBytes) {
@@ -72,7 +71,7 @@ export class HeaderBlocks {
   /** Drops an incomplete block. */
   discard(): void {
     this.#held.add(-this.#collected.length);
-    this.#collected = NOTHING;
+    this.#collected = EMPTY_BUFFER;
     this.#collectedBytes = 0;
   }
 

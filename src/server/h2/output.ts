@@ -2,6 +2,7 @@
 
 import type { Socket } from "node:net";
 import { TLSSocket } from "node:tls";
+import { EMPTY_BUFFER } from "../../base/bytes.ts";
 import {
   FLAG_ACK,
   FRAME_HEADER_BYTES,
@@ -21,7 +22,6 @@ export const BURST_BYTES = 256 * 1024;
  */
 const POOL_BUFFERS_MAX = 64;
 const POOL_LARGE_MAX = 8;
-const NO_BUFFER = Buffer.alloc(0);
 
 /** Output buffers that no connection uses at the moment. */
 export class OutputPool {
@@ -63,7 +63,7 @@ export interface OutputShare {
  * reserve room, write into `buffer` from `position` on, and move `position`.
  */
 export class Output implements Flushable {
-  buffer: Buffer = NO_BUFFER;
+  buffer: Buffer = EMPTY_BUFFER;
   position = 0;
   /** The socket's buffer is above its limit; no more data frames until it has drained. */
   blocked = false;
@@ -104,7 +104,7 @@ export class Output implements Flushable {
   flush(): void {
     if (this.position > 0) this.flushDelayed();
     this.#flushDue = false;
-    if (this.buffer !== NO_BUFFER) this.#send();
+    if (this.buffer !== EMPTY_BUFFER) this.#send();
   }
 
   /**
@@ -129,7 +129,7 @@ export class Output implements Flushable {
   #send(): void {
     const { buffer, position } = this;
     this.position = 0;
-    this.buffer = NO_BUFFER;
+    this.buffer = EMPTY_BUFFER;
     if (position === 0 || this.#closed) {
       this.#share.pool.give(buffer);
       return;
@@ -156,7 +156,7 @@ export class Output implements Flushable {
   }
 
   #makeRoom(bytes: number): void {
-    if (this.buffer !== NO_BUFFER) this.#send();
+    if (this.buffer !== EMPTY_BUFFER) this.#send();
     this.buffer = this.#share.pool.take(bytes);
   }
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { STATIC_ENTRIES, TABLE_BYTES_MAX } from "../../http2/hpack/hpack-table.ts";
 import type { Trailers } from "./call.ts";
 import { percentEncode } from "./status.ts";
@@ -10,7 +11,6 @@ const SIZE_UPDATE = 0x20;
 const INDEX_STATUS = 8;
 const INDEX_CONTENT_TYPE = 31;
 const CONTENT_TYPE = "application/grpc";
-const NOTHING = new Uint8Array(0);
 
 /** The size of a client's table that fits both of our entries; smaller ones are not used. */
 const TABLE_BYTES_NEEDED = 256;
@@ -21,8 +21,8 @@ const TABLE_BYTES_NEEDED = 256;
  * fields are sent literally and not indexed.
  */
 export class ResponseHeaders {
-  #started: Uint8Array = NOTHING;
-  #endedOk: Uint8Array = NOTHING;
+  #started: Uint8Array = EMPTY_BYTES;
+  #endedOk: Uint8Array = EMPTY_BYTES;
   /**
    * The number of entries that we have inserted into the client's table, and those of these two.
    */
@@ -39,8 +39,8 @@ export class ResponseHeaders {
     if (bytes >= this.#tableBytes) return;
     this.#tableBytes = bytes < TABLE_BYTES_NEEDED ? 0 : bytes;
     this.#sizeUpdateDue = true;
-    this.#started = NOTHING;
-    this.#endedOk = NOTHING;
+    this.#started = EMPTY_BYTES;
+    this.#endedOk = EMPTY_BYTES;
   }
 
   get #indexing(): boolean {

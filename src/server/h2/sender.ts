@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { copySlice } from "../../base/bytes.ts";
+import { copySlice, EMPTY_BYTES } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import {
   FLAG_END_HEADERS,
@@ -54,7 +54,6 @@ export interface SendingStream {
 }
 
 const NO_TRAILERS: Trailers = [];
-const NO_BYTES = new Uint8Array(0);
 
 /**
  * Sends responses on one connection within the client's windows. The part that fits goes straight
@@ -339,7 +338,7 @@ export class Sender {
   }
 
   #finishPlain(stream: SendingStream): void {
-    this.#output.frame(FRAME_DATA, FLAG_END_STREAM, stream.id, NO_BYTES);
+    this.#output.frame(FRAME_DATA, FLAG_END_STREAM, stream.id, EMPTY_BYTES);
     stream.responseSent();
   }
 

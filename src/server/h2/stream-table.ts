@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Socket } from "node:net";
+import { EMPTY_BUFFER } from "../../base/bytes.ts";
 import {
   ErrorCode,
   FRAME_RST_STREAM,
@@ -32,8 +33,6 @@ export interface StreamTableContext {
   /** `left` streams are still open on the connection. */
   streamClosed(left: number): void;
 }
-
-const NO_BYTES = Buffer.alloc(0);
 
 /** The open streams of a connection, from their headers to the last frame of their response. */
 export class StreamTable implements StreamHost {
@@ -111,7 +110,7 @@ export class StreamTable implements StreamHost {
     }
     if (timeoutMs > 0) this.#context.wheel.add(stream, nowMs);
     if (method.kind === "stream" && stream instanceof MessageStream) stream.open(method.handler);
-    if (endStream && !stream.ended) stream.receive(NO_BYTES, 0, 0);
+    if (endStream && !stream.ended) stream.receive(EMPTY_BUFFER, 0, 0);
   }
 
   /** The same for a plain HTTP request. */
@@ -121,7 +120,7 @@ export class StreamTable implements StreamHost {
     this.#held.add(head.largeBytes);
     this.#context.streamOpened();
     stream.clientDone = endStream;
-    if (endStream) stream.receive(NO_BYTES, 0, 0);
+    if (endStream) stream.receive(EMPTY_BUFFER, 0, 0);
     if (!stream.hasLeft) stream.open(handler);
   }
 

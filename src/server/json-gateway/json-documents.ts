@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BUFFER } from "../../base/bytes.ts";
 import type { HttpRequest } from "../net/index.ts";
 import { isSpace, JsonError, JsonScanner } from "./json-scanner.ts";
 
 const INITIAL_BYTES = 4096;
-const NOTHING = Buffer.alloc(0);
 
 /** The memory limit of a request, and its accounting. */
 export interface BodyLimits {
@@ -23,9 +23,9 @@ export class JsonDocuments {
   readonly #request: HttpRequest;
   readonly #chunks: AsyncIterator<Buffer>;
   readonly #limits: BodyLimits;
-  #rest: Buffer = NOTHING;
+  #rest: Buffer = EMPTY_BUFFER;
   /** The received part of an incomplete value. */
-  #kept: Buffer = NOTHING;
+  #kept: Buffer = EMPTY_BUFFER;
   #keptBytes = 0;
 
   constructor(request: HttpRequest, limits: BodyLimits) {
@@ -53,7 +53,7 @@ export class JsonDocuments {
       }
       const bytes = scanner.hasBegun ? this.#rest : withoutSpace(this.#rest);
       const end = scanner.scan(bytes, 0);
-      this.#rest = end < 0 ? NOTHING : bytes.subarray(end);
+      this.#rest = end < 0 ? EMPTY_BUFFER : bytes.subarray(end);
       if (end >= 0 && this.#keptBytes === 0) return bytes.subarray(0, end);
       if (scanner.hasBegun) this.#keep(end < 0 ? bytes : bytes.subarray(0, end));
       if (end >= 0) return this.#kept.subarray(0, this.#keptBytes);
@@ -97,7 +97,7 @@ export class JsonDocuments {
   /** Releases the memory of the last value. */
   release(): void {
     this.#limits.hold(-this.#kept.length);
-    this.#kept = NOTHING;
+    this.#kept = EMPTY_BUFFER;
     this.#keptBytes = 0;
   }
 }

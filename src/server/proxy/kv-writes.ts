@@ -12,10 +12,9 @@ import {
   type TxnResponse,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../api/message-codec.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Namespace } from "./namespace.ts";
 import type { KeyRange } from "./range-cache.ts";
-
-const ONE_KEY = new Uint8Array(0);
 
 /** What the proxy has to know about a method that writes. */
 export interface KvWrite<Request, Response> {
@@ -32,7 +31,7 @@ export interface KvWrite<Request, Response> {
 
 export const putWrite: KvWrite<PutRequest, PutResponse> = {
   method: KVService.put,
-  written: ({ key }) => [{ key, rangeEnd: ONE_KEY }],
+  written: ({ key }) => [{ key, rangeEnd: EMPTY_BYTES }],
   operation: (requestPut) => ({ requestPut }),
   result: ({ responsePut }) => responsePut,
   prefixed: (namespace, request) => namespace.put(request),
@@ -59,7 +58,7 @@ export const txnWrite: KvWrite<TxnRequest, TxnResponse> = {
 
 function* writtenBy({ success, failure }: TxnRequest): Generator<KeyRange> {
   for (const { requestPut, requestDeleteRange, requestTxn } of [...success, ...failure]) {
-    if (requestPut !== undefined) yield { key: requestPut.key, rangeEnd: ONE_KEY };
+    if (requestPut !== undefined) yield { key: requestPut.key, rangeEnd: EMPTY_BYTES };
     if (requestDeleteRange !== undefined) yield requestDeleteRange;
     if (requestTxn !== undefined) yield* writtenBy(requestTxn);
   }

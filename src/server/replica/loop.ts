@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ByteArena } from "../../base/byte-arena.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
@@ -22,13 +23,7 @@ import type { AuthStore } from "../../core/auth/index.ts";
 import type { Lessor } from "../../core/lease/index.ts";
 import type { FollowedLog } from "../../core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
-import {
-  type ConfState,
-  type Message,
-  messageTypeName,
-  NO_BYTES,
-  NONE,
-} from "../../core/raft/index.ts";
+import { type ConfState, type Message, messageTypeName, NONE } from "../../core/raft/index.ts";
 import type {
   Effect,
   LostEntriesEffect,
@@ -267,7 +262,7 @@ export class ReplicaLoop implements ReplicaHandle {
 
   prepareChange(change: MemberChange): PreparedRequest {
     const request = { kind: "memberChange", change } as const;
-    return { id: this.#requestIds.next(), data: NO_BYTES, request };
+    return { id: this.#requestIds.next(), data: EMPTY_BYTES, request };
   }
 
   /**

@@ -5,6 +5,7 @@
 import fc from "fast-check";
 import { describe, expect, test, vi } from "vitest";
 import { PutRequest } from "../../../src/api/gen/etcdserverpb.ts";
+import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
 import { WireError, WireReader } from "../../../src/base/wire-reader.ts";
 import {
   APPEND_THREAD,
@@ -16,7 +17,6 @@ import {
   encoded,
   type Message,
   type MessageType,
-  NO_BYTES,
   MessageType as T,
 } from "../../../src/core/raft/index.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
@@ -132,7 +132,7 @@ function entry(type: 0 | 1 | 2, data: Uint8Array, index = 0, term = 0) {
 }
 
 function confChange(init: Partial<ConfChange>): Uint8Array {
-  return encoded(encodeConfChange, { id: 1n, type: 0, nodeId: 5n, context: NO_BYTES, ...init });
+  return encoded(encodeConfChange, { id: 1n, type: 0, nodeId: 5n, context: EMPTY_BYTES, ...init });
 }
 
 const GARBAGE = Uint8Array.of(0xff, 0xff, 0xff);
@@ -140,7 +140,7 @@ const GARBAGE = Uint8Array.of(0xff, 0xff, 0xff);
 describe("a message is dropped, and told once,", () => {
   const self = new PlayedGroup().self;
   const snapshot = (confState: object, index = 50) => ({
-    data: NO_BYTES,
+    data: EMPTY_BYTES,
     metadata: { confState: { ...EMPTY_CONF_STATE, ...confState }, index, term: 2 },
   });
   const cases: [string, string, MessageType, Partial<Message>][] = [
@@ -158,13 +158,13 @@ describe("a message is dropped, and told once,", () => {
       "with a gap",
       "malformed-entries",
       T.MsgApp,
-      { index: 3, entries: [entry(0, NO_BYTES, 9, 2)] },
+      { index: 3, entries: [entry(0, EMPTY_BYTES, 9, 2)] },
     ],
     [
       "with an entry of a later term",
       "malformed-entries",
       T.MsgApp,
-      { index: 3, entries: [entry(0, NO_BYTES, 4, 9)] },
+      { index: 3, entries: [entry(0, EMPTY_BYTES, 4, 9)] },
     ],
     ["with a snapshot of nothing", "malformed-snapshot", T.MsgSnap, {}],
     ["with a snapshot of nobody", "malformed-snapshot", T.MsgSnap, { snapshot: snapshot({}) }],
@@ -205,7 +205,12 @@ describe("a message is dropped, and told once,", () => {
       T.MsgProp,
       { entries: [entry(1, confChange({ context: Buffer.from('{"id":6}') }))] },
     ],
-    ["with a joint change", "malformed-conf-change", T.MsgProp, { entries: [entry(2, NO_BYTES)] }],
+    [
+      "with a joint change",
+      "malformed-conf-change",
+      T.MsgProp,
+      { entries: [entry(2, EMPTY_BYTES)] },
+    ],
     [
       "whose entries hold a garbled conf change",
       "malformed-conf-change",
@@ -249,7 +254,7 @@ test("a follower's honest proposal passes, of a put and of a member", async () =
 
 test("an answer to a read that this member never requested is ignored", async () => {
   const group = await new PlayedGroup().follow();
-  for (const data of [NO_BYTES, GARBAGE, new Uint8Array(8), new Uint8Array(9)]) {
+  for (const data of [EMPTY_BYTES, GARBAGE, new Uint8Array(8), new Uint8Array(9)]) {
     await group.step(T.MsgReadIndexResp, { index: 2, entries: [entry(0, data)] });
   }
   const served = vi.fn();
@@ -270,7 +275,7 @@ function messages(group: PlayedGroup): fc.Arbitrary<Message> {
   const small = fc.integer({ min: 0, max: 12 });
   const counter = fc.oneof({ weight: 9, arbitrary: small }, fc.maxSafeNat());
   const put = Buffer.from("2200", "hex");
-  const bytes = fc.oneof(fc.constant(NO_BYTES), fc.uint8Array({ maxLength: 12 }));
+  const bytes = fc.oneof(fc.constant(EMPTY_BYTES), fc.uint8Array({ maxLength: 12 }));
   const change = fc
     .record({
       type: fc.constantFrom(0, 1, 2, 3),
@@ -284,7 +289,7 @@ function messages(group: PlayedGroup): fc.Arbitrary<Message> {
     type: fc.constantFrom(0 as const),
     term: counter,
     index: counter,
-    data: fc.constantFrom(NO_BYTES, put),
+    data: fc.constantFrom(EMPTY_BYTES, put),
   });
   const proposed = fc.record({
     type: fc.constantFrom(0 as const, 1 as const, 2 as const),
@@ -325,7 +330,7 @@ function messages(group: PlayedGroup): fc.Arbitrary<Message> {
     .map(({ appended, proposed, confState, ...init }) => {
       const entries = init.type === T.MsgApp ? appended : proposed;
       const metadata = { confState, index: init.index, term: init.logTerm };
-      const snapshot = init.type === T.MsgSnap ? { data: NO_BYTES, metadata } : undefined;
+      const snapshot = init.type === T.MsgSnap ? { data: EMPTY_BYTES, metadata } : undefined;
       return createMessage({ ...init, entries, snapshot });
     });
 }

@@ -3,6 +3,7 @@
 // crash and restart from their storage. One seed determines all events, and raft's invariants are
 // checked after every step.
 
+import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
 import {
   APPEND_THREAD,
   APPLY_THREAD,
@@ -20,7 +21,6 @@ import {
   MemoryStorage,
   type Message,
   MessageType,
-  NO_BYTES,
   RawNode,
   type Ready,
   type Snapshot,
@@ -68,7 +68,7 @@ class ChaosMember {
     this.confState = confState;
     if (confState.voters.length > 0) {
       this.storage.applySnapshot({
-        data: NO_BYTES,
+        data: EMPTY_BYTES,
         metadata: { confState, index: 1, term: 1 },
       });
     }
@@ -191,13 +191,13 @@ export class ChaosCluster {
     });
     const transition =
       count === 0 ? ConfChangeTransition.auto : this.#pick(Object.values(ConfChangeTransition));
-    member.raft.proposeConfChange({ transition, changes, context: NO_BYTES });
+    member.raft.proposeConfChange({ transition, changes, context: EMPTY_BYTES });
   }
 
   #compact(member: ChaosMember): void {
     // Members may apply entries before they are stored; a snapshot must not include such entries.
     if (member.appliedIndex > member.storedCommit) return;
-    const made = member.storage.createSnapshot(member.appliedIndex, member.confState, NO_BYTES);
+    const made = member.storage.createSnapshot(member.appliedIndex, member.confState, EMPTY_BYTES);
     if (typeof made === "string") return;
     const keep = this.#random.intBelow(4);
     if (made.metadata.index - keep >= member.storage.firstIndex()) {

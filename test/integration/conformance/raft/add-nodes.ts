@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ConfState, NO_BYTES, type Snapshot } from "../../../../src/core/raft/index.ts";
+import { EMPTY_BYTES } from "../../../../src/base/bytes.ts";
+import type { ConfState, Snapshot } from "../../../../src/core/raft/index.ts";
 import type { Argument, Directive } from "../../../support/harness/datadriven.ts";
 import {
   DirectiveError,
@@ -61,10 +62,10 @@ function initialOf(named: ReadonlyMap<string, Argument>): Snapshot {
     autoLeave: false,
   };
   const metadata = { confState, index: 0, term: 0 };
-  if (!BOOTSTRAP_KEYS.some((key) => named.has(key))) return { data: NO_BYTES, metadata };
+  if (!BOOTSTRAP_KEYS.some((key) => named.has(key))) return { data: EMPTY_BYTES, metadata };
   const at = index === undefined ? 0 : parseNumber(single(index));
   if (at <= 1) throw new DirectiveError("index must be specified as > 1 due to bootstrap");
-  const data = content === undefined ? NO_BYTES : new TextEncoder().encode(single(content));
+  const data = content === undefined ? EMPTY_BYTES : new TextEncoder().encode(single(content));
   return { data, metadata: { confState, index: at, term: 1 } };
 }
 

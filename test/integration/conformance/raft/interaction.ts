@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { EMPTY_BYTES } from "../../../../src/base/bytes.ts";
 import {
   ConfChangeTransition,
   MessageType,
-  NO_BYTES,
   parseConfChanges,
   refusalText,
   roleName,
@@ -87,7 +87,7 @@ const proposeConfChange: Action = (env, directive) => {
   const changes = parseConfChanges(directive.input);
   if (typeof changes === "string") throw new DirectiveError(changes);
   if (v1 === undefined || !parseBoolean(single(v1))) {
-    mustSucceed(node.raft.proposeConfChange({ transition, changes, context: NO_BYTES }));
+    mustSucceed(node.raft.proposeConfChange({ transition, changes, context: EMPTY_BYTES }));
     return;
   }
   if (changes.length > 1 || transition !== ConfChangeTransition.auto) {
@@ -95,7 +95,7 @@ const proposeConfChange: Action = (env, directive) => {
   }
   const [change] = changes;
   if (change === undefined) fail(directive, "a v1 change needs an operation");
-  mustSucceed(node.raft.proposeConfChange({ id: 0n, ...change, context: NO_BYTES }));
+  mustSucceed(node.raft.proposeConfChange({ id: 0n, ...change, context: EMPTY_BYTES }));
 };
 
 function messageType(directive: Directive, name: string): MessageType {
