@@ -66,13 +66,32 @@ const END = 0x0b;
 function lookUpWord(local: number, first: number): number[] {
   const table = (slice: number) => load(slice * 1024);
   const middle = (shift: number) => [
-    ...[...get(local), ...constant(shift), SHR_U, ...constant(1020), AND],
+    ...get(local),
+    ...constant(shift),
+    SHR_U,
+    ...constant(1020),
+    AND,
   ];
   return [
-    ...[...get(local), ...constant(255), AND, ...constant(2), SHL, ...table(first)],
-    ...[...middle(6), ...table(first - 1), XOR],
-    ...[...middle(14), ...table(first - 2), XOR],
-    ...[...get(local), ...constant(24), SHR_U, ...constant(2), SHL, ...table(first - 3), XOR],
+    ...get(local),
+    ...constant(255),
+    AND,
+    ...constant(2),
+    SHL,
+    ...table(first),
+    ...middle(6),
+    ...table(first - 1),
+    XOR,
+    ...middle(14),
+    ...table(first - 2),
+    XOR,
+    ...get(local),
+    ...constant(24),
+    SHR_U,
+    ...constant(2),
+    SHL,
+    ...table(first - 3),
+    XOR,
   ];
 }
 
@@ -89,12 +108,22 @@ function functionBody(): number[] {
   const invert = [...get(crc), ...constant(-1), XOR];
   const step = (bytes: number) => [...get(position), ...constant(bytes), ADD, ...set(position)];
   return [
-    ...[...invert, ...set(crc)],
-    ...[...get(position), ...get(length), ADD, ...set(end)],
-    ...[...get(position), ...get(length), ...constant(-16), AND, ADD, ...set(wholeEnd)],
+    ...invert,
+    ...set(crc),
+    ...get(position),
+    ...get(length),
+    ADD,
+    ...set(end),
+    ...get(position),
+    ...get(length),
+    ...constant(-16),
+    AND,
+    ADD,
+    ...set(wholeEnd),
     ...loopUntil(wholeEnd, [
       ...words.flatMap((local, index) => [
-        ...[...get(position), ...load(index * 4)],
+        ...get(position),
+        ...load(index * 4),
         ...(index === 0 ? [...get(crc), XOR] : []),
         ...set(local),
       ]),
@@ -102,14 +131,28 @@ function functionBody(): number[] {
         ...lookUpWord(local, 15 - 4 * index),
         ...(index === 0 ? [] : [XOR]),
       ]),
-      ...[...set(crc), ...step(16)],
+      ...set(crc),
+      ...step(16),
     ]),
     ...loopUntil(end, [
-      ...[...get(crc), ...get(position), ...loadByte(0), XOR, ...constant(255), AND],
-      ...[...constant(2), SHL, ...load(0), ...get(crc), ...constant(8), SHR_U, XOR, ...set(crc)],
+      ...get(crc),
+      ...get(position),
+      ...loadByte(0),
+      XOR,
+      ...constant(255),
+      AND,
+      ...constant(2),
+      SHL,
+      ...load(0),
+      ...get(crc),
+      ...constant(8),
+      SHR_U,
+      XOR,
+      ...set(crc),
       ...step(1),
     ]),
-    ...[...invert, END],
+    ...invert,
+    END,
   ];
 }
 
@@ -118,7 +161,14 @@ function moduleBytes(): Uint8Array<ArrayBuffer> {
   const i32 = 0x7f;
   const code = [1, 6, i32, ...functionBody()];
   return new Uint8Array([
-    ...[0x00, 0x61, 0x73, 0x6d, 0x01, 0x00, 0x00, 0x00],
+    0x00,
+    0x61,
+    0x73,
+    0x6d,
+    0x01,
+    0x00,
+    0x00,
+    0x00,
     ...section(1, [1, 0x60, 3, i32, i32, i32, 1, i32]),
     ...section(3, [1, 0]),
     ...section(5, [1, 0, SCRATCH_PAGES]),

@@ -66,7 +66,10 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
   const isFileFirst = values.ownText(CLIENT_CONFIG) !== "";
   if (isFileFirst) applyClientConfig(values);
   applyEnvironment({
-    ...{ values, names, environment, terminal },
+    values,
+    names,
+    environment,
+    terminal,
     claimed: options.claimed ?? [],
     isPersonHelped: isPersonHelped(call.program, terminal),
     isExact: call.program.isExact === true,

@@ -111,10 +111,17 @@ async function exportStore(
   }
   const name = member.name || "default";
   const request: RestoreRequest = {
-    ...{ snapshot: store, dataDir: target, walDir: "", format: "go", name, token: TOKEN },
+    snapshot: store,
+    dataDir: target,
+    walDir: "",
+    format: "go",
+    name,
+    token: TOKEN,
     initialCluster: member.peerUrls.map((url) => `${name}=${url}`).join(),
     advertisePeerUrls: member.peerUrls.join(),
-    ...{ skipsHashCheck: true, bumpRevision: 0, storageVersion },
+    skipsHashCheck: true,
+    bumpRevision: 0,
+    storageVersion,
   };
   await restoreSnapshot(disk, request, [{ name, peerUrls: member.peerUrls }], hooks);
 }

@@ -74,8 +74,12 @@ class Controller {
     const settings = await release.settings();
     if (members !== undefined && (await cluster.enableAuth())) log("enabled authentication");
     const step = scalingStep({
-      ...{ size: settings.size, isCreated: settings.created !== undefined, pods: scale.pods },
-      ...{ volumes, members, outageMs: performance.now() - this.#quorumSeenMs },
+      size: settings.size,
+      isCreated: settings.created !== undefined,
+      pods: scale.pods,
+      volumes,
+      members,
+      outageMs: performance.now() - this.#quorumSeenMs,
     });
     const status = (text: string): Status => ({ kind: step.kind, text });
     switch (step.kind) {

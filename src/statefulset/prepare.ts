@@ -102,8 +102,16 @@ async function build(
   if (snapshot !== "") {
     log(`restoring ${snapshot}`);
     const request = {
-      ...{ snapshot, dataDir, walDir: "", name, initialCluster, token, bumpRevision },
-      ...{ advertisePeerUrls: peerUrl, skipsHashCheck: false, keepsHistory: true },
+      snapshot,
+      dataDir,
+      walDir: "",
+      name,
+      initialCluster,
+      token,
+      bumpRevision,
+      advertisePeerUrls: peerUrl,
+      skipsHashCheck: false,
+      keepsHistory: true,
       format: "etcdx",
       salt: "restored",
     } as const;
@@ -111,10 +119,16 @@ async function build(
     await restoreSnapshot(disk, request, await restoredMembers(request), hooks);
   }
   const member = await startEtcd([
-    ...[`--name=${name}`, `--data-dir=${dataDir}`, `--initial-cluster=${initialCluster}`],
-    ...[`--initial-advertise-peer-urls=${peerUrl}`, `--initial-cluster-token=${token}`],
-    ...["--listen-peer-urls=http://127.0.0.1:0", "--listen-client-urls=http://127.0.0.1:0"],
-    ...["--advertise-client-urls=http://127.0.0.1:0", "--client-threads=0", "--log-level=error"],
+    `--name=${name}`,
+    `--data-dir=${dataDir}`,
+    `--initial-cluster=${initialCluster}`,
+    `--initial-advertise-peer-urls=${peerUrl}`,
+    `--initial-cluster-token=${token}`,
+    "--listen-peer-urls=http://127.0.0.1:0",
+    "--listen-client-urls=http://127.0.0.1:0",
+    "--advertise-client-urls=http://127.0.0.1:0",
+    "--client-threads=0",
+    "--log-level=error",
     // The server's own quota may be above the default.
     "--quota-backend-bytes=-1",
   ]);

@@ -44,8 +44,16 @@ function fitted<T>(
 function statusColumns(list: readonly EndpointStatus[]): Columns {
   return {
     titles: [
-      ...["endpoint", "ID", "version", "role", "term", "index"],
-      ...["db size", "in use", "quota", "errors"],
+      "endpoint",
+      "ID",
+      "version",
+      "role",
+      "term",
+      "index",
+      "db size",
+      "in use",
+      "quota",
+      "errors",
     ],
     rows: list.map(({ endpoint, status }) => [
       endpoint,

@@ -120,7 +120,10 @@ export class Entry {
     return {
       ...(isUtf8(keyBytes) ? { key } : { keyBase64: base64(keyBytes) }),
       ...(isUtf8(bytes) ? { text: this.text } : { base64: base64(bytes) }),
-      ...{ revision, created, version, lease: String(lease) },
+      revision,
+      created,
+      version,
+      lease: String(lease),
     };
   }
 

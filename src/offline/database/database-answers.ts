@@ -68,7 +68,8 @@ function rowsAtRest(store: LmdbFile): RowsAtRest {
     return false;
   });
   return {
-    ...{ compactRevision, finishedRevision },
+    compactRevision,
+    finishedRevision,
     currentRevision: Math.max(last, compactRevision, 1),
     rows: {
       scan: (table, from, to, visit) =>

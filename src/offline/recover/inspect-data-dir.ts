@@ -86,7 +86,11 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
     : { index, term };
   const hasForgotten = disk.stat(join(paths.member, "lost-entries")) !== undefined;
   return {
-    ...{ dataDir, paths, store: stored?.path, ...end, commit },
+    dataDir,
+    paths,
+    store: stored?.path,
+    ...end,
+    commit,
     source:
       isLogLonger && (stored !== undefined || isFromBeginning(log)) ? "log" : stored && "store",
     isWhole: isLogLonger && commit <= end.index && !hasForgotten,

@@ -76,14 +76,19 @@ export async function recover(
   const { name, peerUrls } = request;
   const restore: RestoreRequest = {
     ...(source === "log" ? { snapshot: dataDir, member: paths } : { snapshot: store ?? dataDir }),
-    ...{ dataDir: request.dataDir, walDir: "", format: "etcdx", name },
+    dataDir: request.dataDir,
+    walDir: "",
+    format: "etcdx",
+    name,
     initialCluster: peerUrls
       .split(",")
       .map((url) => `${name}=${url}`)
       .join(),
     token: `recovered-${formatId(identity?.cluster ?? 0n)}-${index}`,
     advertisePeerUrls: peerUrls,
-    ...{ skipsHashCheck: true, bumpRevision: REVISIONS_AHEAD, keepsHistory: true },
+    skipsHashCheck: true,
+    bumpRevision: REVISIONS_AHEAD,
+    keepsHistory: true,
     // Two recoveries of one directory become different histories.
     salt: randomUUID(),
   };

@@ -42,7 +42,11 @@ export function buildBackups(assembly: Assembly, config: BackupConfig): Backups 
       member.loop.read({ serve, unserved: () => resolve(undefined) });
     });
   return new Backups({
-    ...{ ...common, memberId, others, revision, timers },
+    ...common,
+    memberId,
+    others,
+    revision,
+    timers,
     uploads: command === "" ? undefined : uploads,
     isOnDataVolume: () => isOnDataVolume,
     leader: () => member.loop.status().leader,
@@ -62,6 +66,8 @@ export function startArchive(assembly: Assembly): Archive | undefined {
     storeBytes: () => storage.sizeInUseBytes(),
     memberIds: () => state.membership.members().map(({ id }) => id),
     status: assembly.backupStatus,
-    ...{ clock, timers, logger },
+    clock,
+    timers,
+    logger,
   });
 }

@@ -15,16 +15,21 @@ import type { Logins } from "./logins.ts";
  */
 const LIMITED: ReadonlySet<string> = new Set(
   [
-    ...[
-      KVService.range,
-      KVService.rangeStream,
-      KVService.put,
-      KVService.deleteRange,
-      KVService.txn,
-    ],
-    ...[LeaseService.leaseGrant, LeaseService.leaseTimeToLive, LeaseService.leaseLeases],
-    ...[ElectionService.campaign, ElectionService.proclaim, ElectionService.leader],
-    ...[ElectionService.observe, LockService.lock, WatchService.watch, AuthService.authenticate],
+    KVService.range,
+    KVService.rangeStream,
+    KVService.put,
+    KVService.deleteRange,
+    KVService.txn,
+    LeaseService.leaseGrant,
+    LeaseService.leaseTimeToLive,
+    LeaseService.leaseLeases,
+    ElectionService.campaign,
+    ElectionService.proclaim,
+    ElectionService.leader,
+    ElectionService.observe,
+    LockService.lock,
+    WatchService.watch,
+    AuthService.authenticate,
   ].map(({ path }) => path),
 );
 

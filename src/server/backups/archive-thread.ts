@@ -55,7 +55,10 @@ let member: Pick<ArchiveRequest, "storeBytes" | "memberIds"> = { storeBytes: 0, 
 let isFailing = false;
 
 const writer = new ArchiveWriter({
-  ...{ config, identity, logger, walDirectory: paths.wal },
+  config,
+  identity,
+  logger,
+  walDirectory: paths.wal,
   spareBytes: () =>
     backupSpace(config.directory, paths, member.storeBytes).spareBytes - member.storeBytes,
   encrypt: (bytes) => encrypted([bytes], config.recipients),
@@ -69,7 +72,8 @@ const uploads = new Uploads({
   run: (path, signal) => runInShell(config.command, { BACKUP: path }, signal),
   status: uploadStatus,
   clock: systemClock,
-  ...{ intervalMs, logger },
+  intervalMs,
+  logger,
 });
 
 /** Logs the first of a run of failures. */

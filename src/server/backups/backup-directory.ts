@@ -198,9 +198,13 @@ export class BackupDirectory {
       await this.#verify(file, length, isPlain ? file.read(length, HASH_BYTES) : hash, signal);
       if (disk.stat(path) !== undefined) return undefined;
       const record = {
-        ...{ ...identity, revision, index, bytes: file.size() },
+        ...identity,
+        revision,
+        index,
+        bytes: file.size(),
         sha256: Buffer.from(hash).toString("hex"),
-        ...{ isUploadPending: config.command !== "", isSuperseded: false },
+        isUploadPending: config.command !== "",
+        isSuperseded: false,
       };
       writeRecord(disk, this.#path, name, record, identity.memberId);
       disk.rename(unfinished, path);

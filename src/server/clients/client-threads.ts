@@ -74,7 +74,9 @@ export class ClientThreads {
   static async start(options: ClientThreadsOptions): Promise<ClientThreads> {
     const { count, connectionsMax, logger } = options;
     const setup = {
-      ...{ config: options.config, tls: options.tls, urls: options.urls },
+      config: options.config,
+      tls: options.tls,
+      urls: options.urls,
       reusePort: count > 1 || options.config.reusePort,
       levels: LEVELS.filter((level) => logger.enabled(level)),
       connectionsMax: Math.ceil(connectionsMax / count),

@@ -32,7 +32,9 @@ export class Front implements Acceptor {
   constructor({ config, endpoints, logger, load, ...options }: FrontOptions) {
     const requestBytesMax = config.maxRequestBytes + GRPC_OVERHEAD_BYTES;
     const http = createHttpHandler({
-      ...{ access: config.http, endpoints, logger },
+      access: config.http,
+      endpoints,
+      logger,
       ...(config.http.hasJsonGateway
         ? { gateway: (...exchange) => gateway.answer(...exchange) }
         : {}),

@@ -14,6 +14,8 @@ export interface BackendTuning {
 
 /** For 0, the member chooses a value by its load. */
 export const ownPace: BackendTuning = {
-  ...{ commitMs: 0, commitOperations: 0 },
-  ...{ compactionRows: 0, compactionPauseMs: 0 },
+  commitMs: 0,
+  commitOperations: 0,
+  compactionRows: 0,
+  compactionPauseMs: 0,
 };

@@ -12,8 +12,20 @@ const keys = flagTable.flatMap(({ yaml }) => (yaml === undefined ? [] : [yaml]))
 const words: readonly string[] = [
   ...flagTable.flatMap(({ name, values }) => [`-${name}`, ...values]),
   ...featureGates.map(({ name }) => name),
-  ...["debug", "info", "warn", "error", "panic", "fatal", "json", "console", "zap"],
-  ...["periodic", "revision", "simple", "TLS1.2", "TLS1.3"],
+  "debug",
+  "info",
+  "warn",
+  "error",
+  "panic",
+  "fatal",
+  "json",
+  "console",
+  "zap",
+  "periodic",
+  "revision",
+  "simple",
+  "TLS1.2",
+  "TLS1.3",
   ...cipherNames,
 ];
 

@@ -33,8 +33,12 @@ export function originOf(
 }
 
 const unitMs: Readonly<Record<string, number>> = {
-  ...{ H: 3_600_000, M: 60_000, S: 1000 },
-  ...{ m: 1, u: 1e-3, n: 1e-6 },
+  H: 3_600_000,
+  M: 60_000,
+  S: 1000,
+  m: 1,
+  u: 1e-3,
+  n: 1e-6,
 };
 
 /** Milliseconds; unlike gRPC, the gateway accepts any number of digits. */

@@ -156,7 +156,10 @@ export class PeerRejoining implements Rejoining {
     return surveyPeers(
       others.map(({ name, peerUrls }) => ({ name, urls: peerUrls })),
       {
-        ...{ client, local, timeoutMs: this.#timeoutMs, query: this.state.query },
+        client,
+        local,
+        timeoutMs: this.#timeoutMs,
+        query: this.state.query,
         isEmptyPeer: (state) => this.state.receive(state),
         ownIn: (members) => memberAt(config.advertisePeerUrls, members, addressOf),
       },

@@ -102,7 +102,9 @@ export class GrpcProxy {
     }
     const itself = { name: hostname(), url };
     const parts = {
-      ...{ link, clock, namespace },
+      link,
+      clock,
+      namespace,
       cache: new RangeCache(() => clock.monotonicMs()),
       counts: { hits: 0, misses: 0 },
       ordering: config.isOrdered ? new Ordering() : undefined,

@@ -137,7 +137,13 @@ export class Member {
     const afterCommit = (): void => this.loop.wake();
     const { pace } = options;
     this.#store = new StoreWriter({
-      ...{ backend, clock, timers, observer, failed, afterCommit, pace },
+      backend,
+      clock,
+      timers,
+      observer,
+      failed,
+      afterCommit,
+      pace,
     });
     const commit = (): Promise<boolean> => this.#store.commit();
     const isStoreFull = (): boolean => backend.isFull;

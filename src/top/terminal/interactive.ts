@@ -34,7 +34,10 @@ export async function runInteractive(top: Top, hasMouse: boolean): Promise<numbe
   const { NO_COLOR: noColour = "", TERM: kind } = process.env;
   const isColoured = noColour === "" && kind !== "dumb";
   const screen = createElement(InkScreen, {
-    ...{ top, suspend: stopGroup, isColoured, hasMouse },
+    top,
+    suspend: stopGroup,
+    isColoured,
+    hasMouse,
     isAscii: isAsciiLocale(process.env),
   });
   const app = render(screen, INK_OPTIONS);

@@ -111,7 +111,10 @@ async function prepare(call: Call): Promise<number> {
   const { work, options } = await inPod(call);
   await work
     .prepareVolume({
-      ...{ ...options, name, dataDir, peerUrl: options.peerUrls[0] ?? "" },
+      ...options,
+      name,
+      dataDir,
+      peerUrl: options.peerUrls[0] ?? "",
       backupDir: call.values.text("backup-dir"),
       snapshot: call.values.text("snapshot"),
       bumpRevision: Number(call.values.bigint("bump-revision")),

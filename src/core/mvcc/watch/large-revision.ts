@@ -91,8 +91,13 @@ export class LargeRevision {
     const { revision } = this;
     const { sliceEventsMax, sliceBytesMin, stepBytesMax, stepWorkMax } = this.#limits;
     const { events, nextSub } = this.#history.eventsFrom({
-      ...{ from: revision, fromSub: this.#sub ?? 0, to: revision, keys: this.#keys },
-      ...{ eventsMax: sliceEventsMax, rowsMax: sliceEventsMax, bytesMax: sliceBytesMin },
+      from: revision,
+      fromSub: this.#sub ?? 0,
+      to: revision,
+      keys: this.#keys,
+      eventsMax: sliceEventsMax,
+      rowsMax: sliceEventsMax,
+      bytesMax: sliceBytesMin,
     });
     this.#sub = nextSub === 0 ? undefined : nextSub;
     const spent = { bytes: 0, fields: 0 };

@@ -106,7 +106,10 @@ export class CatchUp {
   #read(leader: Watcher, chosen: readonly Watcher[], to: number): HistorySlice | undefined {
     const from = leader.nextRevision;
     const query = {
-      ...{ from, to, keys: watchedKeys(chosen), rowsMax: this.#limits.sliceRowsMax },
+      from,
+      to,
+      keys: watchedKeys(chosen),
+      rowsMax: this.#limits.sliceRowsMax,
       eventsMax: this.#share(chosen.length, "Events"),
       bytesMax: Math.min(this.#share(chosen.length, "Bytes"), this.#responseBytesMax(leader)),
     };

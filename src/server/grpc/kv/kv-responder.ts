@@ -53,7 +53,13 @@ const ANSWER_BUFFER_BYTES = 64 * 1024;
 const ANSWER_BUFFER_BYTES_KEPT = 2 * 1024 * 1024;
 
 const EMPTY_RANGE: RangeResult = {
-  ...{ kind: "range", kvs: [], pairs: 0, projection: "full", more: false, count: 0, revision: 0 },
+  kind: "range",
+  kvs: [],
+  pairs: 0,
+  projection: "full",
+  more: false,
+  count: 0,
+  revision: 0,
 };
 
 export interface KvResponderDependencies {

@@ -97,7 +97,10 @@ export class ReadTxnWork {
     const { call, refuse } = this.#options;
     const pages = new ResponsePages(() => new WireWriter(FIRST_PAGE_BYTES));
     const range = new LongRange({
-      ...{ call, request, pages, refuse },
+      call,
+      request,
+      pages,
+      refuse,
       store: this.#snapshot,
       writeHeader: writeInnerHeader,
       respond: () => void call.reserveResponseBytes(pages.writer.length),
