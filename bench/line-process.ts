@@ -13,10 +13,9 @@ export class LineProcess {
   readonly #closed = Promise.withResolvers<unknown>();
   #errors = "";
 
-  /** A detached program does not get the terminal's SIGINT. */
-  constructor(name: string, [program = "", ...args]: readonly string[], detached = false) {
+  constructor(name: string, [program = "", ...args]: readonly string[]) {
     this.#name = name;
-    this.#child = spawn(program, args, { detached });
+    this.#child = spawn(program, args);
     this.#lines = createInterface({ input: this.#child.stdout })[Symbol.asyncIterator]();
     const keep = (text: unknown): void => {
       this.#errors = (this.#errors + String(text)).slice(-ERROR_CHARACTERS_MAX);

@@ -10,7 +10,7 @@ import type { ServerCommand } from "../../test/support/harness/server-command.ts
 import { LineProcess } from "../line-process.ts";
 import { type Options, OUT_DIR } from "../options.ts";
 import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
-import { shipped } from "../servers.ts";
+import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
 import { type CaseResult, formatResults, mergeResults, type Outcome } from "./report.ts";
 import type { TrialOrder } from "./trial.ts";
@@ -22,6 +22,14 @@ const RECOVERY_MS = 5000;
 interface Trial {
   readonly name: string;
   readonly server: ServerCommand;
+}
+
+/** The harness would set two client threads. Unless others are given, the machine's default applies. */
+function configured(command: ServerCommand): ServerCommand {
+  const isChosen = command.words.some((word) => word.startsWith("--client-threads"));
+  return shipped(
+    isEtcdx(command) && !isChosen ? withFlags(command, "--client-threads=-1") : command,
+  );
 }
 
 /** Starts all clusters before any fault, so that no start disturbs a measurement. */
@@ -39,7 +47,7 @@ async function runTogether(trials: readonly Trial[], options: Options): Promise<
       join(import.meta.dirname, "trial.ts"),
       JSON.stringify(order),
     ];
-    const child = new LineProcess("the trial", ["unshare", ...NAMESPACES, ...program], true);
+    const child = new LineProcess("the trial", ["unshare", ...NAMESPACES, ...program]);
     cleanup.defer(() => child.end());
     return child;
   });
@@ -60,7 +68,7 @@ async function runTogether(trials: readonly Trial[], options: Options): Promise<
 /** Groups of trials that run concurrently. The servers of a row are together, unless it runs alone. */
 function schedule(cases: readonly FaultCase[], options: Options): Trial[][] {
   const trialsOf = ({ name }: FaultCase): Trial[] =>
-    options.commands.map((command) => ({ name, server: shipped(command) }));
+    options.commands.map((command) => ({ name, server: configured(command) }));
   const light = cases.filter(({ fault }) => fault.runsAlone !== true);
   const heavy = cases.filter(({ fault }) => fault.runsAlone === true);
   const size = options.parallel ?? availableParallelism();

@@ -84,6 +84,8 @@ async function main(order: TrialOrder): Promise<void> {
   console.log(JSON.stringify(outcome));
 }
 
+// A terminal sends SIGINT to all processes. The parent then closes the input.
+for (const signal of ["SIGINT", "SIGTERM"]) process.on(signal, () => {});
 // The parent may be gone, which must not prevent the cleanup.
 process.stdout.on("error", () => {});
 await main(JSON.parse(process.argv[2] ?? "") as TrialOrder);

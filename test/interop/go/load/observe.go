@@ -19,7 +19,7 @@ import (
 
 // The load of each client; docs/fault-comparison.md describes it.
 const (
-	requestInterval = 100 * time.Millisecond
+	requestInterval = 200 * time.Millisecond
 	leasesPerClient = 5
 	observedTTL     = 8
 	observedKeys    = 100
