@@ -151,6 +151,8 @@ class RenewalCall implements StreamCall {
   readonly certificateName = undefined;
   readonly deadlineMs = undefined;
   readonly bufferedBytes = 0;
+  readonly tryReserveResponseBytes = (): boolean => true;
+  readonly releaseResponseBytes = (): void => {};
   ended = false;
   readonly #answered: (ttlSeconds: number) => void;
   readonly #failed: (why: string) => void;

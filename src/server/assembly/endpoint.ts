@@ -296,7 +296,9 @@ function streamMethods(base: MemberBase, { access }: Logins, slowRequests: SlowR
     slices,
     times: slowRequests,
     access,
+    timers: base.timers,
     requestBytesMax: config.maxRequestBytes,
+    chunkBytesMax: Math.min(2 * config.maxRequestBytes, base.memory.writeResponseBytesMax),
   });
   const { snapshot } = new SnapshotService({
     clock,

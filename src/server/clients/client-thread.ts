@@ -16,9 +16,12 @@ import { RingReader, RingWriter } from "./ring.ts";
 import { RpcForwarder } from "./rpc-forwarder.ts";
 import { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
+import { UnsentBytes } from "./unsent-bytes.ts";
 
-/** With more requests than this in flight to the main thread, clients have to wait. */
+/** With more requests than this in flight to the main thread, unary requests wait, so that renewals do not. */
 const UNREAD_BYTES_BUSY = 32 * 1024;
+/** With more than this, reading waits too. The main thread reads its rings in every iteration. */
+const UNREAD_BYTES_BACKLOG = 256 * 1024;
 
 const port = parentPort;
 invariant(port !== null, "this module runs as a thread");
@@ -52,7 +55,14 @@ let answers: RingReader | undefined;
 function serve({ methods, load: memory }: Extract<ToThread, { kind: "serve" }>): void {
   const load = new SharedLoad(memory);
   const pages = new PageChannel(setup.pages, load.held);
-  const passed = new RpcForwarder(methods, requests, nowMs, () => pages.receive());
+  const passed = new RpcForwarder(
+    methods,
+    requests,
+    nowMs,
+    () => pages.receive(),
+    new UnsentBytes(setup.unsent),
+    load.held,
+  );
   answers = new RingReader(setup.answers, passed.take, wake);
   front = new Front({
     config,
@@ -62,6 +72,7 @@ function serve({ methods, load: memory }: Extract<ToThread, { kind: "serve" }>):
     methods: passed.methods,
     load,
     isBusy: () => load.isBusy || requests.unreadBytes > UNREAD_BYTES_BUSY,
+    isBacklogged: () => requests.unreadBytes > UNREAD_BYTES_BACKLOG,
   });
   ports.serve(front);
 }

@@ -13,6 +13,7 @@ import { PageChannel } from "./page-channel.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import type { SharedLoad } from "./shared-load.ts";
 import { type FromThread, type ThreadSetup, type ToThread, WAKE } from "./thread-messages.ts";
+import { UnsentBytes } from "./unsent-bytes.ts";
 import { WorkerRpcDispatcher } from "./worker-rpc-dispatcher.ts";
 
 const CALLER = "clients/client-threads.ts";
@@ -138,19 +139,29 @@ class ClientThread {
   readonly #answers: RingWriter;
   readonly #requests: SharedArrayBuffer;
   readonly #pages: MessagePort;
+  readonly #unsent = new UnsentBytes();
   readonly #logger: Logger;
   readonly #heard = new Map<FromThread["kind"], PromiseWithResolvers<void>>();
   #calls: WorkerRpcDispatcher | undefined;
   #reader: RingReader | undefined;
   #endpoints: Endpoints | undefined;
 
-  constructor(setup: Omit<ThreadSetup, "requests" | "answers" | "pages">, logger: Logger) {
+  constructor(
+    setup: Omit<ThreadSetup, "requests" | "answers" | "pages" | "unsent">,
+    logger: Logger,
+  ) {
     this.#logger = logger;
     this.#requests = newRing();
     const answers = newRing();
     const { port1, port2: pages } = new MessageChannel();
     this.#pages = port1;
-    const workerData: ThreadSetup = { ...setup, requests: this.#requests, answers, pages };
+    const workerData: ThreadSetup = {
+      ...setup,
+      requests: this.#requests,
+      answers,
+      pages,
+      unsent: this.#unsent.memory,
+    };
     this.#worker = new Worker(threadUrl("client-thread", import.meta.url), {
       name: "clients",
       workerData,
@@ -195,7 +206,7 @@ class ClientThread {
     const channel = new PageChannel(this.#pages, load.held);
     const sendPages = (pages: readonly Uint8Array[]): void => channel.send(pages);
     const paths = all.map(({ path }) => path);
-    this.#calls = new WorkerRpcDispatcher(calls, paths, this.#answers, sendPages);
+    this.#calls = new WorkerRpcDispatcher(calls, paths, this.#answers, sendPages, this.#unsent);
     const wake = (): void => this.#worker.postMessage(WAKE);
     this.#reader = new RingReader(this.#requests, this.#calls.take, wake, {
       readMs: READ_MS,

@@ -7,6 +7,7 @@ import { createHttpHandler, type Endpoints, Protocols } from "../http/index.ts";
 import { JsonGateway } from "../json-gateway/index.ts";
 import { certificateNameOf } from "../tls/index.ts";
 import type { Acceptor } from "./client-ports.ts";
+import { isExemptRequest } from "./exempt-requests.ts";
 import type { SharedLoad } from "./shared-load.ts";
 
 const CALLER = "clients/front.ts";
@@ -16,7 +17,10 @@ const GRPC_OVERHEAD_BYTES = 512 * 1024;
 const JSON_BYTES_PER_BYTE = 2;
 
 export interface FrontOptions
-  extends Pick<GrpcEndpointOptions, "methods" | "clock" | "observers" | "callTook" | "isBusy"> {
+  extends Pick<
+    GrpcEndpointOptions,
+    "methods" | "clock" | "observers" | "callTook" | "isBusy" | "isBacklogged"
+  > {
   readonly config: ServerConfig;
   /** The paths of HTTP besides the JSON gateway. */
   readonly endpoints: Endpoints;
@@ -47,6 +51,8 @@ export class Front implements Acceptor {
         heldBytesMax: load.memory.heldBytesMax,
       },
       held: load.held,
+      waiting: load.waiting,
+      isExempt: isExemptRequest,
       keepalive: config.grpcKeepalive,
       http,
       certificateNameOf,

@@ -17,8 +17,8 @@ export const ToMember = {
   unreadable: 6,
   /** The client no longer waits for the response. */
   cancel: 7,
-  /** `first`: bytes of the response that the client has accepted. */
-  accepted: 8,
+  /** The stream's unsent bytes have fallen to half of `AHEAD_BYTES`. */
+  drained: 8,
   /** The stream has sent a window of requests, and waits for `resume`. */
   windowFull: 9,
 } as const;
@@ -36,12 +36,15 @@ export const ToClient = {
   resume: 6,
   /** Bytes that messages have in common. `first`: their number; with 0 all earlier ones are over. */
   shared: 7,
-  /** A message: `first` bytes of its own, then the numbers of shared ones. */
+  /** A message: `first` bytes of its own, then the numbers of shared ones. It counts as held on its way. */
   parts: 8,
   /** As `answer` and `message`, for a long one that is next in the thread's `PageChannel`. */
   answerPages: 9,
   messagePages: 10,
 } as const;
+
+/** Unsent bytes of a stream's response; beyond that the handler waits. */
+export const AHEAD_BYTES: number = 1024 * 1024;
 
 /** Numbers of shared bytes: they wrap around after the last one. */
 export const SHARED_MAX = 1024;

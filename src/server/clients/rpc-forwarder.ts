@@ -4,6 +4,7 @@ import { bytesIn, EMPTY_BYTES } from "../../base/bytes.ts";
 import { freeBytes, takeJoined } from "../../base/free-bytes.ts";
 import type {
   CallInfo,
+  HeldBytes,
   Metadata,
   Method,
   StreamCall,
@@ -11,6 +12,7 @@ import type {
   UnaryCall,
 } from "../h2/index.ts";
 import {
+  AHEAD_BYTES,
   CALLERS_MAX,
   type CallerText,
   methodAndCaller,
@@ -19,6 +21,7 @@ import {
   ToMember,
 } from "./records.ts";
 import type { RingWriter, TakeRecord } from "./ring.ts";
+import type { UnsentBytes } from "./unsent-bytes.ts";
 
 /** A method of the member's, as its thread describes it. */
 export interface MethodText {
@@ -26,8 +29,6 @@ export interface MethodText {
   readonly kind: Method["kind"];
 }
 
-/** Accepted bytes of a stream are reported in batches, or when the handler waits for them. */
-const TOLD_BYTES = 256 * 1024;
 /** Requests of a stream that may be in flight to its handler, each counted with an overhead. */
 const WINDOW_BYTES = 256 * 1024;
 const MESSAGE_OVERHEAD_BYTES = 1024;
@@ -38,6 +39,8 @@ export class RpcForwarder {
   readonly #requests: RingWriter;
   readonly #nowMs: () => number;
   readonly #receivePages: () => readonly Uint8Array[];
+  readonly #unsent: UnsentBytes;
+  readonly #held: HeldBytes;
   /** Calls by their number, and the numbers that are free. */
   readonly #open: (PassedUnary | PassedStream | undefined)[] = [];
   readonly #free: number[] = [];
@@ -54,7 +57,11 @@ export class RpcForwarder {
     requests: RingWriter,
     nowMs: () => number,
     receivePages: () => readonly Uint8Array[],
+    unsent: UnsentBytes,
+    held: HeldBytes,
   ) {
+    this.#unsent = unsent;
+    this.#held = held;
     this.#receivePages = receivePages;
     this.#requests = requests;
     this.#nowMs = nowMs;
@@ -78,6 +85,12 @@ export class RpcForwarder {
     const hasPages = kind === ToClient.answerPages || kind === ToClient.messagePages;
     const pages = hasPages ? this.#receivePages() : undefined;
     const call = this.#open[id];
+    if (kind === ToClient.parts) {
+      const message = this.#joined(first, payload);
+      call?.take(ToClient.message, 0, message);
+      this.#held.add(-message.length);
+      return;
+    }
     if (call === undefined) return;
     const isAnswer = kind === ToClient.answer || kind === ToClient.answerPages;
     if (isAnswer || kind === ToClient.end || kind === ToClient.released) {
@@ -85,7 +98,6 @@ export class RpcForwarder {
       this.#free.push(id);
     }
     if (pages !== undefined) call.takePages(pages);
-    else if (kind === ToClient.parts) call.take(ToClient.message, 0, this.#joined(first, payload));
     else call.take(kind, first, payload);
   };
 
@@ -105,13 +117,14 @@ export class RpcForwarder {
 
   #stream(method: number, call: StreamCall): StreamListener {
     const id = this.#begin(ToMember.stream, method, call, EMPTY_BYTES);
-    const passed = new PassedStream(id, call, this.#requests);
+    const passed = new PassedStream(id, call, this.#requests, this.#unsent);
     this.#open[id] = passed;
     return passed;
   }
 
   #begin(kind: number, method: number, call: CallInfo, request: Uint8Array): number {
     const id = this.#free.pop() ?? this.#open.length;
+    if (kind === ToMember.stream) this.#unsent.open(id);
     const { deadlineMs } = call;
     const leftMs =
       deadlineMs === undefined
@@ -162,11 +175,13 @@ class PassedStream implements StreamListener {
   readonly #id: number;
   readonly #call: StreamCall;
   readonly #requests: RingWriter;
-  #accepted = 0;
+  readonly #unsent: UnsentBytes;
+  /** The part of the unsent bytes that waits in this thread. */
+  #bufferedBytes = 0;
   #sent = 0;
-  #isFull = false;
 
-  constructor(id: number, call: StreamCall, requests: RingWriter) {
+  constructor(id: number, call: StreamCall, requests: RingWriter, unsent: UnsentBytes) {
+    this.#unsent = unsent;
     this.#id = id;
     this.#call = call;
     this.#requests = requests;
@@ -198,34 +213,37 @@ class PassedStream implements StreamListener {
   }
 
   onDrain(): void {
-    this.#isFull = false;
-    this.#tellAccepted();
+    this.onSent();
   }
 
-  #tellAccepted(): void {
-    this.#tell(ToMember.accepted, this.#accepted);
-    this.#accepted = 0;
-  }
-
-  #written(hasRoom: boolean): void {
-    if (!hasRoom) this.#isFull = true;
-    else if (!this.#isFull && this.#accepted >= TOLD_BYTES) this.#tellAccepted();
+  onSent(): void {
+    // The number of a call that has ended may belong to another one.
+    if (this.#call.ended) return;
+    const sent = this.#bufferedBytes - this.#call.bufferedBytes;
+    if (sent === 0) return;
+    this.#bufferedBytes -= sent;
+    const left = this.#unsent.add(this.#id, -sent);
+    if (left <= AHEAD_BYTES / 2 && left + sent > AHEAD_BYTES / 2) this.#tell(ToMember.drained);
   }
 
   takePages(pages: readonly Uint8Array[]): void {
     const call = this.#call;
-    this.#accepted += bytesIn(pages);
-    if (call.writePages !== undefined && !call.ended) return this.#written(call.writePages(pages));
-    const message = takeJoined(pages);
-    this.#written(call.write(message));
-    freeBytes(message);
+    this.#bufferedBytes += bytesIn(pages);
+    if (call.writePages !== undefined && !call.ended) call.writePages(pages);
+    else {
+      const message = takeJoined(pages);
+      call.write(message);
+      freeBytes(message);
+    }
+    this.onSent();
   }
 
   take(kind: number, code: number, payload: Buffer): void {
     switch (kind) {
       case ToClient.message:
-        this.#accepted += payload.length;
-        this.#written(this.#call.write(payload));
+        this.#bufferedBytes += payload.length;
+        this.#call.write(payload);
+        this.onSent();
         break;
       case ToClient.end:
         if (code === 0) this.#call.end();

@@ -5,6 +5,7 @@ import { HeldBytes } from "../h2/index.ts";
 /** A `SharedLoad` as it is passed to another thread. */
 export interface SharedLoadMemory {
   readonly held: SharedArrayBuffer;
+  readonly waiting: SharedArrayBuffer;
   readonly busy: SharedArrayBuffer;
   readonly heldBytesMax: number;
 }
@@ -13,17 +14,25 @@ export interface SharedLoadMemory {
 export class SharedLoad {
   readonly memory: SharedLoadMemory;
   readonly held: HeldBytes;
+  /** Requests that wait in the queues of connections. */
+  readonly waiting: HeldBytes;
   readonly #busy: Int32Array;
 
   constructor(memory: SharedLoadMemory) {
     this.memory = memory;
     this.held = new HeldBytes(memory.held);
+    this.waiting = new HeldBytes(memory.waiting);
     this.#busy = new Int32Array(memory.busy);
   }
 
   static create(heldBytesMax: number): SharedLoad {
     const busy = new SharedArrayBuffer(Int32Array.BYTES_PER_ELEMENT);
-    return new SharedLoad({ held: new HeldBytes().memory, busy, heldBytesMax });
+    return new SharedLoad({
+      held: new HeldBytes().memory,
+      waiting: new HeldBytes().memory,
+      busy,
+      heldBytesMax,
+    });
   }
 
   /** Memory that responses may still take. */

@@ -20,6 +20,8 @@ export interface ThreadSetup {
   /** Rings of records to the main thread, and back. */
   readonly requests: SharedArrayBuffer;
   readonly answers: SharedArrayBuffer;
+  /** The memory of an `UnsentBytes`. */
+  readonly unsent: SharedArrayBuffer;
   /** The receiving end of a `PageChannel`. */
   readonly pages: MessagePort;
 }

@@ -3,11 +3,12 @@
 import { MessageChannel } from "node:worker_threads";
 import { expect, onTestFinished, test } from "vitest";
 import { systemClock } from "../../platform/system-clock.ts";
-import { HeldBytes, LocalCalls, Metadata, type Method, type StreamCall } from "../h2/index.ts";
+import { LocalCalls, Metadata, type Method, type StreamCall } from "../h2/index.ts";
 import { PageChannel } from "./page-channel.ts";
 import { SHARED_MAX } from "./records.ts";
 import { newRing, RingReader, RingWriter } from "./ring.ts";
 import { RpcForwarder } from "./rpc-forwarder.ts";
+import { UnsentBytes } from "./unsent-bytes.ts";
 import { WorkerRpcDispatcher } from "./worker-rpc-dispatcher.ts";
 
 /** Streams through both ends of a thread's rings, and what their clients get. */
@@ -23,18 +24,23 @@ async function openStreams(count: number) {
   const served = LocalCalls.of(new Map([["/t/Watch", watch]]), systemClock);
   const [requests, answers] = [newRing(), newRing()];
   const toClients = new RingWriter(answers, () => setImmediate(() => fromMember.read()));
-  const held = new HeldBytes();
+  const { held } = served;
+  const unsent = new UnsentBytes();
   const { port1, port2 } = new MessageChannel();
   onTestFinished(() => port1.close());
   const [sender, receiver] = [new PageChannel(port1, held), new PageChannel(port2, held)];
-  const calls = new WorkerRpcDispatcher(served, ["/t/Watch"], toClients, (pages) =>
-    sender.send(pages),
+  const calls = new WorkerRpcDispatcher(
+    served,
+    ["/t/Watch"],
+    toClients,
+    (pages) => sender.send(pages),
+    unsent,
   );
   const fromClients = new RingReader(requests, calls.take, () => {});
   const toMember = new RingWriter(requests, () => setImmediate(() => fromClients.read()));
   const nowMs = () => systemClock.monotonicMs();
   const methods = [{ path: "/t/Watch", kind: "stream" }] as const;
-  const passed = new RpcForwarder(methods, toMember, nowMs, () => receiver.receive());
+  const passed = new RpcForwarder(methods, toMember, nowMs, () => receiver.receive(), unsent, held);
   const result = { streams, held, got: [] as string[], crossedBytes: 0 };
   const fromMember: RingReader = new RingReader(
     answers,
@@ -103,6 +109,19 @@ test("long messages bypass the ring, keep their order, and count as held on thei
   expect(held.total).toBe(0);
 });
 
+test("a stream's unsent bytes are exact, and shared events count as held on their way", async () => {
+  const { streams, got, held } = await openStreams(2);
+  const event = Buffer.alloc(1000, "e");
+  for (const stream of streams) {
+    for (let at = 0; at < 50; at++) stream.writeShared?.(Buffer.from(""), [event]);
+    stream.write(Buffer.from("small"));
+  }
+  const counts = () => [...streams.map(({ bufferedBytes }) => bufferedBytes), held.total];
+  expect(counts()).toEqual([50_005, 50_005, 100_000]);
+  while (got.length < 102) await new Promise(setImmediate);
+  expect(counts()).toEqual([0, 0, 0]);
+});
+
 test("a paused handler gets one window of requests, and the rest when it resumes", async () => {
   let handled = 0;
   let stream: StreamCall | undefined;
@@ -114,7 +133,8 @@ test("a paused handler gets one window of requests, and the rest when it resumes
   const served = LocalCalls.of(new Map([["/t/In", { kind: "stream", handler }]]), systemClock);
   const [requests, answers] = [newRing(), newRing()];
   const toClients = new RingWriter(answers, () => setImmediate(() => fromMember.read()));
-  const calls = new WorkerRpcDispatcher(served, ["/t/In"], toClients, () => {});
+  const unsent = new UnsentBytes();
+  const calls = new WorkerRpcDispatcher(served, ["/t/In"], toClients, () => {}, unsent);
   let crossed = 0;
   const take: typeof calls.take = (...record) => {
     crossed++;
@@ -127,6 +147,8 @@ test("a paused handler gets one window of requests, and the rest when it resumes
     toMember,
     () => 0,
     () => [],
+    unsent,
+    served.held,
   );
   const fromMember: RingReader = new RingReader(answers, passed.take, () => {});
   const origin = { metadata: Metadata.of([]), peerAddress: "test", certificateName: undefined };

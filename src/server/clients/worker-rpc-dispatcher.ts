@@ -5,11 +5,13 @@ import { FREED_BYTES_MIN, joinBytes } from "../../base/free-bytes.ts";
 import {
   type AnswerListener,
   type CallOrigin,
+  type HeldBytes,
   type LocalCall,
   type LocalCalls,
   Metadata,
 } from "../h2/index.ts";
 import {
+  AHEAD_BYTES,
   CALLERS_MAX,
   type CallerText,
   callerOf,
@@ -20,9 +22,7 @@ import {
   ToMember,
 } from "./records.ts";
 import type { RingWriter, TakeRecord } from "./ring.ts";
-
-/** Bytes of a stream's response that may be in flight; beyond that the handler waits. */
-const AHEAD_BYTES = 1024 * 1024;
+import type { UnsentBytes } from "./unsent-bytes.ts";
 
 /** See `PageChannel.send`. */
 export type SendPages = (pages: readonly Uint8Array[]) => void;
@@ -57,6 +57,8 @@ interface Thread {
   readonly answers: RingWriter;
   readonly shared: SharedBytes;
   readonly sendPages: SendPages;
+  readonly unsent: UnsentBytes;
+  readonly held: HeldBytes;
   readonly open: (RemoteClient | undefined)[];
 }
 
@@ -72,10 +74,18 @@ export class WorkerRpcDispatcher {
     paths: readonly string[],
     answers: RingWriter,
     sendPages: SendPages,
+    unsent: UnsentBytes,
   ) {
     this.#calls = calls;
     this.#paths = paths;
-    this.#thread = { answers, shared: new SharedBytes(answers), sendPages, open: [] };
+    this.#thread = {
+      answers,
+      shared: new SharedBytes(answers),
+      sendPages,
+      unsent,
+      held: calls.held,
+      open: [],
+    };
   }
 
   readonly take: TakeRecord = (kind, id, first, second, payload) => {
@@ -103,8 +113,8 @@ export class WorkerRpcDispatcher {
       case ToMember.windowFull:
         open[id]?.windowFull();
         break;
-      case ToMember.accepted:
-        open[id]?.accepted(first);
+      case ToMember.drained:
+        open[id]?.call?.drained();
     }
   };
 
@@ -141,7 +151,6 @@ function callerFrom(payload: Buffer): CallOrigin {
 /** The client of a call, as far as the main thread sees it. */
 class RemoteClient implements AnswerListener {
   call: LocalCall | undefined;
-  bufferedBytes = 0;
   protected readonly id: number;
   protected readonly thread: Thread;
   #isOver = false;
@@ -151,6 +160,10 @@ class RemoteClient implements AnswerListener {
   constructor(id: number, thread: Thread) {
     this.id = id;
     this.thread = thread;
+  }
+
+  get bufferedBytes(): number {
+    return this.#isOver ? 0 : this.thread.unsent.of(this.id);
   }
 
   send(message: Uint8Array): void {
@@ -168,11 +181,6 @@ class RemoteClient implements AnswerListener {
     this.#owesResume = false;
   }
 
-  accepted(bytes: number): void {
-    this.bufferedBytes -= bytes;
-    if (this.bufferedBytes <= AHEAD_BYTES / 2) this.call?.drained();
-  }
-
   onMessage(message: Uint8Array): boolean {
     const { length } = message;
     if (length < FREED_BYTES_MIN) return this.sendMessage(ToClient.message, 0, message, length);
@@ -181,9 +189,9 @@ class RemoteClient implements AnswerListener {
   }
 
   protected sendMessage(kind: number, first: number, payload: Uint8Array, bytes: number): boolean {
-    this.bufferedBytes += bytes;
+    const unsent = this.thread.unsent.add(this.id, bytes);
     this.#write(kind, first, payload);
-    return this.bufferedBytes <= AHEAD_BYTES;
+    return unsent <= AHEAD_BYTES;
   }
 
   onEnd(code: number, message: string): void {
@@ -220,6 +228,8 @@ class StreamClient extends RemoteClient {
       message.writeUInt32LE(number, head.length + 4 * index);
     }
     const bytes = head.length + bytesIn(shared);
+    // The thread makes a copy for each stream, which the next reservation has to see.
+    this.thread.held.add(bytes);
     return this.sendMessage(ToClient.parts, head.length, message, bytes);
   }
 }

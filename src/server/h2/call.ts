@@ -52,7 +52,8 @@ export interface UnaryCall extends CallInfo {
    */
   respondPages(pages: readonly Uint8Array[]): void;
   /**
-   * Counts bytes of an answer that is being built. After `false` the endpoint holds too much for
+   * Reserves memory for a response that is being built, until the call ends.
+   * After `false` the endpoint holds too much for
    * slow clients, and the call has failed; its error begins with `consequence`, if given.
    */
   reserveResponseBytes(bytes: number, consequence?: string): boolean;
@@ -88,6 +89,13 @@ export interface StreamCall extends CallInfo {
    * or, if it returned false, until `onDrain`.
    */
   lend(messages: readonly (readonly Uint8Array[])[]): boolean;
+  /**
+   * Reserves memory for a message that is about to be built. After `false` nothing is reserved and the
+   * call goes on: the handler waits or fails it.
+   */
+  tryReserveResponseBytes(bytes: number): boolean;
+  /** To be called when that message is written: its unsent part then counts instead. */
+  releaseResponseBytes(): void;
   /** Message bytes that the client's windows or its socket have not accepted yet. */
   readonly bufferedBytes: number;
   /** Ends the call with status OK, after everything that was written. */
@@ -114,6 +122,8 @@ export interface StreamListener {
   onCancel(reason: CancelReason): void;
   /** After `write` or `lend` returned false: there is room again. */
   onDrain?(): void;
+  /** `bufferedBytes` has fallen, whether or not `onDrain` is due. */
+  onSent?(): void;
 }
 
 /**

@@ -26,6 +26,7 @@ import type { MethodTable } from "./method-table.ts";
 import { Output, type OutputShare } from "./output.ts";
 import { ownSettings } from "./peer-settings.ts";
 import { PingPolicy } from "./ping-policy.ts";
+import type { Admission } from "./request-queue.ts";
 import { Sender } from "./sender.ts";
 import { SettingsRateLimiter } from "./settings-rate-limiter.ts";
 import { StreamTable } from "./stream-table.ts";
@@ -40,6 +41,7 @@ export interface ConnectionShare {
   readonly output: OutputShare;
   readonly held: HeldBytes;
   readonly intake: Intake;
+  readonly admission: Admission;
   streamOpened(): void;
   streamClosed(): void;
   certificateNameOf(socket: Socket): string | undefined;
@@ -75,11 +77,12 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   readonly socket: Socket;
   readonly http: HttpHandler | undefined;
   readonly takesGrpc: boolean;
+  readonly usage: Usage = new Usage();
+  readonly admission: Admission;
   readonly #share: ConnectionShare;
   readonly #frames: FrameHandler;
   readonly #splitter: FrameSplitter;
   readonly #keepaliveTimer: KeepaliveTimer;
-  readonly #usage = new Usage();
   #prefaceBytesSeen = 0;
   #draining = false;
   /** Input that has to wait; nothing more is read meanwhile. */
@@ -96,6 +99,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     this.certificateName = share.certificateNameOf(socket);
     this.limits = limits;
     this.wheel = share.wheel;
+    this.admission = share.admission;
     this.headers = new HeaderBlocks(share.methods, limits, share.held);
     this.windowWork = new SettingsRateLimiter(limits);
     // With TLS, etcd serves gRPC through Go's HTTP server, which accepts any number of pings.
@@ -136,7 +140,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     if (this.closing) return;
     const nowMs = this.#share.clock.monotonicMs();
     this.#frames.nowMs = nowMs;
-    if (this.#share.intake.admits(this, this.#usage, chunk.length, nowMs)) return this.#take(chunk);
+    if (this.#share.intake.admits(this, this.usage, chunk.length, nowMs)) return this.#take(chunk);
     this.#heldChunk = chunk;
     this.socket.pause();
   }

@@ -14,6 +14,9 @@ import { defaultKeepalive, defaultLimits, type H2Limits, type KeepaliveOptions }
 import { LocalCalls } from "./local-call.ts";
 import { type CallTook, type Method, type MethodCounters, MethodTable } from "./method-table.ts";
 import { OutputPool } from "./output.ts";
+import { Admission, type IsExempt } from "./request-queue.ts";
+
+const never = (): boolean => false;
 
 export interface GrpcEndpointOptions {
   /** By path: `/package.Service/Method`. */
@@ -22,6 +25,8 @@ export interface GrpcEndpointOptions {
   readonly limits?: Partial<H2Limits>;
   /** Shared with the endpoints of other threads; by default the endpoint has its own. */
   readonly held?: HeldBytes;
+  /** The same for the bytes of waiting requests. */
+  readonly waiting?: HeldBytes;
   readonly keepalive?: Partial<KeepaliveOptions>;
   /** Answers plain HTTP requests, on connections that may make them. */
   readonly http?: HttpHandler;
@@ -31,8 +36,15 @@ export interface GrpcEndpointOptions {
   readonly observers?: readonly Observe[];
   /** Called with the duration of each call, from its headers to its end. */
   readonly callTook?: CallTook | undefined;
-  /** Whether the server has so much work that further requests should wait. */
+  /** Whether the server has so much work that further unary requests should wait. */
   readonly isBusy?: () => boolean;
+  /** Requests that never wait; none by default. */
+  readonly isExempt?: IsExempt;
+  /**
+   * Whether the handlers are so far behind that connections should not be read. This delays renewals
+   * and pings too, so it must not depend on a disk or on Raft.
+   */
+  readonly isBacklogged?: () => boolean;
   /** Called when a client broke the protocol or a limit, with the code of its GOAWAY. */
   readonly onProtocolError?: (peerAddress: string, code: ErrorCode, reason: string) => void;
 }
@@ -56,7 +68,14 @@ export class GrpcEndpoint {
 
   constructor(options: GrpcEndpointOptions) {
     const given = { ...defaultLimits, ...options.limits };
-    const limits = { ...given, maxConcurrentStreams: streamsMax(given.maxConcurrentStreams) };
+    const limits = {
+      ...given,
+      maxConcurrentStreams: streamsMax(given.maxConcurrentStreams),
+      initialWindowBytes: Math.min(given.initialWindowBytes, given.streamWindowBytes),
+    };
+    const { isBusy = never, isExempt = never, isBacklogged = never } = options;
+    const turns = new Intake(options.clock, isBusy);
+    const admission = new Admission(limits, turns, options.waiting ?? new HeldBytes(), isExempt);
     this.#limits = limits;
     this.#held = options.held ?? new HeldBytes();
     this.#methods = new MethodTable(options.methods, options.observers, options.callTook);
@@ -79,7 +98,8 @@ export class GrpcEndpoint {
         backlogBytesMax: limits.socketBacklogBytesMax,
       },
       held: this.#held,
-      intake: new Intake(options.clock, options.isBusy ?? (() => false)),
+      intake: new Intake(options.clock, () => admission.isFull || isBacklogged()),
+      admission,
       http: options.http,
       certificateNameOf: options.certificateNameOf ?? (() => undefined),
       streamOpened: () => {

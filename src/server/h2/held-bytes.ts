@@ -17,6 +17,14 @@ export class HeldBytes {
     return Number(Atomics.load(this.#total, 0));
   }
 
+  /** Adds bytes unless the total would exceed the limit; false if it would. */
+  reserve(bytes: number, bytesMax: number): boolean {
+    // Adding first keeps two threads from both taking the last bytes.
+    if (Number(Atomics.add(this.#total, 0, BigInt(bytes))) + bytes <= bytesMax) return true;
+    this.add(-bytes);
+    return false;
+  }
+
   /** Negative for bytes that are released. */
   add(bytes: number): void {
     if (bytes !== 0) Atomics.add(this.#total, 0, BigInt(bytes));

@@ -24,6 +24,7 @@ export class HttpStream implements OpenStream {
   readonly headBytes: number;
   receiveWindow: number;
   unacknowledged = 0;
+  isWidened = false;
   sendWindow: number;
   clientDone = false;
   isWorking = false;
@@ -36,6 +37,7 @@ export class HttpStream implements OpenStream {
   wheelPrevious: Deadlined | undefined = undefined;
   wheelSlot = -1;
   readonly #host: StreamHost;
+  readonly #handler: HttpHandler;
   readonly #isHead: boolean;
   readonly #request: StreamRequest;
   readonly #response: StreamResponse;
@@ -46,12 +48,20 @@ export class HttpStream implements OpenStream {
   #isAsked = false;
   #written: Done | undefined;
 
-  constructor(host: StreamHost, id: number, head: RequestHead, sendWindow: number, socket: Socket) {
+  constructor(
+    host: StreamHost,
+    id: number,
+    head: RequestHead,
+    sendWindow: number,
+    socket: Socket,
+    handler: HttpHandler,
+  ) {
+    this.#handler = handler;
     this.#host = host;
     this.id = id;
     this.headBytes = head.largeBytes;
     this.sendWindow = sendWindow;
-    this.receiveWindow = host.limits.streamWindowBytes;
+    this.receiveWindow = host.limits.initialWindowBytes;
     this.#isHead = head.method === "HEAD";
     this.#request = new StreamRequest(head, socket, () => this.#give());
     this.#response = new StreamResponse(this);
@@ -59,13 +69,21 @@ export class HttpStream implements OpenStream {
     if (length !== undefined) this.#announced = /^\d+$/.test(length) ? Number(length) : Number.NaN;
   }
 
-  open(handler: HttpHandler): void {
+  /** The part of the body that the client can send before the handler reads it. */
+  get earlyBytes(): number {
+    const { initialWindowBytes } = this.#host.limits;
+    return this.clientDone
+      ? 0
+      : Math.min(this.#announced || initialWindowBytes, initialWindowBytes);
+  }
+
+  startRequest(): void {
     this.isWorking = true;
     const ended = (): void => {
       this.isWorking = false;
       if (this.hasLeft) this.#host.workEnded(this);
     };
-    handler(this.#request, this.#response).then(ended, () => {
+    this.#handler(this.#request, this.#response).then(ended, () => {
       ended();
       this.#response.destroy();
     });

@@ -13,7 +13,8 @@ export { ErrorCode } from "../../http2/frames.ts";
  * in one iteration leaves in one socket write.
  *
  * Guarantees:
- * - Handlers run in the iteration in which the request's last byte arrived, synchronously. A message is
+ * - Handlers run in the iteration in which the request's last byte arrived, synchronously, unless it
+ *   has to wait in its connection's `RequestQueue` because the server is busy. A message is
  *   valid only during the call: it may be in the socket's buffer. `respond` and `write` copy their
  *   arguments before they return. Exceptions of handlers are not caught.
  * - A unary handler is called once, when END_STREAM shows that there is exactly one complete
@@ -53,8 +54,11 @@ export {
   type H2Limits,
   heldTooMuch,
   type KeepaliveOptions,
+  REQUEST_RESERVE_SHARE,
 } from "./limits.ts";
 export { type AnswerListener, type CallOrigin, type LocalCall, LocalCalls } from "./local-call.ts";
 export { Metadata } from "./metadata.ts";
 export type { Method, MethodCounters } from "./method-table.ts";
+export type { IsExempt } from "./request-queue.ts";
+export { SMALL_RESPONSE_BYTES } from "./server-call.ts";
 export { failUnreadable } from "./unreadable.ts";

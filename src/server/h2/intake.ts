@@ -34,16 +34,20 @@ export class Usage {
     this.#atMs = nowMs;
     return this.#bytes;
   }
+
+  isLight(nowMs: number): boolean {
+    return this.bytesAt(nowMs) <= LIGHT_BYTES;
+  }
 }
 
 /**
  * Keeps a flood of requests from blocking the event loop: each pass handles a limited amount of
- * input, and next to none while the server has enough work. The connections that have sent least
- * recently come first. The rest stays in the sockets, which slows down the clients that send most.
+ * input, and next to none while `isBusy`. The connections that have sent least recently come first.
+ * An endpoint has one for reading from its sockets, and one for starting the requests that wait.
  */
 export class Intake {
   readonly #clock: Clock;
-  readonly #isBusy: () => boolean;
+  readonly isBusy: () => boolean;
   readonly #waiting: { readonly connection: Waiting; readonly usage: Usage }[] = [];
   #isInPass = false;
   #passUntilMs = 0;
@@ -51,36 +55,45 @@ export class Intake {
 
   constructor(clock: Clock, isBusy: () => boolean) {
     this.#clock = clock;
-    this.#isBusy = isBusy;
+    this.isBusy = isBusy;
   }
 
   /** Whether a piece may be handled now; if not, `takeHeld` is called later. */
   admits(connection: Waiting, usage: Usage, bytes: number, nowMs: number): boolean {
     if (bytes <= SMALL_BYTES || usage.add(bytes, nowMs) <= LIGHT_BYTES) return true;
-    if (!this.#isInPass) {
-      this.#isInPass = true;
-      this.#passUntilMs = nowMs + PASS_MS;
-      setImmediate(this.#nextPass);
-    }
-    if (this.#waiting.length === 0 && nowMs < this.#passUntilMs && !this.#isBusy()) return true;
+    this.#beginPass(nowMs);
+    if (this.#waiting.length === 0 && nowMs < this.#passUntilMs && !this.isBusy()) return true;
     this.#waiting.push({ connection, usage });
     return false;
   }
 
+  /** Has `takeHeld` called in a later pass. */
+  wait(connection: Waiting, usage: Usage): void {
+    this.#beginPass(this.#clock.monotonicMs());
+    this.#waiting.push({ connection, usage });
+  }
+
+  #beginPass(nowMs: number): void {
+    if (this.#isInPass) return;
+    this.#isInPass = true;
+    this.#passUntilMs = nowMs + PASS_MS;
+    setImmediate(this.#nextPass);
+  }
+
   readonly #nextPass = (): void => {
-    if (this.#isBusy()) this.#serveWhileBusy();
+    if (this.isBusy()) this.#serveWhileBusy();
     else this.#serve();
     this.#isInPass = this.#waiting.length > 0;
     if (!this.#isInPass) return;
     // New input waits with the others.
     this.#passUntilMs = 0;
-    if (this.#isBusy()) setTimeout(this.#nextPass, LOOK_GAP_MS);
+    if (this.isBusy()) setTimeout(this.#nextPass, LOOK_GAP_MS);
     else setImmediate(this.#nextPass);
   };
 
   /**
    * Light connections or a long entry can keep the server busy for any time. A connection that has
-   * become light by waiting goes on, or one large value would stop its lease renewals for as long.
+   * become light by waiting goes on, or it could wait forever.
    */
   #serveWhileBusy(): void {
     const nowMs = this.#clock.monotonicMs();
@@ -88,7 +101,7 @@ export class Intake {
     this.#nextWhileBusyMs = nowMs + BUSY_GAP_MS;
     this.#sort(nowMs);
     const [lightest] = this.#waiting;
-    if (lightest === undefined || lightest.usage.bytesAt(nowMs) > LIGHT_BYTES) return;
+    if (lightest === undefined || !lightest.usage.isLight(nowMs)) return;
     this.#waiting.shift();
     lightest.connection.takeHeld();
   }
@@ -102,6 +115,6 @@ export class Intake {
     this.#sort(this.#clock.monotonicMs());
     const untilMs = this.#clock.monotonicMs() + PASS_MS;
     do this.#waiting.shift()?.connection.takeHeld();
-    while (this.#waiting.length > 0 && this.#clock.monotonicMs() < untilMs && !this.#isBusy());
+    while (this.#waiting.length > 0 && this.#clock.monotonicMs() < untilMs && !this.isBusy());
   }
 }

@@ -12,7 +12,9 @@ export interface H2Limits {
   readonly maxReceiveBytes: number;
   /** One response message; a larger one fails with RESOURCE_EXHAUSTED. */
   readonly maxSendBytes: number;
-  /** Receive window of a stream; more unread bytes are a FLOW_CONTROL_ERROR of the stream. */
+  /** Receive window of a new stream. It is widened when the server wants the rest of the request. */
+  readonly initialWindowBytes: number;
+  /** Receive window of a widened stream; more unread bytes are a FLOW_CONTROL_ERROR of the stream. */
   readonly streamWindowBytes: number;
   /** Receive window of a connection, at least 65,535; refilled independently of the streams. */
   readonly connectionWindowBytes: number;
@@ -70,6 +72,7 @@ export const defaultLimits: H2Limits = {
   maxConcurrentStreams: 0xffff_ffff,
   maxReceiveBytes: 4 * MIB,
   maxSendBytes: 0x7fff_ffff,
+  initialWindowBytes: 64 * 1024,
   streamWindowBytes: MIB,
   connectionWindowBytes: 16 * MIB,
   headerListBytesMax: 16 * MIB,

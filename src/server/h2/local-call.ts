@@ -79,14 +79,14 @@ export class LocalCalls implements CallHost {
   readonly limits: H2Limits;
   readonly wheel: DeadlineWheel;
   readonly #methods: MethodTable;
-  readonly #held: HeldBytes;
+  readonly held: HeldBytes;
   readonly #clock: Clock;
 
   constructor(methods: MethodTable, { limits, wheel, held, clock }: SharedState) {
     this.#methods = methods;
     this.limits = limits;
     this.wheel = wheel;
-    this.#held = held;
+    this.held = held;
     this.#clock = clock;
   }
 
@@ -104,10 +104,9 @@ export class LocalCalls implements CallHost {
     return this.#clock.monotonicMs();
   }
 
-  /** Counts bytes that are held for clients; false if there are too many. */
-  makingGrew(bytes: number): boolean {
-    this.#held.add(bytes);
-    return this.#held.total <= this.limits.heldBytesMax;
+  /** Reserves memory outside a call, which `held.add` releases; false if there is not enough. */
+  reserve(bytes: number): boolean {
+    return this.held.reserve(bytes, this.limits.heldBytesMax);
   }
 
   /**

@@ -24,6 +24,9 @@ export class MessageStream extends ServerStream implements StreamCall {
   /** Borrowed bytes have not left yet. */
   #hasLoan = false;
 
+  /** Such calls never wait in the queue: `open` starts them. */
+  startRequest(): void {}
+
   /** Calls the handler, once, after the connection has registered the stream. */
   open(handler: StreamHandler): void {
     this.begin();
@@ -154,7 +157,9 @@ export class MessageStream extends ServerStream implements StreamCall {
   }
 
   override pendingShrank(): void {
-    if (!this.#wantsDrain || this.ended) return;
+    if (this.ended) return;
+    this.#listener?.onSent?.();
+    if (!this.#wantsDrain) return;
     const enough = this.#hasLoan ? 0 : this.host.limits.streamQueueBytesHigh / 2;
     if (this.bufferedBytes > enough) return;
     this.#hasLoan = false;

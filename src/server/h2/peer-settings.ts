@@ -61,7 +61,7 @@ export function readSettings(
 /** The payload of our own SETTINGS. */
 export function ownSettings(limits: H2Limits): Uint8Array {
   const entries: [number, number][] = [
-    [SETTING_INITIAL_WINDOW_SIZE, limits.streamWindowBytes],
+    [SETTING_INITIAL_WINDOW_SIZE, limits.initialWindowBytes],
     [SETTING_MAX_HEADER_LIST_SIZE, limits.headerListBytesMax],
   ];
   if (limits.maxConcurrentStreams < UNLIMITED) {

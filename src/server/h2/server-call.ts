@@ -4,20 +4,20 @@ import { GrpcCode } from "../../base/grpc-code.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { CallInfo, CallObserver, CancelReason, Trailers } from "./call.ts";
 import type { Deadlined } from "./deadline-wheel.ts";
+import type { HeldBytes } from "./held-bytes.ts";
 import { type H2Limits, heldLimitText, heldTooMuch } from "./limits.ts";
 import type { Metadata } from "./metadata.ts";
 import type { MethodCounters } from "./method-table.ts";
 
 const NO_TRAILERS: Trailers = [];
 /** Responses up to this size do not fail because other clients hold too much. */
-const SMALL_RESPONSE_BYTES = 32 * 1024;
+export const SMALL_RESPONSE_BYTES: number = 32 * 1024;
 
 /** What calls share with all others of their endpoint or connection. */
 export interface CallHost {
   readonly limits: H2Limits;
   nowMs(): number;
-  /** Counts bytes of unfinished answers; false if the endpoint holds too many. */
-  makingGrew(bytes: number): boolean;
+  readonly held: HeldBytes;
 }
 
 /**
@@ -32,7 +32,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
   wheelSlot = -1;
   protected readonly counters: MethodCounters;
   #observers: CallObserver[] | undefined;
-  #madeBytes = 0;
+  #reservedBytes = 0;
   #startedMs = 0;
 
   constructor(host: CallHost, counters: MethodCounters, deadlineMs: number | undefined) {
@@ -118,18 +118,29 @@ export abstract class ServerCall implements CallInfo, Deadlined {
   /** Marks the call as ended for its handler and counts it. */
   protected finish(code: number, message: string): void {
     this.ended = true;
-    if (this.#madeBytes > 0) this.host.makingGrew(-this.#madeBytes);
-    this.#madeBytes = 0;
+    this.releaseResponseBytes();
     this.counters.countHandled(code);
     this.counters.took?.(this.host.nowMs() - this.#startedMs);
     if (this.#observers === undefined) return;
     for (const observer of this.#observers) observer.ended?.(code, message);
   }
 
-  reserveResponseBytes(bytes: number, consequence?: string): boolean {
+  tryReserveResponseBytes(bytes: number): boolean {
     if (this.ended) return false;
-    this.#madeBytes += bytes;
-    if (this.host.makingGrew(bytes) || this.#madeBytes <= SMALL_RESPONSE_BYTES) return true;
+    const { held, limits } = this.host;
+    if (this.#reservedBytes + bytes <= SMALL_RESPONSE_BYTES) held.add(bytes);
+    else if (!held.reserve(bytes, limits.heldBytesMax)) return false;
+    this.#reservedBytes += bytes;
+    return true;
+  }
+
+  releaseResponseBytes(): void {
+    this.host.held.add(-this.#reservedBytes);
+    this.#reservedBytes = 0;
+  }
+
+  reserveResponseBytes(bytes: number, consequence?: string): boolean {
+    if (this.tryReserveResponseBytes(bytes)) return true;
     const { limits } = this.host;
     const text = `etcdx: ${consequence}: responses use too much memory (${heldLimitText(limits)})`;
     this.abort(GrpcCode.resourceExhausted, consequence === undefined ? heldTooMuch(limits) : text);

@@ -9,15 +9,20 @@ import { inflate } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
 import type { MethodCounters } from "./method-table.ts";
 import type { RequestHead } from "./request-head.ts";
+import type { QueuedRequest, RequestQueue } from "./request-queue.ts";
 import type { PendingResponse, Sender, SendingStream } from "./sender.ts";
 import { type CallHost, ServerCall } from "./server-call.ts";
 
 /** The interface of a stream for its connection. */
-export interface OpenStream extends SendingStream, Deadlined {
+export interface OpenStream extends SendingStream, Deadlined, QueuedRequest {
   /** The number of bytes that the client may still send. */
   receiveWindow: number;
   /** Consumed bytes that were not yet returned to the client's window. */
   unacknowledged: number;
+  /** Its window is `streamWindowBytes` instead of the initial one. */
+  isWidened: boolean;
+  /** The size of a request that needs the queue's grant for that window; undefined for other streams. */
+  readonly announcedBytes?: number | undefined;
   /** The client has sent its END_STREAM. */
   clientDone: boolean;
   /** A handler is working for it. */
@@ -34,6 +39,7 @@ export interface OpenStream extends SendingStream, Deadlined {
 /** The interface of a connection for its streams. */
 export interface StreamHost extends CallHost {
   readonly sender: Sender;
+  readonly requests: RequestQueue<OpenStream>;
   readonly peerAddress: string;
   readonly localAddress: string | undefined;
   readonly certificateName: string | undefined;
@@ -58,6 +64,7 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
   readonly id: number;
   receiveWindow: number;
   unacknowledged = 0;
+  isWidened = false;
   sendWindow: number;
   clientDone = false;
   isWorking = false;
@@ -81,7 +88,7 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
     this.id = id;
     this.head = head;
     this.sendWindow = sendWindow;
-    this.receiveWindow = host.limits.streamWindowBytes;
+    this.receiveWindow = host.limits.initialWindowBytes;
   }
 
   get metadata(): Metadata {
@@ -103,6 +110,8 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
   get certificateName(): string | undefined {
     return this.host.certificateName;
   }
+
+  abstract startRequest(): void;
 
   abstract receive(bytes: Buffer, start: number, end: number): void;
 

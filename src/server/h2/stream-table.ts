@@ -2,20 +2,26 @@
 
 import type { Socket } from "node:net";
 import { EMPTY_BUFFER } from "../../base/bytes.ts";
+import { encodeSettings } from "../../http2/encode.ts";
 import {
   ErrorCode,
+  FRAME_HEADER_BYTES,
   FRAME_RST_STREAM,
+  FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
+  SETTING_INITIAL_WINDOW_SIZE,
   WINDOW_BYTES_DEFAULT,
 } from "../../http2/frames.ts";
 import { type HttpHandler, localAddressOf } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import type { HeldBytes } from "./held-bytes.ts";
 import { HttpStream } from "./http-stream.ts";
+import type { Usage } from "./intake.ts";
 import { type H2Limits, REQUEST_RESERVE_SHARE } from "./limits.ts";
 import { MessageStream } from "./message-stream.ts";
 import type { Output } from "./output.ts";
 import type { RequestHead } from "./request-head.ts";
+import { type Admission, type QueueHost, RequestQueue } from "./request-queue.ts";
 import type { Sender } from "./sender.ts";
 import type { OpenStream, StreamHost } from "./server-stream.ts";
 import { StreamIndex } from "./stream-index.ts";
@@ -26,6 +32,8 @@ export interface StreamTableContext {
   readonly limits: H2Limits;
   readonly wheel: DeadlineWheel;
   readonly socket: Socket;
+  readonly admission: Admission;
+  readonly usage: Usage;
   nowMs(): number;
   readonly peerAddress: string;
   readonly certificateName: string | undefined;
@@ -34,27 +42,34 @@ export interface StreamTableContext {
   streamClosed(left: number): void;
 }
 
+/** The initial window on a connection with a backlog of requests: enough for renewals and probes. */
+const NARROW_WINDOW_BYTES = 1024;
+
 /** The open streams of a connection, from their headers to the last frame of their response. */
-export class StreamTable implements StreamHost {
+export class StreamTable implements StreamHost, QueueHost<OpenStream> {
   readonly sender: Sender;
+  readonly requests: RequestQueue<OpenStream>;
   readonly limits: H2Limits;
   readonly peerAddress: string;
   readonly certificateName: string | undefined;
   readonly #output: Output;
-  readonly #held: HeldBytes;
+  readonly held: HeldBytes;
   readonly #context: StreamTableContext;
   readonly #streams = new StreamIndex<OpenStream>();
   #initialSendWindow = WINDOW_BYTES_DEFAULT;
+  /** By how much the client was told to narrow all windows. `receiveWindow` ignores it: data may be in flight. */
+  #narrowedBytes = 0;
   #assemblyBytes = 0;
   /** Calls that have left the connection while their handler was still working. */
   #workingOn = 0;
 
   constructor(output: Output, sender: Sender, held: HeldBytes, context: StreamTableContext) {
     this.#output = output;
-    this.#held = held;
+    this.held = held;
     this.sender = sender;
     this.#context = context;
     this.limits = context.limits;
+    this.requests = new RequestQueue(this, context.admission, context.usage);
     this.peerAddress = context.peerAddress;
     this.certificateName = context.certificateName;
   }
@@ -83,9 +98,9 @@ export class StreamTable implements StreamHost {
     const { limits, sender } = this;
     return (
       this.#streams.size + this.#workingOn >= limits.maxConcurrentStreams ||
-      (head.largeBytes > 0 && this.#held.total + head.largeBytes > limits.heldBytesMax) ||
+      (head.largeBytes > 0 && this.held.total + head.largeBytes > limits.heldBytesMax) ||
       sender.queuedBytes > limits.connectionQueueBytesMax ||
-      (sender.queuedBytes > limits.streamQueueBytesHigh && this.#held.total > limits.heldBytesMax)
+      (sender.queuedBytes > limits.streamQueueBytesHigh && this.held.total > limits.heldBytesMax)
     );
   }
 
@@ -101,7 +116,7 @@ export class StreamTable implements StreamHost {
         ? new UnaryStream(this, id, head, counters, deadlineMs, window, method.handler)
         : new MessageStream(this, id, head, counters, deadlineMs, window);
     this.#streams.add(stream);
-    this.#held.add(head.largeBytes);
+    this.held.add(head.largeBytes);
     this.#context.streamOpened();
     stream.clientDone = endStream;
     if (timeoutMs === 0) {
@@ -115,13 +130,22 @@ export class StreamTable implements StreamHost {
 
   /** The same for a plain HTTP request. */
   openHttp(id: number, endStream: boolean, head: RequestHead, handler: HttpHandler): void {
-    const stream = new HttpStream(this, id, head, this.#initialSendWindow, this.#context.socket);
+    const stream = new HttpStream(
+      this,
+      id,
+      head,
+      this.#initialSendWindow,
+      this.#context.socket,
+      handler,
+    );
     this.#streams.add(stream);
-    this.#held.add(head.largeBytes);
+    this.held.add(head.largeBytes);
     this.#context.streamOpened();
     stream.clientDone = endStream;
     if (endStream) stream.receive(EMPTY_BUFFER, 0, 0);
-    if (!stream.hasLeft) stream.open(handler);
+    if (stream.hasLeft) return;
+    if (this.requests.mustWait(head.path, undefined)) this.requests.add(stream, stream.earlyBytes);
+    else stream.startRequest();
   }
 
   /** The response is sent. If the client is still sending, it is told to stop. */
@@ -154,15 +178,16 @@ export class StreamTable implements StreamHost {
   #remove(stream: OpenStream): void {
     if (!this.#streams.delete(stream)) return;
     stream.hasLeft = true;
+    this.requests.remove(stream);
     if (stream.isWorking) this.#workingOn++;
-    else this.#held.add(-stream.headBytes);
+    else this.held.add(-stream.headBytes);
     if (stream.wheelSlot >= 0) this.#context.wheel.remove(stream);
     this.#context.streamClosed(this.#streams.size);
   }
 
   workEnded(stream: OpenStream): void {
     this.#workingOn--;
-    this.#held.add(-stream.headBytes);
+    this.held.add(-stream.headBytes);
   }
 
   /** The client changed the initial window of its streams; false if one overflows. */
@@ -178,15 +203,32 @@ export class StreamTable implements StreamHost {
 
   consumed(stream: OpenStream, bytes: number): void {
     stream.unacknowledged += bytes;
-    if (stream.clientDone || stream.unacknowledged < this.limits.streamWindowBytes / 2) return;
-    this.#output.number(FRAME_WINDOW_UPDATE, stream.id, stream.unacknowledged);
-    stream.receiveWindow += stream.unacknowledged;
-    stream.unacknowledged = 0;
+    if (stream.clientDone) return;
+    if (stream.unacknowledged < (this.#windowOf(stream) - this.#narrowedBytes) / 2) return;
+    if (stream.isWidened || stream.announcedBytes === undefined) this.widen(stream);
+    else this.requests.requestWindow(stream, stream.announcedBytes);
   }
 
-  makingGrew(bytes: number): boolean {
-    this.#held.add(bytes);
-    return this.#held.total <= this.limits.heldBytesMax;
+  #windowOf({ isWidened }: OpenStream): number {
+    return isWidened ? this.limits.streamWindowBytes : this.limits.initialWindowBytes;
+  }
+
+  widen(stream: OpenStream): void {
+    const bytes = stream.unacknowledged + this.limits.streamWindowBytes - this.#windowOf(stream);
+    this.#output.number(FRAME_WINDOW_UPDATE, stream.id, bytes);
+    stream.receiveWindow += bytes;
+    stream.unacknowledged = 0;
+    stream.isWidened = true;
+  }
+
+  setNarrow(isNarrow: boolean): void {
+    const { initialWindowBytes } = this.limits;
+    this.#narrowedBytes = isNarrow ? Math.max(initialWindowBytes - NARROW_WINDOW_BYTES, 0) : 0;
+    const window = initialWindowBytes - this.#narrowedBytes;
+    const settings = encodeSettings([SETTING_INITIAL_WINDOW_SIZE, window]);
+    this.#output.frame(FRAME_SETTINGS, 0, 0, settings.subarray(FRAME_HEADER_BYTES));
+    // This has closed the windows of open streams that have carried some requests.
+    if (isNarrow) for (const stream of this.#streams.all()) this.consumed(stream, 0);
   }
 
   assemblyGrew(bytes: number): boolean {
@@ -194,10 +236,10 @@ export class StreamTable implements StreamHost {
     const own = this.#assemblyBytes + bytes;
     // Responses that others do not read must not stop a connection that sends one request at a time.
     const reserve = own <= maxReceiveBytes ? heldBytesMax * REQUEST_RESERVE_SHARE : 0;
-    const isTooMuch = own > assemblyBytesMax || this.#held.total + bytes > heldBytesMax + reserve;
+    const isTooMuch = own > assemblyBytesMax || this.held.total + bytes > heldBytesMax + reserve;
     if (bytes > 0 && isTooMuch) return false;
     this.#assemblyBytes += bytes;
-    this.#held.add(bytes);
+    this.held.add(bytes);
     return true;
   }
 }

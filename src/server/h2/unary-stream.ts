@@ -3,7 +3,7 @@
 import { lend, reclaim } from "../../base/borrowed-bytes.ts";
 import { bytesIn } from "../../base/bytes.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import { MESSAGE_PREFIX_BYTES, uint32At } from "../../http2/frames.ts";
+import { FRAME_BYTES_MAX, MESSAGE_PREFIX_BYTES, uint32At } from "../../http2/frames.ts";
 import type { CancelReason, Trailers, UnaryCall, UnaryHandler } from "./call.ts";
 import type { MethodCounters } from "./method-table.ts";
 import type { RequestHead } from "./request-head.ts";
@@ -16,9 +16,10 @@ const TWO_MESSAGES =
  * A call with one request; the handler is called when the request is complete and is the only one.
  */
 export class UnaryStream extends ServerStream implements UnaryCall {
+  announcedBytes: number | undefined = undefined;
   readonly #handler: UnaryHandler;
   #listener: ((reason: CancelReason) => void) | undefined;
-  /** The request, until END_STREAM shows that no other one follows. */
+  /** The request, until END_STREAM shows that no other one follows, and while it waits in the queue. */
   #request: Buffer | undefined;
   #requestKeptBytes = 0;
 
@@ -77,10 +78,27 @@ export class UnaryStream extends ServerStream implements UnaryCall {
       length <= this.host.limits.maxReceiveBytes
     ) {
       this.countReceived(length);
-      this.#handle(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
+      this.#submit(bytes.subarray(start + MESSAGE_PREFIX_BYTES, end));
       return;
     }
     this.#receiveInParts(bytes, start, end);
+  }
+
+  #submit(request: Buffer): void {
+    const { requests } = this.host;
+    if (!requests.mustWait(this.path, request)) {
+      requests.remove(this);
+      return this.#handle(request);
+    }
+    // A request within one frame may be in the socket's memory.
+    this.#request = request.length > FRAME_BYTES_MAX ? request : Buffer.from(request);
+    requests.add(this, request.length);
+  }
+
+  startRequest(): void {
+    const request = this.#request;
+    this.#request = undefined;
+    if (request !== undefined) this.#handle(request);
   }
 
   #handle(request: Uint8Array): void {
@@ -107,8 +125,13 @@ export class UnaryStream extends ServerStream implements UnaryCall {
       this.fail(GrpcCode.internal, TWO_MESSAGES);
     } else {
       this.#releaseRequest();
-      this.#handle(request);
+      this.#submit(request);
     }
+  }
+
+  override acceptsMessage(flag: number, length: number): boolean {
+    this.announcedBytes = length;
+    return super.acceptsMessage(flag, length);
   }
 
   override message(flag: number, message: Buffer): boolean {

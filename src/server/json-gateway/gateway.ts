@@ -22,6 +22,8 @@ export interface JsonGatewayOptions {
   readonly certificateNameOf: (socket: Socket) => string | undefined;
 }
 
+import { REQUEST_RESERVE_SHARE } from "../h2/index.ts";
+
 const EMPTY = Buffer.from("{}");
 
 /** etcd's API as JSON over HTTP: every path below `/v3/`. */
@@ -36,7 +38,11 @@ export class JsonGateway {
     this.#webSockets = new WebSockets(options.requestBytesMax);
     this.#limits = {
       bytesMax: options.requestBytesMax,
-      hold: (bytes) => options.calls.makingGrew(bytes),
+      hold: (bytes) => {
+        const { held, limits } = options.calls;
+        held.add(bytes);
+        return held.total <= limits.heldBytesMax * (1 + REQUEST_RESERVE_SHARE);
+      },
     };
   }
 

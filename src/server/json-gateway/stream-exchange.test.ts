@@ -7,18 +7,14 @@ import { PassThrough, Writable } from "node:stream";
 import { text } from "node:stream/consumers";
 import { expect, onTestFinished, test } from "vitest";
 import { WatchResponse } from "../../api/gen/etcdserverpb.ts";
-import type { LocalCalls } from "../h2/index.ts";
+import { HeldBytes, type LocalCalls } from "../h2/index.ts";
 import { StreamExchange, sharedTurns } from "./stream-exchange.ts";
 
 const RESPONSE_PARTS = { statusCode: 200, headersSent: true, setHeader() {} };
 
 function counting() {
-  const held = { bytes: 0 };
-  const makingGrew = (bytes: number): boolean => {
-    held.bytes += bytes;
-    return true;
-  };
-  return { held, calls: { makingGrew } as LocalCalls };
+  const held = new HeldBytes();
+  return { held, calls: { held } as LocalCalls };
 }
 
 test("messages that are written in one tick get one HTTP chunk each", async () => {
@@ -59,19 +55,19 @@ test("unsent lines count as held until the client takes them or disconnects", as
   const lineBytes = `{"result":{"cancel_reason":"${cancelReason}"}}\n`.length;
 
   exchange.onMessage(message);
-  expect(held.bytes).toBe(lineBytes);
+  expect(held.total).toBe(lineBytes);
   const drained = once(response, "drain");
   take();
   await drained;
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
 
   exchange.onMessage(message);
   exchange.onMessage(message);
-  expect(held.bytes).toBe(2 * lineBytes);
+  expect(held.total).toBe(2 * lineBytes);
   await once(response.destroy(), "close");
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
   exchange.onMessage(message);
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
 });
 
 test("a long message is one line with all its events", async () => {
@@ -104,12 +100,12 @@ test("a long message is converted one piece per turn, before later messages and 
   exchange.onMessage(WatchResponse.encode({ watchId: 7n }));
   exchange.onEnd(14, "");
   expect(response.writableLength).toBe(0);
-  expect(held.bytes).toBeGreaterThan(4 * LONG.length);
+  expect(held.total).toBeGreaterThan(4 * LONG.length);
   const [first = "", ...rest] = (await text(response)).split("\n");
   expect(JSON.parse(first).result.events).toHaveLength(20);
   expect(rest).toEqual(['{"result":{"watch_id":"7"}}', '{"error":{"code":14}}', ""]);
   expect(turns).toBeGreaterThanOrEqual(10);
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
 });
 
 test("the stream continues once a long line is sent, and a disconnect ends its conversion", async () => {
@@ -121,10 +117,10 @@ test("the stream continues once a long line is sent, and a disconnect ends its c
   exchange.onMessage(LONG);
   response.resume();
   await drained.promise;
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
   exchange.onMessage(LONG);
   response.destroy();
   exchange.onReleased();
   await exchange.over;
-  expect(held.bytes).toBe(0);
+  expect(held.total).toBe(0);
 });

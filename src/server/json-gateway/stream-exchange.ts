@@ -64,12 +64,12 @@ export class StreamExchange implements AnswerListener {
     this.#isFull = isFull;
     const unsent = isFull && !destroyed ? writableLength : 0;
     const bytes = unsent + LINE_FACTOR * this.#queuedBytes;
-    this.#calls.makingGrew(bytes - this.#heldBytes);
+    this.#calls.held.add(bytes - this.#heldBytes);
     this.#heldBytes = bytes;
   }
 
   get bufferedBytes(): number {
-    return this.#response.writableLength + this.#queuedBytes;
+    return (this.#isFull ? this.#response.writableLength : 0) + this.#queuedBytes;
   }
 
   /** Sends a request, and resolves when the next one may follow. */

@@ -47,8 +47,7 @@ export class UnaryExchange implements AnswerListener {
     const response = this.#response;
     response.setHeader("Grpc-Metadata-Content-Type", "application/grpc");
     const bytes = bytesIn(pages);
-    if (!this.#calls.makingGrew(bytes)) {
-      this.#calls.makingGrew(-bytes);
+    if (!this.#calls.reserve(bytes)) {
       const text = heldTooMuch(this.#calls.limits);
       return respondFailure(response, GrpcCode.resourceExhausted, text);
     }
@@ -65,7 +64,7 @@ export class UnaryExchange implements AnswerListener {
       response.end();
       freeBytes(message);
     } finally {
-      this.#calls.makingGrew(-bytes);
+      this.#calls.held.add(-bytes);
     }
   }
 

@@ -51,6 +51,18 @@ class FakeCall implements StreamCall {
   resume(): void {}
 
   observe(): void {}
+
+  hasMemory = true;
+  reservedBytes = 0;
+
+  tryReserveResponseBytes(bytes: number): boolean {
+    if (this.hasMemory) this.reservedBytes += bytes;
+    return this.hasMemory;
+  }
+
+  releaseResponseBytes(): void {
+    this.reservedBytes = 0;
+  }
 }
 
 function put(store: MvccStore, key: string, bytes: number): void {
@@ -65,6 +77,10 @@ function open(fill: (store: MvccStore) => void, requestBytesMax = 1000) {
   const turns: (() => void)[] = [];
   const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, (turn) => turns.push(turn));
   const status = { term: 2, leader: 2n, isLeader: true, committedIndex: 1, appliedIndex: 1 };
+  const timers = new Set<() => void>();
+  const fireTimers = (): void => {
+    for (const run of [...timers]) if (timers.delete(run)) run();
+  };
   const service = new RangeStreamService({
     replica: {
       clusterId: 1n,
@@ -76,7 +92,14 @@ function open(fill: (store: MvccStore) => void, requestBytesMax = 1000) {
     slices,
     times: { now: () => 0, rangeDone: () => {} },
     access: openAccess(),
+    timers: {
+      after: (_ms, run) => {
+        timers.add(run);
+        return () => void timers.delete(run);
+      },
+    },
     requestBytesMax,
+    chunkBytesMax: 2 * requestBytesMax,
   });
   const call = new FakeCall();
   const listener = service.rangeStream(call);
@@ -85,7 +108,7 @@ function open(fill: (store: MvccStore) => void, requestBytesMax = 1000) {
     listener.onMessage(RangeRequest.encode({ ...all, ...request }));
     listener.onHalfClose();
   };
-  return { store, call, listener, begin };
+  return { store, call, listener, begin, timers, fireTimers };
 }
 
 const hundred = (store: MvccStore): void => {
@@ -103,6 +126,47 @@ test("a client that takes nothing more gets nothing more, and all of it later", 
   const kvs = call.written.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? []);
   expect(kvs).toHaveLength(100);
   expect(call.written.at(-1)?.rangeResponse?.count).toBe(100);
+});
+
+const large = (store: MvccStore): void => {
+  for (let at = 100; at < 200; at++) put(store, `key${at}`, 1000);
+};
+
+test("a stream builds a chunk only when there is memory for it", () => {
+  const { call, listener, begin, fireTimers } = open(large);
+  call.hasMemory = false;
+  call.takes = 2;
+  begin();
+  fireTimers();
+  expect(call.written).toHaveLength(0);
+  call.hasMemory = true;
+  fireTimers();
+  expect([call.written.length, call.reservedBytes]).toEqual([2, 0]);
+  call.hasMemory = false;
+  call.takes = 1000;
+  listener.onDrain?.();
+  expect(call.written).toHaveLength(2);
+  call.hasMemory = true;
+  fireTimers();
+  expect(call.written.flatMap(({ rangeResponse }) => rangeResponse?.kvs ?? [])).toHaveLength(100);
+});
+
+test("without memory a small range is served, and a large one fails after a time", () => {
+  const [small, long] = [open(hundred), open(large)];
+  for (const { call, begin } of [small, long]) {
+    call.hasMemory = false;
+    call.takes = 1000;
+    begin();
+  }
+  expect([small.call.ended, small.call.failure]).toEqual([true, undefined]);
+  while (long.timers.size > 0) long.fireTimers();
+  expect(long.call.failure).toEqual([8, expect.stringContaining("--memory-limit")]);
+});
+
+test("a sorted stream reserves its whole range", () => {
+  const { call, begin } = open(large);
+  begin({ sortTarget: RangeRequest_SortTarget.VALUE });
+  expect(call.reservedBytes).toBeGreaterThan(100_000);
 });
 
 test("chunks come near the wanted size and never hold much more", () => {

@@ -6,9 +6,10 @@ import {
   RangeRequest_SortTarget as SortTarget,
 } from "../../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import type { Cancel, Timers } from "../../../base/contracts/timers.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
-import type { StreamCall, StreamListener } from "../../h2/index.ts";
+import { SMALL_RESPONSE_BYTES, type StreamCall, type StreamListener } from "../../h2/index.ts";
 import type { ReplicaHandle, Slices } from "../../replica/index.ts";
 import type { Access } from "../auth/access.ts";
 import { refusalStatus } from "../error-status.ts";
@@ -24,17 +25,30 @@ const TAG_RANGE_RESPONSE = 0x0a;
 /** Room for an answer's header and end, and for the tag and the length of each pair. */
 const FRAME_BYTES = 128;
 const PAIR_HEAD_BYTES = 16;
+/** Keys that are visited to find out whether a range is small. */
+const SMALL_ROWS = 1000;
 /** Sorted streams at once: each holds its whole range. Further ones are refused. */
 export const SORTED_STREAMS_MAX = 16;
+/** How often, and for how long, a stream that waits for memory checks for it. */
+const MEMORY_CHECK_MS = 50;
+const MEMORY_WAIT_MS_MAX = 30_000;
+const NO_MEMORY: RpcError = {
+  code: GrpcCode.resourceExhausted,
+  message:
+    "etcdx: responses to slow clients use too much memory (see --memory-limit): try again later",
+};
 
 export interface RangeStreamOptions {
   readonly replica: Pick<ReplicaHandle, "clusterId" | "memberId" | "store" | "status" | "read">;
   readonly slices: Slices;
   readonly access: Access;
+  readonly timers: Pick<Timers, "after">;
   /** Called with the time that it took to read each chunk. */
   readonly times: Pick<SlowRequests, "now" | "rangeDone">;
   /** Target size of chunks. */
   readonly requestBytesMax: number;
+  /** Memory that is reserved for building a chunk: the target size and one pair. */
+  readonly chunkBytesMax: number;
 }
 
 /** `etcdserverpb.KV/RangeStream`: a range of any size in chunks, all of one revision. */
@@ -51,8 +65,8 @@ export class RangeStreamService {
 }
 
 /**
- * One stream. It reads the next chunk only when the client has taken the previous one, so it holds
- * at most one chunk and the endpoint's queue. A slow client holds no revision: each chunk is read
+ * One stream. It reads the next chunk only when the client has taken the previous one and there is
+ * memory for it, so it holds at most one chunk and the endpoint's queue. A slow client holds no revision: each chunk is read
  * by key at the stream's revision, and if that is compacted, the stream ends with an error.
  */
 class RangeStream implements SingleRequest {
@@ -66,6 +80,10 @@ class RangeStream implements SingleRequest {
   #headerRevision = 0;
   /** When reading the next chunk began. */
   #beganMs = 0;
+  /** `small`: the whole range is so small that it never waits for memory. */
+  #memory: "unknown" | "small" | "needed" | "reserved" = "unknown";
+  #waitedMs = 0;
+  #stopWaiting: Cancel | undefined;
 
   constructor(call: StreamCall, options: RangeStreamOptions, sorted: Set<object>) {
     this.#call = call;
@@ -134,14 +152,18 @@ class RangeStream implements SingleRequest {
   /** Reads until it has sent a chunk that the client has not taken yet. */
   #goOn(): void {
     if (this.#chunks === undefined) return;
+    this.#stopWaiting?.();
     this.#beganMs = this.#options.times.now();
     const isTaken = this.#options.slices.run(this.#step, this.#call.peerAddress);
     if (!isTaken) this.#fail(rpcErrors.requestTooManyRequests);
   }
 
   readonly #step = (): boolean => {
-    const chunk = this.#call.ended ? undefined : this.#chunks?.step();
-    if (this.#call.ended || this.#chunks === undefined) return true;
+    const chunks = this.#chunks;
+    if (this.#call.ended || chunks === undefined) return true;
+    if (!this.#reserveChunk()) return this.#awaitMemory();
+    const chunk = chunks.step();
+    if (chunks instanceof SortedChunks && !this.#reserveSorted(chunks)) return true;
     if (chunk === undefined) return false;
     const { times } = this.#options;
     times.rangeDone(chunk !== "compacted", this.#beganMs);
@@ -151,16 +173,61 @@ class RangeStream implements SingleRequest {
       return true;
     }
     const takesMore = this.#call.write(this.#encode(chunk));
+    if (this.#memory === "reserved" && chunks instanceof RangeChunks) {
+      this.#call.releaseResponseBytes();
+      this.#memory = "needed";
+    }
     if (chunk.last === undefined) return !takesMore;
     this.#close();
     this.#call.end();
     return true;
   };
 
+  /** A sorted stream keeps this reservation until it ends. */
+  #reserveChunk(): boolean {
+    if (this.#memory === "reserved" || this.#memory === "small") return true;
+    if (this.#call.tryReserveResponseBytes(this.#options.chunkBytesMax)) {
+      this.#memory = "reserved";
+      this.#waitedMs = 0;
+    } else if (this.#memory === "unknown") this.#memory = this.#isSmall() ? "small" : "needed";
+    return this.#memory !== "needed";
+  }
+
+  #isSmall(): boolean {
+    invariant(this.#request !== undefined, "a range stream reads after its request");
+    const { key, rangeEnd, revision, keysOnly, countOnly, limit, sortTarget } = this.#request;
+    if (countOnly) return true;
+    const options = {
+      revision: revision > 0 ? revision : this.#headerRevision,
+      keysOnly,
+      holds: false,
+    };
+    const reader = this.#options.replica.store.reader(key, rangeEnd, options);
+    if (typeof reader === "string") return false;
+    const pairs = limit > 0 && sortTarget === SortTarget.KEY ? limit : SMALL_RESPONSE_BYTES;
+    const kvs = reader.read({ rows: SMALL_ROWS, pairs, bytes: SMALL_RESPONSE_BYTES });
+    if (kvs === "compacted") return false;
+    return (reader.done || kvs.length >= pairs) && encodedBytes(kvs) <= SMALL_RESPONSE_BYTES;
+  }
+
+  /** A sorted range is held completely. It fails like a list, because waiting would keep its memory. */
+  #reserveSorted(chunks: SortedChunks): boolean {
+    const bytes = chunks.takeHeldBytes();
+    if (bytes === 0 || this.#memory === "small" || this.#call.tryReserveResponseBytes(bytes))
+      return true;
+    this.#fail(NO_MEMORY);
+    return false;
+  }
+
+  #awaitMemory(): true {
+    this.#waitedMs += MEMORY_CHECK_MS;
+    if (this.#waitedMs > MEMORY_WAIT_MS_MAX) this.#fail(NO_MEMORY);
+    else this.#stopWaiting = this.#options.timers.after(MEMORY_CHECK_MS, () => this.onDrain());
+    return true;
+  }
+
   #encode(chunk: RangeChunk): Uint8Array {
-    let bytes = FRAME_BYTES;
-    for (const { start, end } of chunk.kvs) bytes += end - start + PAIR_HEAD_BYTES;
-    const writer = new WireWriter(bytes);
+    const writer = new WireWriter(encodedBytes(chunk.kvs));
     writer.uint32(TAG_RANGE_RESPONSE);
     const start = writer.open();
     if (chunk.last !== undefined) {
@@ -173,6 +240,7 @@ class RangeStream implements SingleRequest {
   }
 
   #close(): void {
+    this.#stopWaiting?.();
     if (this.#chunks instanceof SortedChunks) this.#chunks.close();
     this.#chunks = undefined;
     this.#sorted.delete(this);
@@ -182,6 +250,12 @@ class RangeStream implements SingleRequest {
     this.#close();
     if (!this.#call.ended) this.#call.fail(code, message);
   }
+}
+
+function encodedBytes(kvs: RangeChunk["kvs"]): number {
+  let bytes = FRAME_BYTES;
+  for (const { start, end } of kvs) bytes += end - start + PAIR_HEAD_BYTES;
+  return bytes;
 }
 
 /**

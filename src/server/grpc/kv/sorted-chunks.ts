@@ -37,6 +37,11 @@ export class SortedChunks {
     return { kvs: kvs.slice(from, this.#sent), projection, last };
   }
 
+  /** See `SlicedRange`. */
+  takeHeldBytes(): number {
+    return this.#range.takeHeldBytes();
+  }
+
   close(): void {
     this.#range.close();
   }

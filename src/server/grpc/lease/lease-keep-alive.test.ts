@@ -21,6 +21,8 @@ class FakeCall {
   readonly certificateName = undefined;
   readonly deadlineMs = undefined;
   readonly bufferedBytes = 0;
+  readonly tryReserveResponseBytes = (): boolean => true;
+  readonly releaseResponseBytes = (): void => {};
   readonly metadata: StreamCall["metadata"];
   outcome = "open";
   isPaused = false;

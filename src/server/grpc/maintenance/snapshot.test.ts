@@ -17,6 +17,8 @@ class SlowCall {
   readonly certificateName = undefined;
   readonly deadlineMs = undefined;
   bufferedBytes = 0;
+  readonly tryReserveResponseBytes = (): boolean => true;
+  readonly releaseResponseBytes = (): void => {};
   readonly metadata = { get: () => undefined } as unknown as StreamCall["metadata"];
   readonly taken: SnapshotResponse[] = [];
   ended = false;

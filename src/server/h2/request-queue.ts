@@ -1,0 +1,170 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { HeldBytes } from "./held-bytes.ts";
+import type { Intake, Usage, Waiting } from "./intake.ts";
+import type { H2Limits } from "./limits.ts";
+
+/** Requests that a connection starts in one turn, in bytes. */
+const TURN_BYTES = 64 * 1024;
+/** What a request adds to its message: in a turn for its frames, and in memory for its objects. */
+const FRAMES_BYTES = 64;
+const OBJECTS_BYTES = 1024;
+/** A connection whose waiting requests take more memory gets narrow stream windows. */
+const BACKLOG_BYTES = 2 * 1024 * 1024;
+/** Large requests that a thread receives concurrently, beyond one per connection. */
+const GRANTED_BYTES_MAX = 16 * 1024 * 1024;
+/** Waiting requests of all threads; above it, connections that send much are not read. */
+const WAITING_BYTES_MAX = 256 * 1024 * 1024;
+
+/** Whether a request starts however busy the server is. `message` is undefined for plain HTTP. */
+export type IsExempt = (path: string, message: Uint8Array | undefined) => boolean;
+
+export interface QueuedRequest {
+  /** Passes the request to its handler. */
+  startRequest(): void;
+}
+
+/** What the request queues of one endpoint share. */
+export class Admission {
+  /** Bytes of large requests that may be sent and have not started yet. */
+  grantedBytes = 0;
+  readonly grantedBytesMax: number;
+  readonly waitingBytesMax: number;
+  /** Gives connections their turns while the server is not busy. */
+  readonly turns: Intake;
+  /** Bytes in the queues of all threads. They have their own limit, so that they fail no response. */
+  readonly waiting: HeldBytes;
+  readonly isExempt: IsExempt;
+
+  constructor(limits: H2Limits, turns: Intake, waiting: HeldBytes, isExempt: IsExempt) {
+    this.grantedBytesMax = Math.min(limits.heldBytesMax / 16, GRANTED_BYTES_MAX);
+    this.waitingBytesMax = Math.min(limits.heldBytesMax / 4, WAITING_BYTES_MAX);
+    this.turns = turns;
+    this.waiting = waiting;
+    this.isExempt = isExempt;
+  }
+
+  get isFull(): boolean {
+    return this.waiting.total > this.waitingBytesMax;
+  }
+}
+
+/** The interface of a connection for its queue. */
+export interface QueueHost<Request> {
+  readonly limits: H2Limits;
+  nowMs(): number;
+  /** Lets the client send the rest of a large request. */
+  widen(request: Request): void;
+  /** Narrows the initial window of all streams, or restores it. */
+  setNarrow(isNarrow: boolean): void;
+}
+
+/**
+ * Backpressure by stream, for one connection (ADR 30). Complete requests wait here while the server is
+ * busy. Large ones wait at their client, which gets the window for them when earlier ones have started.
+ */
+export class RequestQueue<Request extends QueuedRequest> implements Waiting {
+  readonly #host: QueueHost<Request>;
+  readonly #admission: Admission;
+  readonly #usage: Usage;
+  /** In their order of arrival, each with the size of its message. */
+  readonly #complete = new Map<Request, number>();
+  readonly #withoutWindow = new Map<Request, number>();
+  readonly #granted = new Map<Request, number>();
+  #completeBytes = 0;
+  /** Saved up over the turns of a server that stays busy, for a request that is larger than one. */
+  #creditBytes = 0;
+  #awaitsTurn = false;
+  #isNarrow = false;
+
+  constructor(host: QueueHost<Request>, admission: Admission, usage: Usage) {
+    this.#host = host;
+    this.#admission = admission;
+    this.#usage = usage;
+  }
+
+  /** Whether a complete request has to be added instead of started. */
+  mustWait(path: string, message: Uint8Array | undefined): boolean {
+    const { turns, waiting, waitingBytesMax, isExempt } = this.#admission;
+    const isNext = this.#complete.size === 0;
+    if (isNext && (!turns.isBusy() || this.#usage.isLight(this.#host.nowMs()))) return false;
+    // Connections that send little are read even if the queues are full. The server has limits too.
+    return waiting.total <= 2 * waitingBytesMax && !isExempt(path, message);
+  }
+
+  add(request: Request, bytes: number): void {
+    this.#withoutWindow.delete(request);
+    this.#complete.set(request, bytes);
+    this.#count(bytes + OBJECTS_BYTES);
+    this.#update();
+  }
+
+  /** A request of this size needs more than its stream's initial window. */
+  requestWindow(request: Request, bytes: number): void {
+    if (this.#withoutWindow.has(request)) return;
+    this.#withoutWindow.set(request, bytes + OBJECTS_BYTES);
+    this.#update();
+  }
+
+  /** The request has started or ended. */
+  remove(request: Request): void {
+    if (this.#complete.size + this.#withoutWindow.size + this.#granted.size === 0) return;
+    const bytes = this.#complete.get(request);
+    if (bytes !== undefined) this.#count(-bytes - OBJECTS_BYTES);
+    this.#admission.grantedBytes -= this.#granted.get(request) ?? 0;
+    this.#complete.delete(request);
+    this.#withoutWindow.delete(request);
+    this.#granted.delete(request);
+    this.#update();
+  }
+
+  /** The connection's turn. */
+  takeHeld(): void {
+    const staysBusy = this.#admission.turns.isBusy();
+    this.#usage.add(TURN_BYTES, this.#host.nowMs());
+    this.#creditBytes += TURN_BYTES;
+    for (const [request, bytes] of this.#complete) {
+      if (this.#creditBytes <= (staysBusy ? bytes : 0)) break;
+      this.#creditBytes = Math.max(this.#creditBytes - bytes - FRAMES_BYTES, 0);
+      this.remove(request);
+      request.startRequest();
+    }
+    if (this.#complete.size === 0) this.#creditBytes = 0;
+    this.#awaitsTurn = false;
+    this.#update(true);
+  }
+
+  #count(bytes: number): void {
+    this.#completeBytes += bytes;
+    this.#admission.waiting.add(bytes);
+  }
+
+  #update(isTurn = false): void {
+    if (this.#withoutWindow.size > 0) this.#grant(isTurn);
+    const isStuck = this.#withoutWindow.size > 0 && this.#granted.size === 0;
+    if (!this.#awaitsTurn && (isStuck || this.#complete.size > 0)) {
+      this.#awaitsTurn = true;
+      this.#admission.turns.wait(this, this.#usage);
+    }
+    const bytes =
+      this.#completeBytes + this.#withoutWindow.size * this.#host.limits.initialWindowBytes;
+    const isNarrow = bytes > (this.#isNarrow ? 0 : BACKLOG_BYTES);
+    if (isNarrow === this.#isNarrow) return;
+    this.#isNarrow = isNarrow;
+    this.#host.setNarrow(isNarrow);
+  }
+
+  /** A connection's first grant does not depend on the others, whose clients may never send. */
+  #grant(isTurn: boolean): void {
+    const admission = this.#admission;
+    const hasMemory = admission.waiting.total <= admission.waitingBytesMax / 2;
+    for (const [request, bytes] of this.#withoutWindow) {
+      const fits = hasMemory && admission.grantedBytes + bytes <= admission.grantedBytesMax;
+      if (!fits && !(this.#granted.size === 0 && (hasMemory || isTurn))) return;
+      this.#withoutWindow.delete(request);
+      this.#granted.set(request, bytes);
+      admission.grantedBytes += bytes;
+      this.#host.widen(request);
+    }
+  }
+}
