@@ -128,6 +128,7 @@ export const importRules: readonly ImportRule[] = [
     "server/config",
     "server/net",
     "server/observe",
+    "api",
     "platform",
     "base",
   ),

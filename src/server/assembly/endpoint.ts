@@ -77,7 +77,7 @@ export function buildEndpoint(
 ): ClientEndpoint {
   const { config, member, metrics, clock, timers, logger } = base;
   const { loop } = member;
-  const streams = streamMetrics(metrics, clock);
+  const streams = streamMetrics(metrics, clock, logger);
   const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
   const watch = buildWatchService(base, logins, hub, fanout, streams.watch);

@@ -4,7 +4,7 @@ import { AuthService, KVService, LeaseService, WatchService } from "../../api/ge
 import { ElectionService } from "../../api/gen/v3electionpb.ts";
 import { LockService } from "../../api/gen/v3lockpb.ts";
 import { RateLimiter } from "../clients/index.ts";
-import type { ActivityService } from "../grpc/index.ts";
+import { type ActivityService, deletesLeasedKey } from "../grpc/index.ts";
 import type { Method } from "../h2/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Logins } from "./logins.ts";
@@ -36,7 +36,7 @@ const LIMITED: ReadonlySet<string> = new Set(
 /** Puts the rate limits before the methods that clients call. */
 export function withRateLimits(
   methods: ReadonlyMap<string, Method>,
-  { live, metrics, clock, logger }: MemberBase,
+  { live, member, metrics, clock, timers, logger }: MemberBase,
   { access }: Logins,
   activity: ActivityService | undefined,
 ): Map<string, Method> {
@@ -44,12 +44,14 @@ export function withRateLimits(
   const limiter = new RateLimiter({
     config: () => live.current.rateLimits,
     userOf: (call) => access.caller(call).username,
-    exceeded: (call, { by, match }, isRejected) => {
-      counter.child(`${by}=${match}`, isRejected ? "rejected" : "logged").inc();
+    releases: (path, message) => deletesLeasedKey(path, message, member.loop.store),
+    exceeded: (call, { by, match }, action) => {
+      counter.child(`${by}=${match}`, action).inc();
       activity?.overLimit(call);
     },
     clock,
+    timers,
     logger,
   });
-  return limiter.limited(methods, LIMITED);
+  return limiter.limited(methods, LIMITED, new Set([WatchService.watch.path]));
 }

@@ -15,11 +15,26 @@ function configOf(texts: readonly string[], isEnforced = true): RateLimitConfig 
 
 function limited(...texts: string[]) {
   const clock = new SimClock();
-  const state = { config: configOf(texts), responseBytes: 0, exceeded: 0, error: "" };
+  const state = {
+    config: configOf(texts),
+    responseBytes: 0,
+    exceeded: 0,
+    error: "",
+    watches: 0,
+    endCode: 0,
+  };
+  const delays: { delayMs: number; run: () => void }[] = [];
   const limiter = new RateLimiter({
     config: () => state.config,
     userOf: ({ certificateName }) => certificateName ?? "",
     exceeded: () => state.exceeded++,
+    releases: () => false,
+    timers: {
+      after: (delayMs, run) => {
+        delays.push({ delayMs, run });
+        return () => {};
+      },
+    },
     clock,
     logger: silentLogger,
   });
@@ -27,7 +42,15 @@ function limited(...texts: string[]) {
     kind: "unary",
     handler: (call) => call.respond(new Uint8Array(state.responseBytes)),
   };
-  const methods = limiter.limited(new Map([["/t/M", method]]), new Set(["/t/M"]));
+  const watch: Method = {
+    kind: "stream",
+    handler: () => ({ onMessage: () => void state.watches++, onHalfClose() {}, onCancel() {} }),
+  };
+  const all = new Map<string, Method>([
+    ["/t/M", method],
+    ["/t/Watch", watch],
+  ]);
+  const methods = limiter.limited(all, new Set(all.keys()), new Set(["/t/Watch"]));
   const calls = LocalCalls.of(methods, clock);
   /** How many of so many calls are served. */
   const served = (count: number, certificateName?: string, peerAddress = "10.0.0.1:7"): number => {
@@ -50,8 +73,32 @@ function limited(...texts: string[]) {
     }
     return successes;
   };
-  return { clock, state, served };
+  const openWatch = (): void => {
+    const origin = {
+      metadata: Metadata.of([]),
+      peerAddress: "10.0.0.1:7",
+      certificateName: undefined,
+      deadlineMs: undefined,
+    };
+    const onEnd = (code: number): void => {
+      state.endCode = code;
+    };
+    const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased() {} };
+    calls.begin("/t/Watch", origin, listener).send(new Uint8Array(1));
+  };
+  return { clock, state, served, delays, openWatch };
 }
+
+test("watches over a limit start at its rate, and only after a minute fail, as unavailable", () => {
+  const { state, delays, openWatch } = limited("address=* requests=10");
+  for (let at = 0; at < 610; at++) openWatch();
+  expect([state.watches, state.endCode]).toEqual([10, 0]);
+  expect(delays.slice(0, 3).map(({ delayMs }) => delayMs)).toEqual([100, 200, 300]);
+  openWatch();
+  expect(state.endCode).toBe(14);
+  for (const { run } of delays) run();
+  expect(state.watches).toBe(610);
+});
 
 test("each user has a bucket of one second, from the first rule that matches", () => {
   const { clock, state, served } = limited(

@@ -1,11 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { BlockList, isIP } from "node:net";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import type { Timers } from "../../base/contracts/timers.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import type { RateLimitConfig, RateRule } from "../config/index.ts";
-import type { CallInfo, CallObserver, Method, StreamListener } from "../h2/index.ts";
+import {
+  type CallInfo,
+  type CallObserver,
+  HeldStream,
+  type Method,
+  type StreamCall,
+  type StreamHandler,
+  type StreamListener,
+} from "../h2/index.ts";
 import { TokenBucket } from "./token-bucket.ts";
 
 const CALLER = "clients/rate-limiter.ts";
@@ -13,15 +23,22 @@ const CALLER = "clients/rate-limiter.ts";
 export const CLIENTS_MAX = 10_000;
 /** A client that is over its limit is logged once in this time. */
 const LOG_GAP_MS = 60_000;
+/** The longest delay of a stream; a further one fails with a code after which clients reconnect. */
+const DELAY_MS_MAX = 60_000;
 const IGNORE: StreamListener = { onMessage() {}, onHalfClose() {}, onCancel() {} };
+
+export type LimitAction = "rejected" | "delayed" | "logged";
 
 export interface RateLimiterOptions {
   /** May return another object after a reload. */
   readonly config: () => RateLimitConfig;
   /** Empty for an anonymous call. */
   readonly userOf: (call: CallInfo) => string;
-  /** A call was over a rule's limit, whether or not it was rejected. */
-  readonly exceeded: (call: CallInfo, rule: RateRule, isRejected: boolean) => void;
+  /** Whether a request releases a lock or a leadership. Called only for requests over a limit. */
+  readonly releases: (path: string, message: Uint8Array) => boolean;
+  /** A call was over a rule's limit. */
+  readonly exceeded: (call: CallInfo, rule: RateRule, action: LimitAction) => void;
+  readonly timers: Pick<Timers, "after">;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -33,6 +50,16 @@ interface Account {
   readonly requests: TokenBucket;
   readonly bytes: TokenBucket;
   loggedMs: number;
+  /** When its last delayed stream starts. */
+  delayedUntilMs: number;
+}
+
+/** The account, of those of a call, whose limit the call exceeds. */
+interface Excess {
+  readonly account: Account;
+  readonly accounts: readonly Account[];
+  readonly waitMs: number;
+  readonly nowMs: number;
 }
 
 /** Limits the requests and bytes of each user and address at this member; see ADR 31. */
@@ -50,18 +77,26 @@ export class RateLimiter {
     this.#options = options;
   }
 
-  /** The same methods; those in `paths` are checked before their handlers run. */
-  limited(methods: ReadonlyMap<string, Method>, paths: ReadonlySet<string>): Map<string, Method> {
+  /**
+   * The same methods; those in `paths` are checked before their handlers run. Over a limit, the streams in
+   * `delayed` start late instead of failing.
+   */
+  limited(
+    methods: ReadonlyMap<string, Method>,
+    paths: ReadonlySet<string>,
+    delayed: ReadonlySet<string>,
+  ): Map<string, Method> {
     return new Map(
       [...methods].map(([path, method]): [string, Method] => {
         if (!paths.has(path)) return [path, method];
         if (method.kind === "stream") {
-          const handler: typeof method.handler = (call) =>
-            this.#admits(call, 0) ? method.handler(call) : IGNORE;
+          const handler: StreamHandler = delayed.has(path)
+            ? (call) => this.#delay(call, method.handler)
+            : (call) => (this.#admits(call, EMPTY_BYTES) ? method.handler(call) : IGNORE);
           return [path, { ...method, handler }];
         }
         const handler: typeof method.handler = (call, message) => {
-          if (this.#admits(call, message.length)) method.handler(call, message);
+          if (this.#admits(call, message)) method.handler(call, message);
         };
         return [path, { ...method, handler }];
       }),
@@ -69,10 +104,39 @@ export class RateLimiter {
   }
 
   /** False if the call has failed. */
-  #admits(call: LimitedCall, bytes: number): boolean {
+  #admits(call: LimitedCall, message: Uint8Array): boolean {
+    const excess = this.#charge(call, message.length);
+    if (excess === undefined || this.#options.releases(call.path, message)) return true;
+    if (!this.#report(call, excess, "rejected")) return true;
+    call.fail(GrpcCode.resourceExhausted, limitText(excess.account, excess.waitMs));
+    return false;
+  }
+
+  /** Go's client gives up a watch for good after RESOURCE_EXHAUSTED, also when it only reconnects. */
+  #delay(call: StreamCall, handler: StreamHandler): StreamListener {
+    const excess = this.#charge(call, 0);
+    if (excess === undefined) return handler(call);
+    const { account, accounts, waitMs, nowMs } = excess;
+    const delayMs = Math.max(waitMs, account.delayedUntilMs + 1000 / account.rule.requests - nowMs);
+    const isTooLate = delayMs > DELAY_MS_MAX;
+    if (!this.#report(call, excess, isTooLate ? "rejected" : "delayed")) return handler(call);
+    if (isTooLate) {
+      call.fail(GrpcCode.unavailable, limitText(account, delayMs));
+      return IGNORE;
+    }
+    account.delayedUntilMs = nowMs + delayMs;
+    this.#chargeResponses(call, accounts);
+    const held = new HeldStream(call);
+    const cancel = this.#options.timers.after(delayMs, () => held.open(handler));
+    call.observe({ left: cancel });
+    return held;
+  }
+
+  /** A call over a limit is not charged, so that log-only mode counts what would be rejected. */
+  #charge(call: LimitedCall, bytes: number): Excess | undefined {
     const { config, userOf, clock } = this.#options;
     this.#follow(config());
-    if (this.#matchers.length === 0) return true;
+    if (this.#matchers.length === 0) return undefined;
     const nowMs = clock.monotonicMs();
     const user = userOf(call);
     const accounts = [
@@ -81,32 +145,36 @@ export class RateLimiter {
     ].filter((account) => account !== undefined);
     for (const account of accounts) {
       const waitMs = Math.max(account.requests.waitMs(nowMs), account.bytes.waitMs(nowMs));
-      // Such a call is not charged, so that log-only mode counts what would be rejected.
-      if (waitMs > 0) return this.#overLimit(call, account, waitMs, nowMs);
+      if (waitMs > 0) return { account, accounts, waitMs, nowMs };
     }
     for (const account of accounts) {
       account.requests.take(1, nowMs);
       account.bytes.take(bytes, nowMs);
-      if (!Number.isFinite(account.rule.bytes)) continue;
-      call.observe?.({ sent: (sent) => account.bytes.take(sent, clock.monotonicMs()) });
     }
-    return true;
+    this.#chargeResponses(call, accounts);
+    return undefined;
   }
 
-  #overLimit(call: LimitedCall, account: Account, waitMs: number, nowMs: number): boolean {
+  #chargeResponses(call: LimitedCall, accounts: readonly Account[]): void {
+    const { clock } = this.#options;
+    for (const { rule, bytes } of accounts) {
+      if (!Number.isFinite(rule.bytes)) continue;
+      call.observe?.({ sent: (sent) => bytes.take(sent, clock.monotonicMs()) });
+    }
+  }
+
+  /** Counts and logs a call over a limit; returns whether limits are enforced. */
+  #report(call: LimitedCall, { account, nowMs }: Excess, action: LimitAction): boolean {
     const { rule, name } = account;
     const { isEnforced } = this.#config;
-    this.#options.exceeded(call, rule, isEnforced);
+    this.#options.exceeded(call, rule, isEnforced ? action : "logged");
     if (nowMs - account.loggedMs >= LOG_GAP_MS) {
       account.loggedMs = nowMs;
       const mode = isEnforced ? "enforce" : "log";
       const fields = { [rule.by]: name, rule: rule.text, mode, method: call.path };
       this.#options.logger.log("warn", CALLER, "a client exceeds its rate limit", fields);
     }
-    if (!isEnforced) return true;
-    const text = `etcdx: rate limit exceeded (${rule.text}): retry in ${Math.ceil(waitMs)} ms`;
-    call.fail(GrpcCode.resourceExhausted, text);
-    return false;
+    return isEnforced;
   }
 
   /** Changed rules begin with full buckets. */
@@ -137,13 +205,24 @@ export class RateLimiter {
     if (rule === undefined) return undefined;
     const requests = new TokenBucket(rule.requests, nowMs);
     const bytes = new TokenBucket(rule.bytes, nowMs);
-    return { name, rule, requests, bytes, loggedMs: Number.NEGATIVE_INFINITY };
+    return {
+      name,
+      rule,
+      requests,
+      bytes,
+      loggedMs: Number.NEGATIVE_INFINITY,
+      delayedUntilMs: Number.NEGATIVE_INFINITY,
+    };
   }
 }
 
 interface LimitedCall extends CallInfo {
   fail(code: number, message: string): void;
   observe?(observer: CallObserver): void;
+}
+
+function limitText({ rule }: Account, waitMs: number): string {
+  return `etcdx: rate limit exceeded (${rule.text}): retry in ${Math.ceil(waitMs)} ms`;
 }
 
 function matcherOf({ by, match }: RateRule): (name: string) => boolean {

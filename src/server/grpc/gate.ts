@@ -16,10 +16,10 @@ import type {
   UnaryCall,
   UnaryHandler,
 } from "../h2/index.ts";
+import { HeldStream } from "../h2/index.ts";
 import type { Access, CallIdentity } from "./auth/access.ts";
 import { needOf } from "./auth/auth-requirement.ts";
 import { failing } from "./failed-work.ts";
-import { HeldStream } from "./held-stream.ts";
 import { malformedRequest } from "./malformed.ts";
 import { type Methods, refuse, wrapped } from "./service.ts";
 

@@ -26,6 +26,7 @@ export { Gate } from "./gate.ts";
 export { healthMethods, healthStreams } from "./health-service.ts";
 export { timed } from "./interceptors.ts";
 export { KvService } from "./kv/kv.ts";
+export { deletesLeasedKey } from "./kv/leased-key-delete.ts";
 export { RangeStreamService } from "./kv/range-stream-service.ts";
 export { SpaceCheck } from "./kv/space-check.ts";
 export type { LeaderLeases, LeaseAnswer } from "./lease/leader-leases.ts";

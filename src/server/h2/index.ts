@@ -48,6 +48,7 @@ export type {
 export type { RequestKinds } from "./connection.ts";
 export { GrpcEndpoint, type GrpcEndpointOptions } from "./endpoint.ts";
 export { HeldBytes } from "./held-bytes.ts";
+export { HeldStream } from "./held-stream.ts";
 export {
   defaultKeepalive,
   defaultLimits,

@@ -32,8 +32,11 @@ export const runtimeMetrics = {
     "Delay of the event loop in the last whole window of at least a minute, by quantile.",
   ),
   etcdx_rate_limited_requests_total: counter(
-    "Requests over a rate limit, by the rule's user or address; action is rejected or logged.",
+    "Requests over a rate limit, by the rule's user or address; action is rejected, delayed or logged.",
     ["rule", "action"],
+  ),
+  etcdx_oversized_revision_cancellations_total: counter(
+    "Watchers that were canceled because the events of one revision exceed the memory limit.",
   ),
   etcdx_last_backup_seconds: gauge(
     "Unix time of the last good backup that this member knows of; 0 for none.",

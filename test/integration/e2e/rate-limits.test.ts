@@ -42,6 +42,30 @@ test.each([0, 2])("--rate-limits rejects before proposing, with %i threads", asy
   ]);
 });
 
+test("a client over its limit can delete a leased key, as Go's Unlock and Resign do", async () => {
+  const { client } = await startMember("--rate-limits=address=* bytes=1KiB");
+  const { ID: lease } = await client.unary(LeaseService.leaseGrant, { TTL: 600 });
+  const [lock, leader] = [{ key: Buffer.from("lock") }, { key: Buffer.from("leader") }];
+  // The value overdraws the limit for a quarter of an hour.
+  const puts = [
+    { ...lock, lease },
+    { ...leader, lease },
+    { ...KEY, value: Buffer.alloc(1e6) },
+  ];
+  await client.unary(KVService.txn, { success: puts.map((requestPut) => ({ requestPut })) });
+  for (const request of [KEY, { ...lock, rangeEnd: Buffer.from("z") }]) {
+    await expect(client.unary(KVService.deleteRange, request)).rejects.toMatchObject({
+      code: GrpcCode.resourceExhausted,
+    });
+  }
+  expect(await client.unary(KVService.deleteRange, lock)).toMatchObject({ deleted: 1 });
+  const resign = {
+    compare: [{ ...leader, target: 1, createRevision: 2 }],
+    success: [{ requestDeleteRange: leader }],
+  };
+  expect(await client.unary(KVService.txn, resign)).toMatchObject({ succeeded: true });
+});
+
 test("--rate-limit-mode=log serves, counts and logs once", async () => {
   const member = await startMember(`--rate-limits=${RULE}`, "--rate-limit-mode=log");
   await member.client.unary(ActivityService.load, {});

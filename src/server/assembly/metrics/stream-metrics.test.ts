@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { silentLogger } from "../../../base/contracts/logger.ts";
 import { MetricRegistry } from "../../observe/index.ts";
 import { streamMetrics } from "./stream-metrics.ts";
 
@@ -18,7 +19,11 @@ function sums(registry: MetricRegistry): Record<string, number> {
 
 test("responses of one batch share its time, each by itself and per event", () => {
   const registry = new MetricRegistry();
-  const { watchEvents } = streamMetrics(registry, { monotonicMs: () => 0, unixMs: () => 0 });
+  const { watchEvents } = streamMetrics(
+    registry,
+    { monotonicMs: () => 0, unixMs: () => 0 },
+    silentLogger,
+  );
   watchEvents.sent(8, 4, 16);
   watchEvents.sent(1, 1, 1);
   expect(sums(registry)).toMatchObject({
@@ -32,10 +37,14 @@ test("responses of one batch share its time, each by itself and per event", () =
 
 test("answers, progress and streams that broke are counted; what never broke does not show", () => {
   const registry = new MetricRegistry();
-  const { watch, keepAliveReceiveFailed } = streamMetrics(registry, {
-    monotonicMs: () => 0,
-    unixMs: () => 0,
-  });
+  const { watch, keepAliveReceiveFailed } = streamMetrics(
+    registry,
+    {
+      monotonicMs: () => 0,
+      unixMs: () => 0,
+    },
+    silentLogger,
+  );
   watch.controlSent(2);
   watch.progressed(3);
   expect(sums(registry)).toMatchObject({

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../../base/contracts/clock.ts";
+import type { Logger } from "../../../base/contracts/logger.ts";
 import type { StreamObserver } from "../../grpc/index.ts";
 import type { MetricRegistry } from "../../observe/index.ts";
 import type { SendingObserver } from "../../replica/index.ts";
+
+const CALLER = "assembly/metrics/stream-metrics.ts";
 
 /** Observers of watch streams and lease renewals. */
 export interface StreamObservers {
@@ -16,13 +19,19 @@ export interface StreamObservers {
  * Histograms of sending on watch streams, and failures of streams. etcd times every response with
  * events by itself; here those of one batch are timed together, and each counts with its share.
  */
-export function streamMetrics(registry: MetricRegistry, clock: Clock): StreamObservers {
+export function streamMetrics(
+  registry: MetricRegistry,
+  clock: Clock,
+  logger: Logger,
+): StreamObservers {
   const loop = "etcd_debugging_server_watch_send_loop_";
   const responses = registry.histogram(`${loop}watch_stream_duration_seconds`);
   const perEvent = registry.histogram(`${loop}watch_stream_duration_per_event_seconds`);
   const control = registry.histogram(`${loop}control_stream_duration_seconds`);
   const progress = registry.histogram(`${loop}progress_duration_seconds`);
   const failures = registry.labeledCounter("etcd_network_server_stream_failures_total");
+  const oversized = registry.counter("etcdx_oversized_revision_cancellations_total");
+  let loggedRevision = 0;
   const nowMs = (): number => clock.monotonicMs();
   return {
     watch: {
@@ -30,6 +39,19 @@ export function streamMetrics(registry: MetricRegistry, clock: Clock): StreamObs
       controlSent: (tookMs) => control.observe(tookMs / 1000),
       progressed: (tookMs) => progress.observe(tookMs / 1000),
       receiveFailed: () => failures.child("receive", "watch").inc(),
+      revisionTooLarge: (revision, bytesMax, peerAddress) => {
+        oversized.inc();
+        // One revision may cancel thousands of watchers.
+        if (revision === loggedRevision) return;
+        loggedRevision = revision;
+        const message =
+          "canceled a watcher: the events of one revision exceed the limit; raise --memory-limit, or write less at once";
+        logger.log("warn", CALLER, message, {
+          revision,
+          "limit-bytes": bytesMax,
+          "remote-addr": peerAddress ?? "",
+        });
+      },
     },
     watchEvents: {
       nowMs,

@@ -156,6 +156,8 @@ export class WatchRig {
         controlSent: () => this.observed.push("control"),
         progressed: () => this.observed.push("progress"),
         receiveFailed: () => this.observed.push("receive failed"),
+        revisionTooLarge: (revision, bytesMax) =>
+          this.observed.push(`revision ${revision} above ${bytesMax}`),
       },
       wake: () => this.fanout.wake(),
       ...service,

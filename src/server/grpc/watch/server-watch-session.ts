@@ -37,6 +37,7 @@ export interface WatchCall {
   /** Resumes; messages that arrived meanwhile may be delivered before this returns. */
   resume(): void;
   readonly metadata: { get(name: string): string | undefined };
+  readonly peerAddress?: string;
   readonly certificateName?: string | undefined;
 }
 
@@ -56,6 +57,8 @@ export interface StreamObserver {
   progressed(tookMs: number): void;
   /** The client sent an unreadable message. */
   receiveFailed(): void;
+  /** A watcher was canceled, because the events of this revision exceed the limit. */
+  revisionTooLarge(revision: number, bytesMax: number, peerAddress: string | undefined): void;
 }
 
 /** The memory for the responses to all clients. */
@@ -234,12 +237,14 @@ export class ServerWatchSession implements WatchSink {
   }
 
   deliver(delivery: WatchDelivery): boolean {
-    const { encoder } = this.#context;
+    const { encoder, observer } = this.#context;
     const { watchId, revision, compactRevision, events } = delivery;
     if (compactRevision > 0) {
-      const reason =
-        delivery.exceededBytes && tooLarge(compactRevision - 1, delivery.exceededBytes);
-      return this.#write(encoder.compacted(watchId, revision, compactRevision, reason || ""));
+      const { exceededBytes: bytesMax } = delivery;
+      const reason = bytesMax === undefined ? "" : tooLarge(compactRevision - 1, bytesMax);
+      if (bytesMax !== undefined)
+        observer.revisionTooLarge(compactRevision - 1, bytesMax, this.call.peerAddress);
+      return this.#write(encoder.compacted(watchId, revision, compactRevision, reason));
     }
     if (!delivery.fragment || events.length < 2) {
       return this.#writeEvents(watchId, revision, events, false);

@@ -76,4 +76,5 @@ test("a revision that can never be sent cancels its watcher, naming the limit", 
     compactRevision: 3,
     cancelReason: expect.stringMatching(/revision 2 exceed the limit of 1 MiB/),
   });
+  expect(rig.observed).toContain(`revision 2 above ${BYTES_MAX}`);
 });

@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import {
-  type CancelReason,
-  failUnreadable,
-  type StreamCall,
-  type StreamHandler,
-  type StreamListener,
-} from "../h2/index.ts";
+import type { CancelReason, StreamCall, StreamHandler, StreamListener } from "./call.ts";
+import { failUnreadable } from "./unreadable.ts";
 
 /** A stream whose handler is not running yet; until then nothing is read from the client. */
 export class HeldStream implements StreamListener {
@@ -21,7 +16,8 @@ export class HeldStream implements StreamListener {
   open(handler: StreamHandler): void {
     if (this.#call.ended) return;
     this.#listener = handler(this.#call);
-    this.#call.resume();
+    // The handler may hold the stream again, and then resumes it itself.
+    if (!(this.#listener instanceof HeldStream)) this.#call.resume();
   }
 
   onMessage(message: Uint8Array): void {
