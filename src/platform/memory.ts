@@ -25,6 +25,19 @@ export function anonymousBytes(): number | undefined {
   }
 }
 
+/** Limits half of the young generation of each thread that starts from now on. */
+export function limitNurseries(mebibytes: number): void {
+  setFlagsFromString(`--max-semi-space-size=${mebibytes}`);
+}
+
+/**
+ * How far a heap may grow beyond its live data. By default that is little more than the nursery, and a
+ * server under load collects all of its heap about once a second.
+ */
+export function setHeapGrowth(percent: number): void {
+  setFlagsFromString(`--heap-growing-percent=${percent}`);
+}
+
 let collect: ((options: object) => void) | undefined;
 
 /** A larger heap is left to V8, which collects in steps: one pause could cause an election. */

@@ -3,12 +3,12 @@
 import { readFileSync } from "node:fs";
 import { arch, platform } from "node:os";
 import { resolve } from "node:path";
-import { setFlagsFromString } from "node:v8";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
+import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
   catchStopSignals,
@@ -37,8 +37,6 @@ import { openStartLog } from "./server-log.ts";
 import { tellServiceManager } from "./tell-service-manager.ts";
 
 const CALLER = "server/run.ts";
-/** An older Node does not know the flags of external memory, and complains on stderr. */
-const EXTERNAL_MEMORY_NODE_MAJOR_MIN = 25;
 
 /** The program's output; log lines are written directly to `fd`. */
 export interface OutputStream {
@@ -80,39 +78,17 @@ const realDependencies: RunServerDependencies = {
   // Loaded only when a server really starts, to keep `--help` and `ctl` fast.
   start: async (config, logger) => {
     requireServerPlatform();
-    // A server should be fast right after its start. Compiling every function before it is hot
-    // saves a fifth of the time in the first seconds: 3,000 puts by one client took 305 µs each
-    // without, 231 µs with it.
-    setFlagsFromString("--always-sparkplug");
-    setFlagsFromString("--no-lazy-feedback-allocation");
-    letExternalMemoryGrow();
     const embed = await import("../../server/assembly/index.ts");
     const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
-    // This reaches the threads that start from now on.
-    if (nurseryMib !== undefined) setFlagsFromString(`--max-semi-space-size=${nurseryMib}`);
+    if (nurseryMib !== undefined) limitNurseries(nurseryMib);
     const server = await embed.startEtcd(config, logger);
-    // By default, the heap grows to little more than the nursery above the live data, and a server
-    // that compacts collects all of it once a second, 10 ms at a time. With four times the live
-    // data (25 MB) that happens once in many seconds. Garbage from the start is collected first.
-    // A small memory limit allows less.
-    setFlagsFromString(`--heap-growing-percent=${heapGrowthPercent}`);
+    // Set after the start, so that its garbage is collected first.
+    setHeapGrowth(heapGrowthPercent);
     return server;
   },
   signals: process,
   hasTerminal,
 };
-
-/**
- * Large values and pages of long answers lie outside the heap. By default, V8 collects everything when
- * they have grown by a third, which delays small reads beside long lists. Letting them double avoids
- * most of that; letting them grow fourfold gained no more, but a leader that gets values of 1 MB
- * then holds 2.5 GB instead of 1.4.
- */
-function letExternalMemoryGrow(): void {
-  if (Number.parseInt(process.versions.node, 10) < EXTERNAL_MEMORY_NODE_MAJOR_MIN) return;
-  setFlagsFromString("--external-memory-accounted-in-global-limit");
-  setFlagsFromString("--external-memory-max-growing-factor=2");
-}
 
 /**
  * Runs a server until a signal or a failure; resolves with the exit code. After a signal, the

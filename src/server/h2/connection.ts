@@ -14,7 +14,7 @@ import {
   putUint32,
   WINDOW_BYTES_DEFAULT,
 } from "../../http2/frames.ts";
-import { type HttpHandler, receiveInput } from "../net/index.ts";
+import type { HttpHandler } from "../net/index.ts";
 import type { DeadlineWheel } from "./deadline-wheel.ts";
 import { FrameHandler, type FrameHandlerDependencies } from "./frame-handler.ts";
 import { HeaderBlocks } from "./header-blocks.ts";
@@ -120,7 +120,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     const extra = limits.connectionWindowBytes - WINDOW_BYTES_DEFAULT;
     if (extra > 0) this.output.number(FRAME_WINDOW_UPDATE, 0, extra);
     const socket = this.socket;
-    receiveInput(socket, (chunk) => this.#received(chunk));
+    socket.on("data", (chunk: Buffer) => this.#received(chunk));
     socket.on("drain", () => this.#drained());
     socket.on("end", () => this.destroy());
     socket.on("error", () => this.destroy());

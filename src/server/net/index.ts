@@ -12,4 +12,3 @@ export { listenAddress } from "./listen-address.ts";
 export { ListenError, Listener, type ListenOptions, listen } from "./listener.ts";
 export { localAddressOf, peerAddressOf, unmappedAddress } from "./peer-address.ts";
 export { FIRST_BYTES_TIMEOUT_MS, ProtocolMux, type ProtocolMuxOptions } from "./protocol-mux.ts";
-export { receiveInput } from "./socket-input.ts";
