@@ -3,15 +3,12 @@
 // Byte strings as JavaScript strings with one character per byte: cheap keys of maps, with the
 // order of the bytes.
 
-type Latin1Slice = (this: Uint8Array, start: number, end: number) => string;
-
-/**
- * Buffer's own slice, which also accepts a plain `Uint8Array` and skips the lookup of the encoding.
- */
-const latin1Slice = Reflect.get(Buffer.prototype, "latin1Slice") as Latin1Slice;
+import { bufferView } from "./free-bytes.ts";
 
 export function binaryString(bytes: Uint8Array, start = 0, end: number = bytes.length): string {
-  return latin1Slice.call(bytes, start, end);
+  const buffer =
+    bytes instanceof Buffer ? bytes : bufferView(bytes.buffer, bytes.byteOffset, bytes.length);
+  return buffer.toString("latin1", start, end);
 }
 
 export function bytesOf(text: string): Uint8Array {
