@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Modules that run as threads, by the names that `threadUrl` uses. */
+/** Modules that run as threads or child processes, by the names that `threadUrl` uses. */
 export const threads: Readonly<Record<string, string>> = {
   /** Writes the store. */
   "lmdb-writer": "src/core/backend/lmdb-writer.ts",
@@ -14,8 +14,14 @@ export const threads: Readonly<Record<string, string>> = {
   "sorter-thread": "src/convert/sorter-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
-  /** Copies committed entries from the WAL to the archive. */
-  "archive-thread": "src/server/backups/archive-thread.ts",
+  /** Owns the backup directory. */
+  "backup-process": "src/server/backups/backup-process.ts",
+  /** Writes the audit log. */
+  "audit-process": "src/server/audit/audit-process.ts",
+  /** Writes a file of the server log. */
+  "log-process": "src/server/observe/log-process.ts",
+  /** Reads certificates, keys and the configuration file again. */
+  "reader-process": "src/platform/reader-process.ts",
   /** Hashes passwords. */
   "password-thread": "src/server/auth/password-thread.ts",
   /** Reads long lists. */

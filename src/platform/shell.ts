@@ -38,15 +38,20 @@ export async function runInShell(
       // All of its processes have exited.
     }
   };
+  const abandon = new AbortController();
   let grace: NodeJS.Timeout | undefined;
   const kill = (): void => {
     signalGroup("SIGTERM");
-    grace ??= setTimeout(() => signalGroup("SIGKILL"), GRACE_MS);
+    grace ??= setTimeout(() => {
+      signalGroup("SIGKILL");
+      // A process that waits for a hung volume does not exit, and must not delay a stop.
+      if (abort.aborted) abandon.abort();
+    }, GRACE_MS);
   };
   const limit = setTimeout(kill, COMMAND_MS_MAX);
   abort.addEventListener("abort", kill);
   try {
-    const [code, signal] = await once(child, "exit");
+    const [code, signal] = await once(child, "exit", { signal: abandon.signal });
     if (code === 0) return;
     if (!child.stderr.readableEnded) {
       await once(child.stderr, "end", { signal: AbortSignal.timeout(OUTPUT_MS_MAX) }).catch(
@@ -61,5 +66,6 @@ export async function runInShell(
     clearTimeout(limit);
     abort.removeEventListener("abort", kill);
     child.stderr.destroy();
+    child.unref();
   }
 }

@@ -70,7 +70,7 @@ function hasData(disk: Disk, dataDir: string): boolean {
   const paths = dataPaths(dataDir, undefined);
   // Saves opening the store at every start.
   if (disk.list(paths.wal).length > 0) return true;
-  const { state, marker } = localData(disk, paths, undefined);
+  const { state, marker } = localData(disk, paths);
   const hasPrevious = disk.list(paths.member).some((name) => name.startsWith("previous"));
   return state !== "empty" || marker !== undefined || hasPrevious;
 }

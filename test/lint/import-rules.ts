@@ -134,6 +134,7 @@ export const importRules: readonly ImportRule[] = [
   ),
   rule(
     "server/audit",
+    "platform",
     "server/grpc",
     "server/h2",
     "server/replica",

@@ -16,6 +16,7 @@ import {
   checkPipes,
   checkWaits,
 } from "./rules-text.ts";
+import { checkVolumes, volumeRules } from "./rules-volumes.ts";
 import { formatViolations, readSources, repositoryRoot, type Violation } from "./source-files.ts";
 import { parse } from "./syntax.ts";
 
@@ -36,6 +37,8 @@ describe("the repository", () => {
   test("enters folders through their index", () => expectNone(checkDoors(files)));
   test("keeps clock, chance and I/O out of the engines", () =>
     expectNone(checkBans(files, banRules)));
+  test("accesses other volumes than the data's only from child processes", () =>
+    expectNone(checkVolumes(files, volumeRules)));
   test("blocks threads only through one primitive", () => expectNone(checkWaits(files)));
   test("resolves names only through our resolver", () => expectNone(checkConnections(files)));
   test("loses no error of a stream", () => expectNone(checkPipes(files)));

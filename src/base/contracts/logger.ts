@@ -9,6 +9,8 @@ export type LogFields = Readonly<Record<string, unknown>>;
  * A logger in etcd's format: a message and fields. `caller` is the short name of the source file.
  */
 export interface Logger {
+  /** Lines that were lost, if the logger counts them. */
+  readonly dropped?: number;
   enabled(level: LogLevel): boolean;
   log(level: LogLevel, caller: string, message: string, fields?: LogFields): void;
 }

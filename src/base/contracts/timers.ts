@@ -26,3 +26,14 @@ export function nextTurn(timers: Pick<Timers, "soon">): Promise<void> {
     timers.soon(resolve);
   });
 }
+
+/** Whether `work` resolves in time; rejects if it rejects in time. The work goes on either way. */
+export async function settlesWithin(
+  timers: Pick<Timers, "after">,
+  work: Promise<unknown>,
+  ms: number,
+): Promise<boolean> {
+  const late = Promise.withResolvers<boolean>();
+  const cancel = timers.after(ms, () => late.resolve(false));
+  return await Promise.race([work.then(() => true), late.promise]).finally(cancel);
+}

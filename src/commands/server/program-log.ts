@@ -3,13 +3,10 @@
 import type { LogLevel } from "../../base/contracts/logger.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { openLogOutputs, ServerLogger } from "../../server/observe/index.ts";
+import { ServerLogger } from "../../server/observe/index.ts";
 
 /** The log of the gateway and the proxy: JSON lines on standard error. */
 export function openProgramLog(terminal: Terminal, level: LogLevel = "info"): ServerLogger {
-  const { sinks } = openLogOutputs(["stderr"], {
-    stdout: { write: (text) => terminal.out(text) },
-    stderr: { write: (text) => terminal.error(text) },
-  });
+  const sinks = [(line: string) => terminal.error(line)];
   return new ServerLogger({ level, format: "json", sinks, clock: systemClock });
 }

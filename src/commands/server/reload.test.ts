@@ -16,32 +16,32 @@ function reloading(before: string) {
     log: (level: string, _: string, __: string, fields: LogFields = {}) =>
       void logged.push([level, fields]),
   };
-  const reload = new Reload(read, (config) => void quotas.push(config.quotaBackendBytes), logger);
-  const after = (text: string) => {
+  const reload = new Reload(read().rows, async () => read(), (config) => void quotas.push(config.quotaBackendBytes), logger);
+  const after = async (text: string) => {
     file.text = text;
     logged.length = 0;
-    reload.run();
+    await reload.run();
     return logged;
   };
   return { after, quotas };
 }
 
-test("what may change is taken over, and the rest is named each time until a restart", () => {
+test("what may change is taken over, and the rest is named each time until a restart", async () => {
   const { after, quotas } = reloading("name: a\n");
-  expect(after("name: b\nquota-backend-bytes: 9\n")).toEqual([
+  expect(await after("name: b\nquota-backend-bytes: 9\n")).toEqual([
     ["info", { changed: ["quota-backend-bytes: 0 -> 9"] }],
     ["warn", { options: ["name", "data-dir", "initial-cluster"] }],
   ]);
-  expect(after("name: b\nquota-backend-bytes: 9\n")).toEqual([
+  expect(await after("name: b\nquota-backend-bytes: 9\n")).toEqual([
     ["info", { changed: [] }],
     ["warn", { options: ["name", "data-dir", "initial-cluster"] }],
   ]);
   expect(quotas).toEqual([9, 9]);
 });
 
-test("nothing is taken over of a file that does not hold", () => {
+test("nothing is taken over of a file that does not hold", async () => {
   const { after, quotas } = reloading("name: a\n");
-  const [[level, fields] = []] = after("quota-backend-bytes: 9\nmax-wals: x\n");
+  const [[level, fields] = []] = await after("quota-backend-bytes: 9\nmax-wals: x\n");
   expect(level).toBe("error");
   expect(fields).toEqual({ problems: [expect.stringContaining("max-wals")] });
   expect(quotas).toEqual([]);

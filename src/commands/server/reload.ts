@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { errorText } from "../../base/error-text.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { ConfigReport, ConfigRow, ServerConfig } from "../../server/config/index.ts";
 
@@ -21,21 +22,40 @@ const RELOADED: ReadonlySet<string> = new Set([
 
 /** Applies changes of the configuration file. */
 export class Reload {
-  readonly #read: () => ConfigReport;
+  readonly #read: () => Promise<ConfigReport>;
   readonly #apply: (config: ServerConfig) => void;
   readonly #logger: Logger;
   #rows: readonly ConfigRow[];
+  #state: "idle" | "reading" | "requested again" = "idle";
 
   /** `read` parses the configuration like a start; `apply` gets the result. */
-  constructor(read: () => ConfigReport, apply: (config: ServerConfig) => void, logger: Logger) {
+  constructor(rows: readonly ConfigRow[], read: () => Promise<ConfigReport>, apply: (config: ServerConfig) => void, logger: Logger) {
     this.#read = read;
     this.#apply = apply;
     this.#logger = logger;
-    this.#rows = read().rows;
+    this.#rows = rows;
   }
 
-  run(): void {
-    const { rows, config, problems } = this.#read();
+  /** Requests during a reload cause one more afterwards. */
+  async run(): Promise<void> {
+    if (this.#state !== "idle") {
+      this.#state = "requested again";
+      this.#logger.log("warn", CALLER, "the configuration file is still being read; reloading later");
+      return;
+    }
+    do {
+      this.#state = "reading";
+      try {
+        this.#take(await this.#read());
+      } catch (error) {
+        const fields = { error: errorText(error) };
+        this.#logger.log("error", CALLER, "failed to reload the configuration file", fields);
+      }
+    } while (this.#state !== "reading");
+    this.#state = "idle";
+  }
+
+  #take({ rows, config, problems }: ConfigReport): void {
     if (config === undefined) {
       const message = "the configuration file is invalid; no changes applied";
       this.#logger.log("error", CALLER, message, { problems });

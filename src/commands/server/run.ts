@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { createFileReader } from "../../platform/file-reader.ts";
 import { readFileSync } from "node:fs";
 import { arch, platform } from "node:os";
 import { resolve } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
-import { errorText } from "../../base/error-text.ts";
+import { asError, errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
@@ -29,7 +30,7 @@ import {
   loadServerConfig,
   type ServerConfig,
 } from "../../server/config/index.ts";
-import type { ServerLogger } from "../../server/observe/index.ts";
+import type { ServerLog, ServerLogger } from "../../server/observe/index.ts";
 import { answerConfigQuestion } from "./check.ts";
 import { type EscapeTarget, installCrashHandler } from "./crash-handler.ts";
 import { Reload } from "./reload.ts";
@@ -106,15 +107,22 @@ export async function runServer(
   }
   const isForPerson = io.programName !== "etcd" && io.stderr.isTTY === true;
   const around = { programName: io.programName, detectHost: detectDefaultHost, isForPerson };
-  const report = (): ConfigReport => checkConfig(argv, io.environment, readFileSync, around);
-  if (isConfigQuestion(argv, io.environment)) return answerConfigQuestion(report(), io.stdout);
-  const loaded = loadServerConfig(argv, io.environment, readFileSync, {
+  const report = (read: ReadFile): ConfigReport => checkConfig(argv, io.environment, read, around);
+  if (isConfigQuestion(argv, io.environment))
+    return answerConfigQuestion(report(readFileSync), io.stdout);
+  let configBytes = Buffer.alloc(0);
+  const readAndKeep = (path: string): Buffer => {
+    configBytes = readFileSync(path);
+    return configBytes;
+  };
+  const loaded = loadServerConfig(argv, io.environment, readAndKeep, {
     ...around,
     commandLine: [io.programName, ...argv],
     runtime: { nodeVersion: process.versions.node, os: platform(), arch: arch() },
   });
   const logging = loaded.kind === "run" ? loaded.config.logging : loaded.logging;
-  const streams = { stdout: io.stdout, stderr: io.stderr, identifier: io.programName };
+  const dataDir = loaded.kind === "run" ? loaded.config.dataDir : undefined;
+  const streams = { stdout: io.stdout, stderr: io.stderr, identifier: io.programName, dataDir };
   const log = await openStartLog(logging, streams, loaded.warnings);
   if (log === undefined) return ExitCode.refused;
   const lastWords = installCrashHandler(dependencies.signals ?? process, log.logger);
@@ -124,7 +132,7 @@ export async function runServer(
       target.log(line.level, line.caller, line.message, line.fields);
     }
     if (loaded.kind === "exit") return writeExit(loaded, io);
-    return await serve(loaded, log.logger, { ...realDependencies, ...dependencies, ...io, report });
+    return await serve(loaded, log, { ...realDependencies, ...dependencies, ...io, report, configBytes });
   } finally {
     lastWords.release();
     log.close();
@@ -137,16 +145,21 @@ function writeExit(loaded: LoadedExit, io: ServerIo): number {
   return loaded.code;
 }
 
+type ReadFile = (path: string) => Buffer;
+
 interface Surroundings extends RunServerDependencies, ServerIo {
-  /** Reads the configuration again. */
-  readonly report: () => ConfigReport;
+  /** Evaluates the configuration again, with this content of its file. */
+  readonly report: (read: ReadFile) => ConfigReport;
+  /** The configuration file as it was at the start. */
+  readonly configBytes: Buffer;
 }
 
 async function serve(
   { config, configFile }: LoadedRun,
-  logger: ServerLogger,
+  log: ServerLog,
   around: Surroundings,
 ): Promise<number> {
+  const { logger } = log;
   let server: RunningServer;
   try {
     server = await around.start(config, logger);
@@ -161,7 +174,7 @@ async function serve(
   try {
     await tell("READY=1");
     if (config.logging.format === "short") around.stderr.write(readyText(config));
-    return await waitForEnd(server, signals, logger, () => tell("STOPPING=1"));
+    return await waitForEnd(server, signals, log, () => tell("STOPPING=1"));
   } finally {
     hangups.release();
     signals.release();
@@ -182,26 +195,39 @@ function followHangups(
   configFile: string,
   server: RunningServer,
   logger: ServerLogger,
-  { signals, report, hasTerminal }: Surroundings,
+  { signals, report, configBytes, hasTerminal }: Surroundings,
 ): { release(): void } {
   if (hasTerminal()) return { release: () => {} };
   const apply = (config: ServerConfig): void => {
     logger.setLevel(config.logging.level);
     server.reconfigure(config);
   };
-  const reload = configFile === "" ? undefined : new Reload(report, apply, logger);
+  const reader = createFileReader();
+  const read = async (): Promise<ConfigReport> => {
+    const bytes = (await reader.call("read", configFile).catch(asError)) ?? configBytes;
+    return report(() => {
+      if (Buffer.isBuffer(bytes)) return bytes;
+      throw bytes;
+    });
+  };
+  const reload =
+    configFile === "" ? undefined : new Reload(report(() => configBytes).rows, read, apply, logger);
   const listener = (): void => {
-    if (reload !== undefined) return reload.run();
+    if (reload !== undefined) return void reload.run();
     logger.log("warn", CALLER, "SIGHUP ignored: there is no --config-file to reload");
   };
   signals.on("SIGHUP", listener);
-  return { release: () => signals.off("SIGHUP", listener) };
+  const release = (): void => {
+    signals.off("SIGHUP", listener);
+    reader.stop();
+  };
+  return { release };
 }
 
 async function waitForEnd(
   server: RunningServer,
   signals: StopSignals,
-  logger: Logger,
+  { logger, flush }: ServerLog,
   stopping: () => Promise<void>,
 ): Promise<number> {
   const failed = server.failed.then(
@@ -230,6 +256,7 @@ async function waitForEnd(
     logger.log("fatal", CALLER, "stopping failed", { error: errorText(error) });
     return ExitCode.refused;
   }
+  flush();
   signals.finish(end);
   return ExitCode.ok;
 }

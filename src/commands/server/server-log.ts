@@ -27,17 +27,22 @@ export async function openStartLog(
   streams: StandardStreams,
   lines: readonly ConfigLine[],
 ): Promise<StartLog | undefined> {
-  const early = await openServerLog(EARLY, streams, systemClock);
+  const early = await openServerLog(EARLY, { ...streams, dataDir: undefined }, systemClock);
   if (logging === undefined) return { ...early, early: early.logger };
   try {
     const log = await openServerLog(logging, streams, systemClock);
-    return { ...log, early: logging.format === "short" ? log.logger : early.logger };
+    const close = (): void => {
+      early.close();
+      log.close();
+    };
+    return { ...log, close, early: logging.format === "short" ? log.logger : early.logger };
   } catch (error) {
     if (!(error instanceof LogOutputError)) throw error;
     const running = lines.find((line) => line.message === "Running: ");
     early.logger.log("info", CALLER, "Running: ", running?.fields ?? {});
     const level = streams.identifier === "etcd" ? "warn" : "fatal";
     early.logger.log(level, CALLER, "failed to verify flags", { error: reasonOf(error) });
+    early.close();
     return undefined;
   }
 }

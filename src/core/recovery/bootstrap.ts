@@ -12,6 +12,9 @@ import type {
 const HAS_BACKUPS =
   "the data directory is empty, but --backup-dir has backups of an earlier cluster: start the " +
   "members that have data, restore a backup, or set --bootstrap-despite-backups to create an empty cluster";
+const BACKUPS_UNKNOWN =
+  "the data directory is empty, and --backup-dir, which may have backups of an earlier cluster, does " +
+  "not respond: check its volume, or set --bootstrap-despite-backups to create an empty cluster";
 
 /** The step of an empty member at a first start; undefined if a cluster is already in use. */
 export function bootstrapStep(
@@ -28,6 +31,7 @@ export function bootstrapStep(
     return { kind: "bootstrap", clusterId };
   }
   if (!running.every((peer) => peer.isUnused && hasMembers(peer, initial))) return undefined;
+  if (local.hasBackups === "unknown") return { kind: "wait", reason: BACKUPS_UNKNOWN };
   if (local.hasBackups) return { kind: "wait", reason: HAS_BACKUPS };
   const reason = missingEvidence(peers);
   if (reason !== undefined) return { kind: "wait", reason };

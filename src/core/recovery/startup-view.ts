@@ -14,7 +14,8 @@ export interface LocalData {
   readonly storedMemberIds: readonly bigint[];
   /** Present once this member has begun to replace itself. Earlier releases recorded no cluster ID. */
   readonly marker: { readonly clusterId: bigint | undefined } | undefined;
-  readonly hasBackups: boolean;
+  /** Looked up only for an empty member; `unknown` while the backup directory does not respond. */
+  readonly hasBackups: boolean | "unknown";
 }
 
 interface Peer {

@@ -95,8 +95,10 @@ export function checkOptions(options: EmbedOptions): void {
   if (!isList(options.flags ?? [])) throw new TypeError("`flags` must be an array of strings");
 }
 
+type Started = Pick<RunningMember, "clientUrls" | "peerUrls" | "failed" | "removed" | "stop">;
+
 /** The member, to be stopped at the end of a block with `await using`. */
-function disposable(member: RunningMember, stopped = (): void => {}): RunningEtcd {
+function disposable(member: Started, stopped = (): void => {}): RunningEtcd {
   const { clientUrls, peerUrls, failed, removed } = member;
   let stopping: Promise<void> | undefined;
   const stop = (): Promise<void> => {
@@ -106,19 +108,29 @@ function disposable(member: RunningMember, stopped = (): void => {}): RunningEtc
   return { clientUrls, peerUrls, failed, removed, stop, [Symbol.asyncDispose]: stop };
 }
 
-async function startWith(flags: readonly string[], options: EmbedOptions): Promise<RunningMember> {
+async function startWith(flags: readonly string[], options: EmbedOptions): Promise<Started> {
   const loaded = loadServerConfig(flags, {}, readFileSync, {
     programName: "etcdx",
     commandLine: ["etcdx", ...flags],
     detectHost: detectDefaultHost,
   });
   if (loaded.kind === "exit") throw new Error(refusal(loaded));
-  const log =
-    options.logger ?? (await openServerLog(loaded.config.logging, process, systemClock)).logger;
-  for (const { level, caller, message, fields } of loaded.warnings) {
-    log.log(level, caller, message, fields);
+  const { config, warnings } = loaded;
+  const streams = { stdout: process.stdout, stderr: process.stderr, dataDir: config.dataDir };
+  const { logger, close } = options.logger
+    ? { logger: options.logger, close: () => {} }
+    : await openServerLog(config.logging, streams, systemClock);
+  for (const { level, caller, message, fields } of warnings) {
+    logger.log(level, caller, message, fields);
   }
-  return startMember(loaded.config, log);
+  try {
+    const member = await startMember(config, logger);
+    const { clientUrls, peerUrls, failed, removed } = member;
+    return { clientUrls, peerUrls, failed, removed, stop: () => member.stop().finally(close) };
+  } catch (error) {
+    close();
+    throw error;
+  }
 }
 
 /** The first line on standard error, or the cause that would be the log's last line. */

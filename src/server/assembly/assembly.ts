@@ -6,6 +6,7 @@ import type { Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildAuditor } from "./audit.ts";
+import { type BackupJobs, buildBackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
@@ -19,6 +20,7 @@ export interface Assembly extends MemberBase {
   readonly peers: Peers;
   readonly endpoint: ClientEndpoint;
   readonly auditor: Auditor | undefined;
+  readonly backups: BackupJobs | undefined;
 }
 
 /** Builds a member from the inside out: engines and loop, links to the others, services. */
@@ -62,6 +64,7 @@ export function assemble(
     certificateEnds,
   });
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
+  metrics.collect("etcdx_server_log_dropped_lines_total", () => logger.dropped ?? 0);
   const { backupStatus } = base;
   metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
@@ -83,5 +86,5 @@ export function assemble(
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
-  return { ...base, peers, endpoint, auditor };
+  return { ...base, peers, endpoint, auditor, backups: buildBackupJobs({ ...base, peers }) };
 }

@@ -1,21 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { systemErrorText } from "../../base/system-error.ts";
-import { AuditFile, AuditLog, Auditor } from "../audit/index.ts";
+import { AuditLog, Auditor } from "../audit/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Logins } from "./logins.ts";
 
-const CALLER = "assembly/audit.ts";
-
-/** Opens the audit log, if there is one. It closes after the member has failed its last requests. */
+/** Starts the audit log, if there is one. It closes after the member has failed its last requests. */
 export function buildAuditor(base: MemberBase, { access }: Logins): Auditor | undefined {
   const { member, engines, metrics, clock, timers, logger, cleanup } = base;
   const config = base.config.audit;
-  if (config === undefined) return undefined;
-  const file = new AuditFile(config, (error) => {
-    const fields = { error: systemErrorText(error) };
-    logger.log("warn", CALLER, "failed to delete a rotated audit log", fields);
-  });
+  const file = base.auditWriter;
+  if (config === undefined || file === undefined) return undefined;
   const { memberId, store } = member.loop;
   const log = new AuditLog({ file, memberId, clock, timers, logger });
   cleanup.add(() => log.close());

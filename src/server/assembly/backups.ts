@@ -1,31 +1,70 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createSha256 } from "../../platform/sha256.ts";
 import { runInShell } from "../../platform/shell.ts";
-import { Archive, BackupDirectory, Backups, backupSpace, Uploads } from "../backups/index.ts";
+import { Archive, Backups, BackupVolume, pendingBackup, Uploads } from "../backups/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { fetchLastBackup } from "../peers/index.ts";
-import type { Assembly } from "./assembly.ts";
+import type { MemberBase } from "./base.ts";
+import type { Peers } from "./peers.ts";
 
-/** The scheduled backups of a member; nothing runs yet. */
-export function buildBackups(assembly: Assembly, config: BackupConfig): Backups {
-  const { client, state, peers, member, engines, paths, storage, disk, clock, timers, logger } =
-    assembly;
+type Parts = MemberBase & { readonly peers: Peers };
+
+export interface BackupJobs {
+  startArchive(): void;
+  /** Entries may have been applied. */
+  onTurn(): void;
+  startSchedule(): void;
+  stop(): Promise<void>;
+}
+
+/** The scheduled backups and the archive, if they are configured; nothing runs yet. */
+export function buildBackupJobs(parts: Parts): BackupJobs | undefined {
+  const { state, paths, storage, backupStatus: status, timers, logger } = parts;
+  const config = parts.config.backups;
+  if (config === undefined) return undefined;
+  const volume = new BackupVolume({
+    job: { config, identity: state.identity, paths },
+    storeBytes: () => storage.sizeInUseBytes(),
+    status,
+    timers,
+    logger,
+  });
+  let archive: Archive | undefined;
+  let backups: Backups | undefined;
+  return {
+    startArchive: () => {
+      archive = startArchive(parts, config, volume);
+    },
+    onTurn: () => archive?.onTurn(),
+    startSchedule: () => {
+      backups = buildBackups(parts, config, volume);
+      backups.start();
+    },
+    stop: async () => {
+      // Stopping the volume ends whatever the scheduled backups still wait for.
+      const stopVolume = async (): Promise<void> => {
+        await archive?.stop();
+        await volume.stop();
+      };
+      await Promise.all([backups?.stop(), stopVolume()]);
+    },
+  };
+}
+
+function otherMemberIds({ state }: Parts): bigint[] {
+  const ids = state.membership.members().map(({ id }) => id);
+  return ids.filter((id) => id !== state.identity.memberId);
+}
+
+function buildBackups(parts: Parts, config: BackupConfig, directory: BackupVolume): Backups {
+  const { client, state, peers, member, engines, clock, timers, logger } = parts;
   const { identity, membership } = state;
   const { memberId } = identity;
   const { intervalMs, command } = config;
-  let isOnDataVolume = false;
-  const spareBytes = (): number => {
-    const space = backupSpace(config.directory, paths, storage.sizeInUseBytes());
-    isOnDataVolume = space.isOnDataVolume;
-    return space.spareBytes;
-  };
-  const files = { config, identity, spareBytes, digest: createSha256 };
-  const directory = new BackupDirectory({ ...files, disk, timers, logger });
-  const common = { directory, status: assembly.backupStatus, intervalMs, clock, logger };
+  const common = { directory, status: parts.backupStatus, intervalMs, clock, logger };
   const uploads = new Uploads({
     ...common,
-    pending: () => directory.pendingUpload((id) => id === memberId || !membership.member(id)),
+    pending: () => pendingBackup(directory, otherMemberIds(parts)),
     run: (path, signal) => runInShell(command, { BACKUP: path }, signal),
   });
   const others = async () => {
@@ -48,24 +87,26 @@ export function buildBackups(assembly: Assembly, config: BackupConfig): Backups 
     revision,
     timers,
     uploads: command === "" ? undefined : uploads,
-    isOnDataVolume: () => isOnDataVolume,
+    usesReserve: () => directory.usesReserve,
     leader: () => member.loop.status().leader,
-    open: () => assembly.exportStore("database", config.recipients),
+    open: () => parts.exportStore("database", config.recipients),
   });
 }
 
-/** Starts the archive, if it is configured. */
-export function startArchive(assembly: Assembly): Archive | undefined {
-  const { state, paths, backend, engines, storage, clock, timers, logger } = assembly;
-  const config = assembly.config.backups;
-  if (config?.archiveIntervalMs === undefined) return undefined;
+function startArchive(
+  parts: Parts,
+  config: BackupConfig,
+  volume: BackupVolume,
+): Archive | undefined {
+  const { backend, engines, clock, timers, logger } = parts;
+  if (config.archiveIntervalMs === undefined) return undefined;
   return new Archive({
-    job: { config, intervalMs: config.archiveIntervalMs, identity: state.identity, paths },
+    intervalMs: config.archiveIntervalMs,
+    send: (request) => volume.archive(request),
     appliedIndex: () => backend.boundary.consistentIndex,
     revision: () => engines.store.currentRevision,
-    storeBytes: () => storage.sizeInUseBytes(),
-    memberIds: () => state.membership.members().map(({ id }) => id),
-    status: assembly.backupStatus,
+    otherMemberIds: () => otherMemberIds(parts),
+    status: parts.backupStatus,
     clock,
     timers,
     logger,

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { AuditWriter } from "../audit/index.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import { BackupStatus } from "../backups/index.ts";
@@ -38,6 +39,7 @@ export interface Opened extends Platform {
   readonly paths: DataPaths;
   readonly backend: Backend;
   readonly state: MemberState;
+  readonly auditWriter: AuditWriter | undefined;
   /** For requests to other members. */
   readonly client: PeerClient;
   /** Collects the steps that undo a start. */

@@ -25,7 +25,6 @@ import {
 import { fetchVersions, unnamedVotersLog } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
-import { buildBackups, startArchive } from "./backups.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
@@ -50,8 +49,9 @@ export function startMember(
   cleanup.add(() => clusterVersion.stop());
   const futureVoters = futureVotersOf(assembly);
   cleanup.add(() => futureVoters.stop());
-  const archive = startArchive(assembly);
-  cleanup.add(() => archive?.stop());
+  const { backups } = assembly;
+  backups?.startArchive();
+  cleanup.add(() => backups?.stop());
   const warnOfUnnamed = unnamedVotersLog(config, logger);
   warnOfUnnamed(state.membership.members());
   const follow = (): void => {
@@ -81,7 +81,7 @@ export function startMember(
       storageVersion.onTurn();
       clusterVersion.onTurn();
       renewals.onTurn();
-      archive?.onTurn();
+      backups?.onTurn();
       endpoint.publishLoad();
       endpoint.activity?.onTurn();
     },
@@ -218,11 +218,7 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
     const space = spaceWatch(assembly);
     cleanup.add(() => space.stop());
   }
-  if (config.backups !== undefined) {
-    const backups = buildBackups(assembly, config.backups);
-    cleanup.add(() => backups.stop());
-    backups.start();
-  }
+  assembly.backups?.startSchedule();
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
 }

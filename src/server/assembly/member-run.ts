@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { openAuditWriter } from "../audit/index.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -94,6 +95,9 @@ export class MemberRun {
     members.tellKnown();
     await defragmentAtStart(this.#config, backend, this.#logger);
     const tracing = await this.#startTracing();
+    const { audit } = this.#config;
+    const auditWriter = audit && (await openAuditWriter(audit, this.#platform.timers, this.#logger));
+    this.#cleanup.add(() => auditWriter?.stop());
     const opened = {
       ...this.#platform,
       config: this.#config,
@@ -101,6 +105,7 @@ export class MemberRun {
       paths,
       backend,
       state,
+      auditWriter,
       client: this.#ports.client,
       cleanup: this.#cleanup,
       failed: (error: Error) => this.#fail(error),
@@ -229,7 +234,7 @@ export class MemberRun {
   /** A member that was replaced rather than removed fails, so that its supervisor restarts it. */
   async #endAfterRemoval(): Promise<RunEnd> {
     const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
-    const local = this.#rejoining && localData(this.#platform.disk, paths, undefined);
+    const local = this.#rejoining && localData(this.#platform.disk, paths);
     if (local === undefined) return { kind: "removed" };
     if (local.marker !== undefined || (await this.#rejoining?.isReplaced(local))) {
       throw new Error("the ID in this data directory was replaced; restart the member to rejoin");

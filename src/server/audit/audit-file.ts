@@ -11,18 +11,21 @@ import type { AuditConfig } from "../config/index.ts";
 
 const NEWLINE = Buffer.from("\n");
 
-type FileConfig = Pick<AuditConfig, "path" | "fileBytesMax" | "filesMax">;
+export type AuditFileConfig = Pick<AuditConfig, "path" | "fileBytesMax" | "filesMax">;
 
 /** The file of the audit log and its rotated files. One `append` runs at a time. */
 export class AuditFile {
-  readonly #config: FileConfig;
-  readonly #undeleted: (error: unknown) => void;
+  readonly #config: AuditFileConfig;
+  readonly #undeleted: (reason: string) => void;
 
-  /** Throws if the file cannot be opened. */
-  constructor(config: FileConfig, undeleted: (error: unknown) => void) {
+  constructor(config: AuditFileConfig, undeleted: (reason: string) => void) {
     this.#config = config;
     this.#undeleted = undeleted;
-    const { path } = config;
+  }
+
+  /** Throws if the file cannot be opened. */
+  check(): void {
+    const { path } = this.#config;
     try {
       if (statSync(path, { throwIfNoEntry: false })?.isFile() === false) {
         throw new Error("it is not a regular file");
@@ -66,7 +69,7 @@ export class AuditFile {
     const rotated = rotatedNumbers(basename(path), await readdir(dirname(path)));
     await rename(path, rotatedName(path, (rotated.at(-1)?.number ?? 0) + 1));
     for (const { name } of rotated.slice(0, Math.max(rotated.length + 1 - filesMax, 0))) {
-      await rm(join(dirname(path), name), { force: true }).catch(this.#undeleted);
+      await rm(join(dirname(path), name), { force: true }).catch((error: unknown) => this.#undeleted(systemErrorText(error)));
     }
   }
 }

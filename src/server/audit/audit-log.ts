@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
-import type { Cancel, Timers } from "../../base/contracts/timers.ts";
+import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { idField } from "../../core/audit/index.ts";
 
@@ -17,6 +17,8 @@ const CHUNK_LENGTH = 16 * 1024;
 export const RETRY_MS = 1000;
 /** A write that takes longer counts as failing; a stop waits no longer either. */
 export const STALL_MS = 5000;
+/** How long a stop waits for a file that is already failing. */
+const FAILING_STOP_MS = 1000;
 
 export interface AuditLogOptions {
   readonly file: { append(lines: Uint8Array): Promise<void> };
@@ -81,9 +83,7 @@ export class AuditLog {
     this.#reportGap();
     this.#append(',"op":"audit.stop"');
     const { timers, logger } = this.#options;
-    const timeout = Promise.withResolvers<void>();
-    const cancel = timers.after(STALL_MS, timeout.resolve);
-    await Promise.race([this.#drain(), timeout.promise]).finally(cancel);
+    await settlesWithin(timers, this.#drain(), this.#isFailing ? FAILING_STOP_MS : STALL_MS);
     const bytes = this.#chunkBytes + this.#text.length;
     if (bytes > 0) logger.log("error", CALLER, "stopped with unwritten audit records", { bytes });
   }

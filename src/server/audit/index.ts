@@ -2,9 +2,9 @@
 
 /**
  * The audit log: `Auditor` turns calls into records, `AuditLog` buffers them, and `AuditFile` writes
- * and rotates. ADR 40 has the invariants; `core/audit` has the format.
+ * and rotates in a child process. ADR 40 has the invariants; `core/audit` has the format.
  */
 
-export { AuditFile } from "./audit-file.ts";
+export { type AuditWriter, openAuditWriter } from "./audit-writer.ts";
 export { AuditLog } from "./audit-log.ts";
 export { Auditor } from "./auditor.ts";

@@ -1,15 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { createPrivateKey, createPublicKey, type KeyObject } from "node:crypto";
-import { readFileSync } from "node:fs";
-import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { systemErrorText } from "../../base/system-error.ts";
-import { RenewedFiles } from "../../platform/renewed-files.ts";
+import { type ReadFile, RenewedFiles } from "../../platform/renewed-files.ts";
 
 const CALLER = "auth/jwt-keys.ts";
-/** How often the files are checked for changes. */
-const LOOK_MS = 5000;
 /** As in etcd. */
 const RSA_BITS_MIN = 1024;
 
@@ -40,10 +36,10 @@ const kinds: Readonly<Record<string, readonly [type: string, curve?: string]>> =
 };
 
 /** Reads the keys; throws with etcd's text, or the system's, if they are unusable. */
-export function readJwtKeys(files: JwtKeyFiles): JwtKeys {
+function readJwtKeys(files: JwtKeyFiles, readFile: ReadFile): JwtKeys {
   const { signMethod, publicKeyFile, privateKeyFile } = files;
-  const publicBytes = read(publicKeyFile);
-  const privateBytes = read(privateKeyFile);
+  const publicBytes = read(publicKeyFile, readFile);
+  const privateBytes = read(privateKeyFile, readFile);
   if (signMethod.startsWith("HS")) {
     if (!privateBytes?.length) throw new Error("auth: missing key data");
     return { verifying: privateBytes, signing: privateBytes };
@@ -69,10 +65,10 @@ export function readJwtKeys(files: JwtKeyFiles): JwtKeys {
   return { verifying, signing };
 }
 
-function read(path: string | undefined): Buffer | undefined {
+function read(path: string | undefined, readFile: ReadFile): Buffer | undefined {
   if (path === undefined) return undefined;
   try {
-    return readFileSync(path);
+    return readFile(path);
   } catch (cause) {
     throw new Error(`open ${path}: ${systemErrorText(cause)}`, { cause });
   }
@@ -81,14 +77,11 @@ function read(path: string | undefined): Buffer | undefined {
 /** The current keys of the files. An unusable change is logged and ignored. */
 export function renewedJwtKeys(
   files: JwtKeyFiles,
-  clock: Clock,
   logger: Logger,
 ): RenewedFiles<JwtKeys> {
   return new RenewedFiles({
     paths: [files.publicKeyFile, files.privateKeyFile].filter((path) => path !== undefined),
-    read: () => readJwtKeys(files),
-    lookMs: LOOK_MS,
-    nowMs: () => clock.monotonicMs(),
+    parse: (readFile) => readJwtKeys(files, readFile),
     renewed: () => logger.log("info", CALLER, "reloaded JWT keys", {}),
     failed: (error) => {
       const message = "cannot reload the JWT keys; keeping the old ones";

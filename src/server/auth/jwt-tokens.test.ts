@@ -3,21 +3,23 @@
 import { writeFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { silentLogger } from "../../base/contracts/logger.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
 import { type JwtOptions, JwtTokenProvider } from "./jwt-tokens.ts";
 import { SIGN_METHODS, writeJwtKeys } from "./testing/jwt-key-files.ts";
 
 const NOW_MS = 1_800_000_000_000;
+const PATIENCE = { timeout: 30_000 };
 const TTL_MS = 60_000;
-const LOOK_MS = 5000;
 
 class Bench {
   nowMs = 0;
+  readonly messages: string[] = [];
   readonly provider: JwtTokenProvider;
 
   constructor(options: Omit<JwtOptions, "ttlMs">) {
     const clock = { monotonicMs: () => this.nowMs, unixMs: () => NOW_MS + this.nowMs };
-    this.provider = new JwtTokenProvider({ ...options, ttlMs: TTL_MS }, clock, silentLogger);
+    const logger: Logger = { enabled: () => true, log: (_, __, text) => void this.messages.push(text) };
+    this.provider = new JwtTokenProvider({ ...options, ttlMs: TTL_MS }, clock, logger);
   }
 
   async issue(): Promise<string> {
@@ -92,13 +94,13 @@ test("keys are read again when their files change, and stay when the new ones ar
   const old = await bench.issue();
   expect(await bench.callerOf(old)).toEqual(ANN);
   writeJwtKeys(directory, "EdDSA");
-  bench.nowMs += LOOK_MS;
-  expect(await bench.callerOf(old)).toBeUndefined();
+  await expect.poll(() => bench.callerOf(old), PATIENCE).toBeUndefined();
   const token = await bench.issue();
   expect(await bench.callerOf(token)).toEqual(ANN);
   writeFileSync(keys.privateKeyFile, "half a key");
-  bench.nowMs += LOOK_MS;
-  expect(await bench.callerOf(token)).toEqual(ANN);
+  await expect
+    .poll(async () => [await bench.callerOf(token), bench.messages.at(-1)], PATIENCE)
+    .toEqual([ANN, "cannot reload the JWT keys; keeping the old ones"]);
   expect(await bench.callerOf(await bench.issue())).toEqual(ANN);
 });
 

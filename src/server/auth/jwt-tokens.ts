@@ -46,7 +46,7 @@ export class JwtTokenProvider implements Tokens {
 
   constructor(options: JwtOptions, clock: Clock, logger: Logger) {
     this.#options = options;
-    this.#keys = renewedJwtKeys(options, clock, logger);
+    this.#keys = renewedJwtKeys(options, logger);
     this.#clock = clock;
     this.#logger = logger;
   }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { randomUUID } from "node:crypto";
+import { setImmediate } from "node:timers/promises";
 import { basename, join } from "node:path";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -56,6 +58,8 @@ export class ArchiveWriter {
   readonly #pendingPath: string;
   /** Has an empty file for each member's last segment that the backup command has moved away. */
   readonly #movedPath: string;
+  /** Unique, since a process that was waiting for a hung volume may outlive its member. */
+  readonly #unfinishedPath: string;
   readonly #marks = new Marks();
   #tail: WalTail | undefined;
   #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
@@ -68,6 +72,8 @@ export class ArchiveWriter {
     this.#path = archiveDirectory(options.config.directory);
     this.#pendingPath = join(this.#path, ".pending");
     this.#movedPath = join(this.#path, ".moved");
+    const member = options.identity.memberId.toString(16);
+    this.#unfinishedPath = join(this.#path, `${member}.${randomUUID()}.unfinished`);
   }
 
   mark(mark: TimeMark): void {
@@ -97,12 +103,15 @@ export class ArchiveWriter {
       if (first === undefined || last === undefined) return;
       await this.#writeSegment(first, last);
       this.#entries = [];
+      // The process also serves backups, and must notice that its member has exited.
+      await setImmediate();
     }
   }
 
   /** Continues after this member's last segment if the WAL has the same entry, else starts now. */
   #resume(): WalTail {
     const { disk, walDirectory } = this.#options;
+    this.#removeUnfinished();
     const own = this.#own(this.#path);
     const written = [...this.#own(this.#movedPath), ...own];
     const last = written.sort((a, b) => a.unixMs - b.unixMs || a.lastIndex - b.lastIndex).at(-1);
@@ -117,6 +126,16 @@ export class ArchiveWriter {
       this.#gap(last.lastIndex);
     }
     return new WalTail(disk, walDirectory, this.#marks.all[0]?.index ?? 1);
+  }
+
+  /** Deletes what this member's earlier processes have left. */
+  #removeUnfinished(): void {
+    const { disk, identity } = this.#options;
+    const prefix = `${identity.memberId.toString(16)}.`;
+    for (const name of disk.list(this.#path)) {
+      if (name.startsWith(prefix) && name.endsWith(".unfinished"))
+        disk.removeTree(join(this.#path, name));
+    }
   }
 
   #gap(lastIndex: number): void {
@@ -153,7 +172,7 @@ export class ArchiveWriter {
   }
 
   async #store(plainName: string, bytes: Uint8Array): Promise<void> {
-    const { disk, config, identity, spareBytes, encrypt } = this.#options;
+    const { disk, config, spareBytes, encrypt } = this.#options;
     const lacking = bytes.length - spareBytes();
     if (lacking > 0) {
       throw new Error(
@@ -163,8 +182,7 @@ export class ArchiveWriter {
     }
     const isPlain = config.recipients.length === 0;
     const name = isPlain ? plainName : plainName + ENCRYPTED_SUFFIX;
-    // One name per member, so that a crash leaves nothing that the next segment does not replace.
-    const unfinished = join(this.#path, `${identity.memberId.toString(16)}.unfinished`);
+    const unfinished = this.#unfinishedPath;
     const file = disk.open(unfinished, "create", FILE_MODE);
     try {
       let at = 0;

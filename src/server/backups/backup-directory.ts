@@ -26,43 +26,36 @@ import {
   writeRecord,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import type { PendingUpload } from "./uploads.ts";
+import type { BackupSource, BackupStore } from "./backup-store.ts";
+import { errorText } from "../../base/error-text.ts";
 
 const CALLER = "backups/backup-directory.ts";
 const READ_BYTES = 256 * 1024;
 const HASH_BYTES = 32;
 /** Free space is checked again after this many bytes were written. */
 const SPACE_CHECK_BYTES = 4 * 1024 * 1024;
+/** The file is synced after this many bytes, so that no single call takes long on a slow volume. */
+const SYNC_BYTES = 32 * 1024 * 1024;
 /** A backup's name, then the ID of the member that writes it; earlier releases omit that. */
 const UNFINISHED = /^(.+\.db)(?:\.([0-9a-f]+))?\.unfinished$/;
 /** Another member's unfinished file, or a record without its file, is left over after this time. */
 const LEFTOVER_MS = 3_600_000;
-
-/** A snapshot as bytes, followed by their SHA-256. Encrypted bytes include the snapshot's own hash. */
-export interface BackupSource {
-  readonly sizeBytes: number;
-  readonly revision: number;
-  readonly snapshot: { readonly metadata: { readonly index: number; readonly term: number } };
-  next(): Promise<
-    | { readonly kind: "chunk"; readonly bytes: Uint8Array }
-    | { readonly kind: "end"; readonly hash: Uint8Array }
-  >;
-  close(): void;
-}
 
 export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
+  /** Called while a backup is read back. */
+  readonly progress: () => void;
   readonly digest: () => Digest;
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
 }
 
-/** The files in `--backup-dir`, which other members may share. */
-export class BackupDirectory {
+/** The files in `--backup-dir`, which only the backup process accesses. Blocks on the disk. */
+export class BackupDirectory implements BackupStore {
   readonly #options: BackupDirectoryOptions;
   readonly #path: string;
 
@@ -75,14 +68,26 @@ export class BackupDirectory {
     return join(this.#path, name);
   }
 
+  async scan(nowMs: number, isAlone: boolean): Promise<BackupFile[]> {
+    const files = this.#list();
+    this.#removeLeftovers(nowMs, isAlone);
+    return files;
+  }
+
+  async reconcile(files: readonly BackupFile[], revision: number, nowMs: number) {
+    this.#markSuperseded(files, revision, nowMs);
+    await this.makeSpace(0);
+    return this.#own();
+  }
+
   /** Creates the directory if it is missing. */
-  list(): BackupFile[] {
+  #list(): BackupFile[] {
     const { disk } = this.#options;
     disk.makeDirectory(this.#path, DIRECTORY_MODE);
     return listBackups(disk, this.#path);
   }
 
-  own(files: readonly BackupFile[] = this.list()): RecordedBackup[] {
+  #own(files: readonly BackupFile[] = this.#list()): RecordedBackup[] {
     return ownBackups(files, this.#options.identity.clusterId);
   }
 
@@ -93,23 +98,20 @@ export class BackupDirectory {
     else writeRecord(disk, this.#path, name, { ...record, ...change }, identity.memberId);
   }
 
-  /** The newest backup that awaits its upload, among those of the given writers. */
-  pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
-    const backup = this.own().findLast(
-      ({ record }) => record.isUploadPending && isResponsibleFor(record.memberId),
+  async pendingUpload(otherMemberIds: readonly bigint[]): Promise<RecordedBackup | undefined> {
+    return this.#own().findLast(
+      ({ record }) => record.isUploadPending && !otherMemberIds.includes(record.memberId),
     );
-    if (backup === undefined) return undefined;
-    const path = this.pathOf(backup.name);
-    const done = (): void => {
-      this.#update(backup, { isUploadPending: false });
-      this.#options.logger.log("info", CALLER, "backup command succeeded", { path });
-    };
-    return { path, done };
   }
 
-  /** Protects the backups of an earlier history. `revision` must have been read after `files`. */
-  markSuperseded(files: readonly BackupFile[], revision: number, nowMs: number): void {
-    const superseded = supersededBackups(this.own(files), revision);
+  async markUploaded(backup: RecordedBackup): Promise<void> {
+    this.#update(backup, { isUploadPending: false });
+    const path = this.pathOf(backup.name);
+    this.#options.logger.log("info", CALLER, "backup command succeeded", { path });
+  }
+
+  #markSuperseded(files: readonly BackupFile[], revision: number, nowMs: number): void {
+    const superseded = supersededBackups(this.#own(files), revision);
     // The newest goes last: it is the evidence, should this be interrupted.
     for (const backup of superseded)
       this.#update(backup, { isSuperseded: true, supersededMs: Math.ceil(nowMs) });
@@ -119,8 +121,7 @@ export class BackupDirectory {
     this.#options.logger.log("warn", CALLER, text, { revision, backups: superseded.length });
   }
 
-  /** Deletes what crashes have left. `isAlone`: no other member can be writing. */
-  removeLeftovers(nowMs: number, isAlone: boolean): void {
+  #removeLeftovers(nowMs: number, isAlone: boolean): void {
     const { disk, identity } = this.#options;
     const isOld = (name: string): boolean => nowMs - (backupTime(name) ?? nowMs) > LEFTOVER_MS;
     for (const file of disk.list(this.#path)) {
@@ -137,12 +138,11 @@ export class BackupDirectory {
     }
   }
 
-  /** Deletes old backups until this many bytes fit besides the reserve; false if they cannot. */
   async makeSpace(bytes: number): Promise<boolean> {
     const { spareBytes, logger } = this.#options;
     const spare = spareBytes();
     if (spare >= bytes) return true;
-    const { evicted, fits } = backupsToEvict(this.own(), spare, bytes);
+    const { evicted, fits } = backupsToEvict(this.#own(), spare, bytes);
     for (const backup of evicted) {
       await this.#remove(backup);
       const fields = {
@@ -154,12 +154,11 @@ export class BackupDirectory {
     return fits;
   }
 
-  /** Returns the errors for those that could not be deleted. */
-  async removeExpired(): Promise<unknown[]> {
+  async removeExpired(): Promise<string[]> {
     const { keep, command } = this.#options.config;
-    const errors: unknown[] = [];
-    for (const backup of expiredBackups(this.own(), keep, command !== ""))
-      await this.#remove(backup).catch((error: unknown) => errors.push(error));
+    const errors: string[] = [];
+    for (const backup of expiredBackups(this.#own(), keep, command !== ""))
+      await this.#remove(backup).catch((error: unknown) => errors.push(errorText(error)));
     return errors;
   }
 
@@ -172,7 +171,6 @@ export class BackupDirectory {
     disk.removeTree(recordPath(this.#path, name));
   }
 
-  /** Writes and verifies a backup. Undefined if a file of that second exists, which stays. */
   async save(
     source: BackupSource,
     unixMs: number,
@@ -226,6 +224,7 @@ export class BackupDirectory {
 
   async #write(source: BackupSource, file: DiskFile, signal: AbortSignal) {
     let checkedAt = 0;
+    let syncedAt = 0;
     for (let at = 0; ; ) {
       const chunk = await source.next();
       signal.throwIfAborted();
@@ -237,6 +236,9 @@ export class BackupDirectory {
       }
       file.write(bytes, at);
       at += bytes.length;
+      if (at - syncedAt < SYNC_BYTES) continue;
+      await file.datasync();
+      syncedAt = at;
     }
   }
 
@@ -246,10 +248,11 @@ export class BackupDirectory {
     expected: Uint8Array,
     signal: AbortSignal,
   ): Promise<void> {
-    const { digest, timers } = this.#options;
+    const { digest, timers, progress } = this.#options;
     const hash = digest();
     for (let at = 0; at < end; at += READ_BYTES) {
       hash.update(file.read(at, Math.min(READ_BYTES, end - at)));
+      progress();
       await nextTurn(timers);
       signal.throwIfAborted();
     }

@@ -9,11 +9,11 @@ export function backupSpace(
   directory: string,
   paths: DataPaths,
   storeBytes: number,
-): { readonly spareBytes: number; readonly isOnDataVolume: boolean } {
-  const isOnDataVolume = [paths.member, paths.wal].some((path) => isSameVolume(path, directory));
+): { readonly spareBytes: number; readonly sharedWith: string | undefined } {
+  const sharedWith = [paths.member, paths.wal].find((path) => isSameVolume(path, directory));
   const { usedBytes, limitBytes } = diskSpace(directory);
   // Some network file systems report no size.
-  if (limitBytes === 0) return { spareBytes: Number.POSITIVE_INFINITY, isOnDataVolume };
-  const reserve = isOnDataVolume ? reserveBytes(limitBytes, storeBytes) : 0;
-  return { spareBytes: limitBytes - usedBytes - reserve, isOnDataVolume };
+  if (limitBytes === 0) return { spareBytes: Number.POSITIVE_INFINITY, sharedWith };
+  const reserve = sharedWith === undefined ? 0 : reserveBytes(limitBytes, storeBytes);
+  return { spareBytes: limitBytes - usedBytes - reserve, sharedWith };
 }

@@ -8,6 +8,8 @@ export class BackupStatus {
   latestMs = 0;
   isSaveFailing = false;
   isUploadFailing = false;
+  /** Operations on the backup directory that are past their deadline. */
+  stalledOperations = 0;
   /** Failed attempts to save, upload or delete a backup. */
   failures = 0;
   archive = {
@@ -20,6 +22,6 @@ export class BackupStatus {
   };
 
   get isFailing(): boolean {
-    return this.isSaveFailing || this.isUploadFailing;
+    return this.isSaveFailing || this.isUploadFailing || this.stalledOperations > 0;
   }
 }

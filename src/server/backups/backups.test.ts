@@ -10,8 +10,9 @@ import { backupName } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
-import type { BackupSource } from "./backup-directory.ts";
-import { BackupDirectory, BackupStatus, Backups, Uploads } from "./index.ts";
+import { BackupDirectory } from "./backup-directory.ts";
+import type { BackupSource } from "./backup-store.ts";
+import { BackupStatus, Backups, pendingBackup, Uploads } from "./index.ts";
 
 /** At revision 35. */
 const SNAPSHOT = readFileSync(
@@ -62,6 +63,7 @@ class Site {
       },
       identity: { clusterId, memberId },
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
+      progress: () => {},
       ...{
         digest: createSha256,
         disk: this.disk,
@@ -86,7 +88,7 @@ class Site {
     };
     const uploads = new Uploads({
       ...common,
-      pending: () => directory.pendingUpload(() => true),
+      pending: () => pendingBackup(directory, []),
       run: (...given) => member.run(...given),
     });
     const backups: Backups = new Backups({
@@ -96,7 +98,7 @@ class Site {
         open,
         timers: systemTimers,
         leader: () => 9n,
-        isOnDataVolume: () => true,
+        usesReserve: () => true,
       },
       uploads: command === "" ? undefined : uploads,
       others: async () => member.peers,

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { type BackupMember, backupDelayMs, latestBackupMs } from "../../core/recovery/index.ts";
-import type { BackupDirectory, BackupSource } from "./backup-directory.ts";
+import type { BackupSource, BackupStore } from "./backup-store.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { Uploads } from "./uploads.ts";
 
@@ -19,7 +19,7 @@ const NEW_CHAIN_PAUSE_SHARE = 0.1;
 
 export interface BackupsOptions {
   readonly intervalMs: number;
-  readonly directory: BackupDirectory;
+  readonly directory: BackupStore;
   readonly uploads: Uploads | undefined;
   readonly status: BackupStatus;
   readonly memberId: bigint;
@@ -28,8 +28,8 @@ export interface BackupsOptions {
   readonly others: () => Promise<readonly (BackupMember & { readonly lastMs: number })[]>;
   /** The revision after a linearizable read; undefined without a quorum. */
   readonly revision: () => Promise<number | undefined>;
-  /** Must not access the backup directory, which may be a slow mount. */
-  readonly isOnDataVolume: () => boolean;
+  /** Whether backups use space that the store or the WAL needs. */
+  readonly usesReserve: () => boolean;
   readonly open: () => Promise<BackupSource>;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -97,19 +97,16 @@ export class Backups {
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
-    else if (mayRetry && this.#options.isOnDataVolume()) await directory.makeSpace(0);
+    else if (mayRetry && this.#options.usesReserve()) await directory.makeSpace(0);
   }
 
   /** Brings the directory up to date; false without a quorum, when this member may be behind. */
   async #readDirectory(isAlone: boolean): Promise<boolean> {
     const { directory, status, revision, clock, intervalMs } = this.#options;
-    const files = directory.list();
-    directory.removeLeftovers(clock.unixMs(), isAlone);
+    const files = await directory.scan(clock.unixMs(), isAlone);
     const current = await revision();
     if (current === undefined) return false;
-    directory.markSuperseded(files, current, clock.unixMs());
-    await directory.makeSpace(0);
-    const own = directory.own();
+    const own = await directory.reconcile(files, current, clock.unixMs());
     this.#savedIndex = Math.max(this.#savedIndex, own.at(-1)?.record.index ?? 0);
     const times = own.map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
@@ -171,7 +168,7 @@ export class Backups {
     // Not a failure to save, which would be retried with another backup at every check.
     for (const error of await directory.removeExpired()) {
       status.failures++;
-      logger.log("error", CALLER, "failed to delete an old backup", { error: errorText(error) });
+      logger.log("error", CALLER, "failed to delete an old backup", { error });
     }
   }
 

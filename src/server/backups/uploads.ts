@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { BackupStore } from "./backup-store.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
@@ -15,12 +16,21 @@ const SLOW_MS_MIN = 10_000;
 export interface PendingUpload {
   readonly path: string;
   /** Records the success. */
-  done(): void;
+  done(): void | Promise<void>;
+}
+
+/** The next backup that this member should upload. */
+export async function pendingBackup(
+  store: BackupStore,
+  otherMemberIds: readonly bigint[],
+): Promise<PendingUpload | undefined> {
+  const backup = await store.pendingUpload(otherMemberIds);
+  return backup && { path: store.pathOf(backup.name), done: () => store.markUploaded(backup) };
 }
 
 export interface UploadsOptions {
   /** The next file to upload. */
-  readonly pending: () => PendingUpload | undefined;
+  readonly pending: () => PendingUpload | undefined | Promise<PendingUpload | undefined>;
   readonly status: Pick<BackupStatus, "isUploadFailing" | "failures">;
   readonly intervalMs: number;
   /** Runs `--backup-command` for a file; rejects if it fails. */
@@ -77,12 +87,13 @@ export class Uploads {
     const { pending, status, run, clock } = this.#options;
     const { signal } = this.#abort;
     while (!signal.aborted) {
-      const upload = pending();
-      this.#mayHavePending = upload !== undefined;
-      if (upload === undefined) break;
       this.#startedMs = clock.monotonicMs();
+      // A file may be added while the directory is being read.
+      this.#mayHavePending = false;
+      const upload = await pending();
+      if (upload === undefined) break;
       await run(upload.path, signal);
-      upload.done();
+      await upload.done();
       this.#pauseMs = 0;
       status.isUploadFailing = false;
     }
@@ -92,6 +103,7 @@ export class Uploads {
   #failed(error: unknown): void {
     if (this.#abort.signal.aborted) return;
     const { status, clock, logger } = this.#options;
+    this.#mayHavePending = true;
     status.failures++;
     status.isUploadFailing = true;
     this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RETRY_MS_MIN), RETRY_MS_MAX);

@@ -3,15 +3,15 @@
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
-import { backupsAmong, decodeMetadata } from "../../member/index.ts";
+import { decodeMetadata } from "../../member/index.ts";
 import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { isMarked, rejoinMarker } from "./marks.ts";
 import { logStart } from "./member-state.ts";
 import { readOrigin } from "./origin-file.ts";
 
-/** What a member's directories contain. Changes nothing. */
-export function localData(disk: Disk, paths: DataPaths, backupDir: string | undefined): LocalData {
+/** What a member's data and WAL directories contain. Changes nothing, and looks for no backups. */
+export function localData(disk: Disk, paths: DataPaths): LocalData {
   const metadata = Wal.exists(disk, paths.wal) ? readMetadata(disk, paths.wal) : undefined;
   const stored = storedState(disk, paths);
   const isReadable = stored !== undefined && stored !== "damaged";
@@ -32,7 +32,7 @@ export function localData(disk: Disk, paths: DataPaths, backupDir: string | unde
         : undefined,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
     marker: rejoinMarker(disk, paths),
-    hasBackups: backupDir !== undefined && hasBackups(disk, backupDir),
+    hasBackups: false,
   };
 }
 
@@ -51,13 +51,4 @@ function memberIdsIn(stored: StoredState): bigint[] {
     ids.push(BigInt(`0x${new TextDecoder().decode(key)}`));
   });
   return ids;
-}
-
-function hasBackups(disk: Disk, directory: string): boolean {
-  try {
-    return backupsAmong(disk.list(directory)).length > 0;
-  } catch {
-    // The backup job reports an unusable directory; it must not prevent a start.
-    return false;
-  }
 }

@@ -208,7 +208,7 @@ class Others implements Rejoining {
   place: "started" | "removed" = "started";
 
   async plan(disk: LocalDisk): Promise<StartPlan> {
-    const { state, identity } = disk.inspect();
+    const { state, identity } = await disk.inspect();
     if (state === "intact" && identity?.memberId === NEW_ID) return { kind: "resume" };
     disk.prepareChange(1n);
     const before = this.place;

@@ -3,6 +3,7 @@
 // Opens or creates the store and the WAL of a member. All checks that can refuse the start come
 // before either is opened, since opening changes both: a refused start changes nothing.
 
+import { BackupProbe } from "./backup-probe.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
@@ -71,7 +72,9 @@ export async function openMember(
 ): Promise<OpenedMember> {
   const { rejoining, isForcedAlone = false } = options;
   if (!isForcedAlone && rejoining !== undefined) {
-    const plan = await rejoining.plan(localDisk(disk, paths, rejoining.backupDir));
+    const { backupDir } = rejoining;
+    const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
+    const plan = await rejoining.plan(localDisk(disk, paths, backups)).finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     refuseMarked(disk, paths, ["lost-entries"]);

@@ -2,6 +2,7 @@
 //
 // The changes on disk when a member rejoins under a new ID. Each can be repeated after a crash.
 
+import type { BackupProbe } from "./backup-probe.ts";
 import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -19,7 +20,7 @@ const WAL_FILE = /^([0-9a-f]{16}-[0-9a-f]{16}\.wal(\.broken)?|\d\.tmp)$/;
 
 /** The member's disk, as used by the code that negotiates its start with the peers. */
 export interface LocalDisk {
-  inspect(): LocalData;
+  inspect(): Promise<LocalData>;
   /** Must precede every membership change. Throws if the member could not start afterwards. */
   prepareChange(clusterId: bigint): void;
 }
@@ -35,9 +36,14 @@ export interface Rejoining {
   plan(disk: LocalDisk): Promise<StartPlan>;
 }
 
-export function localDisk(disk: Disk, paths: DataPaths, backupDir?: string): LocalDisk {
+export function localDisk(disk: Disk, paths: DataPaths, backups?: BackupProbe): LocalDisk {
   return {
-    inspect: () => localData(disk, paths, backupDir),
+    inspect: async () => {
+      const local = localData(disk, paths);
+      // Backups matter only to a member that could create a new cluster.
+      const mayBootstrap = local.state === "empty" && local.marker === undefined;
+      return mayBootstrap && backups ? { ...local, hasBackups: await backups.hasBackups() } : local;
+    },
     prepareChange: (clusterId) => {
       // The generation before is deleted, and its name may be in use for something else.
       for (const path of [paths.wal, externalPreviousWal(paths)]) {
@@ -85,7 +91,7 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
   unmark(disk, paths, "lost-entries");
   const isHalfMoved = disk.stat(staging.member) !== undefined && !disk.stat(staging.snap);
   // The empty store of an interrupted start must not replace the previous generation.
-  if (isHalfMoved || localData(disk, paths, undefined).state !== "empty") {
+  if (isHalfMoved || localData(disk, paths).state !== "empty") {
     makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
     move(paths.snap, staging.snap);
     makeDurableDirectory(disk, paths.snap, DIRECTORY_MODE);

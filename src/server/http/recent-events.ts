@@ -32,6 +32,9 @@ export class RecentEvents {
   /** The same logger, but its lines are also recorded. */
   listenTo(logger: Logger): Logger {
     return {
+      get dropped() {
+        return logger.dropped ?? 0;
+      },
       enabled: (level) => logger.enabled(level),
       log: (level, caller, message, fields) => {
         if (logger.enabled(level)) this.#remember(level, caller, message, fields);

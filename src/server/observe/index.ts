@@ -7,7 +7,7 @@
  * distributions, the shell owns a `Histogram` from the registry and observes.
  *
  * Invariants: a metric has one owner and a fixed set of labels; a log line that cannot be written
- * is counted, and never stops the member.
+ * is counted, and never stops or delays the member (ADR 42).
  *
  * Not here: what is counted and logged, which is next to the code that does the work.
  */
@@ -17,7 +17,6 @@ export { encodeConsole } from "./log-encoding.ts";
 export {
   JOURNAL,
   LogOutputError,
-  openLogOutputs,
   type StandardStream,
   type StandardStreams,
 } from "./log-outputs.ts";

@@ -1,19 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, openSync, writeSync } from "node:fs";
+import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
+import { dirname } from "node:path";
+import { isDescriptorPath } from "../../platform/descriptor-path.ts";
+import { DescriptorOutput, type LogOutput } from "./descriptor-output.ts";
 import { Journal } from "./journal.ts";
 import type { LogSink } from "./logger.ts";
-import { type LogRotation, RotatingFile } from "./rotating-file.ts";
+import { ProcessOutput } from "./process-output.ts";
+import type { LogRotation } from "./rotating-file.ts";
 
-/** Open log outputs, to be closed when the program ends. */
-export interface LogOutputs {
-  readonly sinks: readonly LogSink[];
-  /** Resolves when all of them accept lines; rejects with a `LogOutputError`. */
-  readonly ready: Promise<void>;
-  close(): void;
-}
-
-/** An output that could not be opened; `cause` is the error of `node:fs`. */
+/** An output that could not be opened; `cause` has the system's reason. */
 export class LogOutputError extends Error {
   readonly output: string;
   constructor(output: string, cause: unknown) {
@@ -25,7 +21,6 @@ export class LogOutputError extends Error {
 
 /** The output name for systemd's journal. */
 export const JOURNAL = "systemd/journal";
-const LOG_FILE_MODE = 0o666;
 
 /** A standard stream; lines go directly to `fd` if it has one, without the stream's buffering. */
 export interface StandardStream {
@@ -40,55 +35,128 @@ export interface StandardStreams {
   readonly identifier?: string;
   /** The journal's socket; systemd's by default. */
   readonly journalPath?: string;
+  /** If set, a stream that is redirected to a file on another volume is written by a child process. */
+  readonly dataDir?: string | undefined;
 }
 
-function streamSink(stream: StandardStream): LogSink {
-  const { fd } = stream;
-  return fd === undefined ? (line) => stream.write(line) : (line) => writeAll(fd, line);
+const unclosed = new Set<LogOutputs>();
+
+function flushAll(): void {
+  for (const outputs of unclosed) outputs.flush();
 }
 
-/** Opens `stderr`, `stdout` and files, which are appended to. Throws a `LogOutputError`. */
-export function openLogOutputs(
-  outputs: readonly string[],
-  streams: StandardStreams,
-  rotation?: LogRotation,
-): LogOutputs {
-  const opened: (() => void)[] = [];
-  const close = (): void => {
-    for (const closeOne of opened.splice(0)) closeOne();
-  };
-  let ready = Promise.resolve();
-  const sinks = outputs.map((output): LogSink => {
-    if (output === JOURNAL) {
-      const journal = new Journal(streams.identifier ?? "etcd", streams.journalPath);
-      opened.push(() => journal.close());
-      ready = journal.opened.catch((error: unknown) => {
-        throw new LogOutputError(output, error);
-      });
-      return journal.sink(streamSink(streams.stderr));
-    }
-    if (output === "stderr") return streamSink(streams.stderr);
-    if (output === "stdout") return streamSink(streams.stdout);
-    if (output === "/dev/null") return () => {};
-    try {
-      if (rotation !== undefined) {
-        const file = new RotatingFile(output, rotation);
-        opened.push(() => file.close());
-        return (line) => file.write(line);
+/** The outputs of a server log. Writing to them never waits (ADR 42); an exit flushes them. */
+export class LogOutputs {
+  readonly sinks: LogSink[] = [];
+  readonly #streams: StandardStreams;
+  readonly #outputs: LogOutput[] = [];
+  #journal: Journal | undefined;
+
+  private constructor(streams: StandardStreams) {
+    this.#streams = streams;
+    if (unclosed.size === 0) process.on("exit", flushAll);
+    unclosed.add(this);
+  }
+
+  /** Opens `stderr`, `stdout` and files, which are appended to. Rejects with a `LogOutputError`. */
+  static async open(
+    names: readonly string[],
+    streams: StandardStreams,
+    rotation?: LogRotation,
+  ): Promise<LogOutputs> {
+    const outputs = new LogOutputs(streams);
+    for (const name of names) {
+      try {
+        outputs.sinks.push(await outputs.#open(name, rotation));
+      } catch (error) {
+        outputs.close();
+        throw new LogOutputError(name, error);
       }
-      const fd = openSync(output, "a", LOG_FILE_MODE);
-      opened.push(() => closeSync(fd));
-      return (line) => writeAll(fd, line);
-    } catch (error) {
-      close();
-      throw new LogOutputError(output, error);
     }
-  });
-  return { sinks, ready, close };
+    return outputs;
+  }
+
+  /** Lines that were lost, counted for each output. */
+  get dropped(): number {
+    return this.#outputs.reduce((sum, { dropped }) => sum + dropped, 0);
+  }
+
+  /** Blocks until all lines are written, unless an output hangs. */
+  flush(): void {
+    for (const output of this.#outputs) output.flush();
+  }
+
+  close(): void {
+    this.flush();
+    for (const output of this.#outputs) output.close();
+    this.#journal?.close();
+    unclosed.delete(this);
+    if (unclosed.size === 0) process.off("exit", flushAll);
+  }
+
+  async #open(name: string, rotation: LogRotation | undefined): Promise<LogSink> {
+    if (name === "/dev/null") return () => {};
+    if (name === "stderr" || name === "stdout") return this.#openStream(this.#streams[name]);
+    if (name === JOURNAL) {
+      const { identifier = "etcd", journalPath, stderr } = this.#streams;
+      this.#journal = new Journal(identifier, journalPath);
+      await this.#journal.opened;
+      return this.#journal.sink(await this.#openStream(stderr));
+    }
+    if (!isDescriptorPath(name)) {
+      const output = new ProcessOutput({ path: name, rotation });
+      const result = await output.open();
+      if (result.kind === "opened") return this.#add(output);
+      output.close();
+      if (result.kind === "failed") throw new Error(result.reason);
+    }
+    const fd = openSync(name, constants.O_WRONLY | constants.O_APPEND | constants.O_NONBLOCK);
+    return this.#openDescriptor(fd, () => closeSync(fd));
+  }
+
+  async #openStream(stream: StandardStream): Promise<LogSink> {
+    if (stream.fd === undefined) return (line) => stream.write(line);
+    const fd = reopenNonBlocking(stream.fd);
+    if (fd === undefined) return this.#openDescriptor(stream.fd);
+    return this.#openDescriptor(fd, () => closeSync(fd));
+  }
+
+  async #openDescriptor(fd: number, release?: () => void): Promise<LogSink> {
+    const { dataDir } = this.#streams;
+    const file = fstatSync(fd);
+    const direct = this.#add(new DescriptorOutput(fd, release));
+    if (!file.isFile() || dataDir === undefined || file.dev === deviceOf(dataDir)) return direct;
+    const output = new ProcessOutput(fd);
+    await output.open();
+    return this.#add(output);
+  }
+
+  #add(output: LogOutput): LogSink {
+    this.#outputs.push(output);
+    return (line, level) => output.write(line, level === "fatal" || level === "panic");
+  }
 }
 
-function writeAll(fd: number, line: string): void {
-  const bytes = Buffer.from(line, "utf8");
-  let written = 0;
-  while (written < bytes.length) written += writeSync(fd, bytes, written);
+/**
+ * A descriptor of our own for a pipe or a terminal. Node makes an inherited pipe or socket
+ * non-blocking, but any process that shares it can undo that.
+ */
+function reopenNonBlocking(fd: number): number | undefined {
+  const file = fstatSync(fd);
+  if (!file.isFIFO() && !file.isCharacterDevice()) return undefined;
+  try {
+    const { O_WRONLY, O_NONBLOCK, O_NOCTTY } = constants;
+    return openSync(`/proc/self/fd/${fd}`, O_WRONLY | O_NONBLOCK | O_NOCTTY);
+  } catch {
+    return undefined;
+  }
+}
+
+/** The device of a directory, or of the nearest existing one above it. */
+function deviceOf(path: string): number | undefined {
+  try {
+    return statSync(path).dev;
+  } catch {
+    return dirname(path) === path ? undefined : deviceOf(dirname(path));
+  }
 }

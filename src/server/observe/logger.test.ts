@@ -1,12 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
-import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import type { LogFields } from "../../base/contracts/logger.ts";
-import { LogOutputError, openLogOutputs } from "./log-outputs.ts";
 import { ServerLogger, type ServerLoggerOptions } from "./logger.ts";
 
 const at = Date.UTC(2026, 10, 20, 23, 30, 8, 123) + 0.456;
@@ -113,21 +108,15 @@ test("a failing output or field never throws into the caller, it counts", () => 
   expect([logger.dropped, bad.logger.dropped]).toEqual([1, 1]);
 });
 
-const noStreams = { stdout: { write: () => {} }, stderr: { write: () => {} } };
-
-test("files are appended to, several outputs get the same line", () => {
-  const path = join(tempDir(), "etcd.log");
-  let err = "";
-  const streams = { ...noStreams, stderr: { write: (text: string) => (err += text) } };
-  for (const line of ["a\n", "b\n"]) {
-    const outputs = openLogOutputs(["stderr", path, "/dev/null"], streams);
-    for (const sink of outputs.sinks) sink(line, "info");
-    outputs.close();
-  }
-  expect([readFileSync(path, "utf8"), err]).toEqual(["a\nb\n", "a\nb\n"]);
-});
-
-test("an output that cannot be opened is named with its cause", () => {
-  const path = join(tmpdir(), "etcdx-missing", "deep", "etcd.log");
-  expect(() => openLogOutputs([path], noStreams)).toThrow(LogOutputError);
+test("lost lines are reported once an output accepts lines again", () => {
+  let lost = 0;
+  const { lines, logger } = capture({ lost: () => lost });
+  lost = 7;
+  logger.log("info", "a.ts", "first");
+  logger.log("info", "a.ts", "second");
+  expect(lines.map((line) => JSON.parse(line))).toMatchObject([
+    { msg: "first" },
+    { level: "warn", lines: 7 },
+    { msg: "second" },
+  ]);
 });

@@ -15,6 +15,8 @@ export interface ServerLoggerOptions {
   readonly level: LogThreshold;
   readonly format: LogFormat;
   readonly sinks: readonly LogSink[];
+  /** The number of lines that the sinks have accepted and then lost. */
+  readonly lost?: () => number;
   readonly clock: Clock;
   /** By default, the time zone of the machine. */
   readonly utcOffset?: UtcOffset;
@@ -32,6 +34,10 @@ const severities: Readonly<Record<LogThreshold, number>> = {
   fatal: 5,
 };
 
+const CALLER = "observe/logger.ts";
+/** Lost lines are reported at most this often. */
+const REPORT_MS = 10_000;
+
 const noFields: LogFields = {};
 
 /** Writes lines in the format of etcd's zap logger. Logging never throws. */
@@ -42,12 +48,15 @@ export class ServerLogger implements Logger {
   readonly #clock: Clock;
   readonly #formatTime: (unixMs: number) => string;
   readonly #sample: LogSampler;
+  readonly #lost: () => number;
   #dropped = 0;
+  #reported = { dropped: 0, nextMs: 0 };
 
   constructor(options: ServerLoggerOptions) {
     this.#threshold = severities[options.level];
     this.#encode = encoders[options.format];
     this.#sinks = options.sinks;
+    this.#lost = options.lost ?? (() => 0);
     this.#clock = options.clock;
     this.#formatTime = createTimeFormat(options.utcOffset ?? localUtcOffset);
     this.#sample = options.sampler ?? createSampler();
@@ -55,7 +64,7 @@ export class ServerLogger implements Logger {
 
   /** Lines lost because a sink failed. */
   get dropped(): number {
-    return this.#dropped;
+    return this.#dropped + this.#lost();
   }
 
   /** From now on, writes lines of this level and above. */
@@ -70,6 +79,18 @@ export class ServerLogger implements Logger {
   log(level: LogLevel, caller: string, message: string, fields: LogFields = noFields): void {
     if (severities[level] < this.#threshold) return;
     if (!this.#sample(level, message, this.#clock.monotonicMs())) return;
+    const before = this.dropped;
+    this.#write(level, caller, message, fields);
+    const nowMs = this.#clock.monotonicMs();
+    const isReported = before === this.#reported.dropped || nowMs < this.#reported.nextMs;
+    // While lines are being lost, the report would be lost too. A fatal line stays the last one.
+    if (isReported || this.dropped > before || severities[level] > severities.error) return;
+    const lines = before - this.#reported.dropped;
+    this.#reported = { dropped: before, nextMs: nowMs + REPORT_MS };
+    this.#write("warn", CALLER, "dropped log lines; an output was full or failed", { lines });
+  }
+
+  #write(level: LogLevel, caller: string, message: string, fields: LogFields): void {
     try {
       const time = this.#formatTime(this.#clock.unixMs());
       const line = this.#encode({ level, time, caller, message, fields });

@@ -15,6 +15,7 @@ export const runtimeMetrics = {
   etcdx_audit_rejected_requests_total: counter(
     "Requests rejected because the audit log could not be written.",
   ),
+  etcdx_server_log_dropped_lines_total: counter("Server log lines that an output did not accept."),
   etcdx_audit_failing: gauge("1 while writes to the audit log fail or stall, else 0."),
   etcdx_archive_failing: gauge("1 while this member fails to write or upload the archive, else 0."),
   etcdx_archive_gaps_total: counter("Times that this member's archive had to start a new chain."),

@@ -2,7 +2,7 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { LogFormat } from "./log-encoding.ts";
-import { openLogOutputs, type StandardStreams } from "./log-outputs.ts";
+import { LogOutputs, type StandardStreams } from "./log-outputs.ts";
 import { type LogThreshold, ServerLogger } from "./logger.ts";
 import type { LogRotation } from "./rotating-file.ts";
 
@@ -17,6 +17,9 @@ export interface LogSettings {
 /** A logger with its outputs. */
 export interface ServerLog {
   readonly logger: ServerLogger;
+  /** Blocks until all lines are written, unless an output hangs. */
+  flush(): void;
+  /** Flushes too. */
   close(): void;
 }
 
@@ -26,8 +29,9 @@ export async function openServerLog(
   streams: StandardStreams,
   clock: Clock,
 ): Promise<ServerLog> {
-  const { sinks, ready, close } = openLogOutputs(settings.outputs, streams, settings.rotation);
-  await ready;
+  const outputs = await LogOutputs.open(settings.outputs, streams, settings.rotation);
   const { level, format } = settings;
-  return { logger: new ServerLogger({ level, format, sinks, clock }), close };
+  const lost = (): number => outputs.dropped;
+  const logger = new ServerLogger({ level, format, sinks: outputs.sinks, lost, clock });
+  return { logger, flush: () => outputs.flush(), close: () => outputs.close() };
 }

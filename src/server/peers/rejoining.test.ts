@@ -39,7 +39,7 @@ async function firstStep(url: string, own = PEER, local = EMPTY): Promise<StartP
       reason = text;
     },
   });
-  const plan = rejoining.plan({ inspect: () => local, prepareChange: () => {} });
+  const plan = rejoining.plan({ inspect: async () => local, prepareChange: () => {} });
   return Promise.race([plan, paused.promise]);
 }
 

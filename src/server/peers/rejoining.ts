@@ -92,11 +92,11 @@ export class PeerRejoining implements Rejoining {
 
   async plan(disk: LocalDisk): Promise<StartPlan> {
     const { clock, timers } = this.#dependencies;
-    const first = disk.inspect();
+    const first = await disk.inspect();
     const isNew = first.state === "empty" && first.marker === undefined;
     const mayBootstrap = isNew && this.#dependencies.config.initialClusterState !== "existing";
     const { config, founding, problem } = await this.#prepare(mayBootstrap);
-    for (let local = first; ; local = disk.inspect()) {
+    for (let local = first; ; local = await disk.inspect()) {
       this.state.isEmpty = local.state === "empty" && !local.marker && !local.hasBackups;
       const peers = await this.#survey(config, local);
       const isAlone = peers.every(({ kind }) => kind !== "member");

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { constants, createPrivateKey, X509Certificate } from "node:crypto";
-import { readFileSync } from "node:fs";
+import type { ReadFile } from "../../platform/renewed-files.ts";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { errorText } from "../../base/error-text.ts";
 import { type PemBlock, pemBlocks } from "../../base/pem.ts";
@@ -35,14 +35,6 @@ export interface TlsFiles
   readonly clientCertAuth: boolean;
 }
 
-function read(path: string): Buffer {
-  try {
-    return readFileSync(path);
-  } catch (error) {
-    throw new TlsFilesError(`open ${path}: ${systemErrorText(error)}`);
-  }
-}
-
 /**
  * The certificates in some blocks of a file. Node would silently skip those that it cannot read,
  * and all with an older label.
@@ -60,11 +52,18 @@ function certificatesIn(path: string, blocks: readonly PemBlock[]): X509Certific
   });
 }
 
-/** Reads all files for a port or for outgoing connections, or throws. */
-export function readIdentity(files: TlsFiles): Identity {
+/** Parses all files for a port or for outgoing connections, or throws. */
+export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
+  const read: ReadFile = (path) => {
+    try {
+      return readFile(path);
+    } catch (error) {
+      throw new TlsFilesError(`open ${path}: ${systemErrorText(error)}`);
+    }
+  };
   const { certFile, keyFile, crlFile } = files;
-  const own = certFile === "" ? undefined : readPair(certFile, keyFile);
-  const authorities = readAuthorities(files);
+  const own = certFile === "" ? undefined : readPair(certFile, keyFile, read);
+  const authorities = readAuthorities(files, read);
   // Parsing the system's list takes 30 ms: skip it if no certificates are verified.
   const isBySystem = authorities.length === 0 && files.clientCertAuth;
   const ca = isBySystem ? systemAuthorities() : authorities.map(String);
@@ -82,18 +81,18 @@ export function readIdentity(files: TlsFiles): Identity {
       ...(crlFile === "" ? {} : { secureOptions: constants.SSL_OP_NO_TICKET }),
     }),
     notAfterMs: own?.notAfterMs ?? Number.POSITIVE_INFINITY,
-    revoked: crlFile === "" ? new Set() : readRevoked(crlFile),
+    revoked: crlFile === "" ? new Set() : readRevoked(crlFile, read),
     authorities,
   };
 }
 
 /** As in Go, every block has to be a certificate, whatever its label is. */
-function readAuthorities({ trustedCaFile }: TlsFiles): X509Certificate[] {
+function readAuthorities({ trustedCaFile }: TlsFiles, read: ReadFile): X509Certificate[] {
   if (trustedCaFile === "") return [];
   return certificatesIn(trustedCaFile, pemBlocks(read(trustedCaFile)));
 }
 
-function readPair(certFile: string, keyFile: string) {
+function readPair(certFile: string, keyFile: string, read: ReadFile) {
   const blocks = pemBlocks(read(certFile)).filter(({ label }) => label === "CERTIFICATE");
   const chain = certificatesIn(certFile, blocks);
   const [first] = chain;
@@ -111,7 +110,7 @@ function readPair(certFile: string, keyFile: string) {
   return { cert: chain.join(""), key, notAfterMs: Date.parse(first?.validTo ?? "") };
 }
 
-function readRevoked(path: string): ReadonlySet<string> {
+function readRevoked(path: string, read: ReadFile): ReadonlySet<string> {
   const list = read(path);
   try {
     return revokedSerials(list);

@@ -5,8 +5,6 @@ import { RenewedFiles } from "../../platform/renewed-files.ts";
 import { type Identity, readIdentity, type TlsFiles } from "./identity-files.ts";
 
 const CALLER = "tls/renewed-identity.ts";
-/** The files are checked for new connections, but not more often than this. */
-const LOOK_MS = 1000;
 
 /**
  * Certificates that are reloaded when their files change: new connections use the new ones, open
@@ -16,14 +14,12 @@ export class RenewedIdentity {
   readonly #files: RenewedFiles<Identity>;
 
   /** Throws a `TlsFilesError` if the files are unusable. */
-  constructor(files: TlsFiles, logger: Logger, nowMs = () => performance.now()) {
+  constructor(files: TlsFiles, logger: Logger) {
     const { certFile, keyFile, trustedCaFile, crlFile } = files;
     const fields = { "cert-file": certFile, "trusted-ca-file": trustedCaFile };
     this.#files = new RenewedFiles({
       paths: [certFile, keyFile, trustedCaFile, crlFile].filter((path) => path !== ""),
-      read: () => readIdentity(files),
-      lookMs: LOOK_MS,
-      nowMs,
+      parse: (read) => readIdentity(files, read),
       renewed: ({ notAfterMs }) => {
         const notAfter = Number.isFinite(notAfterMs) ? new Date(notAfterMs).toISOString() : "none";
         const told = { ...fields, "not-after": notAfter };
@@ -34,6 +30,11 @@ export class RenewedIdentity {
         logger.log("error", CALLER, message, { ...fields, error });
       },
     });
+  }
+
+  /** Checks the files now; this also happens periodically. */
+  poll(): Promise<void> {
+    return this.#files.poll();
   }
 
   get current(): Identity {

@@ -53,6 +53,12 @@ function configOf(changes: Partial<TlsConfig> = {}): TlsConfig {
   return tlsConfigOf(server, authority.caFile, changes);
 }
 
+/** The first poll may have begun before the change. */
+async function reread(identity: RenewedIdentity): Promise<void> {
+  await identity.poll();
+  await identity.poll();
+}
+
 /** Opens a port that greets accepted clients with the name in their certificate. */
 async function open(
   tls: TlsConfig,
@@ -178,16 +184,16 @@ describe.each(["TLSv1.2", "TLSv1.3"] as const)("%s", (maxVersion) => {
       const client = await intermediate.issue("below");
       const crlFile = join(directory, "renewed.crl");
       copyFileSync(await authority.revoke(["77"]), crlFile);
-      let nowMs = 0;
       const tls = configOf({ crlFile });
-      const port = await open(tls, false, new RenewedIdentity(tls, logger, () => nowMs), "peer");
+      const identity = new RenewedIdentity(tls, logger);
+      const port = await open(tls, false, identity, "peer");
       const cert = `${readFileSync(client.certFile)}\n${readFileSync(intermediate.caFile)}`;
       const key = readFileSync(client.keyFile);
       const connectAgain = resumingClient(port, { cert, key, maxVersion });
       expect(await connectAgain()).toEqual(["hello below", false]);
       const serial = revoked === "certificate" ? client.serialNumber : "1234";
       copyFileSync(await authority.revoke(["77", serial]), crlFile);
-      nowMs += 2000;
+      await reread(identity);
       expect(await connectAgain()).toEqual([String(REJECTION_NOTICE), false]);
       // A rejected peer has completed the handshake, so it has any ticket that was issued.
       expect(await connectAgain()).toEqual([String(REJECTION_NOTICE), false]);
@@ -308,16 +314,14 @@ test("a change of the files counts for the next connection, and half a change do
     copyFileSync(from.keyFile, files.keyFile);
   };
   use(server);
-  let nowMs = 0;
-  const identity = new RenewedIdentity(configOf(files), logger, () => nowMs);
+  const identity = new RenewedIdentity(configOf(files), logger);
   const first = identity.current;
   writeFileSync(files.keyFile, "no key at all");
-  nowMs += 2000;
+  await reread(identity);
   expect(identity.current).toBe(first);
   expect(causes.at(-1)).toContain("now.key: invalid private key");
   use(await stranger.issue("server"));
-  expect(identity.current).toBe(first);
-  nowMs += 2000;
+  await reread(identity);
   expect(identity.current).not.toBe(first);
 });
 

@@ -4,7 +4,6 @@ import {
   cpSync,
   existsSync,
   globSync,
-  mkdirSync,
   readdirSync,
   readFileSync,
   renameSync,
@@ -127,14 +126,10 @@ test("an archive that cannot be written blocks no write, and catches up", async 
   const { etcd, directory, clientUrl, archived, lines } = await archivedMember();
   await archived(await etcd.put("k", "1"));
   const metrics = async () => (await fetch(`${clientUrl}/metrics`)).text();
-  const obstacle = join(
-    directory,
-    "archive",
-    `${segmentsIn(directory)[0]?.memberId.toString(16)}.unfinished`,
-  );
-  // A segment is listed before its write has ended, which removes whatever has this name.
+  const obstacle = join(directory, "archive", ".pending");
   await expect.poll(metrics).toContain("\netcdx_archive_lag_seconds 0\n");
-  mkdirSync(obstacle);
+  rmSync(obstacle, { recursive: true });
+  writeFileSync(obstacle, "");
   await etcd.put("k", "2");
   await vi.waitFor(
     async () => expect(await metrics()).toContain("\netcdx_archive_failing 1\n"),

@@ -1,0 +1,25 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readlinkSync } from "node:fs";
+import { dirname, resolve } from "node:path";
+
+const DESCRIPTOR = /^\/(?:dev\/(?:std(?:in|out|err)|fd\/\d+)|proc\/self\/fd\/\d+)$/;
+const LINKS_MAX = 40;
+
+/** Whether a path such as `/dev/stdout` means another file in each process. Accesses no volume. */
+export function isDescriptorPath(path: string): boolean {
+  return DESCRIPTOR.test(path);
+}
+
+/** The same after following symbolic links. */
+export function leadsToDescriptor(path: string): boolean {
+  let current = resolve(path);
+  for (let links = 0; links < LINKS_MAX && !isDescriptorPath(current); links++) {
+    try {
+      current = resolve(dirname(current), readlinkSync(current));
+    } catch {
+      return false;
+    }
+  }
+  return isDescriptorPath(current);
+}

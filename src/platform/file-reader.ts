@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { threadUrl } from "../base/thread-url.ts";
+import type { ReaderCalls } from "./reader-process.ts";
+import { WorkerProcess } from "./worker-process.ts";
+
+/** Longer than the time between two polls of a file, so that these keep one process. */
+const IDLE_MS = 5000;
+
+export type FileReader = WorkerProcess<ReaderCalls>;
+
+/** Reads files in a child process, which runs only while it is used. A hung read delays later ones. */
+export function createFileReader(): FileReader {
+  const url = threadUrl("reader-process", import.meta.url);
+  return new WorkerProcess(url, { name: "file reader", idleMs: IDLE_MS });
+}

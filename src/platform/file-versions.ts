@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { statfsSync, statSync } from "node:fs";
+import { errorText } from "../base/error-text.ts";
+
+/** The types of tmpfs and ramfs, on which Kubernetes and systemd provide secrets. */
+const MEMORY_FILE_SYSTEMS: ReadonlySet<number> = new Set([0x01021994, 0x858458f6]);
+
+/** A value that changes when one of the files does. Never throws: a file may be out of reach. */
+export function fileVersions(paths: readonly string[]): string {
+  return paths.map(fileVersion).join();
+}
+
+function fileVersion(path: string): string {
+  try {
+    const { ino, mtimeNs, size } = statSync(path, { bigint: true });
+    return `${ino} ${mtimeNs} ${size}`;
+  } catch (error) {
+    return errorText(error);
+  }
+}
+
+/**
+ * Whether `stat` of a file adds no volume to those that the process depends on: the file is in
+ * memory, or on the volume from which the kernel reads the program's code.
+ */
+export function isOnProgramVolume(path: string): boolean {
+  try {
+    const { dev } = statSync(path);
+    return dev === statSync(process.execPath).dev || MEMORY_FILE_SYSTEMS.has(statfsSync(path).type);
+  } catch {
+    return false;
+  }
+}

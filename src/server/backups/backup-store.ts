@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
+
+export type BackupChunk =
+  | { readonly kind: "chunk"; readonly bytes: Uint8Array }
+  | { readonly kind: "end"; readonly hash: Uint8Array };
+
+/** A snapshot as bytes, followed by their SHA-256. Encrypted bytes include the snapshot's own hash. */
+export interface BackupSource {
+  readonly sizeBytes: number;
+  readonly revision: number;
+  readonly snapshot: { readonly metadata: { readonly index: number; readonly term: number } };
+  next(): Promise<BackupChunk>;
+  close(): void;
+}
+
+/**
+ * Where backups are kept, which other members may share. Each operation is a whole step with plain
+ * data as its result, so that it can run in another process or against a remote service.
+ */
+export interface BackupStore {
+  /** Lists the backups, and deletes what crashes have left. `isAlone`: no other member can be writing. */
+  scan(nowMs: number, isAlone: boolean): Promise<BackupFile[]>;
+  /**
+   * Protects the backups of an earlier history, frees space, and returns this cluster's backups.
+   * `revision` must have been read after `files`.
+   */
+  reconcile(files: readonly BackupFile[], revision: number, nowMs: number): Promise<RecordedBackup[]>;
+  /** Deletes old backups until this many bytes fit besides the reserve; false if they cannot. */
+  makeSpace(bytes: number): Promise<boolean>;
+  /** Writes and verifies a backup. Undefined if one of that second exists, which stays. */
+  save(source: BackupSource, unixMs: number, signal: AbortSignal): Promise<RecordedBackup | undefined>;
+  /** Returns the errors for the backups that could not be deleted. */
+  removeExpired(): Promise<string[]>;
+  /** The newest backup that awaits its upload, except those that the given members have written. */
+  pendingUpload(otherMemberIds: readonly bigint[]): Promise<RecordedBackup | undefined>;
+  markUploaded(backup: RecordedBackup): Promise<void>;
+  /** The location of a backup, for the log and `--backup-command`. Accesses nothing. */
+  pathOf(name: string): string;
+}

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdirSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { backupName, recordPath, recordsDirectory } from "../../../src/member/index.ts";
+import { hangingFile } from "../../support/harness/hanging-file.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { connected, PATIENCE } from "./archived-member.ts";
+
+test("a member starts, serves and stops while its backup directory hangs, and reports it", async () => {
+  const directory = tempDir();
+  mkdirSync(recordsDirectory(directory));
+  writeFileSync(join(directory, backupName(0)), "");
+  hangingFile(recordPath(directory, backupName(0)));
+  const flags = [`--backup-dir=${directory}`, "--backup-interval=1s", "--archive"];
+  const { etcd, clientUrl, values, stop } = await connected(...flags);
+  const metrics = async () => (await fetch(`${clientUrl}/metrics`)).text();
+  await expect.poll(metrics, { ...PATIENCE, interval: 500 }).toContain("\netcdx_backup_failing 1\n");
+  await etcd.put("k", "v");
+  expect(await values("k")).toBe("k=v");
+  await stop();
+});
