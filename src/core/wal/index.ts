@@ -57,6 +57,7 @@ export { decodeSnapshotRecord, type RecordTaker, takeRecord } from "./record-dat
 export { cutTornTail, type WalRepair } from "./repair.ts";
 export { checkSequence, listSegments } from "./segments.ts";
 export { WalTail } from "./tail.ts";
+export { type WalContents, WalValidator } from "./validator.ts";
 export { type SegmentVisit, visitSegment } from "./visit.ts";
 export {
   type AppendResult,

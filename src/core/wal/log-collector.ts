@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { WireError } from "../../base/wire-reader.ts";
-import { EMPTY_HARD_STATE, type Entry, EntryType, type HardState } from "../raft/index.ts";
+import type { Entry, HardState } from "../raft/index.ts";
 import type { RecordCursor } from "./decoder.ts";
 import { FIX_DAMAGE, WalError, type WalErrorPosition } from "./errors.ts";
-import { RecordType, type SnapshotMark, type SnapshotRecord } from "./format.ts";
-import { type RecordTaker, takeRecord } from "./record-data.ts";
+import type { SnapshotMark, SnapshotRecord } from "./format.ts";
+import { type WalContents, WalValidator } from "./validator.ts";
 
 function placeOf({ offset, number }: RecordCursor, file: string): WalErrorPosition {
   return { file, offset, record: number };
@@ -20,14 +20,10 @@ function damage(
   return new WalError(code, place, { problem, fix: FIX_DAMAGE }, { cause });
 }
 
-/**
- * Builds the WAL after `start` from its records, in order. Values that cannot come from a WAL
- * betray a record whose type was changed, see `takeRecord`.
- */
-export class LogCollector {
+/** Builds the WAL after `start` from its records, in order. */
+export class LogCollector implements WalContents {
   readonly #start: SnapshotMark;
-  metadata: Uint8Array | undefined;
-  hardState: HardState = EMPTY_HARD_STATE;
+  readonly #validator = new WalValidator(this);
   /** Entries with indexes start.index + 1, start.index + 2 and so on. */
   readonly entries: Entry[] = [];
   readonly snapshots: SnapshotRecord[] = [];
@@ -38,21 +34,23 @@ export class LogCollector {
   /** Whether the record of the start's snapshot was found. */
   startMatched = false;
 
-  readonly #taker: RecordTaker = {
-    entry: (entry) => this.#takeEntry(entry),
-    state: (state) => this.#takeState(state),
-    snapshot: (snapshot) => this.#takeSnapshot(snapshot),
-  };
-
   constructor(start: SnapshotMark) {
     this.#start = start;
+  }
+
+  get metadata(): Uint8Array | undefined {
+    return this.#validator.metadata;
+  }
+
+  get hardState(): HardState {
+    return this.#validator.hardState;
   }
 
   /** Adds one record of the segment at path `file`. */
   add(record: RecordCursor, file: string): void {
     let problem: string | undefined;
     try {
-      problem = this.#take(record);
+      problem = this.#validator.take(record);
     } catch (cause) {
       if (!(cause instanceof WireError)) throw cause;
       const text = `a record of type ${record.type} has invalid data`;
@@ -63,30 +61,17 @@ export class LogCollector {
     }
   }
 
-  #take(record: RecordCursor): string | undefined {
-    const { type, bytes, start, end } = record;
-    if (type === RecordType.crc) return undefined;
-    if (type === RecordType.metadata) return this.#takeMetadata(bytes.subarray(start, end));
-    if (this.metadata === undefined)
-      return "the metadata record is missing at the start of the WAL";
-    return takeRecord(record, this.#taker);
+  lastIndexBefore(index: number): number | undefined {
+    return index <= this.#start.index ? undefined : this.#start.index + this.entries.length;
   }
 
-  #takeMetadata(data: Uint8Array): string | undefined {
-    if (this.metadata !== undefined && Buffer.compare(this.metadata, data) !== 0) {
-      return "the metadata differs from that of the previous file: this file is from another member";
-    }
-    this.metadata ??= new Uint8Array(data);
-    return undefined;
+  termAt(index: number): number | undefined {
+    const offset = index - this.#start.index;
+    return offset === 0 ? this.#termAtStart : this.entries[offset - 1]?.term;
   }
 
-  #takeEntry(entry: Entry): string | undefined {
+  addEntry(entry: Entry): undefined {
     const { index, term } = entry;
-    if (index === 0 || term === 0) return `invalid entry with index ${index} and term ${term}`;
-    // Only a joint change may be empty: it leaves the joint configuration.
-    if (entry.type === EntryType.confChange && entry.data.length === 0) {
-      return `entry ${index} is an empty membership change`;
-    }
     this.lastIndex = index;
     if (index <= this.#start.index) {
       // A later leader continued from here: entries after this one are no longer part of the WAL.
@@ -96,38 +81,14 @@ export class LogCollector {
     }
     const place = index - this.#start.index - 1;
     const entries = this.entries;
-    if (place > entries.length) {
-      return (
-        `entries are missing: expected the entry after ${this.#start.index + entries.length}, ` +
-        `found ${index}`
-      );
-    }
-    const before = entries[place - 1]?.term ?? this.#termAtStart ?? 0;
-    if (term < before)
-      return `entry ${index} has term ${term}, lower than term ${before} of the entry before it`;
     // A new leader replaces the old one's uncommitted entries.
     if (place < entries.length) entries.length = place;
     entries.push(entry);
     return undefined;
   }
 
-  #takeState(state: HardState): string | undefined {
-    const last = this.hardState;
-    if (state.term < last.term || state.commit < last.commit) {
-      return (
-        `term and commit index must not decrease, but go from ${last.term} and ` +
-        `${last.commit} to ${state.term} and ${state.commit}`
-      );
-    }
-    this.hardState = state;
-    return undefined;
-  }
-
-  #takeSnapshot(snapshot: SnapshotRecord): string | undefined {
+  addSnapshot(snapshot: SnapshotRecord): string | undefined {
     const { index, term } = snapshot;
-    if (index > Number.MAX_SAFE_INTEGER || term > Number.MAX_SAFE_INTEGER) {
-      return `invalid snapshot with index ${index} and term ${term}`;
-    }
     this.snapshots.push(snapshot);
     this.lastIndex = Math.max(this.lastIndex, index);
     if (index !== this.#start.index) return undefined;

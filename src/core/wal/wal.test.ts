@@ -104,7 +104,7 @@ describe("appending", () => {
     const { disk, wal } = create();
     wal.append(undefined, [sampleEntry(1), sampleEntry(3)]);
     expect(() => readLog(disk, WAL_DIRECTORY)).toThrow(
-      "entries are missing: expected the entry after 1, found 3",
+      "entries are missing: expected entry 2, found 3",
     );
   });
 

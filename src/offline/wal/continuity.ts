@@ -7,17 +7,16 @@ import {
   type ConfChange,
   ConfChangeType,
   decodeConfChange,
-  EMPTY_HARD_STATE,
   type Entry,
   EntryType,
   type HardState,
 } from "../../core/raft/index.ts";
 import {
   type RecordCursor,
-  type RecordTaker,
   RecordType,
   type SnapshotRecord,
-  takeRecord,
+  type WalContents,
+  WalValidator,
 } from "../../core/wal/index.ts";
 import { requestProblem } from "./request.ts";
 import { TermRuns } from "./terms.ts";
@@ -43,12 +42,11 @@ function isUnderstood({ type, nodeId, context }: ConfChange): boolean {
 }
 
 /**
- * Checks the records of a WAL in order for contradictions. Keeps no entries, so that a WAL may have
- * any length; terms are kept as runs.
+ * What the offline tools keep of a WAL, whose requests are checked too. Keeps no entries, so that a
+ * WAL may have any length; terms are kept as runs.
  */
-export class WalContinuity {
+export class WalContinuity implements WalContents {
   metadata: { readonly member: bigint; readonly cluster: bigint } | undefined;
-  hardState: HardState = EMPTY_HARD_STATE;
   readonly snapshots: SnapshotRecord[] = [];
   readonly terms = new TermRuns();
   changes: LoggedChange[] = [];
@@ -56,22 +54,20 @@ export class WalContinuity {
   firstIndex: number | undefined;
   /** Index of the last entry, or of a later snapshot. */
   lastIndex = 0;
-  /** Set if damage has hidden earlier records: the next index cannot be checked. */
-  #isBlind = false;
-  readonly #taker: RecordTaker = {
-    entry: (entry) => this.#takeEntry(entry),
-    state: (state) => this.#takeState(state),
-    snapshot: (snapshot) => this.#takeSnapshot(snapshot),
-  };
+  readonly #validator = new WalValidator(this, { rejectsOverwrittenCommits: true });
 
   /** The WAL begins with an entry of at most this index, which is in the first file's name. */
   constructor(firstIndex: number) {
     this.lastIndex = Math.max(0, firstIndex - 1);
   }
 
+  get hardState(): HardState {
+    return this.#validator.hardState;
+  }
+
   /** Records are missing here. */
   loseSight(): void {
-    this.#isBlind = true;
+    this.#validator.isAfterGap = true;
     this.terms.clear();
   }
 
@@ -79,7 +75,7 @@ export class WalContinuity {
    * A segment begins whose name has the index of its first entry; returns what is wrong with that.
    */
   segment(index: number): string | undefined {
-    if (this.#isBlind || index <= this.lastIndex + 1) return undefined;
+    if (this.#validator.isAfterGap || index <= this.lastIndex + 1) return undefined;
     return (
       `it starts at entry ${index} according to its name, but the previous file ends at entry ` +
       `${this.lastIndex}`
@@ -89,68 +85,39 @@ export class WalContinuity {
   /** Adds a record; returns what is wrong with it, if anything. */
   take(record: RecordCursor): string | undefined {
     try {
-      return this.#take(record);
+      const { type, bytes, start, end } = record;
+      if (type === RecordType.metadata) {
+        const { NodeID = 0n, ClusterID = 0n } = Metadata.read(new WireReader(bytes, start, end));
+        this.metadata ??= { member: NodeID, cluster: ClusterID };
+      }
+      return this.#validator.take(record);
     } catch (error) {
       if (!(error instanceof WireError)) throw error;
       return `a record of type ${record.type} has invalid data (${error.message})`;
     }
   }
 
-  #take(record: RecordCursor): string | undefined {
-    const { type, bytes, start, end } = record;
-    if (type === RecordType.crc) return undefined;
-    if (type === RecordType.metadata) {
-      return this.#takeMetadata(Metadata.read(new WireReader(bytes, start, end)));
-    }
-    if (this.metadata === undefined && !this.#isBlind) {
-      return "the metadata record is missing at the start of the WAL";
-    }
-    return takeRecord(record, this.#taker);
+  lastIndexBefore(): number {
+    return this.lastIndex;
   }
 
-  #takeMetadata({ NodeID = 0n, ClusterID = 0n }: Metadata): string | undefined {
-    const known = this.metadata;
-    this.metadata ??= { member: NodeID, cluster: ClusterID };
-    if (known === undefined || (known.member === NodeID && known.cluster === ClusterID)) {
-      return undefined;
-    }
-    return "the metadata differs from that of the previous file: this file is from another member";
+  termAt(index: number): number | undefined {
+    return this.terms.at(index);
   }
 
-  #takeEntry(entry: Entry): string | undefined {
+  addEntry(entry: Entry): string | undefined {
     const { index, term } = entry;
-    if (index === 0 || term === 0) return `invalid entry with index ${index} and term ${term}`;
-    const problem = this.#isBlind ? undefined : this.#misplaced(index, term);
-    this.#isBlind = false;
     this.terms.set(index, term);
     if (this.changes.length > 0) this.changes = this.changes.filter((made) => made.index < index);
     this.lastIndex = index;
     this.firstIndex = Math.min(this.firstIndex ?? index, index);
     if (entry.type === EntryType.confChangeV2) this.changes.push({ index, change: undefined });
-    return problem ?? this.#content(entry);
-  }
-
-  #misplaced(index: number, term: number): string | undefined {
-    if (index > this.lastIndex + 1) {
-      return `entries are missing: expected entry ${this.lastIndex + 1}, found ${index}`;
-    }
-    const before = this.terms.at(index - 1);
-    if (before !== undefined && term < before) {
-      return `entry ${index} has term ${term}, lower than term ${before} of the entry before it`;
-    }
-    const replaced = index <= this.lastIndex ? this.terms.at(index) : undefined;
-    if (replaced === undefined || replaced === term || index > this.hardState.commit) {
-      return undefined;
-    }
-    return `committed entry ${index} of term ${replaced} is overwritten by one of term ${term}`;
+    return this.#content(entry);
   }
 
   #content(entry: Entry): string | undefined {
     const { index } = entry;
-    if (entry.type === EntryType.confChange) {
-      if (entry.data.length === 0) {
-        return `entry ${index} is an empty membership change`;
-      }
+    if (entry.type === EntryType.confChange && entry.data.length > 0) {
       const { context, ...change } = decodeConfChange(entry.data);
       const kept = { ...change, context: new Uint8Array(context) };
       if (!isUnderstood(kept)) {
@@ -162,21 +129,8 @@ export class WalContinuity {
     return problem && `entry ${index} has a request that cannot be applied (${problem})`;
   }
 
-  #takeState(state: HardState): string | undefined {
-    const last = this.hardState;
-    this.hardState = state;
-    if (state.term >= last.term && state.commit >= last.commit) return undefined;
-    return (
-      `term and commit index must not decrease, but go from ${last.term} and ${last.commit} ` +
-      `to ${state.term} and ${state.commit}`
-    );
-  }
-
-  #takeSnapshot(snapshot: SnapshotRecord): string | undefined {
+  addSnapshot(snapshot: SnapshotRecord): string | undefined {
     const { index, term } = snapshot;
-    if (index > Number.MAX_SAFE_INTEGER || term > Number.MAX_SAFE_INTEGER) {
-      return `invalid snapshot with index ${index} and term ${term}`;
-    }
     this.snapshots.push(snapshot);
     if (index > this.lastIndex) {
       // It came from the leader and has replaced the WAL.
