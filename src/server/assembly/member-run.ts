@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { openAuditWriter } from "../audit/index.ts";
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
 import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
+import { openAuditWriter } from "../audit/index.ts";
 import {
   type DataPaths,
   dataPaths,
@@ -96,7 +96,8 @@ export class MemberRun {
     await defragmentAtStart(this.#config, backend, this.#logger);
     const tracing = await this.#startTracing();
     const { audit } = this.#config;
-    const auditWriter = audit && (await openAuditWriter(audit, this.#platform.timers, this.#logger));
+    const auditWriter =
+      audit && (await openAuditWriter(audit, this.#platform.timers, this.#logger));
     this.#cleanup.add(() => auditWriter?.stop());
     const opened = {
       ...this.#platform,
@@ -206,8 +207,8 @@ export class MemberRun {
         rejectOldPeers(this.#ports.client, this.#config.forceNewCluster ? [] : urls),
     });
     const opened = await openMember(disk, paths, {
-      beginning: bootstrapMode(this.#ports.client, this.#config, logger),
-      isForcedAlone: this.#config.forceNewCluster,
+      bootstrapMode: bootstrapMode(this.#ports.client, this.#config, logger),
+      forceNewCluster: this.#config.forceNewCluster,
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,

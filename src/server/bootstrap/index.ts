@@ -19,7 +19,12 @@ export { dnsMembers, registryMembers } from "./discovery/index.ts";
 export { localData } from "./local-data.ts";
 export { mark, unmark } from "./marks.ts";
 export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
-export { type Beginning, type OpenedMember, openMember, openReceivedStore } from "./open-member.ts";
+export {
+  type BootstrapMode,
+  type OpenedMember,
+  openMember,
+  openReceivedStore,
+} from "./open-member.ts";
 export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";

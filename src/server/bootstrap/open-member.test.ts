@@ -30,7 +30,7 @@ const FOUNDING = {
 };
 const WAL = { segmentBytes: 4096 };
 const PARTS: OpenMemberOptions = {
-  beginning: { kind: "found", founding: async () => FOUNDING },
+  bootstrapMode: { kind: "found", founding: async () => FOUNDING },
   logger: silentLogger,
   wal: WAL,
 };
@@ -194,7 +194,7 @@ test("a member that has lost entries starts again only without its cluster", asy
   await world.start();
   mark(disk, paths, "lost-entries", "the data is too old");
   await expect(world.open()).rejects.toThrow("the data is too old");
-  const { backend, state } = await openMember(disk, paths, { ...PARTS, isForcedAlone: true });
+  const { backend, state } = await openMember(disk, paths, { ...PARTS, forceNewCluster: true });
   state.wal.close();
   await backend.close();
   await world.start();

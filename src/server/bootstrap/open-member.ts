@@ -3,7 +3,6 @@
 // Opens or creates the store and the WAL of a member. All checks that can refuse the start come
 // before either is opened, since opening changes both: a refused start changes nothing.
 
-import { BackupProbe } from "./backup-probe.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
@@ -16,6 +15,7 @@ import {
 import { isEmptyHardState } from "../../core/raft/index.ts";
 import { type SnapshotMark, Wal, WalError } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
+import { BackupProbe } from "./backup-probe.ts";
 import { rescue, withoutLog } from "./check-position.ts";
 import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
 import { DataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
@@ -48,14 +48,14 @@ export interface OpenedMember {
 }
 
 /** How to create a member that has no WAL yet. */
-export type Beginning =
+export type BootstrapMode =
   | { readonly kind: "found"; readonly founding: () => Promise<FoundingOptions> }
   | { readonly kind: "join"; readonly joining: () => Promise<Joining> };
 
 export interface OpenMemberOptions extends StateOptions {
-  readonly beginning: Beginning;
+  readonly bootstrapMode: BootstrapMode;
   /** Whether an existing member continues without all others of its cluster. */
-  readonly isForcedAlone?: boolean;
+  readonly forceNewCluster?: boolean;
   /** Has a member that has lost its data join its cluster again. */
   readonly rejoining?: Rejoining | undefined;
   readonly logger: Logger;
@@ -70,15 +70,17 @@ export async function openMember(
   paths: DataPaths,
   options: OpenMemberOptions,
 ): Promise<OpenedMember> {
-  const { rejoining, isForcedAlone = false } = options;
-  if (!isForcedAlone && rejoining !== undefined) {
+  const { rejoining, forceNewCluster = false } = options;
+  if (!forceNewCluster && rejoining !== undefined) {
     const { backupDir } = rejoining;
     const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
-    const plan = await rejoining.plan(localDisk(disk, paths, backups)).finally(() => backups?.stop());
+    const plan = await rejoining
+      .plan(localDisk(disk, paths, backups))
+      .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     refuseMarked(disk, paths, ["lost-entries"]);
-  } else if (!isForcedAlone) refuseMarked(disk, paths);
+  } else if (!forceNewCluster) refuseMarked(disk, paths);
   return Wal.exists(disk, paths.wal) ? reopen(disk, paths, options) : begin(disk, paths, options);
 }
 
@@ -89,12 +91,12 @@ async function beginPlanned(
   plan: Exclude<StartPlan, { kind: "resume" }>,
 ): Promise<OpenedMember> {
   if (plan.kind === "bootstrap") {
-    const beginning: Beginning = { kind: "found", founding: async () => plan.founding };
-    return begin(disk, paths, { ...options, beginning });
+    const bootstrapMode: BootstrapMode = { kind: "found", founding: async () => plan.founding };
+    return begin(disk, paths, { ...options, bootstrapMode });
   }
   moveDataAside(disk, paths, options.logger);
-  const beginning: Beginning = { kind: "join", joining: async () => plan.joining };
-  const opened = await begin(disk, paths, { ...options, beginning });
+  const bootstrapMode: BootstrapMode = { kind: "join", joining: async () => plan.joining };
+  const opened = await begin(disk, paths, { ...options, bootstrapMode });
   unmark(disk, paths, "rejoining");
   return opened;
 }
@@ -121,12 +123,12 @@ async function firstState(
   paths: DataPaths,
   options: OpenMemberOptions,
 ): Promise<(backend: Backend) => MemberState> {
-  const { beginning, wal, learnersMax } = options;
-  if (beginning.kind === "join") {
-    const joining = await beginning.joining();
+  const { bootstrapMode, wal, learnersMax } = options;
+  if (bootstrapMode.kind === "join") {
+    const joining = await bootstrapMode.joining();
     return (backend) => joinMember(disk, paths, backend, joining, options);
   }
-  const founding = await beginning.founding();
+  const founding = await bootstrapMode.founding();
   return (backend) => foundMember(disk, paths, backend, { ...founding, wal, learnersMax });
 }
 
@@ -136,7 +138,7 @@ async function reopen(
   options: OpenMemberOptions,
 ): Promise<OpenedMember> {
   const { logger, wal } = options;
-  const isAlone = options.isForcedAlone === true;
+  const isAlone = options.forceNewCluster === true;
   const { start, stored, isBroken } = look(disk, paths);
   checkVersions(paths, stored, logger);
   const { consistentIndex } = stored.boundary;
@@ -197,11 +199,11 @@ function namingRescue<T>(paths: DataPaths, consistentIndex: number, action: () =
  * were written, by an older release that gave the WAL its name too early.
  */
 async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise<OpenedLog> {
-  const { beginning, logger } = options;
+  const { bootstrapMode, logger } = options;
   const isBegun = log.start.index > 0 || log.entries.length > 0 || !isEmptyHardState(log.hardState);
   // With --rejoin the initial entries are written together with the WAL, or come from the leader.
-  if (isBegun || beginning.kind === "join" || options.rejoining !== undefined) return log;
-  const { members, name, token } = await beginning.founding();
+  if (isBegun || bootstrapMode.kind === "join" || options.rejoining !== undefined) return log;
+  const { members, name, token } = await bootstrapMode.founding();
   const { identity, hardState, entries } = bootstrapCluster(members, name, token);
   if (Buffer.compare(encodeMetadata(identity), log.metadata) !== 0) {
     const text =

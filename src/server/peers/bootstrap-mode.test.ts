@@ -112,8 +112,8 @@ test("a member finds the cluster that it joins in SRV records", async () => {
       "--discovery-srv=etcd.test",
       "--initial-cluster-state=existing",
     );
-    const beginning = bootstrapMode(new PeerClient(), config, silentLogger);
-    const joined = beginning.kind === "join" ? await beginning.joining() : undefined;
+    const mode = bootstrapMode(new PeerClient(), config, silentLogger);
+    const joined = mode.kind === "join" ? await mode.joining() : undefined;
     expect(joined?.identity.memberId).toBe(2n);
   });
 });

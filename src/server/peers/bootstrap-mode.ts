@@ -5,7 +5,7 @@ import { type Member, refusedJoin } from "../../core/membership/index.ts";
 import type { InitialMember } from "../../member/index.ts";
 import { bootstrapCluster } from "../../member/index.ts";
 import { createHostLookup } from "../../platform/host-lookup.ts";
-import type { Beginning, FoundingOptions, Joining } from "../bootstrap/index.ts";
+import type { BootstrapMode, FoundingOptions, Joining } from "../bootstrap/index.ts";
 import { dnsMembers, registryMembers } from "../bootstrap/index.ts";
 import {
   checkInitialCluster,
@@ -53,7 +53,11 @@ export async function checkedInitialCluster(
 }
 
 /** How a member without a WAL begins: it founds a cluster, or joins the one it was added to. */
-export function bootstrapMode(client: PeerClient, config: ServerConfig, logger: Logger): Beginning {
+export function bootstrapMode(
+  client: PeerClient,
+  config: ServerConfig,
+  logger: Logger,
+): BootstrapMode {
   if (config.initialClusterState === "existing") {
     const joining = async () => joinedCluster(client, await withSrvMembers(config, logger), logger);
     return { kind: "join", joining };
