@@ -4,8 +4,8 @@ import { Metadata } from "../../api/gen/etcdserverpb.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import { type ConfState, decodeEntry, decodeHardState } from "../../core/raft/index.ts";
 import { decodeSnapshotRecord, type RecordCursor, RecordType } from "../../core/wal/index.ts";
+import { type DisplayValue, displayJson, displayText } from "./display.ts";
 import { entryRequest, type KeySpan } from "./request.ts";
-import { type Shown, shownJson, shownText } from "./shown.ts";
 
 /** A decoded record of the WAL, for people. */
 export interface DumpedRecord {
@@ -16,7 +16,7 @@ export interface DumpedRecord {
   readonly term: number | undefined;
   /** The request in an entry. */
   readonly request: string | undefined;
-  readonly fields: { readonly [field: string]: Shown };
+  readonly fields: { readonly [field: string]: DisplayValue };
   readonly spans: readonly KeySpan[];
 }
 
@@ -67,7 +67,7 @@ function decoded({ type, bytes, start, end }: RecordCursor): Partial<DumpedRecor
   }
 }
 
-function membersOf(state: ConfState): { [field: string]: Shown } {
+function membersOf(state: ConfState): { [field: string]: DisplayValue } {
   const lists = {
     voters: state.voters,
     learners: state.learners,
@@ -93,7 +93,7 @@ export function recordText({ offset, number }: RecordPosition, record: DumpedRec
   if (index !== undefined) parts.push(`index=${index}`);
   if (term !== undefined) parts.push(`term=${term}`);
   if (request !== undefined) parts.push(request);
-  const rest = shownText(fields);
+  const rest = displayText(fields);
   if (rest !== "") parts.push(rest);
   return parts.join(" ");
 }
@@ -101,7 +101,7 @@ export function recordText({ offset, number }: RecordPosition, record: DumpedRec
 /** The same as one line of JSON, with the file. */
 export function recordJson(place: RecordPosition, record: DumpedRecord): string {
   const { kind, index, term, request, fields } = record;
-  return shownJson({
+  return displayJson({
     file: place.file,
     offset: place.offset,
     record: place.number,

@@ -4,15 +4,15 @@ import { describe, expect, test } from "vitest";
 import { InternalRaftRequest } from "../../api/gen/etcdserverpb.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { encodeConfChangeV2, encoded } from "../../core/raft/index.ts";
+import { displayJson, displayText } from "./display.ts";
 import { entryRequest, REQUEST_KINDS } from "./request.ts";
-import { shownJson, shownText } from "./shown.ts";
 
 type Request = Parameters<typeof InternalRaftRequest.encode>[0];
 
 function textOf(request: Request): string {
   const { kind, fields } = entryRequest({ type: 0, data: InternalRaftRequest.encode(request) });
   expect(REQUEST_KINDS).toContain(kind);
-  return `${kind} ${shownText(fields)}`;
+  return `${kind} ${displayText(fields)}`;
 }
 
 function v2(path: string, value: string): Uint8Array {
@@ -37,7 +37,7 @@ describe("secrets", () => {
   ])("are masked in %j", (request) => {
     const data = InternalRaftRequest.encode(request);
     const { fields } = entryRequest({ type: 0, data });
-    for (const text of [shownText(fields), shownJson(fields)]) {
+    for (const text of [displayText(fields), displayJson(fields)]) {
       expect(text).toContain("***");
       expect(text).not.toContain("geheim");
     }
@@ -50,7 +50,7 @@ describe("secrets", () => {
     writer.bytes(bare);
     for (const data of [bare, writer.copy()]) {
       const { kind, fields } = entryRequest({ type: 0, data });
-      expect(`${kind} ${shownText(fields)}`).toBe(
+      expect(`${kind} ${displayText(fields)}`).toBe(
         'v2-request method=PUT path="/2/users/root" value=***',
       );
     }
@@ -59,8 +59,8 @@ describe("secrets", () => {
   test("cannot show in data that does not decode, of which only the size is told", () => {
     const { kind, fields } = entryRequest({ type: 0, data: Buffer.from("\u0007geheim") });
     expect(kind).toBe("unknown");
-    expect(shownText(fields)).toMatch(/^bytes=7 problem="/);
-    expect(shownText(fields)).not.toContain("geheim");
+    expect(displayText(fields)).toMatch(/^bytes=7 problem="/);
+    expect(displayText(fields)).not.toContain("geheim");
   });
 });
 
@@ -69,7 +69,7 @@ test("a request of a later version is named by its fields' numbers", () => {
   writer.uint32((7777 << 3) | 2);
   writer.bytes(Buffer.from("geheim"));
   const { kind, fields } = entryRequest({ type: 0, data: writer.copy() });
-  expect(`${kind} ${shownText(fields)}`).toBe("unknown id=0 bytes=10 unknownFields=[7777]");
+  expect(`${kind} ${displayText(fields)}`).toBe("unknown id=0 bytes=10 unknownFields=[7777]");
 });
 
 test("a comparison says what it compares with, also 0 and nothing", () => {
@@ -95,8 +95,8 @@ test("long values are cut in text and whole in JSON", () => {
   const value = new Uint8Array(1000).fill(0x61);
   const data = InternalRaftRequest.encode({ put: { key: Buffer.from("k"), value } });
   const { fields } = entryRequest({ type: 0, data });
-  expect(shownText(fields)).toMatch(/^id=0 key="k" value="a{128}"\.\.\.\(1000 bytes\)$/);
-  expect(shownJson(fields)).toContain(Buffer.from(value).toString("base64"));
+  expect(displayText(fields)).toMatch(/^id=0 key="k" value="a{128}"\.\.\.\(1000 bytes\)$/);
+  expect(displayJson(fields)).toContain(Buffer.from(value).toString("base64"));
 });
 
 test("a joint change of members names its transition and all changes", () => {
@@ -109,7 +109,7 @@ test("a joint change of members names its transition and all changes", () => {
     context: new Uint8Array(0),
   } as const;
   const { kind, fields } = entryRequest({ type: 2, data: encoded(encodeConfChangeV2, change) });
-  expect(`${kind} ${shownText(fields)}`).toBe(
+  expect(`${kind} ${displayText(fields)}`).toBe(
     "conf-change-v2 transition=joint-explicit " +
       "changes=[{change=add-voter node=1a} {change=remove node=2}]",
   );

@@ -18,7 +18,7 @@ import {
   type Entry,
   EntryType,
 } from "../../core/raft/index.ts";
-import { type Shown, shownMessage } from "./shown.ts";
+import { type DisplayValue, displayFields } from "./display.ts";
 
 /** A key or a range of keys, in the form used by requests. */
 export interface KeySpan {
@@ -30,7 +30,7 @@ export interface KeySpan {
 export interface EntryRequest {
   /** For example `put`, `auth-user-add`, `conf-change`; `empty` for a leader's first entry. */
   readonly kind: string;
-  readonly fields: { readonly [field: string]: Shown };
+  readonly fields: { readonly [field: string]: DisplayValue };
   /** The keys that it reads or writes. */
   readonly spans: readonly KeySpan[];
 }
@@ -96,21 +96,21 @@ function normalRequest(data: Uint8Array): EntryRequest {
   const { ID, header, ...requests } = message;
   const id = header?.ID ?? ID;
   const asked = Object.entries(requests).find(([, request]) => request !== undefined);
-  const about: Record<string, Shown> = { id };
+  const about: Record<string, DisplayValue> = { id };
   if (header !== undefined && header.username !== "") {
     about["user"] = header.username;
     about["authRevision"] = header.authRevision;
   }
   if (asked === undefined) return wrappedRequest(data, about);
   const [name, request] = asked;
-  const fields = { ...about, ...(request === undefined ? {} : shownMessage(request)) };
+  const fields = { ...about, ...(request === undefined ? {} : displayFields(request)) };
   return { kind: kebab(name), fields, spans: spansOf(message) };
 }
 
 /**
  * A version 2 request in the field that 3.4 and 3.5 had for it, or a request of a later version.
  */
-function wrappedRequest(data: Uint8Array, about: Record<string, Shown>): EntryRequest {
+function wrappedRequest(data: Uint8Array, about: Record<string, DisplayValue>): EntryRequest {
   const reader = new WireReader(data);
   const unknown: number[] = [];
   while (reader.position < reader.end) {
@@ -127,7 +127,7 @@ function wrappedRequest(data: Uint8Array, about: Record<string, Shown>): EntryRe
 const V2_SECURITY_PATH = "/2/";
 
 function v2Request(reader: WireReader): EntryRequest {
-  const fields: Record<string, Shown> = {};
+  const fields: Record<string, DisplayValue> = {};
   let path = "";
   while (reader.position < reader.end) {
     const tag = reader.uint32();
@@ -160,14 +160,14 @@ const TRANSITION_NAMES: Readonly<Record<ConfChangeTransition, string>> = {
 };
 
 function changeRequest({ id, type, nodeId, context }: ConfChange): EntryRequest {
-  const fields: Record<string, Shown> = { id, change: CHANGE_NAMES[type], node: nodeId };
+  const fields: Record<string, DisplayValue> = { id, change: CHANGE_NAMES[type], node: nodeId };
   if (context.length > 0) fields["context"] = new TextDecoder().decode(context);
   return { kind: "conf-change", fields, spans: [] };
 }
 
 function jointRequest(data: Uint8Array): EntryRequest {
   const { transition, changes, context } = decodeConfChangeV2(data);
-  const fields: Record<string, Shown> = {
+  const fields: Record<string, DisplayValue> = {
     transition: TRANSITION_NAMES[transition],
     changes: changes.map(({ type, nodeId }) => ({ change: CHANGE_NAMES[type], node: nodeId })),
   };

@@ -6,16 +6,16 @@
 import { goQuoteBytes } from "../../base/go-quote.ts";
 
 /** A value for output; an object's fields in their order. */
-export type Shown =
+export type DisplayValue =
   | boolean
   | number
   | bigint
   | string
   | Uint8Array
-  | readonly Shown[]
-  | { readonly [field: string]: Shown };
+  | readonly DisplayValue[]
+  | { readonly [field: string]: DisplayValue };
 
-type ShownObject = { readonly [field: string]: Shown };
+type DisplayFields = { readonly [field: string]: DisplayValue };
 
 const MASK = "***";
 /** Values under these names must not appear in any output. */
@@ -34,32 +34,32 @@ const ENUMS: Readonly<Record<string, readonly string[]>> = {
 };
 
 /** The set fields of a generated message, with secrets masked. */
-export function shownMessage(message: object): ShownObject {
+export function displayFields(message: object): DisplayFields {
   const isCompare = "target" in message && "result" in message;
   const isUnset = isCompare ? isUnsetInCompare : isEmpty;
-  const shown: Record<string, Shown> = {};
+  const displayed: Record<string, DisplayValue> = {};
   for (const [field, value] of Object.entries(message)) {
     const names = ENUMS[field] ?? (isCompare ? ENUMS[`Compare.${field}`] : undefined);
     if (names === undefined && isUnset(value, field)) continue;
-    const found = shownField(field, value, names);
-    if (found !== undefined) shown[field] = found;
+    const found = displayField(field, value, names);
+    if (found !== undefined) displayed[field] = found;
   }
-  return shown;
+  return displayed;
 }
 
-function shownField(
+function displayField(
   field: string,
   value: unknown,
   names: readonly string[] | undefined,
-): Shown | undefined {
+): DisplayValue | undefined {
   if (names !== undefined && typeof value === "number") {
     // The zero value of a comparison, an alarm or a permission has a meaning, that of an order has
     // none.
     return value === 0 && field.startsWith("sort") ? undefined : (names[value] ?? value);
   }
   if (SECRETS.has(field)) return MASK;
-  const shown = shownValue(value);
-  return shown !== undefined && shownJson(shown) === "{}" ? undefined : shown;
+  const displayed = displayValue(value);
+  return displayed !== undefined && displayJson(displayed) === "{}" ? undefined : displayed;
 }
 
 /** The compared value may well be 0 or empty. */
@@ -73,41 +73,41 @@ function isEmpty(value: unknown): boolean {
   return (Array.isArray(value) || value instanceof Uint8Array) && value.length === 0;
 }
 
-function shownValue(value: unknown): Shown | undefined {
+function displayValue(value: unknown): DisplayValue | undefined {
   if (value instanceof Uint8Array || typeof value === "string") return value;
   if (typeof value === "number" || typeof value === "bigint") return value;
   if (typeof value === "boolean") return value;
-  if (Array.isArray(value)) return value.flatMap((item) => shownValue(item) ?? []);
-  if (typeof value === "object" && value !== null) return shownMessage(value);
+  if (Array.isArray(value)) return value.flatMap((item) => displayValue(item) ?? []);
+  if (typeof value === "object" && value !== null) return displayFields(value);
   return undefined;
 }
 
-export function shownJson(value: Shown): string {
+export function displayJson(value: DisplayValue): string {
   if (typeof value === "bigint") return String(value);
   if (value instanceof Uint8Array) return `"${Buffer.from(value).toString("base64")}"`;
   if (typeof value !== "object") return JSON.stringify(value);
-  if (isList(value)) return `[${value.map(shownJson).join(",")}]`;
+  if (isList(value)) return `[${value.map(displayJson).join(",")}]`;
   const fields = Object.entries(value);
-  return `{${fields.map(([name, item]) => `${JSON.stringify(name)}:${shownJson(item)}`).join(",")}}`;
+  return `{${fields.map(([name, item]) => `${JSON.stringify(name)}:${displayJson(item)}`).join(",")}}`;
 }
 
 /** `name=value` pairs separated by blanks. */
-export function shownText(object: ShownObject): string {
+export function displayText(object: DisplayFields): string {
   return Object.entries(object)
     .map(([name, value]) => `${name}=${valueText(value)}`)
     .join(" ");
 }
 
-function valueText(value: Shown): string {
+function valueText(value: DisplayValue): string {
   if (typeof value === "bigint") return BigInt.asUintN(64, value).toString(16);
   if (value instanceof Uint8Array) return bytesText(value);
   if (typeof value === "string") return bareOrQuoted(value);
   if (typeof value !== "object") return String(value);
   if (isList(value)) return `[${value.map(valueText).join(" ")}]`;
-  return `{${shownText(value)}}`;
+  return `{${displayText(value)}}`;
 }
 
-function isList(value: readonly Shown[] | ShownObject): value is readonly Shown[] {
+function isList(value: readonly DisplayValue[] | DisplayFields): value is readonly DisplayValue[] {
   return Array.isArray(value);
 }
 
