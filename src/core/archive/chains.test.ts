@@ -1,7 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { type Base, chainStart, expiredSegments, Marks, type Segment, windowOf } from "./index.ts";
+import {
+  type Base,
+  chainStart,
+  expiredSegments,
+  type Segment,
+  TimeMarks,
+  windowOf,
+} from "./index.ts";
 
 /** Each entry is a put, and takes a millisecond. */
 function segment(firstIndex: number, lastIndex: number, change: Partial<Segment> = {}): Segment {
@@ -44,7 +51,7 @@ test("retention keeps every window, and only what some backup needs", () => {
 });
 
 test("marks are bounded, and the newest stays", () => {
-  const marks = new Marks();
+  const marks = new TimeMarks();
   for (let index = 1; index <= 200_000; index++) marks.add({ index, revision: 1, unixMs: index });
   expect(marks.all.length).toBeLessThanOrEqual(65_536);
   expect(marks.take(200_000).at(-1)?.index).toBe(200_000);

@@ -16,7 +16,6 @@ export {
   type Window,
   windowOf,
 } from "./chains.ts";
-export { Marks, type TimeMark } from "./marks.ts";
 export {
   decodeSegment,
   encodeSegment,
@@ -25,3 +24,4 @@ export {
   type SegmentBody,
   SegmentError,
 } from "./segment.ts";
+export { type TimeMark, TimeMarks } from "./time-marks.ts";

@@ -14,7 +14,7 @@ import {
   encodeEntry,
   entrySize,
 } from "../raft/index.ts";
-import type { TimeMark } from "./marks.ts";
+import type { TimeMark } from "./time-marks.ts";
 
 const FORMAT = "etcdx archive 1";
 const HASH_BYTES = 32;

@@ -6,7 +6,7 @@ import type { Cancel } from "../../base/contracts/timers.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { anonymousBytes, collectGarbage } from "../../platform/memory.ts";
-import { mark } from "../bootstrap/index.ts";
+import { writeMarker } from "../bootstrap/index.ts";
 import {
   AutoCompaction,
   advanceElectionTicks,
@@ -66,7 +66,7 @@ export function startMember(
     sendSnapshot: (message) => void peers.snapshots.send(message),
     hasLostConnection: () => peers.links.hasLostConnection(config.requestTimeoutMs),
     members: follow,
-    lostEntries: (reason) => mark(disk, assembly.paths, "lost-entries", reason),
+    lostEntries: (reason) => writeMarker(disk, assembly.paths, "lost-entries", reason),
     restored: () => {
       follow();
       endpoint.fanout.onRestored();

@@ -15,8 +15,8 @@ import {
   type OpenedMember,
   openMember,
   prepareDataDir,
+  removeMarker,
   takeOverGoDirectory,
-  unmark,
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
@@ -128,7 +128,7 @@ export class MemberRun {
     const ended = await Promise.race([joined, this.#end.promise]);
     if (ended?.kind === "failed") throw ended.error;
     if (ended !== undefined) return;
-    unmark(this.#platform.disk, paths, "rejoining");
+    removeMarker(this.#platform.disk, paths, "rejoining");
     startJobs(assembly, this.#cleanup);
     this.#stopCompaction = startCompaction(assembly);
     this.#cleanup.add(() => this.#stopCompaction?.());

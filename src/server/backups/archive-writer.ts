@@ -13,8 +13,8 @@ import {
   encodeSegment,
   expiredSegments,
   fingerprintOf,
-  Marks,
   type TimeMark,
+  TimeMarks,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
@@ -60,7 +60,7 @@ export class ArchiveWriter {
   readonly #movedPath: string;
   /** Unique, since a process that was waiting for a hung volume may outlive its member. */
   readonly #unfinishedPath: string;
-  readonly #marks = new Marks();
+  readonly #marks = new TimeMarks();
   #tail: WalTail | undefined;
   #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
   /** Read from the WAL, but not yet in a segment. */

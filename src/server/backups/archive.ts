@@ -4,7 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { Marks } from "../../core/archive/index.ts";
+import { TimeMarks } from "../../core/archive/index.ts";
 import type { ArchiveRequest, ArchiveResponse } from "./archive-service.ts";
 import type { BackupStatus } from "./backup-status.ts";
 
@@ -31,7 +31,7 @@ export interface ArchiveOptions {
 /** The main thread's part of the archive: it notes when entries were applied, and never waits. */
 export class Archive {
   readonly #options: ArchiveOptions;
-  #marks = new Marks();
+  #marks = new TimeMarks();
   readonly #cancels: readonly Cancel[];
   #request: { readonly sinceMs: number; readonly done: Promise<void> } | undefined;
   #isDue = true;
@@ -102,7 +102,7 @@ export class Archive {
     if (!status.archive.isFailing)
       logger.log("error", CALLER, "failed to write the archive", { error: errorText(error) });
     status.archive.isFailing = true;
-    this.#marks = new Marks();
+    this.#marks = new TimeMarks();
     this.#isDue = true;
     this.onTurn();
   }

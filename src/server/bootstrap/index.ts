@@ -17,7 +17,7 @@
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
 export { localData } from "./local-data.ts";
-export { mark, unmark } from "./marks.ts";
+export { removeMarker, writeMarker } from "./marker-files.ts";
 export type { FoundingOptions, Joining, MemberState } from "./member-state.ts";
 export {
   type BootstrapMode,

@@ -6,7 +6,7 @@ import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
 import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
-import { isMarked, rejoinMarker } from "./marks.ts";
+import { hasMarker, rejoinMarker } from "./marker-files.ts";
 import { logStart } from "./member-state.ts";
 import { readOrigin } from "./origin-file.ts";
 
@@ -16,7 +16,7 @@ export function localData(disk: Disk, paths: DataPaths): LocalData {
   const stored = storedState(disk, paths);
   const isReadable = stored !== undefined && stored !== "damaged";
   const hasStore = stored === "damaged" || (isReadable && stored.boundary.consistentIndex > 0);
-  const hasLostEntries = isMarked(disk, paths, "lost-entries");
+  const hasLostEntries = hasMarker(disk, paths, "lost-entries");
   const state = (): LocalData["state"] => {
     if (hasLostEntries) return "incomplete";
     if (!Wal.exists(disk, paths.wal)) return hasStore ? "incomplete" : "empty";

@@ -17,7 +17,7 @@ import type { Entry } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
-import { mark, markRejoining, rejoinMarker, unmark } from "./marks.ts";
+import { rejoinMarker, removeMarker, writeMarker, writeRejoinMarker } from "./marker-files.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
 import { type LocalDisk, localDisk, type Rejoining, type StartPlan } from "./rejoin.ts";
 
@@ -192,7 +192,7 @@ test("a member that has lost entries starts again only without its cluster", asy
   const world = new World(join(tempDir(), "w"));
   const { disk, paths } = world;
   await world.start();
-  mark(disk, paths, "lost-entries", "the data is too old");
+  writeMarker(disk, paths, "lost-entries", "the data is too old");
   await expect(world.open()).rejects.toThrow("the data is too old");
   const { backend, state } = await openMember(disk, paths, { ...PARTS, forceNewCluster: true });
   state.wal.close();
@@ -236,7 +236,7 @@ test.each([
     true,
     (world: World) => {
       world.writeLog();
-      mark(world.disk, world.paths, "lost-entries", "the data is too old");
+      writeMarker(world.disk, world.paths, "lost-entries", "the data is too old");
     },
   ],
 ])(
@@ -261,7 +261,7 @@ test.each([
           const previous = dataPaths(join(world.paths.member, "previous"), undefined);
           expect(Wal.exists(world.disk, previous.wal)).toBe(hasOldData);
           // A member removes its marker when it serves. From then on it is like any other.
-          unmark(world.disk, world.paths, "rejoining");
+          removeMarker(world.disk, world.paths, "rejoining");
           expect(await world.start()).toEqual([0, "", true]);
         }),
       },
@@ -277,19 +277,24 @@ const resuming: Rejoining = { backupDir: undefined, plan: async () => ({ kind: "
 test("a member resumes despite its rejoin marker, but not with lost entries", async () => {
   const world = new World(join(tempDir(), "w"));
   const id = await world.rejoin(resuming);
-  markRejoining(world.disk, world.paths, 0xc1n);
+  writeRejoinMarker(world.disk, world.paths, 0xc1n);
   expect(await world.rejoin(resuming)).toBe(id);
   await expect(world.start()).rejects.toThrow("about to rejoin cluster c1");
-  mark(world.disk, world.paths, "lost-entries", "the data is too old");
+  writeMarker(world.disk, world.paths, "lost-entries", "the data is too old");
   await expect(world.rejoin(resuming)).rejects.toThrow("the data is too old");
 });
 
 test("the marker of an earlier release has no cluster ID", async () => {
   const { disk, paths } = new World(join(tempDir(), "w"));
   prepareDataDir(disk, paths, silentLogger);
-  mark(disk, paths, "rejoining", "this member was about to join its cluster again as a new one");
+  writeMarker(
+    disk,
+    paths,
+    "rejoining",
+    "this member was about to join its cluster again as a new one",
+  );
   expect(rejoinMarker(disk, paths)).toEqual({ clusterId: undefined });
-  markRejoining(disk, paths, 0xc1n);
+  writeRejoinMarker(disk, paths, 0xc1n);
   expect(rejoinMarker(disk, paths)).toEqual({ clusterId: 0xc1n });
 });
 

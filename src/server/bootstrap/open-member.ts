@@ -20,7 +20,7 @@ import { rescue, withoutLog } from "./check-position.ts";
 import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
 import { DataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
-import { refuseMarked, unmark } from "./marks.ts";
+import { rejectIfMarked, removeMarker } from "./marker-files.ts";
 import {
   checkVersions,
   type FoundingOptions,
@@ -79,8 +79,8 @@ export async function openMember(
       .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
-    refuseMarked(disk, paths, ["lost-entries"]);
-  } else if (!forceNewCluster) refuseMarked(disk, paths);
+    rejectIfMarked(disk, paths, ["lost-entries"]);
+  } else if (!forceNewCluster) rejectIfMarked(disk, paths);
   return Wal.exists(disk, paths.wal) ? reopen(disk, paths, options) : begin(disk, paths, options);
 }
 
@@ -97,7 +97,7 @@ async function beginPlanned(
   moveDataAside(disk, paths, options.logger);
   const bootstrapMode: BootstrapMode = { kind: "join", joining: async () => plan.joining };
   const opened = await begin(disk, paths, { ...options, bootstrapMode });
-  unmark(disk, paths, "rejoining");
+  removeMarker(disk, paths, "rejoining");
   return opened;
 }
 
@@ -151,8 +151,8 @@ async function reopen(
     return await withStore(disk, paths, logger, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
-        unmark(disk, paths, "lost-entries");
-        unmark(disk, paths, "rejoining");
+        removeMarker(disk, paths, "lost-entries");
+        removeMarker(disk, paths, "rejoining");
       }
       return stateOf(disk, paths, ended, backend, options);
     });

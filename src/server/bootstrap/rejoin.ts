@@ -11,7 +11,7 @@ import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { localData } from "./local-data.ts";
-import { markRejoining, unmark } from "./marks.ts";
+import { removeMarker, writeRejoinMarker } from "./marker-files.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
 const CALLER = "bootstrap/rejoin.ts";
@@ -49,7 +49,7 @@ export function localDisk(disk: Disk, paths: DataPaths, backups?: BackupProbe): 
       for (const path of [paths.wal, externalPreviousWal(paths)]) {
         if (path !== undefined) checkWalDirectory(disk, path);
       }
-      markRejoining(disk, paths, clusterId);
+      writeRejoinMarker(disk, paths, clusterId);
     },
   };
 }
@@ -88,7 +88,7 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
     // The WAL goes first: without it, no start can use the old ID again.
     move(paths.wal, externalPreviousWal(paths) ?? staging.wal);
   }
-  unmark(disk, paths, "lost-entries");
+  removeMarker(disk, paths, "lost-entries");
   const isHalfMoved = disk.stat(staging.member) !== undefined && !disk.stat(staging.snap);
   // The empty store of an interrupted start must not replace the previous generation.
   if (isHalfMoved || localData(disk, paths).state !== "empty") {

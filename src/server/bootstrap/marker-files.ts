@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Marks in a member's directory, each a file with a sentence for whoever starts the member as usual,
-// which is then refused.
+// Marker files in a member's directory. Each has the error for an ordinary start, which it
+// prevents.
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -14,20 +14,20 @@ import { DataDirError, type DataPaths } from "./data-dir.ts";
  *   after a change of its leader, but a vote before that could elect a leader without those entries.
  * - `rejoining`: it gives up its place in the cluster for another one.
  */
-const marks = ["lost-entries", "rejoining"] as const;
-export type MarkerFile = (typeof marks)[number];
+const MARKER_FILES = ["lost-entries", "rejoining"] as const;
+export type MarkerFile = (typeof MARKER_FILES)[number];
 
 function pathOf({ member }: DataPaths, name: MarkerFile): string {
   return join(member, name);
 }
 
-export function isMarked(disk: Disk, paths: DataPaths, name: MarkerFile): boolean {
+export function hasMarker(disk: Disk, paths: DataPaths, name: MarkerFile): boolean {
   return disk.stat(pathOf(paths, name)) !== undefined;
 }
 
 /** Durable when this returns. */
-export function mark(disk: Disk, paths: DataPaths, name: MarkerFile, reason: string): void {
-  if (isMarked(disk, paths, name)) return;
+export function writeMarker(disk: Disk, paths: DataPaths, name: MarkerFile, reason: string): void {
+  if (hasMarker(disk, paths, name)) return;
   writeSmallFile(disk, pathOf(paths, name), `${reason}\n`);
 }
 
@@ -36,10 +36,10 @@ function textOf(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefi
   return disk.stat(path) && readSmallFile(disk, path).trim();
 }
 
-export function refuseMarked(
+export function rejectIfMarked(
   disk: Disk,
   paths: DataPaths,
-  names: readonly MarkerFile[] = marks,
+  names: readonly MarkerFile[] = MARKER_FILES,
 ): void {
   for (const name of names) {
     const text = textOf(disk, paths, name);
@@ -47,7 +47,7 @@ export function refuseMarked(
   }
 }
 
-export function markRejoining(disk: Disk, paths: DataPaths, clusterId: bigint): void {
+export function writeRejoinMarker(disk: Disk, paths: DataPaths, clusterId: bigint): void {
   if (rejoinMarker(disk, paths)?.clusterId === clusterId) return;
   const text =
     `this member was about to rejoin cluster ${clusterId.toString(16)} under a new ID: start it with ` +
@@ -63,8 +63,8 @@ export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] 
 }
 
 /** Durable when this returns. */
-export function unmark(disk: Disk, paths: DataPaths, name: MarkerFile): void {
-  if (!isMarked(disk, paths, name)) return;
+export function removeMarker(disk: Disk, paths: DataPaths, name: MarkerFile): void {
+  if (!hasMarker(disk, paths, name)) return;
   disk.removeFile(pathOf(paths, name));
   disk.syncDirectory(paths.member);
 }

@@ -11,7 +11,7 @@ export interface TimeMark {
 }
 
 /** Marks by increasing index. Dropping one only makes the time of its entries later. */
-export class Marks {
+export class TimeMarks {
   #marks: TimeMark[] = [];
   #lastIndex = 0;
 
