@@ -63,6 +63,8 @@ test.runIf(orLeftOut(etcd !== undefined, "no genuine etcd here"))(
       await cluster.lead(1);
       const count = (at: number): number =>
         readdirSync(places[at] ?? "").filter((name) => name.endsWith(".db")).length;
+      // Each directory is created in the background.
+      await vi.waitFor(() => [count(1), count(2)], PATIENCE);
       const before = count(1);
       await vi.waitFor(() => expect(count(2)).toBeGreaterThan(2), PATIENCE);
       expect(count(1) - before).toBeLessThanOrEqual(1);
