@@ -10,8 +10,6 @@ export const threads: Readonly<Record<string, string>> = {
   "export-thread": "src/convert/export-thread.ts",
   /** Creates a store from a database received from a leader. */
   "import-thread": "src/convert/import-thread.ts",
-  /** Sorts the rows for a new store. */
-  "sorter-thread": "src/convert/sorter-thread.ts",
   /** Builds directories for the offline program. */
   "build-thread": "src/offline/build/build-thread.ts",
   /** Owns the backup directory. */

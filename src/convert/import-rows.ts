@@ -18,8 +18,6 @@ import type { BoltReader } from "../core/bolt/index.ts";
 import { type BucketEdit, editedPairs, KeyRows } from "../core/etcd-db/index.ts";
 import { KeyRowImporter } from "../core/mvcc/index.ts";
 import { ImportStore } from "./import-store.ts";
-import { SortWorker } from "./sort-worker.ts";
-import { SorterHere } from "./sorter.ts";
 import { StagedRows } from "./staged-rows.ts";
 
 const CALLER = "convert/import-rows.ts";
@@ -27,10 +25,8 @@ const PROGRESS_INTERVAL_MS = 2000;
 
 /** After this many rows the loop gets a turn, for signals and to report progress. */
 const ROWS_PER_TURN = 4096;
-/** Size of a segment sorted in memory; there are two of them. */
+/** Size of a segment sorted in memory. */
 const SEGMENT_BYTES = 2 << 20;
-/** From this database size on, a second thread is worth its startup time and memory. */
-const SORT_WORKER_BYTES_MIN = 32 << 20;
 /** After this many bytes, a background sync starts. */
 const SYNC_AHEAD_BYTES = 32 << 20;
 /** Directory for sorting the rows, beside the store. */
@@ -74,11 +70,7 @@ export async function importRows(
   const scratch = disk.open(scratchPath, "create-exclusive", FILE_MODE);
   const ahead = new SyncAhead(file);
   const pace = new Pace(dependencies, ahead);
-  const sorter =
-    reader.sizeBytes < SORT_WORKER_BYTES_MIN
-      ? new SorterHere(scratch, SEGMENT_BYTES)
-      : new SortWorker(scratchPath, SEGMENT_BYTES);
-  const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, sorter));
+  const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, SEGMENT_BYTES));
   try {
     for (const table of ETCD_TABLES) {
       if (table === "key") continue;
@@ -91,7 +83,6 @@ export async function importRows(
     await store.finish(options.boundary, () => (pace.isDueForIndex ? pace.pause() : undefined));
     await ahead.settle();
   } finally {
-    sorter.close();
     file.close();
     scratch.close();
     disk.removeFile(scratchPath);

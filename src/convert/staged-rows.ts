@@ -6,9 +6,8 @@ import { invariant } from "../base/invariant.ts";
 import { BackendError } from "../core/backend/index.ts";
 import { type IsRowOf, RowTable } from "./row-table.ts";
 import { DELETED, HEADER_BYTES, Records } from "./run-records.ts";
-import { FILE_WORD_BYTES } from "./run-sorter.ts";
-import { NOWHERE, SEGMENT_ROWS_MAX, type Segment } from "./segment.ts";
-import type { Sorter } from "./sorter.ts";
+import { FILE_WORD_BYTES, RunSorter } from "./run-sorter.ts";
+import { NO_TABLE, NOWHERE, SEGMENT_ROWS_MAX, Segment } from "./segment.ts";
 
 /** Buffer size for one read; rows are rarely longer. */
 const READ_BYTES = 4096;
@@ -22,33 +21,25 @@ interface Written {
   readonly words: Uint32Array;
 }
 
-/** A segment with the number of its first row. */
-interface Numbered {
-  readonly segment: Segment;
-  readonly firstRow: number;
-}
-
 /**
  * Rows that are written in any order, read back by key meanwhile, and finally returned in order:
  * sorted runs in a file, plus the rows not written yet. Each row is written once, however many
  * there are; in a sorted table on disk, every batch of random keys would touch nearly all of it.
  *
- * Memory: two segments, 11 to 22 bytes per key for the number of its newest row, four per row.
+ * Memory: one segment, 11 to 22 bytes per key for the number of its newest row, four per row.
  */
 export class StagedRows {
   readonly #file: DiskFile;
-  readonly #sorter: Sorter;
+  readonly #sorter: RunSorter;
   /** The number of each key's newest row, counted from 1. */
   readonly #newest: RowTable;
   /**
    * The segment being filled, the number of its first row, its row count, and its size in bytes.
    */
-  #segment: Segment;
+  readonly #segment: Segment;
   #firstRow = 1;
   #rows = 0;
   #used = 0;
-  /** The segment that may still be in the sorter. */
-  #previous: Numbered | undefined;
   readonly #written: Written[] = [];
   #stagedBytes = 0;
   /** Whether a row is in progress. */
@@ -61,12 +52,12 @@ export class StagedRows {
   /** The row in `#read`; 0 for none. */
   #readRow = 0;
 
-  /** `file`: the sorter's output. */
-  constructor(file: DiskFile, sorter: Sorter) {
+  /** `file` is empty, and nothing else uses it. */
+  constructor(file: DiskFile, segmentBytes: number) {
     this.#file = file;
-    this.#sorter = sorter;
+    this.#sorter = new RunSorter(file);
     this.#newest = new RowTable(this.#isRowOf);
-    [this.#segment] = sorter.segments;
+    this.#segment = new Segment(segmentBytes);
   }
 
   /** The newest value of a key, valid until the next call; undefined if there is none. */
@@ -86,11 +77,6 @@ export class StagedRows {
     if (row >= this.#firstRow) {
       const { records, places } = this.#segment;
       return { records, at: places[row - this.#firstRow] as number };
-    }
-    const previous = this.#previous;
-    if (previous !== undefined && row >= previous.firstRow) {
-      const { records, places } = previous.segment;
-      return { records, at: places[row - previous.firstRow] as number };
     }
     if (row !== this.#readRow) this.#readFromFile(this.#position(row));
     this.#readRow = row;
@@ -154,7 +140,7 @@ export class StagedRows {
     const size = HEADER_BYTES + 1 + end - start + valueBytesMax + FILE_WORD_BYTES;
     const { length } = this.#segment.records.bytes;
     invariant(size <= length, () => `a row of ${size} bytes`);
-    if (this.#used + size > length || this.#rows === SEGMENT_ROWS_MAX) this.#handOver();
+    if (this.#used + size > length || this.#rows === SEGMENT_ROWS_MAX) this.#writeSegment();
     this.isOpen = true;
     this.#isFound = false;
     return this.#writeKey(this.#segment.records, this.#used, table, bytes, start, end);
@@ -206,30 +192,19 @@ export class StagedRows {
     this.#used = (end + FILE_WORD_BYTES - 1) & ~(FILE_WORD_BYTES - 1);
   }
 
-  /** Passes the current segment to the sorter, and continues in the other one. */
-  #handOver(): void {
+  /** Writes the rows of the segment in order, and empties it. */
+  #writeSegment(): void {
     this.#stagedBytes += this.#used;
     if (this.#stagedBytes > STAGED_BYTES_MAX) {
       throw new BackendError("an index of 16 GiB is not built");
     }
     this.#segment.rows = this.#rows;
     this.#sorter.sort(this.#segment);
-    this.#settlePrevious();
-    this.#previous = { segment: this.#segment, firstRow: this.#firstRow };
-    const [first, second] = this.#sorter.segments;
-    this.#segment = this.#segment === first ? second : first;
+    const words = this.#segment.words.slice(0, this.#rows);
+    this.#written.push({ firstRow: this.#firstRow, words });
     this.#firstRow += this.#rows;
     this.#rows = 0;
     this.#used = 0;
-  }
-
-  /** From here on, the previous segment is in the file. */
-  #settlePrevious(): void {
-    if (this.#previous === undefined) return;
-    const { segment, firstRow } = this.#previous;
-    this.#previous = undefined;
-    this.#sorter.settle(segment);
-    this.#written.push({ firstRow, words: segment.words.slice(0, segment.rows) });
   }
 
   /**
@@ -237,10 +212,13 @@ export class StagedRows {
    * by segment; each is valid until the next.
    */
   *drain(): Generator<Segment> {
-    this.#handOver();
-    this.#settlePrevious();
+    this.#writeSegment();
     this.#newest.free();
     this.#written.length = 0;
-    yield* this.#sorter.drain(this.#segment);
+    for (;;) {
+      this.#sorter.fill(this.#segment);
+      if (this.#segment.table === NO_TABLE) return;
+      yield this.#segment;
+    }
   }
 }
