@@ -15,11 +15,11 @@ import { letOthersIn, yieldToOtherThreads } from "../platform/thread-priority.ts
 import { serveParentThread } from "../platform/worker-thread.ts";
 import { exportRows } from "./export-rows.ts";
 import { snapshotOf } from "./exported-snapshot.ts";
-import { ImageExport } from "./image-export.ts";
+import { PageSnapshotExport } from "./page-snapshot-export.ts";
 import { TemporaryFile } from "./temporary-file.ts";
 
-/** What to export the store as: etcd's database, or its own pages, see `StoreImage`. */
-export type ExportForm = "database" | "image";
+/** What to export the store as: etcd's database, or its own pages, see `PageSnapshot`. */
+export type ExportForm = "database" | "pages";
 
 export interface ExportJob {
   readonly form: ExportForm;
@@ -106,9 +106,10 @@ let chunks: Chunks | undefined;
 async function start({ form, store, path, chunkBytes, recipients = [] }: ExportJob) {
   const disk = new NodeDisk();
   const file = new TemporaryFile(disk, path);
-  exported = form === "image" ? new ImageExport(disk, store, file) : exportDatabase(store, file);
+  exported =
+    form === "pages" ? new PageSnapshotExport(disk, store, file) : exportDatabase(store, file);
   const { sizeBytes, snapshot } = exported;
-  const revision = form === "image" ? 0 : readRevisions(new BoltReader(file.source)).current;
+  const revision = form === "pages" ? 0 : readRevisions(new BoltReader(file.source)).current;
   const plain = plainChunks(exported, chunkBytes);
   chunks = recipients.length === 0 ? plain : await encryptedChunks(plain, recipients);
   return { sizeBytes, snapshot, revision };

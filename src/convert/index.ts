@@ -7,7 +7,7 @@
 //   the unordered rows of the key index are sorted separately, in runs, and follow in key order.
 //   For a large database a separate thread sorts, see `Sorter`.
 // - `exportRows` writes a database from one committed state of a store.
-// - `StoreExport` does that while the member runs, or reads an image of the store: a separate
+// - `StoreExport` does that while the member runs, or reads a page snapshot of the store: a separate
 //   thread returns the bytes on request, those of a slow reader from a temporary file, so that it
 //   blocks neither the loop nor the store's free pages.
 //

@@ -15,7 +15,7 @@ export interface StartedExport {
   readonly sizeBytes: number;
   /** The exported state's position in the log, with its members. */
   readonly snapshot: Snapshot;
-  /** 0 for an image. */
+  /** 0 for a page snapshot. */
   readonly revision: number;
 }
 

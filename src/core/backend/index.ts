@@ -51,11 +51,11 @@ export {
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
 export { LmdbFile } from "./lmdb-file.ts";
 export * as lmdbFormat from "./lmdb-format.ts";
-export { IMAGE_FORM, StoreImage } from "./lmdb-image.ts";
-export { IMAGE_HASH_BYTES, ImageIntake } from "./lmdb-image-intake.ts";
 export { LmdbLoad } from "./lmdb-load.ts";
 export { markStore, readStore } from "./lmdb-mark.ts";
 export { LmdbCorruptionError } from "./lmdb-page.ts";
+export { PAGE_FORMAT, PageSnapshot } from "./lmdb-page-snapshot.ts";
+export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
 export type { LmdbTree } from "./lmdb-tree.ts";
 export { type CommittedView, openLmdbView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";

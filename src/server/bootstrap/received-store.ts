@@ -14,7 +14,7 @@ import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot } from "../../core/wal/index.ts";
 import type { DataPaths } from "./data-dir.ts";
-import { takeImage } from "./received-image.ts";
+import { takePageSnapshot } from "./received-page-snapshot.ts";
 
 const CALLER = "bootstrap/received-store.ts";
 /** Files with this prefix are deleted at a start. */
@@ -28,9 +28,9 @@ function receivedName(index: number): string {
   return `${RECEIVED_PREFIX}${index.toString(16).padStart(16, "0")}`;
 }
 
-/** A state on its way, as an image of the sender's store or as a database of etcd. */
+/** A state on its way, as a page snapshot of the sender's store or as a database of etcd. */
 export interface ArrivingState {
-  readonly isImage: boolean;
+  readonly isPageSnapshot: boolean;
   readonly bytes: AsyncIterable<Uint8Array>;
 }
 
@@ -53,7 +53,7 @@ export async function receiveStore(
   const directory = join(paths.snap, UNFINISHED_NAME);
   try {
     let bytes: number;
-    if (state.isImage) bytes = await takeImage(disk, directory, state.bytes, index);
+    if (state.isPageSnapshot) bytes = await takePageSnapshot(disk, directory, state.bytes, index);
     else {
       bytes = await writeAll(disk, path, state.bytes);
       await importInWorker({ database: path, directory, index, term, membership: data });

@@ -11,7 +11,7 @@
  * A Raft snapshot, from the leader to a follower whose next entry is compacted:
  *
  *     leader    1. core/replica returns the effect `sendSnapshot`, with raft's message
- *               2. state/snapshot-sender asks for the form of the follower's store (state/image-form)
+ *               2. state/snapshot-sender asks for the form of the follower's store (state/page-format)
  *               3. state/export-store reads the store in a thread: its pages, or a database of etcd
  *               4. state/snapshot-post sends the message, then the bytes ──▶ POST /raft/snapshot
  *     follower  5. state/snapshot-route checks the sender and reads the message

@@ -7,7 +7,7 @@ import { createServer, type Server } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { IMAGE_FORM } from "../../core/backend/index.ts";
+import { PAGE_FORMAT } from "../../core/backend/index.ts";
 import {
   createMessage,
   EntryType,
@@ -22,7 +22,7 @@ import { type PeerIdentity, requestHeaders } from "./headers.ts";
 import { PeerClient } from "./peer-request.ts";
 import { RaftRoutes } from "./raft-routes.ts";
 import { createPeerServer } from "./server.ts";
-import { IMAGE_FORM_PATH, imageFormRoute, takesImages } from "./state/image-form.ts";
+import { PAGE_FORMAT_PATH, pageFormatRoute, takesPageSnapshots } from "./state/page-format.ts";
 import { snapshotRoute } from "./state/snapshot-route.ts";
 import { Transport } from "./transport.ts";
 
@@ -89,7 +89,7 @@ class Node {
       ["/raft", routes.post],
       ["/raft/stream/", routes.stream],
       ["/raft/snapshot", snapshotRoute({ routes, keep, receive })],
-      [IMAGE_FORM_PATH, imageFormRoute(routes)],
+      [PAGE_FORMAT_PATH, pageFormatRoute(routes)],
     ]);
     const server = createPeerServer(paths, silentLogger);
     listener.on("connection", (socket) => server.emit("connection", socket));
@@ -270,8 +270,8 @@ test.for([
     400,
     "failed to decode raft message (a message of 578730149001109505 bytes)",
   ],
-  ["GET", IMAGE_FORM_PATH, {}, 200, IMAGE_FORM],
-  ["GET", IMAGE_FORM_PATH, { "X-Etcd-Cluster-ID": "def" }, 412, "cluster ID mismatch"],
+  ["GET", PAGE_FORMAT_PATH, {}, 200, PAGE_FORMAT],
+  ["GET", PAGE_FORMAT_PATH, { "X-Etcd-Cluster-ID": "def" }, 412, "cluster ID mismatch"],
   ["GET", "/nothing", {}, 404, "404 page not found"],
 ] as const)("%s %s with %o: %i", async ([method, path, headers, status, text]) => {
   const [one] = await linked();
@@ -294,18 +294,22 @@ test("an entry may be as large as a request", async () => {
   expect(response.status).toBe(204);
 });
 
-test("only a member that names the same form gets an image", async () => {
+test("only a member that names the same form gets a page snapshot", async () => {
   const [one] = await linked();
   const client = new PeerClient();
   const { signal } = new AbortController();
-  expect(await takesImages(client, stranger, one.url, signal)).toBe(true);
+  expect(await takesPageSnapshots(client, stranger, one.url, signal)).toBe(true);
   const other = createServer((_, response) => void response.end("lmdb=9"));
   other.listen(0, "127.0.0.1");
   await once(other, "listening");
   const { port } = other.address() as AddressInfo;
-  expect(await takesImages(client, stranger, `http://127.0.0.1:${port}`, signal)).toBe(false);
+  expect(await takesPageSnapshots(client, stranger, `http://127.0.0.1:${port}`, signal)).toBe(
+    false,
+  );
   other.close();
-  expect(await takesImages(client, stranger, `http://127.0.0.1:${port}`, signal)).toBe(false);
+  expect(await takesPageSnapshots(client, stranger, `http://127.0.0.1:${port}`, signal)).toBe(
+    false,
+  );
 });
 
 test("garbage, half requests and broken streams end their connection and nothing else", async () => {

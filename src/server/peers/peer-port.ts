@@ -31,7 +31,7 @@ import { PROBING_PATH } from "./prober.ts";
 import { PROMOTE_PATH, promoteRoute } from "./promotion.ts";
 import { RaftRoutes } from "./raft-routes.ts";
 import { createPeerServer } from "./server.ts";
-import { IMAGE_FORM_PATH, imageFormRoute } from "./state/image-form.ts";
+import { PAGE_FORMAT_PATH, pageFormatRoute } from "./state/page-format.ts";
 import type { SnapshotReceiver } from "./state/snapshot-receiver.ts";
 import { snapshotRoute } from "./state/snapshot-route.ts";
 import type { Transport } from "./transport.ts";
@@ -74,7 +74,7 @@ export class PeerPort {
       ["/raft", raft.post],
       ["/raft/stream/", raft.stream],
       ["/raft/snapshot", snapshotRoute({ routes: raft, keep, receive })],
-      [IMAGE_FORM_PATH, imageFormRoute(raft)],
+      [PAGE_FORMAT_PATH, pageFormatRoute(raft)],
       [PROBING_PATH, probingRoute(() => clock.unixMs())],
       ["/members", membersRoute(own, () => membership.members())],
       ["/members/hashkv", hashRoute(own, loop, options.hashes)],

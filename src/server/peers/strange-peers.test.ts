@@ -120,7 +120,7 @@ test("a connection that is taken and never answered gets no state", async () => 
   const snapshot = { data: new Uint8Array(), metadata };
   const state: StateStream = {
     snapshot,
-    isImage: false,
+    isPageSnapshot: false,
     sizeBytes: 10,
     next: async () => {
       throw new Error("the state was read");

@@ -8,8 +8,8 @@ import type { StateStream } from "./snapshot-post.ts";
 
 /** Asked for at a time, ahead of the client; a handful of them is held per snapshot. */
 const CHUNK_BYTES = 512 * 1024;
-/** The same for an image, which needs less work. */
-const IMAGE_CHUNK_BYTES = 1024 * 1024;
+/** The same for a page snapshot, which needs less work. */
+const PAGES_CHUNK_BYTES = 1024 * 1024;
 /** Names that start so are cleared away at a start. */
 const TEMPORARY_PREFIX = "tmp-export";
 
@@ -26,11 +26,11 @@ export function storeExporter(
     exports++;
     const path = join(paths.snap, `${TEMPORARY_PREFIX}-${exports}`);
     await member.commitStore();
-    const chunkBytes = form === "image" ? IMAGE_CHUNK_BYTES : CHUNK_BYTES;
+    const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
     const job = { form, store: paths.store, path, chunkBytes, recipients };
     const started = await StoreExport.start(job);
     return {
-      isImage: form === "image",
+      isPageSnapshot: form === "pages",
       sizeBytes: started.sizeBytes,
       snapshot: started.snapshot,
       revision: started.revision,

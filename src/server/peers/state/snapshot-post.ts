@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ClientRequest } from "node:http";
-import { IMAGE_FORM, IMAGE_HASH_BYTES } from "../../../core/backend/index.ts";
+import { PAGE_FORMAT, PAGE_SNAPSHOT_HASH_BYTES } from "../../../core/backend/index.ts";
 import { encoded, encodeMessage, type Message, type Snapshot } from "../../../core/raft/index.ts";
 import type { DatabaseStream } from "../../grpc/index.ts";
 import { frameHead } from "../frames.ts";
 import { type PeerIdentity, requestHeaders } from "../headers.ts";
 import { answerTo, type PeerClient } from "../peer-request.ts";
-import { IMAGE_FORM_HEADER } from "./image-form.ts";
+import { PAGE_FORMAT_HEADER } from "./page-format.ts";
 
 /**
  * Time limit for a peer without a response. It responds once the state is durable on its disk, which
@@ -24,8 +24,8 @@ const TAKING_MS_MAX = 10_000;
 export interface StateStream extends DatabaseStream {
   /** Its position in the log, and the members there. */
   readonly snapshot: Snapshot;
-  /** Whether it is an image of the store, or else a database of etcd. */
-  readonly isImage: boolean;
+  /** Whether it is a page snapshot of the store, or else a database of etcd. */
+  readonly isPageSnapshot: boolean;
 }
 
 export interface SnapshotPost {
@@ -47,14 +47,14 @@ export async function postSnapshot(
 ): Promise<void> {
   const body = encoded(encodeMessage, { ...message, snapshot: state.snapshot });
   const head = frameHead("message", body.length);
-  const hashBytes = state.isImage ? IMAGE_HASH_BYTES : 0;
+  const hashBytes = state.isPageSnapshot ? PAGE_SNAPSHOT_HASH_BYTES : 0;
   const request = client.open({
     url,
     path: "/raft/snapshot",
     method: "POST",
     headers: {
       ...requestHeaders(own),
-      ...(state.isImage ? { [IMAGE_FORM_HEADER]: IMAGE_FORM } : {}),
+      ...(state.isPageSnapshot ? { [PAGE_FORMAT_HEADER]: PAGE_FORMAT } : {}),
       "Content-Type": "application/octet-stream",
       "Content-Length": String(head.length + body.length + state.sizeBytes + hashBytes),
       Expect: "100-continue",
@@ -107,7 +107,7 @@ async function writeAll(
   for (;;) {
     const chunk = await state.next();
     if (chunk.kind === "end") {
-      if (state.isImage) await write(request, chunk.hash);
+      if (state.isPageSnapshot) await write(request, chunk.hash);
       break;
     }
     await pace(chunk.bytes.length);

@@ -3,13 +3,13 @@
 import type { IncomingMessage } from "node:http";
 import { errorText } from "../../../base/error-text.ts";
 import { WireReader } from "../../../base/wire-reader.ts";
-import { IMAGE_FORM } from "../../../core/backend/index.ts";
+import { PAGE_FORMAT } from "../../../core/backend/index.ts";
 import { decodeMessage, type Message, MessageType } from "../../../core/raft/index.ts";
 import type { ArrivingState } from "../../bootstrap/index.ts";
 import { type Http1Endpoint, respondError } from "../../http/index.ts";
 import { plain } from "../frames.ts";
 import type { RaftRoutes } from "../raft-routes.ts";
-import { IMAGE_FORM_HEADER } from "./image-form.ts";
+import { PAGE_FORMAT_HEADER } from "./page-format.ts";
 
 const LENGTH_BYTES = 8;
 /** etcd's limit for the message before the database. */
@@ -36,13 +36,13 @@ export function snapshotRoute({ routes, keep, receive }: SnapshotRouteOptions): 
     if (message.type !== MessageType.MsgSnap || message.snapshot === undefined) {
       return respondError(response, 400, "wrong raft message type");
     }
-    const form = request.headers[IMAGE_FORM_HEADER.toLowerCase()];
-    if (form !== undefined && form !== IMAGE_FORM) {
-      return respondError(response, 400, `the store of this member has the form ${IMAGE_FORM}`);
+    const form = request.headers[PAGE_FORMAT_HEADER.toLowerCase()];
+    if (form !== undefined && form !== PAGE_FORMAT) {
+      return respondError(response, 400, `the store of this member has the form ${PAGE_FORMAT}`);
     }
     // The rest takes as long as the disk needs; the sender waits for the response.
     try {
-      await keep(message, { isImage: form !== undefined, bytes: body.rest() });
+      await keep(message, { isPageSnapshot: form !== undefined, bytes: body.rest() });
     } catch (error) {
       return respondError(response, 500, `failed to save KV snapshot (${errorText(error)})`);
     }

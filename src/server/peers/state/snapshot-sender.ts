@@ -12,7 +12,7 @@ import { hexId } from "../headers.ts";
 import type { SnapshotObserver } from "../peer-metrics.ts";
 import type { PeerClient } from "../peer-request.ts";
 import type { Transport } from "../transport.ts";
-import { takesImages } from "./image-form.ts";
+import { takesPageSnapshots } from "./page-format.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
 
 const CALLER = "peers/state/snapshot-sender.ts";
@@ -41,8 +41,8 @@ export interface SnapshotSenderOptions {
 export class SnapshotSender {
   readonly #options: SnapshotSenderOptions;
   readonly #sending = new Set<bigint>();
-  /** Members whose last image has not arrived: they get a database next, in case it was the cause. */
-  readonly #failedImages = new Set<bigint>();
+  /** Members whose last page snapshot has not arrived: they get a database next, in case it was the cause. */
+  readonly #failedPageSnapshots = new Set<bigint>();
   readonly #rate = new ByteRate(SENT_BYTES_PER_SECOND_MAX);
   readonly #stop = new AbortController();
 
@@ -79,9 +79,10 @@ export class SnapshotSender {
     const { to } = message;
     const [url = ""] = transport.urlsOf(to);
     const { signal } = this.#stop;
-    const isImage = !this.#failedImages.delete(to) && (await takesImages(client, own, url, signal));
-    if (isImage) this.#failedImages.add(to);
-    const state = await exportStore(isImage ? "image" : "database");
+    const isPageSnapshot =
+      !this.#failedPageSnapshots.delete(to) && (await takesPageSnapshots(client, own, url, signal));
+    if (isPageSnapshot) this.#failedPageSnapshots.add(to);
+    const state = await exportStore(isPageSnapshot ? "pages" : "database");
     try {
       const about = {
         from: hexId(own.memberId),
@@ -98,7 +99,7 @@ export class SnapshotSender {
     } finally {
       state.close();
     }
-    this.#failedImages.delete(to);
+    this.#failedPageSnapshots.delete(to);
   }
 
   async #pace(bytes: number): Promise<void> {

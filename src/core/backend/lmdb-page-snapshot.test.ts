@@ -10,8 +10,8 @@ import type { Backend } from "./backend.ts";
 import { openLmdbBackend } from "./lmdb-backend.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 import { DATA_FILE } from "./lmdb-format.ts";
-import { StoreImage } from "./lmdb-image.ts";
-import { ImageIntake } from "./lmdb-image-intake.ts";
+import { PageSnapshot } from "./lmdb-page-snapshot.ts";
+import { PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
 import { openLmdbView } from "./lmdb-view.ts";
 
 const disk = new NodeDisk();
@@ -40,10 +40,10 @@ function rowsOf(view: Pick<Backend, "scan">): Map<string, string> {
   return rows;
 }
 
-/** The image with its hash, as it travels. */
-function sent(image: StoreImage): Buffer {
-  const bytes = Buffer.alloc(image.sizeBytes);
-  image.read(bytes);
+/** The page snapshot with its hash, as it travels. */
+function sent(pageSnapshot: PageSnapshot): Buffer {
+  const bytes = Buffer.alloc(pageSnapshot.sizeBytes);
+  pageSnapshot.read(bytes);
   const digest = createSha256();
   digest.update(bytes);
   return Buffer.concat([bytes, digest.finish()]);
@@ -54,7 +54,7 @@ function taken(bytes: Buffer, random: SeededRandom): string {
   const directory = tempDir();
   const file = disk.open(join(directory, DATA_FILE), "create");
   try {
-    const intake = new ImageIntake(file, createSha256);
+    const intake = new PageSnapshotIntake(file, createSha256);
     for (let at = 0; at < bytes.length; ) {
       const end = at + 1 + random.intBelow(random.chance(50) ? 10 : 100_000);
       intake.take(bytes.subarray(at, end));
@@ -68,7 +68,7 @@ function taken(bytes: Buffer, random: SeededRandom): string {
   return directory;
 }
 
-test("an image has one state without its free pages, whatever is written meanwhile", async () => {
+test("a page snapshot has one state without its free pages, whatever is written meanwhile", async () => {
   const random = new SeededRandom(7);
   const directory = tempDir();
   const backend = await openLmdbBackend(directory);
@@ -76,9 +76,9 @@ test("an image has one state without its free pages, whatever is written meanwhi
   const rows = rowsOf(backend);
   const view = openLmdbView(directory);
   const source = disk.open(join(directory, DATA_FILE), "read");
-  const image = new StoreImage(source);
+  const pageSnapshot = new PageSnapshot(source);
   await change(backend, random, 2);
-  const bytes = sent(image);
+  const bytes = sent(pageSnapshot);
   source.close();
   view.close();
   expect(rowsOf(backend)).not.toEqual(rows);
@@ -91,14 +91,14 @@ test("an image has one state without its free pages, whatever is written meanwhi
   await copy.close();
 });
 
-test("an image that is cut, too long or changed on its way is refused", async () => {
+test("a page snapshot that is cut, too long or changed on its way is refused", async () => {
   const random = new SeededRandom(8);
   const directory = tempDir();
   const backend = await openLmdbBackend(directory);
   await change(backend, random, 1);
   await backend.close();
   const source = disk.open(join(directory, DATA_FILE), "read");
-  const bytes = sent(new StoreImage(source));
+  const bytes = sent(new PageSnapshot(source));
   source.close();
   const changed = Buffer.from(bytes);
   changed.writeUInt8(changed.readUInt8(bytes.length >> 1) ^ 1, bytes.length >> 1);

@@ -6,8 +6,8 @@ import { expect, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { type Backend, openLmdbBackend } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
-import { ImageExport } from "./image-export.ts";
 import { StoreExport } from "./index.ts";
+import { PageSnapshotExport } from "./page-snapshot-export.ts";
 import { TemporaryFile } from "./temporary-file.ts";
 
 const disk = new NodeDisk();
@@ -29,8 +29,8 @@ async function storeOf(): Promise<{ backend: Backend; store: string; path: strin
   return { backend, store, path: join(directory, "tmp-export") };
 }
 
-/** The image, read in pieces with other work in between. */
-async function imageOf(exported: ImageExport): Promise<Buffer> {
+/** The page snapshot, read in pieces with other work in between. */
+async function pageSnapshotOf(exported: PageSnapshotExport): Promise<Buffer> {
   const pieces: Buffer[] = [];
   for (let left = exported.sizeBytes; left > 0; ) {
     const piece = Buffer.alloc(Math.min(left, 100_000));
@@ -42,18 +42,18 @@ async function imageOf(exported: ImageExport): Promise<Buffer> {
   return Buffer.concat(pieces);
 }
 
-test("a slow reader gets the same image from a copy", async () => {
+test("a slow reader gets the same page snapshot from a copy", async () => {
   const { backend, store, path } = await storeOf();
-  const quick = new ImageExport(disk, store, new TemporaryFile(disk, path));
-  const slow = new ImageExport(disk, store, new TemporaryFile(disk, path), 0);
-  const [one, other] = await Promise.all([imageOf(quick), imageOf(slow)]);
+  const quick = new PageSnapshotExport(disk, store, new TemporaryFile(disk, path));
+  const slow = new PageSnapshotExport(disk, store, new TemporaryFile(disk, path), 0);
+  const [one, other] = await Promise.all([pageSnapshotOf(quick), pageSnapshotOf(slow)]);
   expect(one.equals(other)).toBe(true);
   await backend.close();
 });
 
-test("after an image that nobody reads to its end, the store uses its free pages again", async () => {
+test("after a page snapshot that nobody reads to its end, the store uses its free pages again", async () => {
   const { backend, store, path } = await storeOf();
-  const order = { form: "image", store, path, chunkBytes: 100_000 } as const;
+  const order = { form: "pages", store, path, chunkBytes: 100_000 } as const;
   const { export: started } = await StoreExport.start(order);
   await started.next();
   started.close();

@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { Disk, DiskFile } from "../base/contracts/disk.ts";
-import { lmdbFormat, openLmdbView, type PinnedView, StoreImage } from "../core/backend/index.ts";
+import { lmdbFormat, openLmdbView, PageSnapshot, type PinnedView } from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { snapshotOf } from "./exported-snapshot.ts";
 import type { TemporaryFile } from "./temporary-file.ts";
@@ -12,16 +12,16 @@ const READING_MS_MAX = 10_000;
 const PIECE_BYTES = 1 << 20;
 
 /**
- * The image of a store, read from the store itself. If the reader is slow, the rest is copied to a
+ * The page snapshot of a store, read from the store itself. If the reader is slow, the rest is copied to a
  * temporary file, in the turns of the event loop.
  */
-export class ImageExport {
+export class PageSnapshotExport {
   readonly sizeBytes: number;
   readonly snapshot: Snapshot;
   readonly #source: DiskFile;
   /** It has to be closed, since the end of its thread would not do that. */
   readonly #view: PinnedView;
-  readonly #image: StoreImage;
+  readonly #pageSnapshot: PageSnapshot;
   readonly #copy: TemporaryFile;
   readonly #timer: NodeJS.Timeout;
   /** What was not read from the store yet. */
@@ -38,9 +38,9 @@ export class ImageExport {
     this.#source = disk.open(join(store, lmdbFormat.DATA_FILE), "read");
     this.#view = openLmdbView(store);
     this.#timer = setTimeout(this.#copyOn, readingMsMax);
-    this.#image = this.#orClose(() => new StoreImage(this.#source));
-    this.snapshot = this.#orClose(() => snapshotOf(this.#image));
-    this.sizeBytes = this.#image.sizeBytes;
+    this.#pageSnapshot = this.#orClose(() => new PageSnapshot(this.#source));
+    this.snapshot = this.#orClose(() => snapshotOf(this.#pageSnapshot));
+    this.sizeBytes = this.#pageSnapshot.sizeBytes;
     this.#left = this.sizeBytes;
   }
 
@@ -66,7 +66,7 @@ export class ImageExport {
   }
 
   #readStore(target: Uint8Array): void {
-    this.#orClose(() => this.#image.read(target));
+    this.#orClose(() => this.#pageSnapshot.read(target));
     this.#left -= target.length;
     if (this.#left === 0) this.close();
   }

@@ -3,27 +3,27 @@
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import { ImageIntake, LmdbFile, lmdbFormat } from "../../core/backend/index.ts";
+import { LmdbFile, lmdbFormat, PageSnapshotIntake } from "../../core/backend/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 
 /** After this many bytes they are synced in the background, so that little is left for the end. */
 const SYNC_BYTES = 32 << 20;
 
 /**
- * Makes a store in a new directory from the arriving image of another member's store, durable when
- * this resolves. Returns the size of the image. Rejects if it was corrupted in transit, or does not
+ * Makes a store in a new directory from the arriving page snapshot of another member's store, durable when
+ * this resolves. Returns the size of the page snapshot. Rejects if it was corrupted in transit, or does not
  * end at entry `index`.
  */
-export async function takeImage(
+export async function takePageSnapshot(
   disk: Disk,
   directory: string,
-  image: AsyncIterable<Uint8Array>,
+  pageSnapshot: AsyncIterable<Uint8Array>,
   index: number,
 ): Promise<number> {
   disk.makeDirectory(directory, DIRECTORY_MODE);
   const file = disk.open(`${directory}/${lmdbFormat.DATA_FILE}`, "create", FILE_MODE);
   try {
-    const size = await writeAll(file, image);
+    const size = await writeAll(file, pageSnapshot);
     check(file, index);
     await file.datasync();
     disk.syncDirectory(directory);
@@ -33,12 +33,12 @@ export async function takeImage(
   }
 }
 
-async function writeAll(file: DiskFile, image: AsyncIterable<Uint8Array>): Promise<number> {
-  const intake = new ImageIntake(file, createSha256);
+async function writeAll(file: DiskFile, pageSnapshot: AsyncIterable<Uint8Array>): Promise<number> {
+  const intake = new PageSnapshotIntake(file, createSha256);
   let size = 0;
   let syncedSize = 0;
   let synced: Promise<void> | undefined;
-  for await (const bytes of image) {
+  for await (const bytes of pageSnapshot) {
     intake.take(bytes);
     size += bytes.length;
     if (size - syncedSize < SYNC_BYTES) continue;

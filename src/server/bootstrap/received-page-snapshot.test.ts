@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { openLmdbBackend, StoreImage } from "../../core/backend/index.ts";
+import { openLmdbBackend, PageSnapshot } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
@@ -12,8 +12,8 @@ import { receiveStore } from "./received-store.ts";
 
 const disk = new NodeDisk();
 
-/** The image of a store that ends at this entry, as it arrives. */
-async function imageOf(index: number): Promise<Buffer> {
+/** The page snapshot of a store that ends at this entry, as it arrives. */
+async function pageSnapshotOf(index: number): Promise<Buffer> {
   const directory = tempDir();
   const backend = await openLmdbBackend(directory);
   backend.put("auth", Buffer.from("a"), Buffer.from("b"));
@@ -21,9 +21,9 @@ async function imageOf(index: number): Promise<Buffer> {
   await backend.commit();
   await backend.close();
   const file = disk.open(join(directory, "data.mdb"), "read");
-  const image = new StoreImage(file);
-  const bytes = Buffer.alloc(image.sizeBytes);
-  image.read(bytes);
+  const pageSnapshot = new PageSnapshot(file);
+  const bytes = Buffer.alloc(pageSnapshot.sizeBytes);
+  pageSnapshot.read(bytes);
   file.close();
   const digest = createSha256();
   digest.update(bytes);
@@ -34,17 +34,19 @@ async function* arriving(bytes: Buffer): AsyncGenerator<Uint8Array> {
   for (let at = 0; at < bytes.length; at += 10_000) yield bytes.subarray(at, at + 10_000);
 }
 
-test("an image becomes a store, unless it is incomplete or of another entry", async () => {
+test("a page snapshot becomes a store, unless it is incomplete or of another entry", async () => {
   const paths = dataPaths(tempDir(), undefined);
   disk.makeDirectory(paths.snap, 0o700);
   const metadata = { index: 7, term: 1, confState: EMPTY_CONF_STATE };
   const receive = (bytes: Buffer) => {
-    const state = { isImage: true, bytes: arriving(bytes) };
+    const state = { isPageSnapshot: true, bytes: arriving(bytes) };
     return receiveStore(disk, paths, { data: new Uint8Array(0), metadata }, state, 0);
   };
-  const bytes = await imageOf(7);
+  const bytes = await pageSnapshotOf(7);
   await expect(receive(bytes.subarray(0, -9))).rejects.toThrow("is incomplete");
-  await expect(receive(await imageOf(8))).rejects.toThrow("ends at entry 8, its snapshot is of");
+  await expect(receive(await pageSnapshotOf(8))).rejects.toThrow(
+    "ends at entry 8, its snapshot is of",
+  );
   expect(disk.list(paths.snap)).toEqual([]);
   expect(await receive(bytes)).toEqual({ bytes: bytes.length });
   const received = join(paths.snap, "store.received-0000000000000007");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An image is one state of a store, page by page as in its file, for a member that can use the
+// A page snapshot is one state of a store, page by page as in its file, for a member that can use the
 // pages as they are: writing them takes a quarter of the time that making a database and importing
 // it takes. It consists of runs of consecutive pages, each behind the number of its first page and
 // their count (4 bytes each, little-endian), and ends with a run of no pages. Free pages are left
@@ -17,8 +17,8 @@ import { newestMeta } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 import { type PageRun, runsOf } from "./lmdb-used-pages.ts";
 
-/** A member that names the same form can use the image. */
-export const IMAGE_FORM = [
+/** A member that names the same form can use the page snapshot. */
+export const PAGE_FORMAT = [
   `lmdb=${LMDB_VERSION}`,
   `layout=${LAYOUT}`,
   `page=${PAGE_BYTES}`,
@@ -29,9 +29,9 @@ export const RUN_HEAD_BYTES = 8;
 const METAS_BYTES = FIRST_TREE_PAGE * PAGE_BYTES;
 
 /**
- * The newest state of a store's file as an image. Somebody must keep a view open until it is read.
+ * The newest state of a store's file as a page snapshot. Somebody must keep a view open until it is read.
  */
-export class StoreImage {
+export class PageSnapshot {
   readonly sizeBytes: number;
   readonly #file: StoreBytes;
   readonly #store: LmdbFile;
@@ -89,7 +89,7 @@ export class StoreImage {
 
   #beginRun(): void {
     const run = this.#runs.next().value;
-    invariant(run !== undefined, "nobody reads beyond the end of an image");
+    invariant(run !== undefined, "nobody reads beyond the end of a page snapshot");
     this.#head = runHead(run);
     this.#position = run.first * PAGE_BYTES;
     this.#left = run.count * PAGE_BYTES;

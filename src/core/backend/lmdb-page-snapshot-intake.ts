@@ -4,13 +4,13 @@ import type { CreateDigest, Digest } from "../../base/contracts/digest.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { BackendError } from "./backend.ts";
 import { PAGE_BYTES } from "./lmdb.ts";
-import { RUN_HEAD_BYTES } from "./lmdb-image.ts";
+import { RUN_HEAD_BYTES } from "./lmdb-page-snapshot.ts";
 
-/** An image on its way is followed by its SHA-256. */
-export const IMAGE_HASH_BYTES = 32;
+/** A page snapshot on its way is followed by its SHA-256. */
+export const PAGE_SNAPSHOT_HASH_BYTES = 32;
 
-/** Writes the pages of an image, see `StoreImage`, into the file of a new store as they arrive. */
-export class ImageIntake {
+/** Writes the pages of a page snapshot, see `PageSnapshot`, into the file of a new store as they arrive. */
+export class PageSnapshotIntake {
   readonly #file: DiskFile;
   readonly #digest: Digest;
   /** The beginning of a run, or after the last one the hash. */
@@ -46,7 +46,7 @@ export class ImageIntake {
 
   #takeHead(bytes: Uint8Array): number {
     const part = bytes.subarray(0, this.#head.length - this.#headBytes);
-    if (part.length === 0) throw new BackendError("the image of the store is too long");
+    if (part.length === 0) throw new BackendError("the page snapshot of the store is too long");
     this.#head.set(part, this.#headBytes);
     this.#headBytes += part.length;
     if (this.#headBytes === RUN_HEAD_BYTES && !this.#isWhole) this.#beginRun();
@@ -62,15 +62,15 @@ export class ImageIntake {
     this.#left = count * PAGE_BYTES;
     if (count > 0) return;
     this.#isWhole = true;
-    this.#head = new Uint8Array(IMAGE_HASH_BYTES);
+    this.#head = new Uint8Array(PAGE_SNAPSHOT_HASH_BYTES);
   }
 
   /** Throws a `BackendError` unless everything has arrived as it was sent. */
   finish(): void {
-    if (!this.#isWhole || this.#headBytes < IMAGE_HASH_BYTES) {
-      throw new BackendError("the image of the store is incomplete");
+    if (!this.#isWhole || this.#headBytes < PAGE_SNAPSHOT_HASH_BYTES) {
+      throw new BackendError("the page snapshot of the store is incomplete");
     }
     if (Buffer.compare(this.#digest.finish(), this.#head) === 0) return;
-    throw new BackendError("the image of the store was corrupted in transit");
+    throw new BackendError("the page snapshot of the store was corrupted in transit");
   }
 }
