@@ -9,9 +9,10 @@ import { createCgroup, run } from "../system.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
 
 const CPU = { quotaMicros: 2000, periodMicros: 100_000 };
+const COMPACTED = "finished scheduled compaction";
 const PIPE_POLL_MS = 50;
 /** The time for a member to write what it has buffered. */
-const PIPE_DRAIN_MS = 2000;
+const PIPE_DRAIN_MS = 4000;
 
 function signalFault(name: string, signal: NodeJS.Signals): Fault {
   return {
@@ -116,15 +117,24 @@ const unreadLog: Fault = {
         clearInterval(reading);
         untilBlocked(() => writeSync(pipe, "\n".repeat(4096)));
         untilBlocked(() => writeSync(pipe, "\n"));
-        const startMs = Date.now();
+        let isDue = false;
+        cluster.processes[FAULTY + 1]?.logged(COMPACTED).then(
+          () => {
+            isDue = true;
+          },
+          () => {},
+        );
         // The response can time out, because the fault has begun.
         await Promise.all([delay(ms), compact(cluster).catch(() => {})]);
-        const endMs = Date.now();
+        const [endMs, wasDue] = [Date.now(), isDue];
         reading = setInterval(read, PIPE_POLL_MS);
         await delay(PIPE_DRAIN_MS);
-        const times = [...log.matchAll(/"ts":"(.*?)"/g)].map(([, time = ""]) => Date.parse(time));
-        const lines = times.filter((time) => time >= startMs && time < endMs).length;
-        return evidence(lines > 0, `log lines delayed: ${lines}`);
+        // What follows the empty lines did not fit into the pipe when it was logged.
+        const delayed = log.slice(log.lastIndexOf("\n\n")).matchAll(/"ts":"(.*?)"/g);
+        const lines = [...delayed].filter(([, time = ""]) => Date.parse(time) < endMs).length;
+        if (lines > 0) return `log lines delayed: ${lines}`;
+        // A member may drop lines instead. Then another member shows that there were some.
+        return evidence(wasDue, wasDue ? "log lines dropped" : "no member logged the compaction");
       },
     };
   },
