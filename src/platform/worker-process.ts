@@ -117,7 +117,8 @@ export class WorkerProcess<Calls> {
     child.on("error", (error) => ended(`failed: ${errorText(error)}`));
     child.on("exit", (code, signal) => ended(`exited with ${signal ?? `code ${code}`}`));
     child.on("message", (message: CallMessage | ProcessMessage) => {
-      if (message.kind === "crashed") return channel.fail(`the ${name} process failed: ${message.text}`);
+      if (message.kind === "crashed")
+        return channel.fail(`the ${name} process failed: ${message.text}`);
       if (message.kind !== "started") return channel.receive(message);
       child.channel?.unref();
       started.resolve();
@@ -160,7 +161,9 @@ export function serveParentProcess<Data, Parent>(
     void process.send?.(message, sent);
   detachFromParent();
   process.on("disconnect", exit);
-  process.on("uncaughtException", (error) => send({ kind: "crashed", text: errorText(error) }, exit));
+  process.on("uncaughtException", (error) =>
+    send({ kind: "crashed", text: errorText(error) }, exit),
+  );
   process.once("message", ({ data }: { data: Data }) => {
     const handlers = {};
     const channel = new CallChannel<Parent>((message) => send(message), handlers);

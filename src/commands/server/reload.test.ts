@@ -16,7 +16,12 @@ function reloading(before: string) {
     log: (level: string, _: string, __: string, fields: LogFields = {}) =>
       void logged.push([level, fields]),
   };
-  const reload = new Reload(read().rows, async () => read(), (config) => void quotas.push(config.quotaBackendBytes), logger);
+  const reload = new Reload(
+    read().rows,
+    async () => read(),
+    (config) => void quotas.push(config.quotaBackendBytes),
+    logger,
+  );
   const after = async (text: string) => {
     file.text = text;
     logged.length = 0;

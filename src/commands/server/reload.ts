@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { errorText } from "../../base/error-text.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { errorText } from "../../base/error-text.ts";
 import type { ConfigReport, ConfigRow, ServerConfig } from "../../server/config/index.ts";
 
 const CALLER = "server/reload.ts";
@@ -29,7 +29,12 @@ export class Reload {
   #state: "idle" | "reading" | "requested again" = "idle";
 
   /** `read` parses the configuration like a start; `apply` gets the result. */
-  constructor(rows: readonly ConfigRow[], read: () => Promise<ConfigReport>, apply: (config: ServerConfig) => void, logger: Logger) {
+  constructor(
+    rows: readonly ConfigRow[],
+    read: () => Promise<ConfigReport>,
+    apply: (config: ServerConfig) => void,
+    logger: Logger,
+  ) {
     this.#read = read;
     this.#apply = apply;
     this.#logger = logger;
@@ -40,7 +45,11 @@ export class Reload {
   async run(): Promise<void> {
     if (this.#state !== "idle") {
       this.#state = "requested again";
-      this.#logger.log("warn", CALLER, "the configuration file is still being read; reloading later");
+      this.#logger.log(
+        "warn",
+        CALLER,
+        "the configuration file is still being read; reloading later",
+      );
       return;
     }
     do {

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createFileReader } from "../../platform/file-reader.ts";
 import { readFileSync } from "node:fs";
 import { arch, platform } from "node:os";
 import { resolve } from "node:path";
@@ -9,6 +8,7 @@ import { asError, errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
+import { createFileReader } from "../../platform/file-reader.ts";
 import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
@@ -132,7 +132,13 @@ export async function runServer(
       target.log(line.level, line.caller, line.message, line.fields);
     }
     if (loaded.kind === "exit") return writeExit(loaded, io);
-    return await serve(loaded, log, { ...realDependencies, ...dependencies, ...io, report, configBytes });
+    return await serve(loaded, log, {
+      ...realDependencies,
+      ...dependencies,
+      ...io,
+      report,
+      configBytes,
+    });
   } finally {
     lastWords.release();
     log.close();

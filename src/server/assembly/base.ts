@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AuditWriter } from "../audit/index.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Backend } from "../../core/backend/index.ts";
+import type { AuditWriter } from "../audit/index.ts";
 import { BackupStatus } from "../backups/index.ts";
 import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";

@@ -69,7 +69,9 @@ export class AuditFile {
     const rotated = rotatedNumbers(basename(path), await readdir(dirname(path)));
     await rename(path, rotatedName(path, (rotated.at(-1)?.number ?? 0) + 1));
     for (const { name } of rotated.slice(0, Math.max(rotated.length + 1 - filesMax, 0))) {
-      await rm(join(dirname(path), name), { force: true }).catch((error: unknown) => this.#undeleted(systemErrorText(error)));
+      await rm(join(dirname(path), name), { force: true }).catch((error: unknown) =>
+        this.#undeleted(systemErrorText(error)),
+      );
     }
   }
 }

@@ -5,6 +5,6 @@
  * and rotates in a child process. ADR 40 has the invariants; `core/audit` has the format.
  */
 
-export { type AuditWriter, openAuditWriter } from "./audit-writer.ts";
 export { AuditLog } from "./audit-log.ts";
+export { type AuditWriter, openAuditWriter } from "./audit-writer.ts";
 export { Auditor } from "./auditor.ts";

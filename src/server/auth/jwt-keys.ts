@@ -75,10 +75,7 @@ function read(path: string | undefined, readFile: ReadFile): Buffer | undefined 
 }
 
 /** The current keys of the files. An unusable change is logged and ignored. */
-export function renewedJwtKeys(
-  files: JwtKeyFiles,
-  logger: Logger,
-): RenewedFiles<JwtKeys> {
+export function renewedJwtKeys(files: JwtKeyFiles, logger: Logger): RenewedFiles<JwtKeys> {
   return new RenewedFiles({
     paths: [files.publicKeyFile, files.privateKeyFile].filter((path) => path !== undefined),
     parse: (readFile) => readJwtKeys(files, readFile),

@@ -18,7 +18,10 @@ class Bench {
 
   constructor(options: Omit<JwtOptions, "ttlMs">) {
     const clock = { monotonicMs: () => this.nowMs, unixMs: () => NOW_MS + this.nowMs };
-    const logger: Logger = { enabled: () => true, log: (_, __, text) => void this.messages.push(text) };
+    const logger: Logger = {
+      enabled: () => true,
+      log: (_, __, text) => void this.messages.push(text),
+    };
     this.provider = new JwtTokenProvider({ ...options, ttlMs: TTL_MS }, clock, logger);
   }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { randomUUID } from "node:crypto";
-import { setImmediate } from "node:timers/promises";
 import { basename, join } from "node:path";
+import { setImmediate } from "node:timers/promises";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";

@@ -5,6 +5,7 @@ import type { Digest } from "../../base/contracts/digest.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
+import { errorText } from "../../base/error-text.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import {
   type BackupFile,
@@ -27,7 +28,6 @@ import {
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
-import { errorText } from "../../base/error-text.ts";
 
 const CALLER = "backups/backup-directory.ts";
 const READ_BYTES = 256 * 1024;

@@ -45,7 +45,12 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
   };
   const common = { config, identity, logger, digest: createSha256, disk: new NodeDisk() };
   const progress = (): void => parent.notify("progress");
-  const store: BackupStore = new BackupDirectory({ ...common, spareBytes, progress, timers: systemTimers });
+  const store: BackupStore = new BackupDirectory({
+    ...common,
+    spareBytes,
+    progress,
+    timers: systemTimers,
+  });
   const archive = new ArchiveService({
     ...common,
     walDirectory: paths.wal,

@@ -26,11 +26,19 @@ export interface BackupStore {
    * Protects the backups of an earlier history, frees space, and returns this cluster's backups.
    * `revision` must have been read after `files`.
    */
-  reconcile(files: readonly BackupFile[], revision: number, nowMs: number): Promise<RecordedBackup[]>;
+  reconcile(
+    files: readonly BackupFile[],
+    revision: number,
+    nowMs: number,
+  ): Promise<RecordedBackup[]>;
   /** Deletes old backups until this many bytes fit besides the reserve; false if they cannot. */
   makeSpace(bytes: number): Promise<boolean>;
   /** Writes and verifies a backup. Undefined if one of that second exists, which stays. */
-  save(source: BackupSource, unixMs: number, signal: AbortSignal): Promise<RecordedBackup | undefined>;
+  save(
+    source: BackupSource,
+    unixMs: number,
+    signal: AbortSignal,
+  ): Promise<RecordedBackup | undefined>;
   /** Returns the errors for the backups that could not be deleted. */
   removeExpired(): Promise<string[]>;
   /** The newest backup that awaits its upload, except those that the given members have written. */

@@ -5,8 +5,8 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { type BackupMember, backupDelayMs, latestBackupMs } from "../../core/recovery/index.ts";
-import type { BackupSource, BackupStore } from "./backup-store.ts";
 import type { BackupStatus } from "./backup-status.ts";
+import type { BackupSource, BackupStore } from "./backup-store.ts";
 import type { Uploads } from "./uploads.ts";
 
 const CALLER = "backups/backups.ts";

@@ -11,7 +11,7 @@
  * records of the files (`member`).
  */
 export { Archive } from "./archive.ts";
-export { BackupVolume } from "./backup-volume.ts";
 export { BackupStatus } from "./backup-status.ts";
+export { BackupVolume } from "./backup-volume.ts";
 export { Backups } from "./backups.ts";
 export { pendingBackup, Uploads } from "./uploads.ts";

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { BackupStore } from "./backup-store.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { BackupStatus } from "./backup-status.ts";
+import type { BackupStore } from "./backup-store.ts";
 
 const CALLER = "backups/uploads.ts";
 /** The pause after a failure doubles within these limits. */

@@ -2,13 +2,13 @@
 //
 // The changes on disk when a member rejoins under a new ID. Each can be repeated after a crash.
 
-import type { BackupProbe } from "./backup-probe.ts";
 import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
+import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
 import { localData } from "./local-data.ts";
 import { removeMarker, writeRejoinMarker } from "./marker-files.ts";

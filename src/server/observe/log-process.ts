@@ -3,9 +3,9 @@
 // The process that writes and rotates one log file. It copies lines from its standard input, and
 // confirms each with one byte on the same socket. It exits when the input ends.
 
+import { openSync, read, writeSync } from "node:fs";
 import { StringDecoder } from "node:string_decoder";
 import { promisify } from "node:util";
-import { openSync, read, writeSync } from "node:fs";
 import { systemErrorText } from "../../base/system-error.ts";
 import { leadsToDescriptor } from "../../platform/descriptor-path.ts";
 import { detachFromParent } from "../../platform/worker-process.ts";

@@ -113,7 +113,8 @@ export class ProcessOutput implements LogOutput {
       }
       if (count === 0) return this.#unlink();
       this.#unconfirmed -= count;
-      this.#dropped += confirmations.toString("latin1", 0, count).split(CONFIRMATIONS.lost).length - 1;
+      this.#dropped +=
+        confirmations.toString("latin1", 0, count).split(CONFIRMATIONS.lost).length - 1;
     }
   }
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { constants, createPrivateKey, X509Certificate } from "node:crypto";
-import type { ReadFile } from "../../platform/renewed-files.ts";
 import { createSecureContext, type SecureContext } from "node:tls";
 import { errorText } from "../../base/error-text.ts";
 import { type PemBlock, pemBlocks } from "../../base/pem.ts";
 import { systemErrorText } from "../../base/system-error.ts";
+import type { ReadFile } from "../../platform/renewed-files.ts";
 import { cipherList } from "../../platform/secure-options.ts";
 import { systemAuthorities } from "../../platform/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";

@@ -16,7 +16,9 @@ test("a member starts, serves and stops while its backup directory hangs, and re
   const flags = [`--backup-dir=${directory}`, "--backup-interval=1s", "--archive"];
   const { etcd, clientUrl, values, stop } = await connected(...flags);
   const metrics = async () => (await fetch(`${clientUrl}/metrics`)).text();
-  await expect.poll(metrics, { ...PATIENCE, interval: 500 }).toContain("\netcdx_backup_failing 1\n");
+  await expect
+    .poll(metrics, { ...PATIENCE, interval: 500 })
+    .toContain("\netcdx_backup_failing 1\n");
   await etcd.put("k", "v");
   expect(await values("k")).toBe("k=v");
   await stop();
