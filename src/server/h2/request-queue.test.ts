@@ -131,13 +131,14 @@ test("a renewal stream keeps a window when windows are narrowed", async () => {
   expect(client.of(FRAME_WINDOW_UPDATE, RENEWAL_ID)).toHaveLength(1);
 });
 
-test("requests do not wait forever for a server that stays busy", async () => {
+test("a server that stays busy starts a few requests at a time", async () => {
   const { state, clock, client, renewed } = await busyEndpoint();
-  client.send(request(id(0), PUT, "late"));
+  client.send(...Array.from({ length: 100 }, (_, at) => request(id(at), PUT, "late")));
   await renewed();
   expect(state.started).toEqual([]);
   clock.nowMs += 5000;
   expect(await client.response(id(0))).toMatchObject({ "grpc-status": "0" });
+  expect(state.started).toHaveLength(16);
 });
 
 test("full queues stop the reading without errors, and a closed connection frees them", async () => {

@@ -9,6 +9,8 @@ const TURN_BYTES = 64 * 1024;
 /** What a request adds to its message: in a turn for its frames, and in memory for its objects. */
 const FRAMES_BYTES = 64;
 const OBJECTS_BYTES = 1024;
+/** The same in a turn of a server that stays busy: a full turn can be more than a slow cluster applies. */
+const BUSY_FRAMES_BYTES = 4096;
 /** A connection whose waiting requests take more memory gets narrow stream windows. */
 const BACKLOG_BYTES = 2 * 1024 * 1024;
 /** Large requests that a thread receives concurrently, beyond one per connection. */
@@ -121,11 +123,12 @@ export class RequestQueue<Request extends QueuedRequest> implements Waiting {
   /** The connection's turn. */
   takeHeld(): void {
     const staysBusy = this.#admission.turns.isBusy();
+    const framesBytes = staysBusy ? BUSY_FRAMES_BYTES : FRAMES_BYTES;
     this.#usage.add(TURN_BYTES, this.#host.nowMs());
     this.#creditBytes += TURN_BYTES;
     for (const [request, bytes] of this.#complete) {
       if (this.#creditBytes <= (staysBusy ? bytes : 0)) break;
-      this.#creditBytes = Math.max(this.#creditBytes - bytes - FRAMES_BYTES, 0);
+      this.#creditBytes = Math.max(this.#creditBytes - bytes - framesBytes, 0);
       this.remove(request);
       request.startRequest();
     }
