@@ -2,6 +2,7 @@
 
 import { AuthService, KVService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
+import { stallErrors } from "../api/stall-errors.ts";
 import { Balancer } from "./balancer.ts";
 import { type Attempt, type CallableMethod, Connection, type DuplexStream } from "./connection.ts";
 import { isOver, timeIsOver, within } from "./deadline.ts";
@@ -145,8 +146,9 @@ export class Client {
     return isStale;
   }
 
-  /** A learner has not executed the request, and the next endpoint may be a voter. */
+  /** A learner or a stalled member has not executed the request, and the next endpoint may. */
   #isElsewhere(error: RpcError): boolean {
+    if (Object.values(stallErrors).some(({ message }) => message === error.details)) return true;
     return error.details === rpcErrors.notSupportedForLearner.message && this.#parsed.length > 1;
   }
 

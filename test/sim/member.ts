@@ -99,6 +99,8 @@ export class Member implements SimMember {
       slowApplyMs: SLOW_APPLY_MS,
       consistentIndex: state.appliedIndex,
       requestTimeoutTicks: tuning.requestTimeoutTicks,
+      tickMs: tuning.tickMs,
+      electionTicks: tuning.electionTicks,
       readIndexRetryTicks: 3,
       catchupEntries: tuning.catchupEntries,
       priorityRequests: tuning.priorityRequests,

@@ -450,7 +450,7 @@ describe("leases", () => {
       { ID: 1n, remainingTTL: 40 },
     ];
     world.applier.apply({ kind: "leaseCheckpoint", checkpoint: { checkpoints } }, 0);
-    world.applier.lead(true, 0);
+    world.applier.leases.promote(0);
     expect(world.applier.leases.get(1n)).toMatchObject({ remainingTtl: 40, expiryMs: 41_000 });
   });
 });

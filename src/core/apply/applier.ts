@@ -119,12 +119,6 @@ export class Applier {
     return isOver;
   }
 
-  /** This member starts or stops leading: only a leader measures the time of leases. */
-  lead(leads: boolean, nowMs: number): void {
-    if (leads) this.leases.promote(nowMs);
-    else this.leases.demote();
-  }
-
   /** Whether a request in progress has written to the backend. */
   get hasPartialWrite(): boolean {
     return this.#store.hasPartialWrite;

@@ -18,6 +18,10 @@ export class Lease {
   remainingTtl: number;
   /** The expiry in monotonic milliseconds. */
   expiryMs = FOREVER;
+  /** `ServingClock.lostMs` when its time last restarted. */
+  lostMs = 0;
+  /** After `expiryMs`: the `ServingClock.servedMs` at which it expires. */
+  graceEndMs: number | undefined;
   /** When to revoke it: at `expiryMs`, or later for a retry. */
   readonly look: LeaseTimer = new LeaseTimer(this);
   /** When the next checkpoint is due; not queued if none is needed. */
@@ -30,7 +34,9 @@ export class Lease {
   }
 
   /** Restarts its remaining time, plus `extraMs`. */
-  refresh(nowMs: number, extraMs: number): void {
+  refresh(nowMs: number, extraMs: number, lostMs: number): void {
+    this.lostMs = lostMs;
+    this.graceEndMs = undefined;
     const seconds = this.remainingTtl > 0 ? this.remainingTtl : this.ttl;
     this.expiryMs = nowMs + extraMs + seconds * MS_PER_SECOND;
   }

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
 import { CHECKPOINT_BATCH_MAX, CHECKPOINT_INTERVAL_MS } from "./checkpoint.ts";
+import type { Lease } from "./lease.ts";
 import {
   EXPIRED_PER_INTERVAL_MAX,
   EXPIRY_INTERVAL_MS,
@@ -239,20 +240,60 @@ test("the counters count grants, renewals and revokes, and the observer hears th
   expect(times).toEqual([10, 2]);
 });
 
-test("time for which the leader was blocked does not count against a lease", () => {
+/** Ticks in steps of 100 ms; returns the first time at which a lease is expired. */
+function expiryMs(
+  lessor: Lessor,
+  fromMs: number,
+  isRunning = (_: number) => true,
+  areWaiting = false,
+): number {
+  for (let nowMs = fromMs; nowMs < 100_000; nowMs += 100) {
+    if (!isRunning(nowMs)) continue;
+    lessor.tick(nowMs, areWaiting);
+    if (lessor.takeExpired(nowMs).length > 0) return nowMs;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+test("a leader that was blocked reads renewals for an election timeout before a lease expires", () => {
   const lessor = primary({ tickMs: 100 });
-  lessor.grant(1n, 5, 0);
+  const unrenewed = lessor.grant(1n, 5, 0) as Lease;
   lessor.grant(2n, 5, 0);
-  const run = (fromMs: number, toMs: number): void => {
-    for (let nowMs = fromMs; nowMs <= toMs; nowMs += 100) lessor.tick(nowMs);
-  };
-  run(0, 1000);
   // The expiry timer runs before the renewal is read, and before the next tick.
   expect(lessor.takeExpired(31_000)).toEqual([]);
-  expect(lessor.renew(1n, 31_000)).toEqual({ kind: "renewed", ttlSeconds: 5 });
-  run(31_000, 34_800);
-  expect(lessor.takeExpired(34_800)).toEqual([]);
-  expect(lessor.takeExpired(34_900)).toEqual([2n]);
-  run(34_900, 36_000);
-  expect(lessor.takeExpired(36_000)).toEqual([1n]);
+  expect(lessor.renew(2n, 31_000)).toEqual({ kind: "renewed", ttlSeconds: 5 });
+  expect(lessor.remaining(unrenewed, 31_000)).toBe(0);
+  expect(expiryMs(lessor, 31_000)).toBe(32_000);
+  expect(lessor.renew(1n, 32_000)).toEqual({ kind: "expired" });
+  expect(expiryMs(lessor, 32_000)).toBe(36_000);
+});
+
+test("a short block delays an expiry only by its length", () => {
+  const lessor = primary({ tickMs: 100 });
+  lessor.grant(1n, 5, 0);
+  expect(expiryMs(lessor, 0, (nowMs) => nowMs <= 1000 || nowMs >= 1500)).toBe(5400);
+});
+
+test("a leader that runs for a tenth of the time delays an expiry by five election timeouts", () => {
+  const lessor = primary({ tickMs: 100 });
+  lessor.grant(1n, 6, 0);
+  expect(expiryMs(lessor, 0, (nowMs) => nowMs % 1000 <= 100)).toBe(11_000);
+});
+
+test("while renewals wait, a lease expires at most ten election timeouts late", () => {
+  const lessor = primary({ tickMs: 100 });
+  lessor.grant(1n, 5, 0);
+  expect(expiryMs(lessor, 0, () => true, true)).toBe(15_000);
+});
+
+test("a checkpoint that is cleared before the leader's first entry does not shorten a lease", () => {
+  const lessor = primary({ tickMs: 100 });
+  lessor.grant(1n, 50, 0);
+  lessor.checkpoint({ id: 1n, remainingTtl: 3 }, 0, false);
+  lessor.demote();
+  lessor.lead();
+  expect(lessor.takeExpired(10_000)).toEqual([]);
+  lessor.checkpoint({ id: 1n, remainingTtl: 0 }, 10_000, false);
+  lessor.promote(10_000);
+  expect(expiryMs(lessor, 10_000)).toBe(61_000);
 });

@@ -6,6 +6,7 @@ import type { LeaseRefusal } from "./errors.ts";
 import { ExpiryQueue } from "./expiry-queue.ts";
 import { decodeLease, encodeLease, FOREVER, Lease, type LeaseTimer, leaseKey } from "./lease.ts";
 import { spreadExpiries } from "./promotion.ts";
+import { ServingClock } from "./serving-clock.ts";
 
 /** The longest time to live, in seconds (etcd's value). */
 export const TTL_SECONDS_MAX = 9_000_000_000;
@@ -14,13 +15,10 @@ export const EXPIRY_INTERVAL_MS = 500;
 /** Maximum number of expired leases returned at once: half of what etcd revokes per second. */
 export const EXPIRED_PER_INTERVAL_MAX = 500;
 
-/** Ticks without a call after which the member counts as blocked. */
-const BLOCKED_TICKS = 3;
-
 export interface LessorOptions {
   /** Minimum time to live, see `minTtlSeconds`. */
   readonly minTtlSeconds: number;
-  /** Added to every lease by a new leader, in milliseconds: the election timeout. */
+  /** The election timeout, in milliseconds: a new leader adds it to every lease. */
   readonly promotionExtensionMs: number;
   /** An expired lease that still exists after this time is returned again, in milliseconds. */
   readonly retryMs: number;
@@ -71,14 +69,15 @@ export class Lessor {
   readonly #leases = new Map<bigint, Lease>();
   readonly #looks = new ExpiryQueue<LeaseTimer>();
   readonly #notes = new CheckpointSchedule();
+  readonly #clock: ServingClock;
   #isPrimary = false;
-  #seenMs = Number.NaN;
-  #blockedMs = 0;
+  #isTiming = false;
 
   /** Reads all rows of `lease`, and none of the key space. */
   constructor(backend: Backend, options: Partial<LessorOptions> = {}) {
     this.#backend = backend;
     this.#options = { ...DEFAULTS, ...options };
+    this.#clock = new ServingClock(this.#options.tickMs);
     this.#read();
   }
 
@@ -99,6 +98,11 @@ export class Lessor {
   /** Whether this member leads and so measures the time of leases. */
   get isPrimary(): boolean {
     return this.#isPrimary;
+  }
+
+  /** Whether `promote` has started the time of all leases. */
+  get isTiming(): boolean {
+    return this.#isTiming;
   }
 
   get size(): number {
@@ -128,7 +132,7 @@ export class Lessor {
     const lease = new Lease(id, Math.max(ttlSeconds, this.#options.minTtlSeconds), 0);
     this.#leases.set(id, lease);
     this.#store(lease);
-    if (this.#isPrimary) this.#start(lease, this.#time(nowMs));
+    if (this.#isTiming) this.#start(lease, nowMs);
     this.counters.granted++;
     this.#options.granted(lease.ttl);
     return lease;
@@ -151,39 +155,50 @@ export class Lessor {
     if (lease === undefined) return;
     lease.remainingTtl = Math.max(remainingTtl, 0);
     if (persist || this.#options.persistCheckpoints) this.#store(lease);
-    if (this.#isPrimary) this.#plan(lease, this.#time(nowMs));
+    if (this.#isTiming) this.#plan(lease, nowMs);
   }
 
   // Time, which only a leader measures.
 
-  /** This member is running. */
-  tick(nowMs: number): void {
-    this.#time(nowMs);
+  /** This member is running; `areRenewalsWaiting` if it cannot serve those that have arrived. */
+  tick(nowMs: number, areRenewalsWaiting = false): void {
+    this.#clock.observe(nowMs);
+    this.#clock.areRenewalsWaiting = areRenewalsWaiting;
   }
 
-  /** Lease time stands still while this member is blocked, since it reads no renewals then. */
-  #time(nowMs: number): number {
-    const { tickMs } = this.#options;
-    const gapMs = nowMs - this.#seenMs;
-    if (gapMs > BLOCKED_TICKS * tickMs) this.#blockedMs += gapMs - tickMs;
-    // Entries carry the time at which their slice began, which may be older.
-    if (gapMs < 0 && this.#blockedMs > 0) return this.#seenMs - this.#blockedMs;
-    this.#seenMs = gapMs < 0 ? this.#seenMs : nowMs;
-    return nowMs - this.#blockedMs;
+  /**
+   * The time until a lease expires, in milliseconds. Past its TTL, it gets back the time in which
+   * this member could not serve renewals, up to an election timeout in which it can.
+   */
+  #leftMs(lease: Lease, nowMs: number): number {
+    const clock = this.#clock;
+    clock.observe(nowMs);
+    const leftMs = lease.expiryMs - nowMs;
+    if (leftMs > 0 || clock.lostMs === lease.lostMs) return leftMs;
+    const owedMs = clock.lostMs - lease.lostMs + leftMs;
+    lease.graceEndMs ??= clock.servedMs + Math.min(owedMs, this.#options.promotionExtensionMs);
+    return lease.graceEndMs - clock.servedMs;
   }
 
-  /** The seconds that a lease has left, with fractions; negative after its expiry. */
+  /** The seconds that a lease has left for certain, with fractions; negative after its expiry. */
   remaining(lease: Readonly<Lease>, nowMs: number): number {
-    return lease.remaining(this.#time(nowMs));
+    const seconds = lease.remaining(nowMs);
+    return seconds > 0 || this.isExpired(lease.id, nowMs) ? seconds : 0;
   }
 
-  /** This member leads: every lease's remaining time restarts, with some extra. */
-  promote(monotonicMs: number): void {
-    if (this.#isPrimary) return;
-    const nowMs = this.#time(monotonicMs);
+  /** This member leads. It renews leases, but none expires unrenewed until `promote`. */
+  lead(): void {
     this.#isPrimary = true;
+  }
+
+  /** This leader has applied all earlier entries: every lease's time restarts, with some extra. */
+  promote(nowMs: number): void {
+    if (this.#isTiming) return;
+    this.#isPrimary = true;
+    this.#isTiming = true;
+    this.#clock.observe(nowMs);
     for (const lease of this.#leases.values()) {
-      lease.refresh(nowMs, this.#options.promotionExtensionMs);
+      lease.refresh(nowMs, this.#options.promotionExtensionMs, this.#clock.lostMs);
     }
     spreadExpiries(this.#leases.values());
     for (const lease of this.#leases.values()) {
@@ -196,18 +211,18 @@ export class Lessor {
   demote(): void {
     if (!this.#isPrimary) return;
     this.#isPrimary = false;
+    this.#isTiming = false;
     this.#looks.clear();
     this.#notes.clear();
     for (const lease of this.#leases.values()) lease.expiryMs = FOREVER;
   }
 
   /** Renews a lease. The caller has checked that this member still leads. */
-  renew(id: bigint, monotonicMs: number): Renewal {
-    const nowMs = this.#time(monotonicMs);
+  renew(id: bigint, nowMs: number): Renewal {
     if (!this.#isPrimary) return { kind: "notPrimary" };
     const lease = this.#leases.get(id);
     if (lease === undefined) return { kind: "notFound" };
-    if (lease.expiryMs <= nowMs) return { kind: "expired" };
+    if (this.#leftMs(lease, nowMs) <= 0) return { kind: "expired" };
     lease.remainingTtl = 0;
     this.#start(lease, nowMs);
     this.counters.renewed++;
@@ -221,32 +236,33 @@ export class Lessor {
 
   isExpired(id: bigint, nowMs: number): boolean {
     const lease = this.#leases.get(id);
-    return this.#isPrimary && lease !== undefined && lease.expiryMs <= this.#time(nowMs);
+    return this.#isPrimary && lease !== undefined && this.#leftMs(lease, nowMs) <= 0;
   }
 
   /**
    * Expired leases to revoke, a limited number. Called on an interval; a lease is returned again if
    * it still exists after the retry time.
    */
-  takeExpired(monotonicMs: number): bigint[] {
-    const nowMs = this.#time(monotonicMs);
+  takeExpired(nowMs: number): bigint[] {
     const expired: bigint[] = [];
     while (expired.length < EXPIRED_PER_INTERVAL_MAX) {
       const timer = this.#looks.firstDue(nowMs);
       if (timer === undefined) break;
-      this.#looks.set(timer, nowMs + this.#options.retryMs);
-      expired.push(timer.lease.id);
+      const leftMs = this.#leftMs(timer.lease, nowMs);
+      this.#looks.set(timer, nowMs + (leftMs > 0 ? Math.ceil(leftMs) : this.#options.retryMs));
+      if (leftMs <= 0) expired.push(timer.lease.id);
     }
     return expired;
   }
 
   /** Checkpoints to propose now, up to one batch; none if they are disabled. */
   takeCheckpoints(nowMs: number): Checkpoint[] {
-    return this.#notes.takeDue(this.#time(nowMs));
+    return this.#notes.takeDue(nowMs);
   }
 
   #start(lease: Lease, nowMs: number): void {
-    lease.refresh(nowMs, 0);
+    this.#clock.observe(nowMs);
+    lease.refresh(nowMs, 0, this.#clock.lostMs);
     this.#looks.set(lease.look, lease.expiryMs);
     this.#plan(lease, nowMs);
   }

@@ -93,7 +93,7 @@ export { type RaftLogger, silentRaftLogger } from "./logger.ts";
 export { MemoryStorage } from "./memory-storage.ts";
 export { JointConfig } from "./quorum/joint.ts";
 export { EMPTY_MAJORITY, MajorityConfig, type VoteResult } from "./quorum/majority.ts";
-export type { ReadState } from "./raft.ts";
+export type { CampaignHold, ReadState } from "./raft.ts";
 export { RawNode } from "./raw-node.ts";
 export { PENDING_READS_MAX } from "./read-index.ts";
 export type { Ready, SoftState } from "./ready.ts";

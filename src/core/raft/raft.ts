@@ -23,6 +23,12 @@ export interface ReadState {
   readonly requestCtx: Uint8Array;
 }
 
+/**
+ * Restricts when a member campaigns. "late": one election timeout after the others. "never": not
+ * even when the leader transfers its leadership to it. It always votes.
+ */
+export type CampaignHold = "none" | "late" | "never";
+
 const VOTE_TYPES = new MessageTypeSet([T.MsgVote, T.MsgVoteResp, T.MsgPreVote, T.MsgPreVoteResp]);
 
 /** Promises: to be sent only when the log and the hard state they rest on are stored. */
@@ -67,6 +73,7 @@ export class Raft {
   heartbeatElapsed = 0;
   /** In [electionTick, 2 * electionTick), chosen again with every role change. */
   randomizedElectionTimeout = 0;
+  campaignHold: CampaignHold = "none";
 
   readOnly = new ReadOnlyQueue();
   /** Reads that arrived before the leader's first commit of its term. */

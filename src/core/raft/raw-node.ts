@@ -6,9 +6,9 @@ import { type BootstrapPeer, bootstrapState } from "./bootstrap.ts";
 import { asConfChangeV2, encodeConfChange, encodeConfChangeV2, encoded } from "./codec.ts";
 import { type RaftConfig, resolveConfig } from "./config.ts";
 import { applyConfChange, restoreConfiguration } from "./configuration.ts";
-import type { ProposeResult, StepResult } from "./errors.ts";
+import { isRefusal, type ProposeResult, type StepResult } from "./errors.ts";
 import { proposeData } from "./proposals.ts";
-import { Raft } from "./raft.ts";
+import { type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
 import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
 import { step } from "./step.ts";
@@ -133,6 +133,17 @@ export class RawNode {
   /** Starts an election now, if this member may. */
   campaign(): void {
     this.#stepLocal(T.MsgHup);
+  }
+
+  holdCampaign(hold: CampaignHold): void {
+    this.#raft.campaignHold = hold;
+  }
+
+  /** Committed entries from `low` on, stored or not: at least one, up to `bytesMax`, or none. */
+  committedEntries(low: number, bytesMax: number): readonly Entry[] {
+    const { log } = this.#raft;
+    const entries = low > log.committed ? [] : log.slice(low, log.committed + 1, bytesMax);
+    return isRefusal(entries) ? [] : entries;
   }
 
   #stepLocal(type: Message["type"], init: Partial<Message> = {}): StepResult {

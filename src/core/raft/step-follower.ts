@@ -77,6 +77,10 @@ function forgetLeader(raft: Raft): void {
 }
 
 function onTimeoutNow(raft: Raft, { from }: Message): void {
+  if (raft.campaignHold === "never") {
+    raft.logger.warn(`${raft.hexId} ignored MsgTimeoutNow from ${hex(from)}: its WAL is stalled`);
+    return;
+  }
   raft.logger.info(
     `${raft.hexId} [term ${raft.term}] received MsgTimeoutNow from ${hex(from)} and starts an ` +
       "election to get leadership.",

@@ -15,8 +15,14 @@ function stepLocal(raft: Raft, type: typeof T.MsgHup | typeof T.MsgCheckQuorum |
 }
 
 function tickElection(raft: Raft): void {
+  const { campaignHold, config } = raft;
   raft.electionElapsed++;
-  if (!raft.isPromotable || raft.electionElapsed < raft.randomizedElectionTimeout) return;
+  // At that value the member votes for others, and is a timeout away from its own campaign.
+  if (campaignHold === "never")
+    raft.electionElapsed = Math.min(raft.electionElapsed, config.electionTick);
+  const ticks =
+    raft.randomizedElectionTimeout + (campaignHold === "none" ? 0 : config.electionTick);
+  if (!raft.isPromotable || raft.electionElapsed < ticks) return;
   raft.electionElapsed = 0;
   stepLocal(raft, T.MsgHup);
 }

@@ -136,6 +136,12 @@ export interface LostEntriesEffect {
   readonly acknowledgedIndex: number;
 }
 
+/** This leader is stalled, and has begun to transfer its leadership: only log it. */
+export interface StalledTransferEffect {
+  readonly kind: "stalledTransfer";
+  readonly to: bigint;
+}
+
 /**
  * The work for the shell, in order. The order is a contract: an append comes before the events and
  * answers of later entries, and never after anything that depends on it.
@@ -153,4 +159,5 @@ export type Effect<P extends Proposal, R> =
   | SlowApplyEffect
   | OverQuotaEffect
   | RefusedMessageEffect
+  | StalledTransferEffect
   | LostEntriesEffect;

@@ -13,7 +13,10 @@
  * the order of the appends. So no response is sent before its entry is durable on a quorum. Entries
  * at or below the backend's consistent index are skipped; for all others the index moves with their
  * changes in one store transaction. Entries are applied in slices (`entry-applier.ts`): the shell
- * calls `advance` again while `hasEntriesToApply`.
+ * calls `advance` again while `hasWork`.
+ *
+ * A member whose WAL, store or apply makes no progress gives up its leadership, and rejects requests
+ * that others can serve (`stalls.ts`).
  *
  * Conf changes (`conf-change.ts`) add and remove members; each is checked against the stored
  * membership when it is applied. A member that is too far behind gets the state: "send snapshot"
@@ -59,6 +62,7 @@ export {
 } from "./limits.ts";
 export type { MessageRefusal } from "./peer-messages.ts";
 export type { Proposal } from "./proposals.ts";
-export { Replica, type ReplicaCounters, type ReplicaOptions } from "./replica.ts";
+export { type DiskWaits, Replica, type ReplicaCounters, type ReplicaOptions } from "./replica.ts";
 export { RequestIds } from "./request-ids.ts";
 export { SnapshotPolicy } from "./snapshot-policy.ts";
+export type { Stall, StallCause } from "./stalls.ts";

@@ -6,6 +6,8 @@ export const PENDING_PROPOSALS_MAX = 100_000;
 export const PENDING_PROPOSAL_BYTES_MAX = 256 * 1024 * 1024;
 /** Linearizable reads that wait for a read index; further ones are refused the same way. */
 export const PENDING_READS_MAX = 100_000;
+/** Appends that wait for the WAL; a follower drops further ones, and the leader sends them again. */
+export const PENDING_APPENDS_MAX = 10_000;
 /** How many committed entries may be unapplied before proposals are refused (etcd's value). */
 export const APPLY_GAP_MAX = 5000;
 /** The same for requests that reduce the load, if the member prefers them (etcd's value). */

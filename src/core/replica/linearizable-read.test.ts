@@ -48,17 +48,22 @@ test("nothing is asked for nobody", () => {
   expect(queueOf().question(0, RETRY_TICKS)).toBeUndefined();
 });
 
-test("a lost question is repeated under a new context, and the old answer counts no more", () => {
-  const queue = queueOf("a");
-  const lost = ask(queue);
-  expect(queue.question(RETRY_TICKS - 1, RETRY_TICKS)).toBeUndefined();
-  const again = ask(queue, RETRY_TICKS);
-  expect(again).not.toBe(lost);
-  queue.confirm(lost, 1);
-  expect(queue.takeServable(9)).toEqual([]);
-  queue.confirm(again, 2);
-  expect(queue.takeServable(9)).toEqual(["a"]);
-});
+test.each([0, 1])(
+  "a slow request is repeated, and the response to attempt %i counts",
+  (attempt) => {
+    const queue = queueOf("a");
+    const first = ask(queue);
+    expect(queue.question(RETRY_TICKS - 1, RETRY_TICKS)).toBeUndefined();
+    const contexts = [first, ask(queue, RETRY_TICKS)];
+    queue.push("b", RETRY_TICKS);
+    queue.confirm(contexts[attempt] ?? 0n, 2);
+    expect(queue.takeServable(9)).toEqual(["a"]);
+    // The other response is older than the next read.
+    ask(queue, RETRY_TICKS);
+    queue.confirm(contexts[1 - attempt] ?? 0n, 2);
+    expect(queue.takeServable(9)).toEqual([]);
+  },
+);
 
 test("batches are served as far as the state has come", () => {
   const queue = queueOf("a");

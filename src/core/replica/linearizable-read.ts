@@ -8,8 +8,9 @@ interface Batch<R> {
 }
 
 interface Asked<R> extends Batch<R> {
-  readonly context: bigint;
-  readonly askedTick: number;
+  /** One for each attempt. All were sent after the reads began, so any response counts. */
+  readonly contexts: bigint[];
+  askedTick: number;
 }
 
 interface Confirmed<R> extends Batch<R> {
@@ -51,37 +52,37 @@ export class ReadQueue<R> {
 
   /** The context of a request to send now, or undefined if none is due. */
   question(tick: number, retryTicks: number): bigint | undefined {
-    const open = this.#asked;
-    if (open !== undefined) {
-      if (tick - open.askedTick < retryTicks) return undefined;
-      const { reads, startTick } = open;
-      return this.#ask(reads, startTick, tick);
-    }
-    if (this.#next.length === 0) return undefined;
-    const reads = this.#next;
-    this.#next = [];
-    return this.#ask(reads, this.#nextTick, tick);
-  }
-
-  #ask(reads: R[], startTick: number, tick: number): bigint {
+    if (this.#asked === undefined) {
+      if (this.#next.length === 0) return undefined;
+      this.#asked = { reads: this.#next, startTick: this.#nextTick, contexts: [], askedTick: tick };
+      this.#next = [];
+    } else if (tick - this.#asked.askedTick < retryTicks) return undefined;
     const context = this.#nextContext();
-    this.#asked = { context, reads, startTick, askedTick: tick };
+    this.#asked.contexts.push(context);
+    this.#asked.askedTick = tick;
     return context;
   }
 
   /** Another member leads: open requests are sent again at once. */
   askAgain(): void {
-    if (this.#asked !== undefined) {
-      this.#asked = { ...this.#asked, askedTick: Number.NEGATIVE_INFINITY };
-    }
+    if (this.#asked !== undefined) this.#asked.askedTick = Number.NEGATIVE_INFINITY;
   }
 
-  /** Takes raft's answer; one to an older request is ignored. */
+  /** Takes raft's response; one to the request of an earlier batch is ignored. */
   confirm(context: bigint, index: number): void {
     const asked = this.#asked;
-    if (asked === undefined || asked.context !== context) return;
+    if (asked === undefined || !asked.contexts.includes(context)) return;
     this.#asked = undefined;
     this.#confirmed.push({ reads: asked.reads, startTick: asked.startTick, index });
+  }
+
+  /**
+   * The tick since which a read that `takeEarly` could return has waited, or would have: all wait
+   * for an open request. Infinite if there is none.
+   */
+  get earlyWaitingSinceTick(): number {
+    const batch = this.#confirmed.find(({ hasNoEarly }) => hasNoEarly === false) ?? this.#asked;
+    return batch?.startTick ?? Number.POSITIVE_INFINITY;
   }
 
   /** Returns the reads that the applied index allows. */

@@ -10,7 +10,6 @@ import {
   MessageType,
   NONE,
   type RawNode,
-  type Ready,
   type Snapshot,
   type SnapshotMetadata,
   type Status,
@@ -18,18 +17,22 @@ import {
 import { confChangeOf } from "./conf-change.ts";
 import type { Answer, Effect, Unserved } from "./effects.ts";
 import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
-import { APPLY_GAP_MAX, PRIORITY_APPLY_GAP_MAX } from "./limits.ts";
+import { APPLY_GAP_MAX, PENDING_APPENDS_MAX, PRIORITY_APPLY_GAP_MAX } from "./limits.ts";
 import { ReadQueue } from "./linearizable-read.ts";
 import { LostEntries } from "./lost-entries.ts";
 import { MemoryLog, type MemoryLogOptions } from "./memory-log.ts";
 import { type PeerRules, RefusedMessages, refusalOf } from "./peer-messages.ts";
-import { PendingRevokes } from "./pending-revokes.ts";
+import { PendingLeaseChanges } from "./pending-lease-changes.ts";
 import { type Proposal, ProposalQueue } from "./proposals.ts";
+import { type Stall, type StallOptions, Stalls, type Waits } from "./stalls.ts";
 
 /** The context of a read index is a 64-bit number. */
 const READ_CONTEXT_BYTES = 8;
 
-export interface ReplicaOptions<R = unknown> extends MemoryLogOptions, EntryApplierOptions {
+export interface ReplicaOptions<R = unknown>
+  extends MemoryLogOptions,
+    EntryApplierOptions,
+    StallOptions {
   /** The lease that a read is made to renew, if any: it need not wait for unrelated entries. */
   renewedLease?(read: R): bigint | undefined;
   /** Ticks after which an unanswered proposal or read fails. */
@@ -38,6 +41,9 @@ export interface ReplicaOptions<R = unknown> extends MemoryLogOptions, EntryAppl
   /** Ends of leases are still proposed when other requests are refused, up to a limit. */
   readonly priorityRequests?: boolean;
 }
+
+/** The waits that only the shell can measure. */
+export type DiskWaits = Omit<Waits, "apply">;
 
 /** Counters for metrics. */
 export interface ReplicaCounters {
@@ -58,7 +64,11 @@ export class Replica<P extends Proposal, R> {
   readonly #storage: MemoryStorage;
   readonly #options: ReplicaOptions<R>;
   readonly #entries: EntryApplier<P>;
-  readonly #revokes: PendingRevokes;
+  readonly #leaseChanges: PendingLeaseChanges;
+  /** Whether a renewal waits for more entries to be scanned. */
+  #isScanning = false;
+  readonly #stalls: Stalls;
+  #pendingAppends = 0;
   readonly #proposals: ProposalQueue<P>;
   readonly #reads: ReadQueue<R>;
   #unproposed: Uint8Array[] = [];
@@ -94,7 +104,8 @@ export class Replica<P extends Proposal, R> {
       emit: (effect) => this.#effects.push(effect),
       unserved: (proposals, reason) => this.#unserved(proposals, reason),
     });
-    this.#revokes = new PendingRevokes(options.storage);
+    this.#leaseChanges = new PendingLeaseChanges(options.raft);
+    this.#stalls = new Stalls(options);
     this.#status = options.raft.basicStatus();
     this.#peerRules = {
       ownId: this.#status.id,
@@ -133,8 +144,20 @@ export class Replica<P extends Proposal, R> {
     return leader === id && this.#entries.appliedTerm === term;
   }
 
+  /** Undefined unless the WAL, the store or apply has made no progress for an election timeout. */
+  get stall(): Stall | undefined {
+    return this.#stalls.stall;
+  }
+
+  /** Whether the others commit entries that this member cannot apply: they can serve its clients. */
+  get rejectsAsStalled(): boolean {
+    const isBehind = this.appliedIndex < this.#status.commit;
+    return isBehind && this.#stalls.isBlockedAlone && this.#hasLeader();
+  }
+
   /** Accepts a proposal, which an effect will answer, or refuses it. */
-  propose(proposal: P): "accepted" | "tooManyRequests" {
+  propose(proposal: P): "accepted" | "tooManyRequests" | "stalledWrite" {
+    if (this.rejectsAsStalled) return "stalledWrite";
     const behind = this.#status.commit - this.appliedIndex;
     if (behind > this.#gapMax(proposal) || !this.#proposals.hasRoomFor(proposal.data.length))
       return "tooManyRequests";
@@ -159,18 +182,32 @@ export class Replica<P extends Proposal, R> {
   }
 
   /** Accepts a linearizable read; a read or an unread effect will answer it. */
-  read(read: R): "accepted" | "tooManyRequests" {
+  read(read: R): "accepted" | "tooManyRequests" | "stalled" {
+    if (this.rejectsAsStalled && this.#options.renewedLease?.(read) === undefined) return "stalled";
     if (!this.#reads.hasRoom) return "tooManyRequests";
     this.#reads.push(read, this.#tick);
     return "accepted";
   }
 
   /** One heartbeat interval has passed. */
-  tick(): void {
+  tick(waits: DiskWaits): void {
+    const { applier, clock, electionTicks } = this.#options;
     this.#tick++;
+    const isApplyBlocked = this.#entries.isBehind && !this.#entries.hasWork;
+    this.#stalls.tick({ ...waits, apply: isApplyBlocked ? Number.POSITIVE_INFINITY : 0 });
+    this.#raft.holdCampaign(this.#stalls.campaignHold);
+    if (this.#status.role === "leader") this.#transferIfStalled();
     this.#raft.tick();
-    this.#options.applier.leases.tick(this.#options.clock.monotonicMs());
+    const renewalTicks = this.#tick - this.#reads.earlyWaitingSinceTick;
+    applier.leases.tick(clock.monotonicMs(), renewalTicks >= electionTicks / 2);
     this.#expire();
+  }
+
+  #transferIfStalled(): void {
+    const to = this.#stalls.lead(this.#status.id, this.confState.voters, () => this.raftStatus());
+    if (to === NONE) return;
+    this.#raft.transferLeader(to);
+    this.#effects.push({ kind: "stalledTransfer", to });
   }
 
   /**
@@ -182,19 +219,37 @@ export class Replica<P extends Proposal, R> {
     if (this.#lacksMemoryFor(message)) return;
     const refusal = refusalOf(message, this.#peerRules) ?? this.#raft.step(message);
     // A dropped proposal was valid, but came at the wrong time.
-    if (refusal === "ok" || refusal === "dropped") return this.#lost.accepted(message);
+    if (refusal === "ok" || refusal === "dropped") return this.#accepted(message);
     this.#counters.messagesRefused++;
     if (refusal === "commit-beyond-log") this.#onLostEntries(message);
     if (!this.#refused.isFirst(refusal, message.from)) return;
     this.#effects.push({ kind: "refusedMessage", refusal, message });
   }
 
-  /** A follower that cannot keep up with applying drops appends; the leader sends them again. */
+  #accepted(message: Message): void {
+    const { type, from, term, rejectHint } = message;
+    this.#lost.accepted(message);
+    if (term < this.#status.term) return;
+    if (type === MessageType.MsgHeartbeat) this.#stalls.leaderReported(rejectHint);
+    else if (type === MessageType.MsgHeartbeatResp) this.#stalls.followerReported(from, rejectHint);
+  }
+
+  /** Raft and etcd do not use the hint of heartbeats and their responses, so it carries the wait. */
+  #withReport(message: Message): Message {
+    const isHeartbeat = message.type === MessageType.MsgHeartbeat;
+    if (!isHeartbeat && message.type !== MessageType.MsgHeartbeatResp) return message;
+    const rejectHint = this.#stalls.reportMs(isHeartbeat);
+    return rejectHint === 0 ? message : { ...message, rejectHint };
+  }
+
+  /** A follower that cannot keep up with writing or applying drops appends; they are sent again. */
   #lacksMemoryFor({ type, term, entries }: Message): boolean {
-    if (type !== MessageType.MsgApp || entries.length === 0) return false;
     // Raft must see a later term.
-    if (term > this.#status.term) return false;
-    return this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex);
+    if (type !== MessageType.MsgApp || term > this.#status.term) return false;
+    if (this.#pendingAppends >= PENDING_APPENDS_MAX) return true;
+    return (
+      entries.length > 0 && this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex)
+    );
   }
 
   #onLostEntries(message: Message): void {
@@ -241,6 +296,8 @@ export class Replica<P extends Proposal, R> {
 
   /** An append effect is done: its entries are on disk. Call it in the order of the effects. */
   persisted(entries: readonly Entry[], responses: readonly Message[]): void {
+    this.#pendingAppends--;
+    this.#stalls.progressed("wal");
     if (entries.length > 0) this.#storage.append(entries);
     const send: Message[] = [];
     for (const response of responses) {
@@ -259,24 +316,24 @@ export class Replica<P extends Proposal, R> {
     return this.#takeEffects();
   }
 
-  /** Whether committed entries are left for the next `advance`, which needs no new input. */
-  get hasEntriesToApply(): boolean {
-    return this.#entries.hasWork;
+  /** Whether work is left for the next `advance`, which needs no new input. */
+  get hasWork(): boolean {
+    return this.#entries.hasWork || this.#isScanning;
   }
 
   /** Does the work that needs no I/O, with one slice of applying; returns the shell's effects. */
   advance(): Effect<P, R>[] {
-    this.#status = this.#raft.basicStatus();
-    this.#proposeWaiting();
-    this.#askReadIndex();
     this.#work();
     if (this.#isAloneWithoutLeader()) {
       this.#raft.campaign();
       this.#work();
     }
-    this.#status = this.#raft.basicStatus();
+    const { applier, clock } = this.#options;
+    // Earlier entries may still change the remaining time of leases.
+    if (!applier.leases.isTiming && this.isReadyLeader) applier.leases.promote(clock.monotonicMs());
     const servable = this.#reads.takeServable(this.appliedIndex);
     if (servable.length > 0) this.#effects.push({ kind: "read", reads: servable });
+    this.#isScanning = false;
     if (this.#reads.hasConfirmed) this.#serveRenewals();
     return this.#takeEffects();
   }
@@ -286,27 +343,33 @@ export class Replica<P extends Proposal, R> {
     let untilMs: number | undefined;
     let hasTime = true;
     for (;;) {
-      while (this.#raft.hasReady()) this.#handle(this.#raft.ready());
+      do {
+        this.#status = this.#raft.basicStatus();
+        this.#proposeWaiting();
+        this.#askReadIndex();
+      } while (this.#handleReady());
       if (!hasTime || !entries.hasWork) return;
       const before = entries.appliedIndex;
       untilMs ??= entries.sliceEndMs();
       hasTime = entries.applyUntil(untilMs);
+      this.#stalls.progressed("apply");
       const { appliedIndex, confState } = entries;
       if (appliedIndex > before) this.#memoryLog.compact(appliedIndex, confState, this.#tick);
     }
   }
 
-  /** A renewal depends only on its lease, so a long entry must not make it wait. */
+  /** A renewal depends only on its lease, so neither a long entry nor this disk must delay it. */
   #serveRenewals(): void {
     const { renewedLease, applier } = this.#options;
-    const { role, commit } = this.#status;
-    // Only a leader's storage is certain to have no entries that are about to be overwritten.
-    if (renewedLease === undefined || role !== "leader") return;
+    if (renewedLease === undefined) return;
     let isScanned = false;
     const reads = this.#reads.takeEarly(renewedLease, (id, index) => {
-      if (!isScanned) this.#revokes.scan(this.appliedIndex, commit);
+      // A former leader renews nothing: the caller turns to the next one.
+      if (!applier.leases.isPrimary) return true;
+      if (!isScanned)
+        this.#isScanning = this.#leaseChanges.scan(this.appliedIndex, this.#status.commit);
       isScanned = true;
-      return applier.leases.has(id) && this.#revokes.spares(id, index);
+      return applier.leases.has(id) && this.#leaseChanges.spares(id, index);
     });
     if (reads.length > 0) this.#effects.push({ kind: "read", reads });
   }
@@ -396,7 +459,10 @@ export class Replica<P extends Proposal, R> {
     this.#raft.readIndex(context);
   }
 
-  #handle(ready: Ready): void {
+  /** False if raft had no work. Its work can make proposals and read requests due. */
+  #handleReady(): boolean {
+    if (!this.#raft.hasReady()) return false;
+    const ready = this.#raft.ready();
     if (ready.snapshot !== undefined) this.#entries.dropQueued();
     if (ready.softState !== undefined) this.#onLeader(ready.softState.lead);
     for (const { requestCtx, index } of ready.readStates) {
@@ -408,6 +474,7 @@ export class Replica<P extends Proposal, R> {
     const send: Message[] = [];
     for (const message of ready.messages) {
       if (message.type === MessageType.MsgStorageAppend) {
+        this.#pendingAppends++;
         this.#effects.push({
           kind: "append",
           snapshot: message.snapshot,
@@ -421,9 +488,10 @@ export class Replica<P extends Proposal, R> {
       } else if (message.type === MessageType.MsgSnap) {
         this.#memoryLog.stateIsSent(message.to);
         this.#effects.push({ kind: "sendSnapshot", message });
-      } else send.push(message);
+      } else send.push(this.#withReport(message));
     }
     if (send.length > 0) this.#effects.push({ kind: "send", messages: send });
+    return true;
   }
 
   #onLeader(leader: bigint): void {
@@ -432,7 +500,9 @@ export class Replica<P extends Proposal, R> {
       this.#reads.askAgain();
     }
     this.#leader = leader;
-    this.#options.applier.lead(leader === this.#status.id, this.#options.clock.monotonicMs());
+    const { leases } = this.#options.applier;
+    if (leader === this.#status.id) leases.lead();
+    else leases.demote();
   }
 
   #expire(): void {

@@ -65,6 +65,7 @@ export function assemble(
   });
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
   metrics.collect("etcdx_server_log_dropped_lines_total", () => logger.dropped ?? 0);
+  metrics.collect("etcdx_stall_seconds", () => (diskStall.stall?.waitMs ?? 0) / 1000);
   const { backupStatus } = base;
   metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);

@@ -285,7 +285,11 @@ function unaryMethods(
   const auth = new AuthService({ replica, ...logins, logger });
   const others = [lease, maintenance, cluster, auth].flatMap((service) => [...service.methods()]);
   return unary(
-    new Map([...kv.methods(), ...timed(new Map(others), slowRequests), ...healthMethods()]),
+    new Map([
+      ...kv.methods(),
+      ...timed(new Map(others), slowRequests),
+      ...healthMethods(member.diskStall),
+    ]),
   );
 }
 
@@ -310,7 +314,7 @@ function streamMethods(base: MemberBase, { access }: Logins, slowRequests: SlowR
       logger.log("warn", CALLER, "failed to send a snapshot", { error: error.message }),
   });
   return new Map([
-    ...healthStreams(),
+    ...healthStreams(member.diskStall),
     [KvDescriptors.rangeStream.path, { kind: "stream", handler: rangeStream }],
     [MaintenanceDescriptors.snapshot.path, { kind: "stream", handler: snapshot }],
   ]);

@@ -114,6 +114,8 @@ export function buildEngines(
     slowApplyMs: config.warningApplyDurationMs,
     applied: observer.applied,
     consistentIndex: backend.boundary.consistentIndex,
+    tickMs: heartbeatIntervalMs,
+    electionTicks: config.electionTicks,
     requestTimeoutTicks: Math.ceil(timeoutMs / heartbeatIntervalMs),
     readIndexRetryTicks: Math.ceil(READ_INDEX_RETRY_MS / heartbeatIntervalMs),
     catchupEntries: config.snapshotCatchupEntries,

@@ -60,7 +60,7 @@ export class MemberHealth implements HealthSource {
   }
 
   linearizableRead(): Promise<void> {
-    // Reads go on then, but whoever routes clients here has to know that writes do not.
+    // A read may still succeed, but load balancers must know that writes do not.
     const { cause } = this.#diskStall;
     if (cause !== undefined) return Promise.reject(new Error(cause));
     return new Promise((resolve, reject) => {

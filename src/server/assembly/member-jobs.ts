@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../api/gen/membershippb.ts";
+import { stallErrors } from "../../api/stall-errors.ts";
 import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Cancel } from "../../base/contracts/timers.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
@@ -29,6 +30,14 @@ import type { Cleanup } from "./cleanup.ts";
 import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
 import type { Ports } from "./ports.ts";
+
+/** Watch streams outlast a stall of this many election timeouts, as they do the loss of a leader. */
+const WATCH_STALL_TIMEOUTS = 3;
+
+function isLongStalled({ member: { loop }, config }: Assembly): boolean {
+  const waitMsMax = WATCH_STALL_TIMEOUTS * config.electionTimeoutMs;
+  return loop.rejectsAsStalled && (loop.stall?.waitMs ?? 0) >= waitMsMax;
+}
 
 /** Starts the member, with the jobs that follow its turns. */
 export function startMember(
@@ -82,6 +91,7 @@ export function startMember(
       clusterVersion.onTurn();
       renewals.onTurn();
       backups?.onTurn();
+      if (isLongStalled(assembly)) endpoint.watch.failAll(stallErrors.read);
       endpoint.publishLoad();
       endpoint.activity?.onTurn();
     },

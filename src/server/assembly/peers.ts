@@ -69,6 +69,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     client,
     leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
     whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
+    leaderSignal: () => loop.leaderSignal,
     timeoutMs: config.requestTimeoutMs,
     batches,
   });

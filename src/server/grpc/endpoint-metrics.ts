@@ -34,9 +34,10 @@ const codeNames = [
 
 /** The type of each method of etcd's API and of the health service, by its path. */
 export function callTypes(): Map<string, CallType> {
+  const stalls = { stall: undefined, listeners: new Set<() => void>() };
   const types = new Map<string, CallType>([
-    ...[...healthMethods().keys()].map((path) => [path, "unary"] as const),
-    ...[...healthStreams().keys()].map((path) => [path, "server_stream"] as const),
+    ...[...healthMethods(stalls).keys()].map((path) => [path, "unary"] as const),
+    ...[...healthStreams(stalls).keys()].map((path) => [path, "server_stream"] as const),
   ]);
   const services = [etcdserverpb, v3electionpb, v3lockpb].flatMap((api) => Object.values(api));
   for (const service of services) {

@@ -8,21 +8,31 @@ import { singleRequest } from "./single-request.ts";
 
 /** `HealthCheckResponse { status: SERVING }` of the gRPC health protocol. */
 const SERVING = Uint8Array.of(0x08, 0x01);
+/** `HealthCheckResponse { status: NOT_SERVING }`. */
+const NOT_SERVING = Uint8Array.of(0x08, 0x02);
 /** `HealthCheckResponse { status: SERVICE_UNKNOWN }`. */
 const SERVICE_UNKNOWN = Uint8Array.of(0x08, 0x03);
-/** `HealthListResponse { statuses: { "": SERVING } }`. */
-const ALL_SERVING = Uint8Array.of(0x0a, 0x06, 0x0a, 0x00, 0x12, SERVING.length, ...SERVING);
+/** `HealthListResponse { statuses: { "": … } }`, up to the status. */
+const LIST_HEAD = [0x0a, 0x06, 0x0a, 0x00, 0x12, SERVING.length];
+
+/** Whether the member is stalled. The listeners are called when that may have changed. */
+export interface StallReports {
+  readonly stall: object | undefined;
+  readonly listeners: Set<() => void>;
+}
+
+const statusOf = ({ stall }: StallReports): Uint8Array => (stall ? NOT_SERVING : SERVING);
 
 /**
- * The unary methods of `grpc.health.v1.Health` for the whole server, whose service name is "": like
- * etcd, it is serving from the start. Other names are unknown.
+ * The unary methods of `grpc.health.v1.Health` for the whole server, whose service name is "": it
+ * is serving unless it is stalled. Other names are unknown.
  */
-export function healthMethods(): UnaryMethods {
+export function healthMethods(stalls: StallReports): UnaryMethods {
   return new Map([
     [
       "/grpc.health.v1.Health/Check",
       (call: UnaryCall, message: Uint8Array): void => {
-        if (serviceName(message) === "") call.respond(SERVING);
+        if (serviceName(message) === "") call.respond(statusOf(stalls));
         else call.fail(GrpcCode.notFound, "unknown service");
       },
     ],
@@ -30,24 +40,39 @@ export function healthMethods(): UnaryMethods {
       "/grpc.health.v1.Health/List",
       (call: UnaryCall, message: Uint8Array): void => {
         checkEmpty(message);
-        call.respond(ALL_SERVING);
+        call.respond(Uint8Array.of(...LIST_HEAD, ...statusOf(stalls)));
       },
     ],
   ]);
 }
 
-/** Its stream, which sends the status at once and then stays open. */
-export function healthStreams(): Methods {
+/** Its stream, which sends the status immediately and after each change. */
+export function healthStreams(stalls: StallReports): Methods {
   const watch: Method = {
     kind: "stream",
     handler: (call) => {
       let name = "";
+      let sent: Uint8Array | undefined;
+      let isFull = false;
+      const update = (): void => {
+        const status = name === "" ? statusOf(stalls) : SERVICE_UNKNOWN;
+        if (status === sent || isFull || call.ended) return;
+        sent = status;
+        isFull = !call.write(status);
+      };
       return singleRequest(call, {
         read: (message) => {
           name = serviceName(message);
         },
-        begin: () => void call.write(name === "" ? SERVING : SERVICE_UNKNOWN),
-        onCancel: () => {},
+        begin: () => {
+          stalls.listeners.add(update);
+          update();
+        },
+        onDrain: () => {
+          isFull = false;
+          update();
+        },
+        onCancel: () => void stalls.listeners.delete(update),
       });
     },
   };

@@ -45,6 +45,9 @@ export const runtimeMetrics = {
   etcdx_log_write_seconds: gauge(
     "Age of the WAL write in progress, in seconds; 0 if there is none.",
   ),
+  etcdx_stall_seconds: gauge(
+    "For how long the WAL, the store or apply has been stalled, in seconds; 0 if none is.",
+  ),
   etcdx_memory_limit_bytes: gauge("Memory for which this member sizes its buffers."),
   etcdx_memory_used_bytes: gauge(
     "Resident memory of the process, without mapped files; 0 if unknown.",

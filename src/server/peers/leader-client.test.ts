@@ -23,14 +23,19 @@ async function startLeader(renew: LeaseRenewals["renew"]): Promise<string> {
   return `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-/** Its batches decide only the lease 1. */
-function follower(leaderUrl: () => string) {
+/** Its batches decide only the lease 1, and get no response for the lease 2. */
+function follower(leaderUrl: () => string, leaderSignal = () => new AbortController().signal) {
+  const renew = async (id: bigint, overdue: () => void): Promise<number | undefined> => {
+    if (id === 2n) await new Promise(overdue);
+    return id === 1n ? 100 : undefined;
+  };
   const client = new LeaderClient({
     client: new PeerClient(),
     leaderUrls: () => [leaderUrl()],
     whenLed: async () => {},
     timeoutMs: 60_000,
-    batches: { renew: async (id) => (id === 1n ? 100 : undefined) },
+    leaderSignal,
+    batches: { renew },
   });
   return (...ids: bigint[]) => Promise.all(ids.map((id) => client.renew(id)));
 }
@@ -38,6 +43,26 @@ function follower(leaderUrl: () => string) {
 test("only what a batch leaves undecided is sent with etcd's request", async () => {
   const url = await startLeader((id, waiter) => waiter.renewed(Number(id % 256n)));
   expect(await follower(() => url)(1n, 7n, 256n)).toEqual(answers(100, 7, 0));
+});
+
+test("a renewal whose batch is overdue is also sent with etcd's request", async () => {
+  const url = await startLeader((_, waiter) => waiter.renewed(22));
+  expect(await follower(() => url)(2n)).toEqual(answers(22));
+});
+
+test("a renewal that waits at a silent leader goes to its successor", async () => {
+  const next = await startLeader((id, waiter) => waiter.renewed(Number(id)));
+  let leadership = new AbortController();
+  let url = await startLeader(() => {
+    url = next;
+    leadership.abort();
+    leadership = new AbortController();
+  });
+  const renew = follower(
+    () => url,
+    () => leadership.signal,
+  );
+  expect(await renew(4n)).toEqual(answers(4));
 });
 
 test("what a former leader rejects is renewed at the next", async () => {

@@ -21,6 +21,8 @@ export interface LeaderClientOptions {
   readonly leaderUrls: () => readonly string[];
   /** Resolves when there is a leader, or after this many milliseconds. */
   readonly whenLed: (timeoutMs: number) => Promise<unknown>;
+  /** Aborted when another member takes over from the current leader. */
+  readonly leaderSignal: () => AbortSignal;
   readonly timeoutMs: number;
   readonly batches: Pick<RenewalBatches, "renew">;
 }
@@ -45,10 +47,18 @@ export class LeaderClient implements LeaderLeases {
     this.#options = options;
   }
 
-  async renew(ID: bigint): Promise<LeaseAnswer<number>> {
+  renew(ID: bigint): Promise<LeaseAnswer<number>> {
     const deadlineMs = this.#deadlineMs();
-    const ttl = await this.#options.batches.renew(ID);
-    return ttl === undefined ? this.#renewOne(ID, deadlineMs) : { kind: "answer", answer: ttl };
+    return new Promise((resolve, reject) => {
+      let isSent = false;
+      const renewOne = (): void => {
+        if (!isSent) this.#renewOne(ID, deadlineMs).then(resolve, reject);
+        isSent = true;
+      };
+      const batched = (ttl: number | undefined): void =>
+        ttl === undefined ? renewOne() : resolve({ kind: "answer", answer: ttl });
+      this.#options.batches.renew(ID, renewOne).then(batched, reject);
+    });
   }
 
   #renewOne(ID: bigint, deadlineMs: number): Promise<LeaseAnswer<number>> {
@@ -86,7 +96,7 @@ export class LeaderClient implements LeaderLeases {
     { deadlineMs = this.#deadlineMs(), ...question }: Question,
     read: (response: PeerAnswer) => T | undefined,
   ): Promise<T | Refused> {
-    const { client, leaderUrls, whenLed } = this.#options;
+    const { client, leaderUrls, whenLed, leaderSignal } = this.#options;
     const headers = { "Content-Type": "application/protobuf", ...question.headers };
     for (;;) {
       const urls = leaderUrls();
@@ -101,11 +111,13 @@ export class LeaderClient implements LeaderLeases {
         await whenLed(leftMs);
         continue;
       }
+      // A paused or stalled leader may never respond.
+      const signal = leaderSignal();
       for (const url of urls) {
         const request = { ...question, url, method: "POST", headers, timeoutMs: leftMs } as const;
         // There may be another leader by now, or another service at its URL.
         const answer = await client
-          .ask(request)
+          .ask({ ...request, signal })
           .then(read)
           .catch(() => undefined);
         if (answer !== undefined) return answer;

@@ -29,6 +29,7 @@ class Members {
   readonly messages: { from: bigint; to: bigint; bytes: Uint8Array }[] = [];
   /** For each renewal, in the order of the calls. */
   readonly results: (number | undefined | typeof PENDING)[] = [];
+  readonly overdue = new Set<bigint>();
   leader = 2n;
   sending: BatchSending = "sent";
   readonly #members = new Map<bigint, RenewalBatches>();
@@ -63,7 +64,7 @@ class Members {
   async renew(...ids: bigint[]): Promise<void> {
     for (const id of ids) {
       const at = this.results.push(PENDING) - 1;
-      const renewed = this.#members.get(FOLLOWER)?.renew(id);
+      const renewed = this.#members.get(FOLLOWER)?.renew(id, () => this.overdue.add(id));
       void renewed?.then((ttl) => this.results.splice(at, 1, ttl));
     }
     await this.advance(0);
@@ -149,19 +150,29 @@ test.each([0, 1])("a batch is sent again if message %i is lost", async (lost) =>
   expect(members.results).toEqual([4]);
 });
 
-test("a batch goes to the next leader when the connection to a silent one is lost", async () => {
+test("a batch at a silent leader goes to the next one as soon as that is reachable", async () => {
   const members = new Members(() => {});
   await members.renew(4n, 5n);
-  members.leader = 3n;
-  await members.advance(RESEND_MS);
   await members.exchange();
+  members.leader = 3n;
   members.sending = "unreachable";
   await members.advance(2 * RESEND_MS);
   expect(members.results).toEqual([PENDING, PENDING]);
   members.sending = "sent";
   await members.advance(RETRY_MS);
   await members.exchange();
-  expect(members.results).toEqual([33, 33]);
+  expect([members.results, members.overdue.size]).toEqual([[33, 33], 0]);
+});
+
+test("a batch that was sent twice without a response is overdue", async () => {
+  const members = new Members();
+  await members.renew(4n, 5n);
+  await members.advance(RESEND_MS);
+  expect([...members.overdue]).toEqual([]);
+  await members.advance(RESEND_MS);
+  expect([...members.overdue]).toEqual([4n, 5n]);
+  await members.exchange();
+  expect(members.results).toEqual([4, 5]);
 });
 
 test("a response counts even if the batch was sent again meanwhile", async () => {

@@ -6,10 +6,11 @@
 // - A batch is sent after all of its renewals have arrived, and its number is not used again after a
 //   restart. So the leader never counts a lease's time from a moment before its holder asked.
 // - The leader treats each as a single renewal. Only a TTL from a leader is passed to a client.
-// - A renewal can be repeated. A batch without a response is sent again, and the first response
-//   counts. What that leaves undecided is sent with etcd's request.
-// - Like etcd's request, a batch goes to another leader only when its connection is lost. Batches at
-//   a former leader never delay those for the current one.
+// - A renewal can be repeated. A batch without a response is sent again, to the current leader, and
+//   the first response counts. What that leaves undecided is sent with etcd's request.
+// - So is a renewal whose batch was sent twice in vain: the stream may be broken in one direction,
+//   which its writer does not notice.
+// - Batches at a former leader never delay those for the current one.
 //
 // Both directions have signed 64-bit numbers, big-endian: the kind, the batch's number, and one for
 // each lease. In a request that is its ID, in a response its TTL: 0 if the lease does not exist, -1
@@ -27,6 +28,8 @@ export const BATCHES_MAX = 32;
 export const RETRY_MS = 50;
 /** A batch that was sent is sent again after this time. */
 export const RESEND_MS = 500;
+/** After this many attempts without a response, a batch is overdue. */
+const STREAM_ATTEMPTS = 2;
 
 const NUMBER_BYTES = 8;
 const HEAD_NUMBERS = 2;
@@ -54,12 +57,15 @@ interface Waiting {
   readonly id: bigint;
   readonly deadlineMs: number;
   readonly resolve: (ttl: number | undefined) => void;
+  readonly overdue: () => void;
 }
 
 interface Batch {
   readonly number: bigint;
   readonly waiting: readonly Waiting[];
   sentTo?: bigint | undefined;
+  /** How often it was sent to that member. */
+  attempts: number;
   cancelWait?: Cancel;
 }
 
@@ -74,12 +80,15 @@ export class RenewalBatches {
     this.#options = options;
   }
 
-  /** Resolves with the lease's new TTL; with undefined if the caller has to send etcd's request. */
-  renew(id: bigint): Promise<number | undefined> {
+  /**
+   * Resolves with the lease's new TTL; with undefined if the caller has to send etcd's request.
+   * After `overdue`, the caller sends that request and continues to wait here.
+   */
+  renew(id: bigint, overdue: () => void): Promise<number | undefined> {
     const { clock, timers, timeoutMs } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return new Promise((resolve) => {
-      this.#waiting.push({ id, deadlineMs, resolve });
+      this.#waiting.push({ id, deadlineMs, resolve, overdue });
       this.#cancelFlush ??= timers.soon(this.#flush);
     });
   }
@@ -107,7 +116,7 @@ export class RenewalBatches {
     this.#cancelFlush = undefined;
     while (this.#waiting.length > 0 && this.#hasRoom()) {
       const number = BigInt.asIntN(64, this.#options.newNumber());
-      const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX) };
+      const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX), attempts: 0 };
       this.#inFlight.set(number, batch);
       this.#send(batch);
     }
@@ -124,7 +133,9 @@ export class RenewalBatches {
     const next = batch.waiting.find(({ deadlineMs }) => deadlineMs > nowMs);
     if (next === undefined) return this.#end(batch, []);
     const ids = batch.waiting.map(({ id }) => id);
-    const to = batch.sentTo ?? leader();
+    const to = leader();
+    batch.attempts = to === batch.sentTo ? batch.attempts + 1 : 1;
+    if (batch.attempts > STREAM_ATTEMPTS) for (const { overdue } of batch.waiting) overdue();
     const sending = send(to, encode([REQUEST, batch.number, ...ids]));
     batch.sentTo = sending === "sent" ? to : undefined;
     if (sending === "unsupported") return this.#end(batch, []);

@@ -3,52 +3,92 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
+import type { Stall, StallCause } from "../../core/replica/index.ts";
 
 const CALLER = "replica/disk-stall.ts";
-/** A write that takes longer is worth a word; etcd warns of such syncs afterwards. */
-const STALL_MS = 1000;
+/** A WAL write that takes longer is reported, whatever the election timeout; etcd warns afterwards. */
+const WAL_STALL_MS = 1000;
 
-/** Reports a stalled WAL write, while it lasts and afterwards. */
+const TEXTS: Readonly<Record<StallCause, Record<"began" | "effect" | "ended", string>>> = {
+  wal: {
+    began: "the disk has not finished a write to the WAL",
+    effect: "writes and linearizable reads wait, or are rejected if other members can serve them",
+    ended: "the disk has finished the write to the WAL",
+  },
+  apply: {
+    began: "the store's write buffer is full, and no entry has been applied",
+    effect: "writes and linearizable reads wait, or are rejected if other members can serve them",
+    ended: "entries are applied again",
+  },
+  store: {
+    began: "the disk has not finished a commit of the store",
+    effect: "requests are served until the write buffer is full",
+    ended: "the disk has finished the commit of the store",
+  },
+};
+
+interface StallSource {
+  readonly stall: Stall | undefined;
+}
+
+interface WalSource {
+  readonly waitsForMs: number;
+}
+
+/** Reports a stall to probes and to the server log, while it lasts and afterwards. */
 export class DiskStall {
-  readonly #waitsForMs: () => number;
+  /** Called after the member has stalled or recovered. */
+  readonly listeners = new Set<() => void>();
+  readonly #wal: WalSource;
+  readonly #replica: StallSource;
   readonly #clock: Clock;
   readonly #logger: Logger;
-  #toldSinceMs: number | undefined;
+  #logged: { readonly cause: StallCause; readonly sinceMs: number } | undefined;
 
-  constructor(waitsForMs: () => number, clock: Clock, logger: Logger) {
-    this.#waitsForMs = waitsForMs;
+  constructor(wal: WalSource, replica: StallSource, clock: Clock, logger: Logger) {
+    this.#wal = wal;
+    this.#replica = replica;
     this.#clock = clock;
     this.#logger = logger;
   }
 
-  /** For how long a write has been in progress, in milliseconds; 0 without one. */
+  /** For how long a WAL write has been in progress, in milliseconds; 0 without one. */
   get waitsForMs(): number {
-    return this.#waitsForMs();
+    return this.#wal.waitsForMs;
   }
 
-  /** What is wrong and since when; undefined while the disk responds. */
+  get stall(): Stall | undefined {
+    const waitMs = this.#wal.waitsForMs;
+    return waitMs >= WAL_STALL_MS ? { cause: "wal", waitMs } : this.#replica.stall;
+  }
+
+  /** What is wrong and since when; undefined while the member makes progress. */
   get cause(): string | undefined {
-    const waitsMs = this.#waitsForMs();
-    if (waitsMs < STALL_MS) return undefined;
-    const since = new Date(this.#clock.unixMs() - waitsMs).toISOString();
-    return `the disk has not finished a write to the WAL since ${since} (${durationText(waitsMs)})`;
+    const { stall } = this;
+    return stall && this.#describe(stall);
   }
 
-  /** Call this with every tick: logs the beginning and the end of a stall once. */
+  #describe({ cause, waitMs }: Stall): string {
+    const since = new Date(this.#clock.unixMs() - waitMs).toISOString();
+    return `${TEXTS[cause].began} since ${since} (${durationText(waitMs)})`;
+  }
+
+  /** Call this after each iteration: logs the beginning and the end of a stall once. */
   check(): void {
-    const { cause } = this;
+    const { stall } = this;
+    const logged = this.#logged;
+    if (stall?.cause === logged?.cause) return;
     const nowMs = this.#clock.monotonicMs();
-    if (cause !== undefined) {
-      if (this.#toldSinceMs !== undefined) return;
-      this.#toldSinceMs = nowMs - this.#waitsForMs();
-      this.#logger.log("warn", CALLER, cause, {
-        effect: "writes wait; reads and heartbeats continue",
+    if (stall !== undefined) {
+      this.#logger.log("warn", CALLER, this.#describe(stall), {
+        effect: TEXTS[stall.cause].effect,
         fix: "check the disk of the data directory, and what else writes to it",
       });
-    } else if (this.#toldSinceMs !== undefined) {
-      const took = durationText(nowMs - this.#toldSinceMs);
-      this.#toldSinceMs = undefined;
-      this.#logger.log("warn", CALLER, "the disk has finished the write to the WAL", { took });
+    } else if (logged !== undefined) {
+      const took = durationText(nowMs - logged.sinceMs);
+      this.#logger.log("warn", CALLER, TEXTS[logged.cause].ended, { took });
     }
+    this.#logged = stall && { cause: stall.cause, sinceMs: nowMs - stall.waitMs };
+    for (const listener of this.listeners) listener();
   }
 }

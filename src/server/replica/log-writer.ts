@@ -255,8 +255,10 @@ export class LogWriter {
       this.#writeCommitIndex();
       write();
       this.#syncing = true;
+      this.#busySinceMs = this.#clock.monotonicMs();
       this.#running = this.#wal.sync().finally(() => {
         this.#syncing = false;
+        this.#busySinceMs = undefined;
       });
       await this.#running;
     } catch (error) {

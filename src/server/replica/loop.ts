@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { setMaxListeners } from "node:events";
 import { ByteArena } from "../../base/byte-arena.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
@@ -25,12 +26,14 @@ import type { FollowedLog } from "../../core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
 import { type ConfState, type Message, messageTypeName, NONE } from "../../core/raft/index.ts";
 import type {
+  DiskWaits,
   Effect,
   LostEntriesEffect,
   RefusedMessageEffect,
   Replica,
   RequestIds,
   SlowApplyEffect,
+  Stall,
   Unserved,
 } from "../../core/replica/index.ts";
 import { describeEntry } from "./describe-request.ts";
@@ -56,6 +59,7 @@ const CALLER = "replica/loop.ts";
 const REQUESTS_BUSY = 2000;
 /** Bytes that cost about as much as one small request. */
 const BYTES_PER_REQUEST = 2048;
+const NO_WAITS: DiskWaits = { wal: 0, store: 0 };
 
 export interface LoopDependencies {
   readonly replica: Replica<WaitingProposal, ReadWaiter>;
@@ -81,6 +85,8 @@ export interface LoopOptions {
 /** The receivers of the loop's results; set once, before `start`. */
 export interface LoopCallbacks {
   readonly log: LogWriter;
+  /** Called once per tick. */
+  diskWaits(): DiskWaits;
   send(messages: readonly Message[]): void;
   /** Sends the state with this message, and reports the outcome with `snapshotSent`. */
   sendSnapshot(message: Message): void;
@@ -134,6 +140,7 @@ export class ReplicaLoop implements ReplicaHandle {
   #stopped = false;
   readonly #conditions = new Set<Condition>();
   #leader = NONE;
+  #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
   #lateHeartbeats = 0;
   #pendingReads = 0;
   #pendingCost = 0;
@@ -209,7 +216,7 @@ export class ReplicaLoop implements ReplicaHandle {
 
   /** Makes the first election come this many ticks sooner. */
   advanceElectionTicks(ticks: number): void {
-    for (let tick = 0; tick < ticks; tick++) this.#replica.tick();
+    for (let tick = 0; tick < ticks; tick++) this.#replica.tick(NO_WAITS);
     this.wake();
   }
 
@@ -227,6 +234,24 @@ export class ReplicaLoop implements ReplicaHandle {
 
   get confState(): ConfState {
     return this.#replica.confState;
+  }
+
+  /** Aborted when another member takes over from the current leader. */
+  get leaderSignal(): AbortSignal {
+    if (this.#leadership === undefined) {
+      this.#leadership = { leader: this.#replica.status.leader, controller: new AbortController() };
+      setMaxListeners(0, this.#leadership.controller.signal);
+    }
+    return this.#leadership.controller.signal;
+  }
+
+  get stall(): Stall | undefined {
+    return this.#replica.stall;
+  }
+
+  /** Whether this member is stalled, and other members can serve its clients. */
+  get rejectsAsStalled(): boolean {
+    return this.#replica.rejectsAsStalled;
   }
 
   get pendingProposals(): number {
@@ -362,7 +387,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#tellLeader();
     for (const condition of this.#conditions) if (condition.holds()) condition.end(true);
     callbacks.turned();
-    if (this.#replica.hasEntriesToApply) this.wake();
+    if (this.#replica.hasWork) this.wake();
   };
 
   /** Logs changes of the leader, in etcd's words. */
@@ -371,6 +396,10 @@ export class ReplicaLoop implements ReplicaHandle {
     const before = this.#leader;
     if (leader === before) return;
     this.#leader = leader;
+    if (leader !== NONE && leader !== this.#leadership?.leader) {
+      this.#leadership?.controller.abort();
+      this.#leadership = undefined;
+    }
     const [own, now, old] = [id, leader, before].map((each) => each.toString(16));
     const change =
       leader === NONE
@@ -403,7 +432,7 @@ export class ReplicaLoop implements ReplicaHandle {
     if (now - this.#nextTickMs > this.#options.tickMs * 5) this.#nextTickMs = now;
     while (this.#nextTickMs <= now) {
       this.#nextTickMs += this.#options.tickMs;
-      this.#replica.tick();
+      this.#replica.tick(this.#callbacks?.diskWaits() ?? NO_WAITS);
     }
     this.wake();
   }
@@ -425,6 +454,13 @@ export class ReplicaLoop implements ReplicaHandle {
       "remote-peer-id": from.toString(16),
       term,
       note: "logged once per cause and member",
+    });
+  }
+
+  #warnStalledTransfer(to: bigint): void {
+    this.#logger.log("warn", CALLER, "transferring leadership because this member is stalled", {
+      "local-member-id": this.memberId.toString(16),
+      "transferee-member-id": to.toString(16),
     });
   }
 
@@ -484,6 +520,9 @@ export class ReplicaLoop implements ReplicaHandle {
         return;
       case "refusedMessage":
         this.#warnRefused(effect);
+        return;
+      case "stalledTransfer":
+        this.#warnStalledTransfer(effect.to);
         return;
       case "lostEntries":
         this.#callbacks?.lostEntries(effect);

@@ -83,7 +83,7 @@ export interface MemberDependencies {
 
 /** The receivers of a member's events. */
 export interface MemberCallbacks
-  extends Omit<LoopCallbacks, "log" | "whenCompacted" | "overQuota" | "lostEntries"> {
+  extends Omit<LoopCallbacks, "log" | "diskWaits" | "whenCompacted" | "overQuota" | "lostEntries"> {
   /** Called before the member fails, for this reason and for good. */
   lostEntries(reason: string): void;
   /** The state was replaced by one from a leader. */
@@ -133,7 +133,7 @@ export class Member {
       wake: () => this.loop.wake(),
       failed,
     });
-    this.diskStall = new DiskStall(() => this.#log.waitsForMs, clock, logger);
+    this.diskStall = new DiskStall(this.#log, this.loop, clock, logger);
     const afterCommit = (): void => this.loop.wake();
     const { pace } = options;
     this.#store = new StoreWriter({
@@ -230,6 +230,7 @@ export class Member {
     this.#restored = restored;
     this.loop.start({
       log: this.#log,
+      diskWaits: () => ({ wal: this.#log.waitsForMs, store: this.#store.measureWait() }),
       ...callbacks,
       turned: () => {
         this.#store.check();

@@ -11,6 +11,8 @@ import type { BackendTuning } from "../config/index.ts";
  */
 const BUSY_PAUSE_MS = 100;
 const BUSY_BYTES = 128 * 1024;
+/** A large transaction shows no progress until it ends, so it may take as long as at this speed. */
+const SLOWEST_BYTES_PER_MS = 4096;
 
 export interface StoreWriterObserver {
   /** One commit of the backend took this long. */
@@ -32,6 +34,7 @@ export class StoreWriter {
   readonly #operationsMax: number;
   readonly #busyPauseMs: number;
   #committedAtMs = Number.NEGATIVE_INFINITY;
+  #pendingWrite: { readonly step: number; readonly seenMs: number } | undefined;
   #cancelWait: Cancel | undefined;
   #running: Promise<void> | undefined;
   /** A commit has failed: the state of the store is unknown, and nothing more is written to it. */
@@ -57,6 +60,15 @@ export class StoreWriter {
     this.#observer = options.observer;
     this.#failed = options.failed;
     this.#afterCommit = options.afterCommit;
+  }
+
+  /** For how long a commit has been overdue, in milliseconds. Call it with every tick. */
+  measureWait(): number {
+    const write = this.#backend.pendingWrite;
+    if (write === undefined) return 0;
+    const nowMs = this.#clock.monotonicMs();
+    if (this.#pendingWrite?.step !== write.step) this.#pendingWrite = { ...write, seenMs: nowMs };
+    return Math.max(nowMs - this.#pendingWrite.seenMs - write.bytes / SLOWEST_BYTES_PER_MS, 0);
   }
 
   /** Call this after each iteration: starts a commit if enough has gathered, else sets the timer. */

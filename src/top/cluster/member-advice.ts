@@ -38,6 +38,10 @@ function adviceForRunning(member: MemberState, state: ClusterState): Advice | un
     const text = "Its data may differ from the others' (? for help). To find out:";
     return { text, command: "etcdx ctl endpoint hashkv --cluster" };
   }
+  if (member.measured?.metrics.isStalled) {
+    const text = "Its disk is stalled; its server log has the details. On its machine:";
+    return { text, command: "iostat -x 1" };
+  }
   if (alarms.includes("NOSPACE")) {
     const text = "Its quota is used up. Compact the history, and delete keys if necessary:";
     return { text, command: "etcdx ctl compaction --physical" };

@@ -16,6 +16,8 @@ export interface Metrics {
   readonly lastBackupMs: number | undefined;
   /** Whether the member fails to save or upload backups. */
   readonly isBackupFailing?: boolean;
+  /** Whether its WAL, store or apply makes no progress. */
+  readonly isStalled?: boolean;
   /** Whether the member is one of etcdx. */
   readonly isEtcdx: boolean;
   /** How far the member's clock is ahead of ours; undefined if its answer took too long to tell. */
@@ -48,6 +50,7 @@ export function parseMetrics(text: string): Metrics {
     disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
     lastBackupMs: (value("etcdx_last_backup_seconds") ?? 0) * 1000 || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
+    isStalled: (value("etcdx_stall_seconds") ?? 0) > 0,
     isEtcdx: /^etcdx_/m.test(text),
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),

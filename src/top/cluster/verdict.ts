@@ -33,6 +33,11 @@ export function verdictOf(state: ClusterState): Verdict {
   if (state.diverged.length > 0) {
     return { word: "DEGRADED", text: `data has diverged on ${state.diverged.join(", ")}` };
   }
+  const stalled = members.filter(({ measured }) => measured?.metrics.isStalled);
+  if (stalled.length > 0) {
+    const names = stalled.map(({ name }) => name).join(", ");
+    return { word: "DEGRADED", text: `${count}, the disk is stalled on ${names}` };
+  }
   const isWhole = present.length === members.length;
   if (isWhole && state.alarms.length > 0) {
     return { word: "DEGRADED", text: `${count}, alarm ${state.alarms.join(" and ")}` };

@@ -11,7 +11,7 @@ import { wantsLeader } from "../gate.ts";
 import { malformedMessage } from "../malformed.ts";
 import { responseHeader } from "../response-header.ts";
 import { answersForLeases, type LeaderLeases } from "./leader-leases.ts";
-import type { LeaseRenewals } from "./lease-renewals.ts";
+import { type LeaseRenewals, NOT_PRIMARY } from "./lease-renewals.ts";
 
 /** Concurrent renewals of one stream; further ones stay unread until some are answered. */
 const RENEWALS_IN_FLIGHT_MAX = 256;
@@ -70,25 +70,26 @@ export class LeaseKeepAliveService {
       session.answer(this.#response(id, revision, ttlSeconds));
     };
     const refusal = (): RpcError | undefined => access.renewal(session.call, id);
-    if (leader !== undefined && !answersForLeases(replica)) {
+    const forward = (to: LeaderLeases): void => {
       const refused = refusal();
       if (refused !== undefined) return session.fail(refused);
-      leader
-        .renew(id)
+      to.renew(id)
         .then((outcome) => {
           if (outcome.kind === "answer") renewed(outcome.answer);
           else session.fail(outcome.error);
         })
         .catch(failing(session.call, logger));
-      return;
-    }
+    };
+    if (leader !== undefined && !answersForLeases(replica)) return forward(leader);
     renewals.renew(id, {
       get isOver() {
         return session.isOver;
       },
       refusal,
       renewed,
-      failed: (error) => session.fail(error),
+      // The leadership may have moved while the renewal waited.
+      failed: (error) =>
+        error === NOT_PRIMARY && leader !== undefined ? forward(leader) : session.fail(error),
     });
   };
 

@@ -6,7 +6,7 @@ import type { Clock } from "../../../base/contracts/clock.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
 import { refusalStatus } from "../error-status.ts";
 
-const NOT_PRIMARY: RpcError = { code: GrpcCode.unknown, message: "not a primary lessor" };
+export const NOT_PRIMARY: RpcError = { code: GrpcCode.unknown, message: "not a primary lessor" };
 
 /** A request that waits for a renewal. One of the two is called, once, unless it was cancelled. */
 export interface RenewalWaiter {

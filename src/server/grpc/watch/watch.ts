@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { rpcErrors } from "../../../api/rpc-errors.ts";
+import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Random } from "../../../base/contracts/random.ts";
 import { heldWatch } from "../../../base/failpoint.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
@@ -96,6 +96,11 @@ export class WatchService {
     for (const session of [...this.#sessions]) {
       if (wantsLeader(session.call)) session.fail(rpcErrors.noLeader);
     }
+  }
+
+  /** Ends all streams, so that their clients resume at another member. */
+  failAll(error: RpcError): void {
+    for (const session of [...this.#sessions]) session.fail(error);
   }
 
   /** Users or roles may have changed: watchers without read permission are cancelled. */

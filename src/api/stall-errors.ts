@@ -1,0 +1,13 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { GrpcCode, type RpcError } from "./rpc-errors.ts";
+
+/** A stalled member rejects a request with these before it has any effect. */
+export const stallErrors = {
+  read: {
+    code: GrpcCode.unavailable,
+    message: "etcdx: this member's disk is stalled (see its /readyz): use another member",
+  },
+  /** etcd's Go client repeats a write at its next endpoint only after this text. */
+  write: { code: GrpcCode.unavailable, message: "there is no connection available" },
+} as const satisfies Record<string, RpcError>;
