@@ -333,7 +333,6 @@ export class ReplicaLoop implements ReplicaHandle {
 
   /** A message of another member. */
   step(message: Message): void {
-    this.#outbox.received(message);
     this.#replica.step(message);
     this.wake();
   }

@@ -8,9 +8,9 @@ import {
   MessageType,
   messageTypeName,
 } from "../../core/raft/index.ts";
-import { COMMIT_HOLD_MS, ENTRIES_HOLD_MS, HITS_PER_MISS, Outbox } from "./outbox.ts";
+import { ENTRIES_HOLD_MS, Outbox } from "./outbox.ts";
 
-const { MsgApp, MsgAppResp, MsgHeartbeat, MsgProp, MsgReadIndexResp } = MessageType;
+const { MsgApp, MsgAppResp, MsgHeartbeat, MsgProp } = MessageType;
 
 function bench() {
   const timers = new ManualTimers();
@@ -27,15 +27,7 @@ function bench() {
     timers.advance(ms);
     return sent.splice(0);
   };
-  /** Writes that each follow the previous commit after `gapMs`; returns the messages of the last. */
-  const write = (count: number, gapMs: number): string[] => {
-    let last: string[] = [];
-    for (let done = 0; done < count; done++) {
-      last = [...turn([append(3, 0, 3)]), ...elapse(gapMs), ...turn([append(3, 1, 3)])];
-    }
-    return last;
-  };
-  return { clock, outbox, sent, turn, elapse, write };
+  return { clock, outbox, sent, turn, elapse };
 }
 
 function textOf({ type, to, index, entries, commit }: Message): string {
@@ -87,72 +79,17 @@ test("entries wait for a busy WAL, but not for long, and not if another message 
   expect(turn(both, true)).toEqual(both.map(textOf));
 });
 
-test("after a pause, a commit index leaves in the next event-loop iteration", () => {
-  const { turn, elapse, write } = bench();
-  write(3, 100);
-  expect(turn([append(4, 0, 4)])).toEqual([]);
-  expect(elapse(0)).toEqual(["MsgApp to 2 at 4 [] commit 4"]);
-});
-
-test("writes that follow each other closely take one message each, until they stop doing so", () => {
-  const { write } = bench();
-  expect(write(HITS_PER_MISS * 5, COMMIT_HOLD_MS - 1)).toEqual(["MsgApp to 2 at 3 [4] commit 3"]);
-  write(1, 100);
-  expect(write(1, COMMIT_HOLD_MS - 1)).toHaveLength(1);
-  write(4, 100);
-  expect(write(1, 1)).toHaveLength(2);
-});
-
-test("writes that each wait for the previous commit index lose half a millisecond on average", () => {
-  const { turn, elapse } = bench();
-  const writes = 900;
-  let waitedMs = 0;
-  for (let index = 0; index < writes; index++) {
-    turn([append(index, 1, index)]);
-    turn([append(index + 1, 0, index + 1)]);
-    for (let sent = elapse(0); sent.length === 0; sent = elapse(1)) waitedMs++;
-    elapse(1);
-  }
-  expect(waitedMs).toBeGreaterThan(0);
-  expect(waitedMs / writes).toBeLessThanOrEqual(0.5);
-});
-
-test("a waiting commit index does not delay entries for another member, nor leave with them", () => {
-  const { turn, elapse, write } = bench();
-  write(2, 1);
-  turn([append(4, 0, 4)]);
-  turn([append(4, 1, 4, { to: 3n })], true);
-  expect(elapse(ENTRIES_HOLD_MS)).toEqual(["MsgApp to 3 at 4 [5] commit 4"]);
-  expect(elapse(COMMIT_HOLD_MS - ENTRIES_HOLD_MS)).toEqual(["MsgApp to 2 at 4 [] commit 4"]);
-});
-
-test("a commit index waits for the next message, a moment, or the member's stop", () => {
-  const { outbox, sent, turn, elapse, write } = bench();
-  write(2, 1);
-  expect(turn([append(4, 0, 4)])).toEqual([]);
-  expect(turn([message(MsgHeartbeat, { commit: 4 })])).toEqual([
-    "MsgHeartbeat to 2 at 0 [] commit 4",
-  ]);
-  for (const other of [message(MsgReadIndexResp), message(MsgHeartbeat, { commit: 3 })]) {
-    expect(turn([append(4, 0, 4), other])).toEqual([append(4, 0, 4), other].map(textOf));
-  }
-  turn([append(5, 0, 5)]);
-  expect(elapse(COMMIT_HOLD_MS)).toEqual(["MsgApp to 2 at 5 [] commit 5"]);
-  turn([append(6, 0, 6)]);
+test("an append without entries leaves at once, or with the entries that wait", () => {
+  const { outbox, sent, turn } = bench();
+  expect(turn([append(4, 0, 4)], true)).toEqual(["MsgApp to 2 at 4 [] commit 4"]);
+  expect(turn([append(4, 2, 4), append(6, 0, 5)], true)).toEqual([]);
   outbox.drain();
-  expect(sent).toEqual(["MsgApp to 2 at 6 [] commit 6"]);
+  expect(sent).toEqual(["MsgApp to 2 at 4 [5,6] commit 5"]);
 });
 
-test("a member learns immediately that its own proposal is committed", () => {
-  const { outbox, turn } = bench();
-  const toBoth = (index: number, count: number, commit: number): Message[] =>
-    [2n, 3n].map((to) => append(index, count, commit, { to }));
-  turn(toBoth(3, 1, 3));
-  outbox.received(message(MsgProp, { from: 2n }));
-  turn(toBoth(4, 1, 4));
-  expect(turn(toBoth(5, 0, 5))).toEqual(["MsgApp to 2 at 5 [] commit 5"]);
-  turn(toBoth(5, 1, 5));
-  expect(turn(toBoth(6, 0, 6))).toEqual([]);
+test("a heartbeat does not replace an append without entries, which probes for lost ones", () => {
+  const both = [append(4, 0, 4), message(MsgHeartbeat, { commit: 4 })];
+  expect(bench().turn(both)).toEqual(both.map(textOf));
 });
 
 test("an acknowledgement is repeated only after a while; rejections always leave", () => {

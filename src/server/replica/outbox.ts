@@ -6,15 +6,6 @@ import { createMessage, type Message, MessageType as T } from "../../core/raft/i
 
 /** The longest time for which entries wait for the end of a sync. */
 export const ENTRIES_HOLD_MS = 1;
-/** The longest time for which a commit index waits for entries. */
-export const COMMIT_HOLD_MS = 4;
-/**
- * A hit is a commit index that entries follow within that time. It is held only with this many hits per
- * miss: the next write may depend on it, as when a lock is handed over, and then holding only delays.
- */
-export const HITS_PER_MISS = 8;
-/** Four consecutive misses disable holding. */
-const CREDIT_MAX = 4 * HITS_PER_MISS;
 const NEVER = Number.POSITIVE_INFINITY;
 /** Messages are merged up to this payload. Beyond it, the cost per message does not matter. */
 const MERGED_BYTES_MAX = 256 * 1024;
@@ -27,17 +18,9 @@ class Queue {
   messages: Message[] = [];
   /** Payload of the last message. */
   lastBytes = 0;
-  /** Whether there are entries, which wait only while the WAL is busy. */
-  hasEntries = false;
   isUrgent = false;
-  /** When the messages are sent at the latest. */
+  /** Until when entries wait for a busy WAL. */
   dueMs = NEVER;
-  /** When a commit index first followed the last entries. */
-  commitMs: number | undefined;
-  /** Positive while entries usually follow a commit index in time. */
-  credit = 0;
-  /** The member's clients wait for this commit index; infinite until their entries are sent. */
-  awaitedIndex = 0;
 }
 
 /**
@@ -47,9 +30,8 @@ class Queue {
  * - Consecutive appends to a member become one, and so do forwarded proposals.
  * - While the WAL is being synced, both wait for the end of that sync: the receiver is most likely
  *   syncing the same batch, and could not write them earlier.
- * - An append that has only a commit index waits for the next message, if entries are likely to
- *   follow and none of the member's clients waits for a response.
- * - A follower does not acknowledge such an append if it has just acknowledged the same entries.
+ * - A follower does not acknowledge an append without entries, if it has just acknowledged the same
+ *   index.
  */
 export class Outbox {
   readonly #clock: Clock;
@@ -66,12 +48,6 @@ export class Outbox {
     this.#clock = clock;
     this.#timers = timers;
     this.#send = send;
-  }
-
-  /** A message of another member has arrived. */
-  received({ type, from }: Message): void {
-    const queue = type === T.MsgProp ? this.#queues.get(from) : undefined;
-    if (queue !== undefined) queue.awaitedIndex = Number.POSITIVE_INFINITY;
   }
 
   add(message: Message): void {
@@ -92,16 +68,15 @@ export class Outbox {
     queue.messages.push(both ?? message);
     queue.lastBytes += bytes;
     if (!fits || (type !== T.MsgApp && type !== T.MsgProp)) queue.isUrgent = true;
-    else if (entries.length > 0) holdEntries(queue, this.#clock.monotonicMs());
-    else if (queue.awaitedIndex > 0) queue.isUrgent = true;
-    else holdCommit(queue, this.#clock.monotonicMs());
-    if (type === T.MsgApp) noteAppend(queue, message);
+    else if (entries.length > 0) {
+      queue.dueMs = Math.min(queue.dueMs, this.#clock.monotonicMs() + ENTRIES_HOLD_MS);
+    } else if (queue.dueMs === NEVER) queue.isUrgent = true;
   }
 
   /** Sends what should not wait. */
   flush(isWalBusy: boolean): void {
     for (const queue of this.#queues.values()) {
-      if (queue.isUrgent || (queue.hasEntries && !isWalBusy)) this.#sendQueue(queue);
+      if (queue.isUrgent || !isWalBusy) this.#sendQueue(queue);
       else this.#setTimer(queue.dueMs);
     }
   }
@@ -136,7 +111,6 @@ export class Outbox {
     if (messages.length === 0) return;
     queue.messages = [];
     queue.lastBytes = 0;
-    queue.hasEntries = false;
     queue.isUrgent = false;
     queue.dueMs = NEVER;
     this.#send(messages);
@@ -153,39 +127,11 @@ export class Outbox {
   }
 }
 
-function holdEntries(queue: Queue, nowMs: number): void {
-  queue.hasEntries = true;
-  queue.dueMs = Math.min(queue.dueMs, nowMs + ENTRIES_HOLD_MS);
-  if (queue.commitMs === undefined) return;
-  const change = nowMs - queue.commitMs < COMMIT_HOLD_MS ? 1 : -HITS_PER_MISS;
-  queue.credit = Math.max(1 - HITS_PER_MISS, Math.min(queue.credit + change, CREDIT_MAX));
-  queue.commitMs = undefined;
-}
-
-function holdCommit(queue: Queue, nowMs: number): void {
-  queue.commitMs ??= nowMs;
-  if (queue.hasEntries) return;
-  // Even without waiting, it follows the responses to clients of this iteration.
-  queue.dueMs = Math.min(queue.dueMs, queue.credit > 0 ? nowMs + COMMIT_HOLD_MS : nowMs);
-}
-
-function noteAppend(queue: Queue, { index, entries, commit }: Message): void {
-  if (queue.awaitedIndex === Number.POSITIVE_INFINITY && entries.length > 0) {
-    queue.awaitedIndex = index + entries.length;
-  }
-  if (commit < queue.awaitedIndex) return;
-  if (queue.awaitedIndex > 0) queue.isUrgent = true;
-  queue.awaitedIndex = 0;
-}
-
 /** One message with the effect of both; undefined if there is none. */
 function merged(first: Message, second: Message): Message | undefined {
   if (first.term !== second.term || first.from !== second.from) return undefined;
   if (first.entries.length + second.entries.length > MERGED_ENTRIES_MAX) return undefined;
   const { type, to, from, term, logTerm, index } = first;
-  if (type === T.MsgApp && first.entries.length === 0 && second.type === T.MsgHeartbeat) {
-    return second.commit >= first.commit ? second : undefined;
-  }
   const continues = type === T.MsgApp && second.index === index + first.entries.length;
   if (type !== second.type || !(continues || type === T.MsgProp)) return undefined;
   const entries = first.entries.concat(second.entries);
