@@ -77,6 +77,7 @@ export interface SimMember {
     answered: (ttlSeconds: number) => void,
     failed: (why: string) => void,
   ): void;
+  receiveRenewals(from: bigint, bytes: Uint8Array): void;
   die(): void;
 }
 
@@ -98,6 +99,10 @@ export interface SimMachine {
   store: MemoryDisk;
   /** An additional delay of each sync, in milliseconds. */
   stallMs: number;
+  /** The same for each transaction of the store. */
+  storeStallMs: number;
+  /** No delay lasts beyond this simulated time. */
+  stallEndMs: number;
   /** States received from leaders, by their last entry. */
   readonly received: Map<number, MemoryDisk>;
   /** Grows whenever the process on this machine ends. */
@@ -136,6 +141,8 @@ export interface SimNetwork {
   haunt(target: SimMachine): void;
   block(from: number, to: number): void;
   unblock(from: number, to: number): void;
+  slowDown(machine: number, ms: number): void;
+  sendRenewals(from: SimMachine, to: bigint, bytes: Uint8Array): void;
 }
 
 export interface SimOperator {
@@ -182,6 +189,8 @@ export interface SimWorld {
   readonly leases: LeaseLedger;
   readonly operator: SimOperator;
   readonly isCalm: boolean;
+  /** Set in the runs of `slowness.ts`. */
+  readonly slowness: object | undefined;
   isBeyond: boolean;
   /** The target of a leadership transfer in progress. */
   transferTarget: bigint | undefined;

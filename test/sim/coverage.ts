@@ -32,6 +32,8 @@ export const NAMED_EVENTS = [
   "the index of the keys was behind its rows at a start",
   "a crash tore a commit of the index",
   "a disk stalled",
+  "a stalled leader was replaced",
+  "all members stayed slow",
   "a sync failed",
   "a write failed",
   "a disk was full",

@@ -21,6 +21,9 @@ export type CheckName =
   | "leases end whole"
   | "limits hold"
   | "the cluster recovers"
+  | "requests progress"
+  | "leadership settles"
+  | "due work is done"
   | "no member breaks";
 
 /** A guarantee was violated. Ends the run. */

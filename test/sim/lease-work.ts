@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../src/api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../src/api/rpc-errors.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import type { Timers } from "../../src/base/contracts/timers.ts";
 import { Applier, type Origin, type Progress, type Request } from "../../src/core/apply/index.ts";
@@ -8,12 +9,14 @@ import type { Backend } from "../../src/core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../src/core/mvcc/index.ts";
+import type { LeaderLeases } from "../../src/server/grpc/lease/leader-leases.ts";
 import { LeaseKeepAliveService } from "../../src/server/grpc/lease/lease-keep-alive.ts";
 import { LeaseRenewals } from "../../src/server/grpc/lease/lease-renewals.ts";
 import { openAccess } from "../../src/server/grpc/testing/open-access.ts";
 import type { StreamCall } from "../../src/server/h2/index.ts";
 import { Metadata } from "../../src/server/h2/metadata.ts";
 import { LeaseExpiry } from "../../src/server/jobs/lease-expiry.ts";
+import { RenewalBatches } from "../../src/server/peers/renewal-batches.ts";
 import type { ReplicaHandle } from "../../src/server/replica/replica-handle.ts";
 import type { SimMachine } from "./contracts.ts";
 
@@ -90,6 +93,7 @@ export class WatchedApplier extends Applier {
 
 /** The server's lease work: revoking expired leases, and keep-alive streams. */
 export class LeaseWork {
+  readonly batches: RenewalBatches;
   readonly #expiry: LeaseExpiry;
   readonly #renewals: LeaseRenewals;
   readonly #keepAlive: LeaseKeepAliveService;
@@ -118,7 +122,21 @@ export class LeaseWork {
       revoked: () => {},
     });
     this.#renewals = new LeaseRenewals(replica, clock);
+    this.batches = new RenewalBatches({
+      send: (to, bytes) => {
+        world.network.sendRenewals(machine, to, bytes);
+        return to === 0n ? "unreachable" : "sent";
+      },
+      leader: () => replica.status().leader,
+      newNumber: () => replica.newId(),
+      renewals: this.#renewals,
+      timeoutMs: world.tuning.requestTimeoutTicks * world.tuning.tickMs,
+      clock,
+      timers,
+    });
     this.#keepAlive = new LeaseKeepAliveService({
+      // In the other runs, renewals at former leaders are the interesting ones.
+      ...(world.slowness && { leader: forwarding(this.batches) }),
       replica,
       renewals: this.#renewals,
       access: openAccess(),
@@ -141,6 +159,18 @@ export class LeaseWork {
     const stream = this.#keepAlive.keepAlive(new RenewalCall(answered, failed));
     stream.onMessage(LeaseKeepAliveRequest.encode({ ID: id }));
   }
+}
+
+/** Without etcd's request, which needs HTTP: the client repeats what a batch leaves undecided. */
+function forwarding(batches: RenewalBatches): LeaderLeases {
+  const refused = { kind: "refused", error: rpcErrors.timeout } as const;
+  return {
+    renew: async (id) => {
+      const answer = await batches.renew(id, () => {});
+      return answer === undefined ? refused : { kind: "answer", answer };
+    },
+    timeToLive: async () => refused,
+  };
 }
 
 /** The stream of one renewal. */

@@ -39,6 +39,8 @@ export class Machine implements SimMachine {
   member: Member | undefined;
   /** An additional delay of each sync, in milliseconds. */
   stallMs = 0;
+  storeStallMs = 0;
+  stallEndMs = Number.POSITIVE_INFINITY;
   /** States received from leaders, by their last entry. */
   readonly received = new Map<number, MemoryDisk>();
   life = 0;

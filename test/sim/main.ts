@@ -56,7 +56,7 @@ async function report(result: SimResult): Promise<void> {
   console.log(`FAILED  seed ${seed}, faults ${side} what is promised: ${failure?.message}`);
   if (failure?.cause instanceof Error) console.log(failure.cause.stack);
   console.log(`  replay: ${describeRun(seed)} --trace`);
-  if (!values.shrink || values.faults !== undefined) return;
+  if (!values.shrink || values.faults !== undefined || result.faults.length === 0) return;
   const small = await shrink(result, { ...runOptions(), seed });
   console.log(`  ${small.faults.length} of ${result.faults.length} faults are enough:`);
   console.log(`  ${describeRun(seed)} --faults '${JSON.stringify(small.faults)}'`);

@@ -16,6 +16,8 @@ import type { MachineTimers } from "./timers.ts";
 
 /** Small segments, so that short runs fill and purge several. */
 const WAL_OPTIONS = { segmentBytes: 8 * 1024 };
+/** Starting a segment takes several syncs, which a slow disk should rarely have to do. */
+const SLOW_WAL_OPTIONS = { segmentBytes: 256 * 1024 };
 /** The maximum duration of a commit of the store, and of one step for its index. */
 const STORE_MS_MAX = 100;
 const INDEX_STEP_MS_MAX = 5;
@@ -29,7 +31,7 @@ export function openMember(machine: SimMachine, timers: MachineTimers): OpenedMe
   const { syncMs } = world.tuning;
   disk.aside = (run) => {
     const tookMs = syncMs * (0.2 + machine.random.intBelow(1000) / 500);
-    timers.beside(tookMs + machine.stallMs, run);
+    timers.beside(tookMs + delayOf(machine, machine.stallMs), run);
   };
   disk.beforeChange = () => machine.step();
   const isNew = !Wal.exists(disk, PATHS.wal);
@@ -42,18 +44,22 @@ export function openMember(machine: SimMachine, timers: MachineTimers): OpenedMe
   return machine.isFounder ? found(machine, backend) : join(machine, backend);
 }
 
+function delayOf({ world, stallEndMs }: SimMachine, stallMs: number): number {
+  return Math.max(Math.min(stallMs, stallEndMs - world.schedule.nowMs), 0);
+}
+
 /** Commits take time, and the key index is committed in steps that a crash may separate. */
 function openStore(machine: SimMachine, timers: MachineTimers): Backend {
-  const takes = (msMax: number): Promise<void> =>
+  const takes = (msMax: number, delayMs = 0): Promise<void> =>
     new Promise((resolve) => {
-      timers.beside((msMax * (1 + machine.random.intBelow(100))) / 100, resolve);
+      timers.beside(delayMs + (msMax * (1 + machine.random.intBelow(100))) / 100, resolve);
     });
   return openMemoryBackend(machine.store, {
     indexOperations: machine.world.tuning.indexOperations,
     beforeWrite: () => {
       const isWhole = machine.member?.store.hasPartialWrite !== true;
       expectThat(isWhole, "no member breaks", () => `${machine.name} commits a part of an entry`);
-      return takes(STORE_MS_MAX);
+      return takes(STORE_MS_MAX, delayOf(machine, machine.storeStallMs));
     },
     beforeIndexOperation: () => {
       machine.isIndexing = true;
@@ -111,7 +117,10 @@ function join(machine: SimMachine, backend: Backend): OpenedMember {
 }
 
 function optionsOf({ world }: SimMachine): StateOptions {
-  return { wal: WAL_OPTIONS, learnersMax: world.tuning.learnersMax };
+  return {
+    wal: world.slowness ? SLOW_WAL_OPTIONS : WAL_OPTIONS,
+    learnersMax: world.tuning.learnersMax,
+  };
 }
 
 function reopen(machine: SimMachine, backend: Backend): OpenedMember {

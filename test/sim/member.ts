@@ -268,6 +268,10 @@ export class Member implements SimMember {
     this.#leaseWork.renew(id, answered, failed);
   }
 
+  receiveRenewals(from: bigint, bytes: Uint8Array): void {
+    this.#leaseWork.batches.receive(from, bytes);
+  }
+
   proposeChange(change: MemberChange, done: (outcome: Outcome) => void): void {
     this.loop.propose(this.loop.prepareChange(change), this.#told(done));
   }

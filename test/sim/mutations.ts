@@ -19,6 +19,12 @@ const raft = (file: string, find: string, replace: string): Edit => ({
   replace,
 });
 
+const replica = (file: string, find: string, replace: string): Edit => ({
+  file: `src/core/replica/${file}`,
+  find,
+  replace,
+});
+
 export const MUTATIONS: readonly Mutation[] = [
   {
     name: "vote twice after a restart",
@@ -333,6 +339,35 @@ export const MUTATIONS: readonly Mutation[] = [
         find: "encodeRevision(backend.indexRevision + 1, 0, false)",
         replace: "encodeRevision(backend.indexRevision + 2, 0, false)",
       },
+    ],
+  },
+  {
+    name: "keep the leadership while stalled",
+    edits: [replica("replica.ts", "this.#raft.transferLeader(to);", "")],
+  },
+  {
+    name: "transfer the leadership to a member that is as slow",
+    edits: [replica("stalls.ts", " && SLOWER_FACTOR * waitOf(id) <= waitMs", "")],
+  },
+  {
+    name: "ignore the response to an earlier request for a read index",
+    edits: [
+      replica(
+        "linearizable-read.ts",
+        "!asked.contexts.includes(context)",
+        "asked.contexts.at(-1) !== context",
+      ),
+    ],
+  },
+  {
+    name: "request the next read index in a later turn",
+    edits: [
+      replica("replica.ts", "        this.#askReadIndex();\n", ""),
+      replica(
+        "replica.ts",
+        "    let hasTime = true;",
+        "    let hasTime = true;\n    this.#askReadIndex();",
+      ),
     ],
   },
 ];

@@ -50,6 +50,8 @@ export class Network implements SimNetwork {
   #tuning: NetworkTuning;
   /** Blocked links, and how often each was blocked. */
   readonly #blocked = new Map<number, number>();
+  /** An additional delay of the messages from and to each machine. */
+  readonly #slow = new Map<number, number>();
   readonly #waiting = new Map<number, Uint8Array[]>();
   /** The last messages that each machine received. */
   readonly #saidLast = new Map<number, Uint8Array[]>();
@@ -74,6 +76,7 @@ export class Network implements SimNetwork {
   calm(): void {
     this.#tuning = CALM;
     this.#blocked.clear();
+    this.#slow.clear();
     this.#filters.length = 0;
   }
 
@@ -92,6 +95,25 @@ export class Network implements SimNetwork {
     const left = (this.#blocked.get(key) ?? 0) - 1;
     if (left > 0) this.#blocked.set(key, left);
     else this.#blocked.delete(key);
+  }
+
+  slowDown(machine: number, ms: number): void {
+    this.#slow.set(machine, ms);
+  }
+
+  #slowMs(from: SimMachine, to: SimMachine): number {
+    return Math.max(this.#slow.get(from.number) ?? 0, this.#slow.get(to.number) ?? 0);
+  }
+
+  sendRenewals(from: SimMachine, to: bigint, bytes: Uint8Array): void {
+    const target = this.#world.machineOf(to);
+    if (target === undefined) return;
+    const arrive = (): void => {
+      if (target.isPaused) return void target.overdue.push(arrive);
+      target.guard(() => target.member?.receiveRenewals(from.id, bytes));
+      this.#world.owesTurns();
+    };
+    this.#world.schedule.after(this.#delayMs() + this.#slowMs(from, target), arrive);
   }
 
   isBlocked(from: number, to: number): boolean {
@@ -143,7 +165,7 @@ export class Network implements SimNetwork {
 
   #carry(from: SimMachine, target: SimMachine, bytes: Uint8Array): void {
     const { coverage, schedule } = this.#world;
-    let delayMs = this.#delayMs();
+    let delayMs = this.#delayMs() + this.#slowMs(from, target);
     if (this.#random.chance(this.#tuning.lateChance)) {
       coverage.saw("a message came late, from an old connection");
       delayMs += this.#random.intBelow(1 + this.#tuning.lateMs);

@@ -10,6 +10,7 @@ import {
 } from "../../src/core/replica/index.ts";
 import type { ReadWaiter, WaitingProposal } from "../../src/server/replica/replica-handle.ts";
 import type { SimMachine } from "./contracts.ts";
+import { expectThat } from "./failure.ts";
 
 /** A replica that reports its effects and durable appends to the judge. */
 export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
@@ -31,6 +32,9 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
   override advance(): Effect<WaitingProposal, ReadWaiter>[] {
     const effects = super.advance();
     for (const effect of effects) this.#show(effect);
+    // The loop calls again only after new input, or if the replica says that it has work.
+    const late = this.hasWork ? [] : super.advance();
+    expectThat(late.length === 0, "due work is done", () => `${late[0]?.kind} came a turn late`);
     const { member, world } = this.#machine;
     if (effects.length > 0 && member !== undefined) world.judge.noteCommit(member);
     return effects;

@@ -5,6 +5,7 @@ import { futureVoterId, initialMemberId, isFutureVoter } from "../../src/core/me
 import type { InitialMember } from "../../src/member/index.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { LeaseLedger } from "./checkers/leases.ts";
+import { ProgressCheck } from "./checkers/progress.ts";
 import type { SimMember, SimWorld } from "./contracts.ts";
 import { Coverage } from "./coverage.ts";
 import { expectThat, SimFailure } from "./failure.ts";
@@ -16,6 +17,7 @@ import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
 import { Operator } from "./operator.ts";
 import { Schedule } from "./schedule.ts";
+import { planSlowness, SLOW_SEEDS, type Slowness, slowDown, slowTuning } from "./slowness.ts";
 import { Transcript } from "./transcript.ts";
 import { drawTuning, type Tuning } from "./tuning.ts";
 import { Watcher } from "./watchers.ts";
@@ -88,6 +90,7 @@ export class World implements SimWorld {
   readonly leases: LeaseLedger;
   readonly #leaseClients: readonly LeaseClient[];
   readonly faults: readonly Fault[];
+  readonly slowness: Slowness | undefined;
   readonly #watchers: Watcher[];
   readonly #faultsMs: number;
   isBeyond = false;
@@ -101,11 +104,14 @@ export class World implements SimWorld {
   constructor(options: SimOptions, judge = (world: SimWorld): Judge => new Judge(world)) {
     this.random = new SeededRandom(options.seed);
     this.transcript = new Transcript(options.trace ?? false, () => this.schedule.nowMs);
-    this.tuning = { ...drawTuning(this.random, options.members), ...options.tuning };
+    const drawn = drawTuning(this.random, options.members);
+    const isSlow = options.seed % SLOW_SEEDS === 0 && !options.faults && !options.members;
+    this.slowness = isSlow ? planSlowness(this.random) : undefined;
+    this.tuning = { ...(isSlow ? slowTuning(drawn) : drawn), ...options.tuning };
     this.#faultsMs = options.faultsMs ?? FAULTS_MS;
     const beyond = this.random.intBelow(BEYOND_ONE_IN) === 0;
     const planned = planFaults(this.random, { forMs: this.#faultsMs, beyond });
-    this.faults = options.faults ?? planned;
+    this.faults = options.faults ?? (isSlow ? [] : planned);
     this.isBeyond = this.faults.some(({ kind }) => BEYOND.has(kind));
     this.network = new Network(this, this.tuning.network);
     this.judge = judge(this);
@@ -199,7 +205,8 @@ export class World implements SimWorld {
     for (const watcher of this.#watchers) watcher.start();
     for (const fault of this.faults) this.schedule.at(fault.atMs, () => inflict(this, fault));
     this.#inspectLater();
-    await this.runUntil(this.#faultsMs);
+    if (this.slowness === undefined) await this.runUntil(this.#faultsMs);
+    else await this.#runSlowly(this.slowness);
     await this.recover();
     await this.runUntil(this.schedule.nowMs + LEASES_MS, () => this.#areLeasesOver());
     expectThat(this.#areLeasesOver(), "leases end whole", () => this.#describe());
@@ -212,6 +219,15 @@ export class World implements SimWorld {
     this.checkStates();
     for (const watcher of this.#watchers) watcher.checkEnd();
     this.#undecided = this.workload.check();
+  }
+
+  async #runSlowly(slowness: Slowness): Promise<void> {
+    const progress = new ProgressCheck(this, slowness);
+    await this.runUntil(slowness.atMs);
+    const endMs = slowness.atMs + this.#faultsMs;
+    progress.start(slowDown(this, slowness, endMs));
+    await this.runUntil(endMs);
+    progress.checkEnd();
   }
 
   /** Ends all faults: the members must soon agree on a leader and have the same log. */
@@ -275,6 +291,7 @@ export class World implements SimWorld {
       machine.crashIn = undefined;
       machine.crashInstalling = undefined;
       machine.stallMs = 0;
+      machine.storeStallMs = 0;
       machine.clock.rate = 1;
       machine.disk.forgetFaults();
       this.resume(machine);

@@ -1,15 +1,28 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A disk that stands still under a write to the WAL: the member says so, and goes on with the rest.
+// A stalled write to the WAL: the member reports it, and leaves the work to the other members.
 
-import { expect, test } from "vitest";
-import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
+import { expect, onTestFinished, test } from "vitest";
+import { KVService, WatchService } from "../../../src/api/gen/etcdserverpb.ts";
+import { stallErrors } from "../../../src/api/stall-errors.ts";
+import { Etcd } from "../../../src/library/client.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { grant, withKeepAlive } from "../conformance/subjects/leases.ts";
+import { MemberCalls } from "../conformance/subjects/store.ts";
 import { clientOf, faultyServer, freshDataDir, ownServer, put, startIn } from "./members.ts";
 
 const SINCE = /the disk has not finished a write to the WAL since \d{4}-\d\d-\d\dT[\d:.]+Z \(/;
+
+const [SERVING, NOT_SERVING] = [1, 2];
+
+/** The status in the response to gRPC's health check. */
+async function healthOf({ client }: MemberCalls): Promise<number | undefined> {
+  const bytes = { encode: () => new Uint8Array(), decode: (message: Uint8Array) => message[1] };
+  const check = { path: "/grpc.health.v1.Health/Check", request: bytes, response: bytes };
+  return client.unary(check, undefined);
+}
 
 async function page(
   server: ServerProcess,
@@ -50,28 +63,42 @@ test("probes and metrics answer while the disk stands still, with cause and time
   expect((await page(server, "/health")).status).toBe(200);
 });
 
-test("a leader whose disk stands still keeps its lead, and can hand it over", async () => {
+test("a leader whose WAL stalls is replaced, and sends its clients to the others", async () => {
   const commands = [faultyServer("stall:.wal"), ownServer(), ownServer()];
   const cluster = await TestCluster.start(commands, tempDir());
-  try {
-    await cluster.lead(0);
-    const server = cluster.member(0).process;
-    if (server === undefined) throw new Error("the first member does not run");
-    const { raftTerm } = await cluster.status(0);
-    process.kill(server.pid, "SIGUSR2");
-    await server.logged("the disk stands still");
-    // It may fail at any time from the change of the leader on.
-    const writing = cluster.ask(0, (client) => put(client, "meanwhile")).catch(() => {});
-    await server.logged("the disk has not finished a write to the WAL");
-    expect((await cluster.status(1)).raftTerm).toBe(raftTerm);
-    await cluster.ask(1, (client) => client.unary(KVService.range, { key: Uint8Array.of(1) }));
-    const targetID = await cluster.id(1);
-    await cluster.ask(0, (client) => client.unary(MaintenanceService.moveLeader, { targetID }));
-    await cluster.ask(1, (client) => put(client, "after"));
-    process.kill(server.pid, "SIGUSR2");
-    await writing;
-    await cluster.sameHash();
-  } finally {
-    await cluster.dispose();
-  }
+  onTestFinished(() => cluster.dispose());
+  await cluster.lead(0);
+  const server = cluster.member(0).process;
+  if (server === undefined) throw new Error("the first member does not run");
+  const stalled = new MemberCalls(cluster.endpoints[0] ?? "");
+  const all = new Etcd(cluster.endpoints);
+  onTestFinished(async () => void (await Promise.all([stalled.client.close(), all.close()])));
+  const { ID } = await grant(stalled, 600);
+  const key = Buffer.from("k");
+  const watch = stalled.client.bidi(WatchService.watch);
+  watch.write({ createRequest: { key } });
+  const watched = watch.toArray().catch((error: unknown) => error);
+  expect(await healthOf(stalled)).toBe(SERVING);
+
+  process.kill(server.pid, "SIGUSR2");
+  await server.logged("the disk stands still");
+  await cluster.ask(1, (client) => put(client, "meanwhile"));
+  await server.logged("transferring leadership because this member is stalled");
+  const id = await cluster.id(0);
+  await expect.poll(async () => (await cluster.status(0)).leader).not.toBeOneOf([id, 0n]);
+  await expect(stalled.client.unary(KVService.put, { key })).rejects.toMatchObject({
+    details: stallErrors.write.message,
+  });
+  await expect(stalled.range("k")).rejects.toMatchObject({ details: stallErrors.read.message });
+  expect(await watched).toMatchObject({ details: stallErrors.read.message });
+  expect(await healthOf(stalled)).toBe(NOT_SERVING);
+  expect((await page(server, "/readyz")).status).toBe(503);
+  const renewed = await withKeepAlive(stalled, (stream) => stream.renew(ID));
+  expect(renewed.TTL).toBe(600);
+  for (let count = 0; count < 6; count++) await all.put("k", count);
+
+  process.kill(server.pid, "SIGUSR2");
+  await server.logged("the disk has finished the write to the WAL");
+  expect(await healthOf(stalled)).toBe(SERVING);
+  await cluster.sameHash();
 });
