@@ -53,7 +53,7 @@ groups:
           summary: "The p99 of WAL fsync on {{ $labels.instance }} exceeds 100 ms"
           runbook_url: docs/alerts.md#etcdslowfsync
       - alert: EtcdMemberStalled
-        expr: etcdx_log_write_seconds > 5 or etcdx_member_silent_seconds > 5
+        expr: etcdx_log_write_seconds > 5 or etcdx_stall_seconds > 5 or etcdx_member_silent_seconds > 5
         labels: { severity: critical }
         annotations:
           summary: "The disk or the main thread of {{ $labels.instance }} is stalled"

@@ -33,6 +33,7 @@ export function openMember(machine: SimMachine, timers: MachineTimers): OpenedMe
     const tookMs = syncMs * (0.2 + machine.random.intBelow(1000) / 500);
     timers.beside(tookMs + delayOf(machine, machine.stallMs), run);
   };
+  disk.isSlow = () => delayOf(machine, machine.stallMs) > 0;
   disk.beforeChange = () => machine.step();
   const isNew = !Wal.exists(disk, PATHS.wal);
   if (!isNew && takeReceived(machine, lastValidSnapshot(disk, PATHS.wal)?.index ?? 0)) {

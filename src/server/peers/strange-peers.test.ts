@@ -96,6 +96,7 @@ test("a web page in the place of the leader is no answer about a lease", async (
   const leases = new LeaderClient({
     client: new PeerClient(),
     leaderUrls: () => [url],
+    leaderSignal: () => new AbortController().signal,
     whenLed: async () => {},
     timeoutMs: 100,
     batches: { renew: async () => undefined },

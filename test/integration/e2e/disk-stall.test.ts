@@ -21,7 +21,7 @@ const [SERVING, NOT_SERVING] = [1, 2];
 async function healthOf({ client }: MemberCalls): Promise<number | undefined> {
   const bytes = { encode: () => new Uint8Array(), decode: (message: Uint8Array) => message[1] };
   const check = { path: "/grpc.health.v1.Health/Check", request: bytes, response: bytes };
-  return client.unary(check, undefined);
+  return client.unary({ ...KVService.range, ...check }, undefined);
 }
 
 async function page(

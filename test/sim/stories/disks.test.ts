@@ -74,16 +74,6 @@ test.each([
   }),
 );
 
-test("a leader whose disk stands still for seconds keeps the lead", () =>
-  story(3, async (cluster) => {
-    const leader = await cluster.leader();
-    leader.stallMs = 5000;
-    const puts = [1, 2, 3].map(() => cluster.write(leader, "a", "1"));
-    await cluster.run(4500);
-    expect(await cluster.leader()).toBe(leader);
-    await cluster.until(() => puts.every(({ outcome }) => outcome?.kind === "put"), "answers");
-  }));
-
 test("a crash within a commit of the key index loses no key", () =>
   story(
     1,

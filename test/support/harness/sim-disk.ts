@@ -67,6 +67,8 @@ export class SimDisk implements Disk {
   #changesLeft = Number.POSITIVE_INFINITY;
   /** Runs background work; by default in a later microtask. */
   aside: (run: () => void) => void = queueMicrotask;
+  /** Whether a sync takes longer than any caller waits on the spot. */
+  isSlow: () => boolean = () => false;
   /** Called before each change; prevents it by throwing. */
   beforeChange: () => void = () => {};
   /** Number of operations so far, for tests that count them. */
@@ -415,7 +417,7 @@ class SimFile implements DiskFile {
     this.write(bytes, position);
     if (zeros > 0) this.#use(true).write(new Uint8Array(zeros), position + bytes.length);
     if (!isDurable) return 0;
-    if (patienceMs === 0) return this.datasync().then(() => 0);
+    if (patienceMs === 0 || this.#disk.isSlow()) return this.datasync().then(() => 0);
     this.datasyncNow();
     return 0;
   }

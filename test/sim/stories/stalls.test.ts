@@ -1,0 +1,150 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { DeleteRangeRequest } from "../../../src/api/gen/etcdserverpb.ts";
+import { MessageType } from "../../../src/core/raft/index.ts";
+import type { Machine } from "../machine.ts";
+import { type Cluster, pairs, story } from "../story.ts";
+
+const HUNG_MS = 20_000;
+
+/** From now on, for `HUNG_MS`. */
+function hang({ world }: Cluster, machine: Machine, part: "stallMs" | "storeStallMs"): void {
+  machine[part] = HUNG_MS;
+  machine.stallEndMs = world.schedule.nowMs + HUNG_MS;
+}
+
+const termOf = ({ member }: Machine): number | undefined => member?.replica.status.term;
+
+async function renew(cluster: Cluster, machine: Machine, id: bigint): Promise<number | string> {
+  let outcome: number | string | undefined;
+  const done = (result: number | string): void => {
+    outcome = result;
+  };
+  machine.member?.renewLease(id, done, done);
+  await cluster.run(50);
+  return outcome ?? "waits";
+}
+
+test("a stalled follower rejects what it cannot serve, and serves again when it has recovered", () =>
+  story(3, async (cluster) => {
+    const follower = await cluster.follower();
+    hang(cluster, follower, "stallMs");
+    const accepted = cluster.write(follower, "a", "1");
+    await cluster.run(1200);
+    expect(follower.member?.replica.stall?.cause).toBe("wal");
+    expect(accepted.outcome).toBeUndefined();
+    expect(cluster.write(follower, "b", "1").outcome).toEqual({
+      kind: "unserved",
+      reason: "stalledWrite",
+    });
+    expect(cluster.read(follower, "a").unserved).toBe("stalled");
+    await cluster.until(() => follower.member?.replica.stall === undefined, "it recovers");
+    const reads = ["a", "b"].map((key) => cluster.read(follower, key));
+    await cluster.run(500);
+    expect(reads.map(({ value }) => value)).toEqual(["1", null]);
+  }));
+
+test("a stalled store stops a member only when its write buffer is full", () =>
+  story(
+    3,
+    async (cluster) => {
+      const follower = await cluster.follower();
+      hang(cluster, follower, "storeStallMs");
+      await cluster.put("a", "1");
+      await cluster.run(3000);
+      const read = cluster.read(follower, "a");
+      await cluster.run(50);
+      expect([follower.member?.replica.stall?.cause, read.value]).toEqual(["store", "1"]);
+      await cluster.puts(pairs(50, "v".repeat(1000)));
+      await cluster.run(1200);
+      expect(follower.member?.replica.stall?.cause).toBe("apply");
+      expect(cluster.read(follower, "a").unserved).toBe("stalled");
+      await cluster.run(HUNG_MS);
+    },
+    { bufferBytes: 20_000 },
+  ));
+
+test.each([
+  [1, 1],
+  [3, 3],
+  [3, 2],
+])("of %i members %i are stalled: the leader stays, and writes wait", (members, stalled) =>
+  story(members, async (cluster) => {
+    const leader = await cluster.leader();
+    const term = termOf(leader);
+    const others = cluster.machines.filter((machine) => machine !== leader);
+    const slow = [leader, ...others].slice(0, stalled);
+    for (const machine of slow) machine.stallMs = 2500;
+    const puts = [cluster.write(leader, "a", "1")];
+    await cluster.run(1500);
+    puts.push(...slow.map((machine) => cluster.write(machine, "b", "1")));
+    await cluster.until(() => puts.every(({ outcome }) => outcome !== undefined), "responses");
+    expect(puts.map(({ outcome }) => outcome?.kind)).toEqual(puts.map(() => "put"));
+    expect([await cluster.leader(), termOf(leader)]).toEqual([leader, term]);
+  }),
+);
+
+test("a leader serves renewals while it has not synced what the others have committed", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    await cluster.grant(1n, 10);
+    hang(cluster, leader, "stallMs");
+    const put = cluster.write(await cluster.follower(), "a", "1");
+    await cluster.until(() => put.outcome?.kind === "put", "the followers commit");
+    expect(await renew(cluster, leader, 1n)).toBe(10);
+    await cluster.run(HUNG_MS);
+  }));
+
+test.each(["stallMs", "storeStallMs"] as const)(
+  "a member with %s loses the next election",
+  (part) =>
+    story(5, async (cluster) => {
+      const stalled = await cluster.follower();
+      hang(cluster, stalled, part);
+      await cluster.put("a", "1");
+      await cluster.run(3000);
+      const campaigns = cluster.keep(
+        ({ from, type }) => from === stalled.id && type === MessageType.MsgPreVote,
+      );
+      cluster.stop(await cluster.leader());
+      expect(await cluster.leader()).not.toBe(stalled);
+      expect(campaigns).toEqual([]);
+      await cluster.run(HUNG_MS);
+    }),
+);
+
+test.each([
+  ["stallMs", 2500],
+  ["storeStallMs", HUNG_MS],
+] as const)("members that all have %s of %i still elect a leader", (part, ms) =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    for (const machine of cluster.machines) machine[part] = ms;
+    await cluster.put("a", "1");
+    await cluster.run(2500);
+    cluster.stop(leader);
+    const beganMs = cluster.world.schedule.nowMs;
+    await cluster.put("b", "1");
+    expect(cluster.world.schedule.nowMs - beganMs).toBeLessThan(15_000);
+    for (const machine of cluster.machines) machine[part] = 0;
+    await cluster.run(HUNG_MS);
+  }),
+);
+
+test("a long entry is no stall", () =>
+  story(3, async (cluster) => {
+    await cluster.puts(pairs(200));
+    const leader = await cluster.leader();
+    const term = termOf(leader);
+    const beganMs = cluster.world.schedule.nowMs;
+    const range = { key: Buffer.from("m"), rangeEnd: Buffer.from("n") };
+    const deleted = cluster.propose(leader, "deleteRange", DeleteRangeRequest.encode(range));
+    await cluster.until(() => {
+      expect(leader.member?.replica.stall).toBeUndefined();
+      return deleted.outcome !== undefined;
+    }, "the delete ends");
+    expect(cluster.world.schedule.nowMs - beganMs).toBeGreaterThan(3000);
+    expect(termOf(leader)).toBe(term);
+    for (const [key] of pairs(200)) await cluster.put(key, "1");
+  }));
