@@ -3,7 +3,12 @@
 // A stalled write to the WAL: the member reports it, and leaves the work to the other members.
 
 import { expect, onTestFinished, test } from "vitest";
-import { KVService, WatchService } from "../../../src/api/gen/etcdserverpb.ts";
+import {
+  CompactionRequest,
+  KVService,
+  MaintenanceService,
+  WatchService,
+} from "../../../src/api/gen/etcdserverpb.ts";
 import { stallErrors } from "../../../src/api/stall-errors.ts";
 import { Etcd } from "../../../src/library/client.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
@@ -19,9 +24,15 @@ const [SERVING, NOT_SERVING] = [1, 2];
 
 /** The status in the response to gRPC's health check. */
 async function healthOf({ client }: MemberCalls): Promise<number | undefined> {
-  const bytes = { encode: () => new Uint8Array(), decode: (message: Uint8Array) => message[1] };
-  const check = { path: "/grpc.health.v1.Health/Check", request: bytes, response: bytes };
-  return client.unary({ ...KVService.range, ...check }, undefined);
+  // Its messages have the form of these: no field is set in the request, and one number in the response.
+  const { request } = MaintenanceService.status;
+  const check = {
+    ...KVService.range,
+    path: "/grpc.health.v1.Health/Check",
+    request,
+    response: CompactionRequest,
+  };
+  return (await client.unary(check, {})).revision;
 }
 
 async function page(
