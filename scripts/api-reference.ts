@@ -28,7 +28,7 @@ interface Item {
 
 const HEAD = `# Node API reference
 
-<!-- Generated from the docstrings in src/package by \`npm run build\`. -->
+<!-- Generated from the docstrings in src/library by \`npm run build\`. -->
 
 [Using etcd from Node](node.md) is the guide. The messages and services of the gRPC API, such as
 \`KVService\`, are also exported from \`etcdx/client\`, under their names in [the protocol](../proto).

@@ -22,7 +22,6 @@ export const threads: Readonly<Record<string, string>> = {
   "reader-process": "src/platform/reader-process.ts",
   /** Hashes passwords. */
   "password-thread": "src/server/auth/password-thread.ts",
-  /** Reads long lists. */
   /** Serves connections of clients. */
   "client-thread": "src/server/clients/client-thread.ts",
 };

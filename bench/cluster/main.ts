@@ -15,7 +15,7 @@ import {
   TLS_ROWS,
   tlsPart,
 } from "./parts.ts";
-import { summaryTable, totalsTable, workloadTable } from "./report.ts";
+import { headline, summaryTable, totalsTable, workloadTable } from "./report.ts";
 
 const ROUNDS = 2;
 const SPECIAL_ROWS = [...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS];
@@ -48,9 +48,8 @@ export async function runWorkloads(selected: readonly string[], options: Options
   const hasSummary = names.length > 1 && plain.workloads.length > 0;
   const summary = hasSummary ? [summaryTable(plain.workloads, plan.members)] : [];
   const head = `${names.join(" / ")} on ${MACHINE}; one run with ${plan.rounds} × ${plan.seconds} s per workload.`;
-  const overview = [head, ...summary].join("\n\n");
   const sums = totals.length > 0 ? [totalsTable(names, totals)] : [];
-  const report = [overview, ...sums, workloadTable(workloads)].join("\n\n");
+  const report = [head, ...summary, ...sums, workloadTable(workloads)].join("\n\n");
   console.log(`\n${report}`);
 
   mkdirSync(OUT_DIR, { recursive: true });
@@ -60,6 +59,7 @@ export async function runWorkloads(selected: readonly string[], options: Options
   const results = { date, machine: MACHINE, names, workloads, totals };
   writeFileSync(`${file}.json`, `${JSON.stringify(results)}\n`);
   if (!options.updatesDocs) return;
-  publish("README.md", "results", [overview, ...sums].join("\n\n"));
   publish("bench/README.md", "results", report);
+  const conditions = { ...plan, reference: names[1] ?? "", machine: MACHINE };
+  publish("README.md", "results", headline(plain.workloads, plain.totals, conditions));
 }

@@ -7,7 +7,7 @@ import type { ServerCommand } from "../../test/support/harness/server-command.ts
 import { processCpuMicros } from "../process-cpu.ts";
 import { ROUND_SECONDS, type Round, type RoundSize } from "./go-load.ts";
 import { type ClusterPlan, LoadedCluster } from "./loaded-cluster.ts";
-import type { Total, WorkloadResult } from "./report.ts";
+import { MEMORY_AT_END, MEMORY_HIGHEST, type Total, type WorkloadResult } from "./report.ts";
 import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
 
 export interface Plan extends RoundSize, Omit<ClusterPlan, "isSecure"> {
@@ -98,8 +98,8 @@ export async function plainPart(names: readonly string[], plan: Plan): Promise<P
   });
   const totals = [
     total("CPU time of all members, s", (each) => cpuMicros(each) / 1e6),
-    { name: "anonymous memory of a member, highest after a workload, MiB", values: peaks },
-    total("anonymous memory of a member at the end, MiB", (each) => each.anonymousMegabytes()),
+    { name: MEMORY_HIGHEST, values: peaks },
+    total(MEMORY_AT_END, (each) => each.anonymousMegabytes()),
   ];
   for (const cluster of clusters) await cluster.verify();
   return { workloads, totals };

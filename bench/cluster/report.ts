@@ -16,6 +16,9 @@ export interface Total {
   readonly values: readonly number[];
 }
 
+export const MEMORY_HIGHEST = "anonymous memory of a member, highest after a workload, MiB";
+export const MEMORY_AT_END = "anonymous memory of a member at the end, MiB";
+
 export function median(values: readonly number[]): number {
   const sorted = values.toSorted((a, b) => a - b);
   const middle = (sorted.length - 1) / 2;
@@ -71,17 +74,56 @@ export function totalsTable(names: readonly string[], totals: readonly Total[]):
   );
 }
 
+function medianRatio(results: readonly WorkloadResult[], of: Measure): string {
+  return times(median(results.map(({ rounds }) => ratio(rounds.map(of)))));
+}
+
+function withLowerThroughput(results: readonly WorkloadResult[]): WorkloadResult[] {
+  return results.filter(({ rounds }) => ratio(rounds.map(throughput)) < 1);
+}
+
 /** The medians of the workloads' ratios. */
 export function summaryTable(results: readonly WorkloadResult[], members: number): string {
-  const ratios = (of: Measure): number[] => results.map(({ rounds }) => ratio(rounds.map(of)));
-  const behind = results.filter(({ rounds }) => ratio(rounds.map(throughput)) < 1);
+  const behind = withLowerThroughput(results);
   return table(
     [`${results.length} workloads, ${members} ${members === 1 ? "member" : "members"}`, "ratio"],
     [
-      ["median throughput", times(median(ratios(throughput)))],
-      ["median p99 latency", times(median(ratios(p99)))],
-      ["median server CPU per operation", times(median(ratios(cpu)))],
+      ["median throughput", medianRatio(results, throughput)],
+      ["median p99 latency", medianRatio(results, p99)],
+      ["median server CPU per operation", medianRatio(results, cpu)],
       ["workloads with a lower throughput", behind.map(({ name }) => name).join(", ") || "none"],
     ],
   );
+}
+
+export interface Conditions {
+  /** The reference server, with its version. */
+  readonly reference: string;
+  readonly members: number;
+  readonly keys: number;
+  readonly machine: string;
+}
+
+/** The README's three figures, for a reader who does not know the workloads. */
+export function headline(
+  results: readonly WorkloadResult[],
+  totals: readonly Total[],
+  { reference, members, keys, machine }: Conditions,
+): string {
+  const memory = (name: string): string => {
+    const [subject = Number.NaN, other = Number.NaN] =
+      totals.find((total) => total.name === name)?.values ?? [];
+    return `${figure(subject)} MiB (etcd: ${figure(other)} MiB)`;
+  };
+  const slower = withLowerThroughput(results).length;
+  const delayed = results.filter(({ rounds }) => ratio(rounds.map(p99)) > 1).length;
+  return [
+    `One run of ${results.length} workloads (reads, writes, lists, watches, leases and locks) against etcdx and ${reference}.`,
+    `Each cluster has ${members} members and starts with ${keys.toLocaleString("en-US")} keys, with fsync on and without TLS.`,
+    `The members and etcd's Go client share one machine (CPUs: ${machine}).`,
+    "",
+    `- **Throughput:** ${medianRatio(results, throughput)} etcd's, as the median of the workloads. It is lower than etcd's in ${slower} of them.`,
+    `- **Latency (p99):** ${medianRatio(results, p99)} etcd's, as the median of the workloads. It is higher than etcd's in ${delayed} of them.`,
+    `- **Memory of a member,** without cached files: up to ${memory(MEMORY_HIGHEST)} after a workload, and ${memory(MEMORY_AT_END)} at the end.`,
+  ].join("\n");
 }

@@ -1,8 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
-import { summaryTable, totalsTable, workloadTable } from "../../../bench/cluster/report.ts";
+import {
+  headline,
+  MEMORY_AT_END,
+  MEMORY_HIGHEST,
+  summaryTable,
+  totalsTable,
+  workloadTable,
+} from "../../../bench/cluster/report.ts";
 import { readOptions } from "../../../bench/options.ts";
+import { replacePart } from "../../../bench/pages.ts";
 import { medians, violations } from "../../../bench/scenarios/report.ts";
 import { selectNames } from "../../../bench/select.ts";
 
@@ -24,6 +33,39 @@ test("the summary has the median ratio, and names the slower workloads", () => {
   }));
   expect(summaryTable(results, 3)).toContain("| median throughput | 1.50× |");
   expect(summaryTable(results, 3)).toContain("| workloads with a lower throughput | takes-8 |");
+});
+
+test("the README gets three figures with their conditions", () => {
+  const results = [1, 2, 4, 8].map((seconds) => ({
+    name: `takes-${seconds}`,
+    rounds: [[round(seconds)], [round(4)]],
+  }));
+  const totals = [
+    { name: MEMORY_AT_END, values: [300.4, 100] },
+    { name: MEMORY_HIGHEST, values: [400, 500] },
+  ];
+  const conditions = { reference: "etcd 3.7.4", members: 3, keys: 100_000, machine: "2 × Z80" };
+  const text = headline(results, totals, conditions);
+  expect(text.split("\n")).toEqual([
+    "One run of 4 workloads (reads, writes, lists, watches, leases and locks) against etcdx and etcd 3.7.4.",
+    "Each cluster has 3 members and starts with 100,000 keys, with fsync on and without TLS.",
+    "The members and etcd's Go client share one machine (CPUs: 2 × Z80).",
+    "",
+    "- **Throughput:** 1.50× etcd's, as the median of the workloads. It is lower than etcd's in 1 of them.",
+    "- **Latency (p99):** 0.75× etcd's, as the median of the workloads. It is higher than etcd's in 1 of them.",
+    "- **Memory of a member,** without cached files: up to 400 MiB (etcd: 500 MiB) after a workload, and 300 MiB (etcd: 100 MiB) at the end.",
+  ]);
+});
+
+test.each([
+  ["README.md", "results"],
+  ["bench/README.md", "results"],
+  ["bench/README.md", "scenarios"],
+])("%s has a place for the %s", (path, part) => {
+  const page = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+  expect(replacePart(page, part, () => "new")).toContain(
+    `<!-- ${part} -->\n\nnew\n\n<!-- end of ${part} -->`,
+  );
 });
 
 test("workloads are selected by name or pattern, and keep their order", () => {
