@@ -50,6 +50,10 @@ test.each([
   expect([status, last]).toEqual([1, "3 passed, 1 failed"]);
 });
 
+test("a process that a step leaves behind does not keep the run waiting", () => {
+  expect(run(["check"], { CHECK: "cat pipe &" }).results).toEqual(["check passed"]);
+});
+
 test("steps can be listed, and run by name", () => {
   expect(run(["--list"]).stdout).toMatch(/^send +gate +first\n(.*\n){3}rest +all +third\n$/);
   expect(run(["rest", "check"]).results).toEqual(["rest passed", "check passed"]);
