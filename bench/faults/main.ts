@@ -12,6 +12,7 @@ import { type Options, OUT_DIR } from "../options.ts";
 import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
+import { repeatUnsettled } from "./repeat.ts";
 import { type CaseResult, formatResults, mergeResults, type Outcome } from "./report.ts";
 import type { TrialOrder } from "./trial.ts";
 
@@ -105,7 +106,7 @@ export async function compareFaults(names: readonly string[], options: Options):
     CASES.filter(({ name }) => names.includes(name)),
     options,
   )) {
-    const outcomes = await runTogether(trials, options);
+    const outcomes = await repeatUnsettled(() => runTogether(trials, options), console.error);
     for (const [at, outcome] of outcomes.entries()) {
       const trial = trials[at];
       results.find(({ name }) => name === trial?.name)?.outcomes.push(outcome);

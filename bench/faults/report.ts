@@ -26,7 +26,8 @@ export type Outcome =
       readonly evidence: string;
       readonly busyPercent: number;
     } & Observation)
-  | { readonly kind: "skipped" | "failed"; readonly reason: string };
+  /** `unsettled`: the leader changed before the fault, so the trial shows nothing. */
+  | { readonly kind: "skipped" | "failed" | "unsettled"; readonly reason: string };
 
 export interface CaseResult {
   readonly name: string;

@@ -57,7 +57,8 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
   console.log("ready");
   await once(process.stdin, "data");
 
-  if ((await cluster.leader()) !== leader) throw new Error("the leader changed before the fault");
+  if ((await cluster.leader()) !== leader)
+    return { kind: "unsettled", reason: "the leader changed before the fault" };
   await load.request("start");
   const busyPercent = trackMachineLoad();
   const undo = cleanup.use(new AsyncDisposableStack());

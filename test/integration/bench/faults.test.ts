@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { repeatUnsettled } from "../../../bench/faults/repeat.ts";
 import { formatResults, mergeResults, type Outcome } from "../../../bench/faults/report.ts";
 
 const ORDER = ["kill", "pause"];
@@ -57,4 +58,16 @@ test("a row that did not run has its reason, and no figures", () => {
   const page = merge(EMPTY_PAGE, "kill", { kind: "skipped", reason: "no loop\ndevice" });
   expect(page).toContain("| kill | skipped |  |");
   expect(page).toContain("| kill | skipped: no loop device | seen |");
+});
+
+test.each([
+  [["unsettled", "measured"], ["measured"], 1],
+  [["unsettled", "unsettled", "unsettled"], ["failed"], 2],
+  [["failed,unsettled"], ["failed", "failed"], 0],
+])("the attempts %j end as %j, after %i repetitions", async (attempts, kinds, repetitions) => {
+  const said: string[] = [];
+  const run = async () =>
+    (attempts[said.length] ?? "").split(",").map((kind) => ({ kind, reason: "" }) as Outcome);
+  const outcomes = await repeatUnsettled(run, (text) => said.push(text));
+  expect([outcomes.map(({ kind }) => kind), said.length]).toEqual([kinds, repetitions]);
 });
