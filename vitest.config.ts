@@ -11,7 +11,6 @@ const WITH_PROCESSES = [
   "src/server/bootstrap/discovery/discovery.test.ts",
   "src/server/config/load-refusals.test.ts",
   "src/server/assembly/reconfigure.test.ts",
-  "src/server/grpc/kv/range-worker.test.ts",
 ];
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
 

@@ -8,7 +8,7 @@ import { createFileReader, type FileReader } from "./file-reader.ts";
 import { fileVersions, isOnProgramVolume } from "./file-versions.ts";
 
 const POLL_MS = 500;
-/** A poll that takes longer is reported as a failure. */
+/** A poll that takes longer fails. Its process is replaced, so that a remounted volume is read. */
 const STALL_MS = 10_000;
 
 /** Returns the bytes of one of the files; throws the error of reading it. */
@@ -87,8 +87,10 @@ export class RenewedFiles<Content> {
           this.#poll = undefined;
         }),
     };
-    if (performance.now() - this.#poll.sinceMs > STALL_MS)
-      this.#found ??= `reading the files takes more than ${STALL_MS} ms: check their volume`;
+    if (performance.now() - this.#poll.sinceMs > STALL_MS) {
+      const text = `reading the files takes more than ${STALL_MS} ms: check their volume`;
+      readerOf(this.#options.paths).kill(text);
+    }
     return this.#poll.done;
   }
 
@@ -99,7 +101,7 @@ export class RenewedFiles<Content> {
     if (versions === this.#versions) return;
     const files = new Map<string, Buffer | Error>();
     for (const path of paths) {
-      const bytes = await reader.call("read", path).catch(asError);
+      const bytes = await reader.call("read", path).catch(asFileError);
       files.set(path, bytes ?? this.#initial.get(path) ?? new Error("it can be read only once"));
     }
     this.#found = files;
@@ -127,6 +129,12 @@ export class RenewedFiles<Content> {
     if (text !== this.#failure) this.#options.failed(text);
     this.#failure = text;
   }
+}
+
+/** An error without a code is one of the process, and ends the poll. */
+function asFileError(error: unknown): Error {
+  if (errorCode(error) === undefined) throw error;
+  return asError(error);
 }
 
 function pollWhileInUse(files: WeakRef<{ poll(): unknown }>): void {

@@ -28,9 +28,21 @@ interface Running<Calls> {
 /** Starts a module of this program as a child process, which does not keep its parent alive. */
 export function spawnModule(url: URL, stdio: StdioOptions, ...args: string[]): ChildProcess {
   const words = ["--import", url.href, "--eval", "", "--", ...args];
-  const child = spawn(process.execPath, words, { stdio, serialization: "advanced" });
+  const env = childEnvironment();
+  const child = spawn(process.execPath, words, { stdio, env, serialization: "advanced" });
   child.unref();
   return child;
+}
+
+/**
+ * Debuggers and preloaded modules are meant for the parent: in a child they would wait, print or
+ * take the same port. Only Yarn's Plug'n'Play is needed, to find this program's modules.
+ */
+function childEnvironment(): NodeJS.ProcessEnv {
+  const { NODE_OPTIONS = "", ...others } = process.env;
+  const needed = NODE_OPTIONS.match(/--[\w-]+[= ](?:"[^"]*\.pnp\.[^"]*"|\S*\.pnp\.\S*)/g) ?? [];
+  // In Electron, `execPath` would start the application again.
+  return { ...others, NODE_OPTIONS: needed.join(" "), ELECTRON_RUN_AS_NODE: "1" };
 }
 
 /**
@@ -135,7 +147,9 @@ type ProcessMessage =
 /** Prepares a process of `spawnModule`, which only its parent ends. */
 export function detachFromParent(): void {
   // A terminal and systemd signal all processes of a member, which still needs this one to stop.
-  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP"]) process.on(signal, () => {});
+  // Log rotation scripts send the last two; on SIGUSR1, Node would open its debugger port.
+  for (const signal of ["SIGTERM", "SIGINT", "SIGHUP", "SIGUSR1", "SIGUSR2"])
+    process.on(signal, () => {});
   if (process.platform !== "linux") return;
   // LMDB lets children inherit a store's file, whose space would stay in use after its deletion.
   for (const fd of tolerating(() => readdirSync("/proc/self/fd")) ?? []) {

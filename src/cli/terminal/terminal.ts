@@ -11,6 +11,8 @@ import { readRawLine } from "./raw-line.ts";
 export interface Terminal {
   out(data: string | Uint8Array): void;
   error(data: string | Uint8Array): void;
+  /** The real standard error, for a log, which must not wait for its reader. */
+  errorStream?(): { readonly fd: number; write(text: string): unknown };
   /** The next bytes of the standard input; undefined at its end. */
   read(): Uint8Array | undefined;
   /**
@@ -40,6 +42,7 @@ export function processTerminal(): Terminal {
   return {
     out: (data) => writeAll(1, data),
     error: (data) => writeAll(2, data),
+    errorStream: () => process.stderr,
     read: () => readChunk(),
     line: (hidden) => (hidden && process.stdin.isTTY ? readHiddenLine() : readLine()),
     input: () => process.stdin,

@@ -18,6 +18,8 @@ ExecReload=/opt/etcdx/bin/etcdx server --check-config --config-file=/etc/etcdx.y
 ExecReload=/bin/sh -c "kill -HUP $MAINPID"
 # A member is ready when its cluster has a leader, which needs a quorum of members to be started.
 TimeoutStartSec=infinity
+# A stop must not wait for a child process that is stuck on a volume.
+KillMode=mixed
 Restart=on-failure
 RestartSec=5
 LimitNOFILE=65536

@@ -40,7 +40,7 @@ export const gateway = [
 
 /** Forwards connections to the members until a signal arrives. */
 async function run({ values, words, terminal, environment }: Call): Promise<number> {
-  const logger = openProgramLog(terminal);
+  const { logger, flush } = await openProgramLog(terminal);
   logger.log("info", CALLER, "Running: ", { args: ["etcd", ...words] });
   const listenAddress = values.text("listen-addr");
   if (hostAndPort(listenAddress) === undefined) {
@@ -66,6 +66,7 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
   await tellServiceManager("STOPPING=1", environment, logger);
   await server.close();
   lastWords.release();
+  flush();
   signals.finish(signal);
   return ExitCode.success;
 }

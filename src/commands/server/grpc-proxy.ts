@@ -129,7 +129,7 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
     terminal.error(`${problem}\n`);
     return ExitCode.error;
   }
-  const logger = openProgramLog(terminal, values.bool("debug") ? "debug" : "info");
+  const { logger, flush } = await openProgramLog(terminal, values.bool("debug") ? "debug" : "info");
   logger.log("info", CALLER, "Running: ", { args: ["etcd", ...words] });
   const address = values.text("listen-addr");
   let proxy: GrpcProxy;
@@ -149,6 +149,7 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
   await proxy.close();
   logger.log("info", CALLER, "stop listening gRPC proxy client requests", { address });
   lastWords.release();
+  flush();
   signals.finish(signal);
   return ExitCode.success;
 }

@@ -127,10 +127,6 @@ export async function runServer(
   if (log === undefined) return ExitCode.refused;
   const lastWords = installCrashHandler(dependencies.signals ?? process, log.logger);
   try {
-    for (const line of loaded.warnings) {
-      const target = line.early ? log.early : log.logger;
-      target.log(line.level, line.caller, line.message, line.fields);
-    }
     if (loaded.kind === "exit") return writeExit(loaded, io);
     return await serve(loaded, log, {
       ...realDependencies,

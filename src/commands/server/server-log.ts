@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Logger } from "../../base/contracts/logger.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ConfigLine, LoggingConfig } from "../../server/config/index.ts";
@@ -14,28 +13,31 @@ import {
 } from "../../server/observe/index.ts";
 
 const CALLER = "server/server-log.ts";
+/** For messages from before the logging options were known. */
 const EARLY = { level: "info", format: "json", outputs: ["stderr"] } as const;
 
-export interface StartLog extends ServerLog {
-  /** For messages before the logging options are known. */
-  readonly early: Logger;
-}
-
-/** Opens the log; on failure, prints the reason to standard error and returns undefined. */
+/**
+ * Opens the log, and writes the lines of the configuration. On failure, prints the reason to standard
+ * error and returns undefined.
+ */
 export async function openStartLog(
   logging: LoggingConfig | undefined,
   streams: StandardStreams,
   lines: readonly ConfigLine[],
-): Promise<StartLog | undefined> {
-  const early = await openServerLog(EARLY, { ...streams, dataDir: undefined }, systemClock);
-  if (logging === undefined) return { ...early, early: early.logger };
+): Promise<ServerLog | undefined> {
+  const isEarly = (line: ConfigLine): boolean => line.early && logging?.format !== "short";
+  const earlyLines = lines.filter(isEarly);
+  // With a data directory, it may start a process.
+  const dataDir = earlyLines.length > 0 ? streams.dataDir : undefined;
+  const early = await openServerLog(EARLY, { ...streams, dataDir }, systemClock);
+  if (logging === undefined) return write(early, lines);
   try {
     const log = await openServerLog(logging, streams, systemClock);
-    const close = (): void => {
-      early.close();
-      log.close();
-    };
-    return { ...log, close, early: logging.format === "short" ? log.logger : early.logger };
+    write(early, earlyLines).close();
+    return write(
+      log,
+      lines.filter((line) => !isEarly(line)),
+    );
   } catch (error) {
     if (!(error instanceof LogOutputError)) throw error;
     const running = lines.find((line) => line.message === "Running: ");
@@ -45,6 +47,12 @@ export async function openStartLog(
     early.close();
     return undefined;
   }
+}
+
+function write(log: ServerLog, lines: readonly ConfigLine[]): ServerLog {
+  for (const { level, caller, message, fields } of lines)
+    log.logger.log(level, caller, message, fields);
+  return log;
 }
 
 function reasonOf({ output, cause }: LogOutputError): string {

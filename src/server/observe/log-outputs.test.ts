@@ -3,7 +3,7 @@
 import { execFileSync } from "node:child_process";
 import { closeSync, constants, openSync, readFileSync, readSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test } from "vitest";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { BUFFER_BYTES_MAX } from "./descriptor-output.ts";
 import { LogOutputError, LogOutputs } from "./log-outputs.ts";
@@ -36,6 +36,16 @@ test("files are appended to, and complete after a close; all outputs get each li
   }
   const expected = lines.join("").repeat(2);
   expect([readFileSync(path, "utf8") === expected, err === expected]).toEqual([true, true]);
+});
+
+test("the process that writes a file does not run the modules that NODE_OPTIONS preloads", async () => {
+  const path = join(tempDir(), "etcd.log");
+  vi.stubEnv("NODE_OPTIONS", "--import=data:text/javascript,process.exit(1)");
+  onTestFinished(() => void vi.unstubAllEnvs());
+  const outputs = await LogOutputs.open([path], noStreams);
+  write(outputs, "a\n");
+  outputs.close();
+  await expect.poll(() => readFileSync(path, "utf8")).toBe("a\n");
 });
 
 test("an output that cannot be opened is named with its cause", async () => {

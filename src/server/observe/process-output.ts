@@ -71,8 +71,7 @@ export class ProcessOutput implements LogOutput {
   }
 
   write(line: string, isLast: boolean): void {
-    if (this.#link === undefined && performance.now() >= this.#restartAtMs)
-      this.#link = this.#spawn();
+    if (this.#link === undefined && performance.now() >= this.#restartAtMs) this.#restart();
     this.#readConfirmations();
     const output = this.#link?.output;
     const before = output?.dropped;
@@ -93,6 +92,14 @@ export class ProcessOutput implements LogOutput {
   close(): void {
     this.#restartAtMs = Number.POSITIVE_INFINITY;
     this.#unlink();
+  }
+
+  #restart(): void {
+    try {
+      this.#link = this.#spawn();
+    } catch {
+      // Without free descriptors or memory, lines are counted as dropped until a later attempt.
+    }
   }
 
   #unlink(): void {
