@@ -54,6 +54,7 @@ export type {
   Unserved,
 } from "./effects.ts";
 export {
+  APPLY_GAP_MAX,
   CATCHUP_BYTES_MAX,
   DEFAULT_LOG_MEMORY,
   HELD_LOG_MS,

@@ -25,16 +25,17 @@ import type { Lessor } from "../../core/lease/index.ts";
 import type { FollowedLog } from "../../core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
 import { type ConfState, type Message, messageTypeName, NONE } from "../../core/raft/index.ts";
-import type {
-  DiskWaits,
-  Effect,
-  LostEntriesEffect,
-  RefusedMessageEffect,
-  Replica,
-  RequestIds,
-  SlowApplyEffect,
-  Stall,
-  Unserved,
+import {
+  APPLY_GAP_MAX,
+  type DiskWaits,
+  type Effect,
+  type LostEntriesEffect,
+  type RefusedMessageEffect,
+  type Replica,
+  type RequestIds,
+  type SlowApplyEffect,
+  type Stall,
+  type Unserved,
 } from "../../core/replica/index.ts";
 import { describeEntry } from "./describe-request.ts";
 import type { LogWriter } from "./log-writer.ts";
@@ -57,6 +58,8 @@ const CALLER = "replica/loop.ts";
  * Transactions and large requests count as several, see `costOf`.
  */
 const REQUESTS_BUSY = 2000;
+/** Unapplied entries that make clients wait, well before proposals fail with "too many requests". */
+const APPLY_GAP_BUSY = APPLY_GAP_MAX / 2;
 /** Bytes that cost about as much as one small request. */
 const BYTES_PER_REQUEST = 2048;
 const NO_WAITS: DiskWaits = { wal: 0, store: 0 };
@@ -260,11 +263,13 @@ export class ReplicaLoop implements ReplicaHandle {
 
   /**
    * Whether enough requests wait for raft to fill an iteration when their responses come. Without a leader
-   * that time is unknown, and further requests should rather fail in time.
+   * that time is unknown, and further requests should rather fail in time. A stalled member rejects them.
    */
   get isBusy(): boolean {
     const cost = this.#pendingCost + this.#pendingReads;
-    return cost >= REQUESTS_BUSY && this.#replica.status.leader !== NONE;
+    const { status, appliedIndex } = this.#replica;
+    const hasEnough = cost >= REQUESTS_BUSY || status.commit - appliedIndex > APPLY_GAP_BUSY;
+    return hasEnough && status.leader !== NONE && !this.rejectsAsStalled;
   }
 
   newId(): bigint {

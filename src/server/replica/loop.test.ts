@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { NONE } from "../../core/raft/index.ts";
+import { type LoopDependencies, type LoopOptions, ReplicaLoop } from "./loop.ts";
+
+test.each([
+  { unapplied: 2500, leader: 1n, rejectsAsStalled: false, isBusy: false },
+  { unapplied: 2501, leader: 1n, rejectsAsStalled: false, isBusy: true },
+  // Requests that will fail must not wait in a queue first.
+  { unapplied: 2501, leader: 1n, rejectsAsStalled: true, isBusy: false },
+  { unapplied: 2501, leader: NONE, rejectsAsStalled: false, isBusy: false },
+])(
+  "$unapplied unapplied entries, leader $leader, stalled $rejectsAsStalled: busy is $isBusy",
+  ({ unapplied, leader, rejectsAsStalled, isBusy }) => {
+    const replica = {
+      status: { commit: 7 + unapplied, leader },
+      appliedIndex: 7,
+      rejectsAsStalled,
+    };
+    const loop = new ReplicaLoop({ replica } as LoopDependencies, {} as LoopOptions);
+    expect(loop.isBusy).toBe(isBusy);
+  },
+);
