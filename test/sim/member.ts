@@ -233,6 +233,11 @@ export class Member implements SimMember {
     this.loop.wake();
   }
 
+  /** Transfers the leadership as before a shutdown, with peers that all connected at once. */
+  handOver(): Promise<void> {
+    return this.#server.handOver(() => 0, 2000);
+  }
+
   /** Handles a message from another member. */
   step(message: Message): void {
     const { world } = this.machine;

@@ -155,6 +155,11 @@ export class Replica<P extends Proposal, R> {
     return isBehind && this.#stalls.isBlockedAlone && this.#hasLeader();
   }
 
+  /** How long a follower has recently waited for its disk; very long if it does not respond. */
+  followerWaitMs(id: bigint): number {
+    return this.#stalls.followerWaitMs(id);
+  }
+
   /** Accepts a proposal, which an effect will answer, or refuses it. */
   propose(proposal: P): "accepted" | "tooManyRequests" | "stalledWrite" {
     if (this.rejectsAsStalled) return "stalledWrite";

@@ -6,6 +6,8 @@ import { type CampaignHold, NONE, type Status } from "../raft/index.ts";
 
 /** A wait counts as recent for this many election timeouts. */
 const RECENT_TIMEOUTS = 10;
+/** After this many election timeouts without a long wait, a member reports one timeout at most. */
+const RECOVERY_TIMEOUTS = 2;
 /** A member leaves the work to others only if it has waited this many times as long as they. */
 const SLOWER_FACTOR = 2;
 /** Election timeouts between two attempts to transfer the leadership; one takes at most one. */
@@ -54,6 +56,8 @@ export class Stalls {
   /** The recent wait of the fastest quorum, as last computed by a leader. */
   #quorumWaitMs = 0;
   #tick = 0;
+  /** The last tick with a long wait. */
+  #slowTick = 0;
   #transfer = { to: NONE, tick: Number.NEGATIVE_INFINITY };
 
   constructor(options: StallOptions) {
@@ -68,7 +72,9 @@ export class Stalls {
     this.#tick++;
     for (const cause of CAUSES) own[cause] = Math.min(own[cause] + tickMs, waits[cause]);
     const windowTicks = RECENT_TIMEOUTS * electionTicks;
-    this.#recent.add(Math.max(own.wal, own.apply, own.store), this.#tick, windowTicks);
+    const waitMs = Math.max(own.wal, own.apply, own.store);
+    if (this.#isLong(waitMs)) this.#slowTick = this.#tick;
+    this.#recent.add(waitMs, this.#tick, windowTicks);
     this.#recentWal.add(own.wal, this.#tick, windowTicks);
     for (const [id, { tick }] of this.#followers) {
       if (this.#tick - tick > electionTicks) this.#followers.delete(id);
@@ -101,10 +107,21 @@ export class Stalls {
     return this.#isSlowerThanQuorum(this.#recent.value) ? "late" : "none";
   }
 
+  #isLong(waitMs: number): boolean {
+    return SLOWER_FACTOR * waitMs > this.#timeoutMs;
+  }
+
+  /** A long stall that has ended must not keep the next stalled member in charge for twice as long. */
+  get #ownWaitMs(): number {
+    const hasRecovered =
+      this.#tick - this.#slowTick > RECOVERY_TIMEOUTS * this.#options.electionTicks;
+    return hasRecovered ? Math.min(this.#recent.value, this.#timeoutMs) : this.#recent.value;
+  }
+
   /** What a heartbeat, or the response to one, reports; 0 if it is too short to decide anything. */
   reportMs(isLeader: boolean): number {
-    const waitMs = isLeader ? this.#quorumWaitMs : this.#recent.value;
-    return SLOWER_FACTOR * waitMs > this.#timeoutMs ? Math.ceil(waitMs) : 0;
+    const waitMs = isLeader ? this.#quorumWaitMs : this.#ownWaitMs;
+    return this.#isLong(waitMs) ? Math.ceil(waitMs) : 0;
   }
 
   leaderReported(waitMs: number): void {
@@ -115,10 +132,15 @@ export class Stalls {
     this.#followers.set(id, { waitMs, tick: this.#tick });
   }
 
+  /** The wait that a follower has last reported to this leader. */
+  followerWaitMs(id: bigint): number {
+    return this.#followers.get(id)?.waitMs ?? UNREACHABLE_MS;
+  }
+
   /** Call this with each tick of a leader. Returns the voter that should take over, or `NONE`. */
   lead(ownId: bigint, voters: readonly bigint[], status: () => Status): bigint {
     const waitOf = (id: bigint): number =>
-      id === ownId ? this.#recent.value : (this.#followers.get(id)?.waitMs ?? UNREACHABLE_MS);
+      id === ownId ? this.#ownWaitMs : this.followerWaitMs(id);
     const quorum = Math.floor(voters.length / 2) + 1;
     this.#quorumWaitMs = voters.map(waitOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
     const { stall } = this;
@@ -133,12 +155,13 @@ export class Stalls {
     return to;
   }
 
-  /** The voter with the longest log; the target of the last attempt comes last. */
+  /** The fastest voter with the longest log; the target of the last attempt comes last. */
   #successor(voters: readonly bigint[], { progress, leadTransferee }: Status): bigint {
     if (leadTransferee !== NONE) return NONE;
-    const rank = (id: bigint): number =>
-      id === this.#transfer.to ? 0 : (progress.get(id)?.match ?? 0);
+    const delay = (id: bigint): number =>
+      id === this.#transfer.to ? UNREACHABLE_MS : this.followerWaitMs(id);
+    const match = (id: bigint): number => progress.get(id)?.match ?? 0;
     const current = voters.filter((id) => progress.get(id)?.state === "replicate");
-    return current.sort((a, b) => rank(b) - rank(a))[0] ?? NONE;
+    return current.sort((a, b) => delay(a) - delay(b) || match(b) - match(a))[0] ?? NONE;
   }
 }

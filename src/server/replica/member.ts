@@ -302,22 +302,23 @@ export class Member {
   }
 
   /**
-   * Before it stops, a leader transfers its leadership to the voter that has been reachable for
-   * longest.
+   * Before it stops, a leader transfers its leadership to the voter with the shortest disk wait, and
+   * among equals to the one that has been reachable for longest.
    */
   async handOver(
     activeSinceMs: (id: bigint) => number | undefined,
     timeoutMs: number,
   ): Promise<void> {
-    const { state, logger } = this.#dependencies;
+    const { state, logger, engines } = this.#dependencies;
     const { memberId } = state.identity;
     if (!this.loop.status().isLeader) return;
+    const waitMs = (id: bigint): number => engines.replica.followerWaitMs(id);
     const [target] = state.membership
       .members()
       .filter(({ id, isLearner }) => id !== memberId && !isLearner)
       .map(({ id }) => ({ id, sinceMs: activeSinceMs(id) ?? Number.POSITIVE_INFINITY }))
       .filter(({ sinceMs }) => sinceMs < Number.POSITIVE_INFINITY)
-      .sort((a, b) => a.sinceMs - b.sinceMs);
+      .sort((a, b) => waitMs(a.id) - waitMs(b.id) || a.sinceMs - b.sinceMs);
     if (target === undefined) return;
     const own = { "local-member-id": memberId.toString(16) };
     const [from, to] = [memberId.toString(16), target.id.toString(16)];

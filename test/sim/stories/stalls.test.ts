@@ -132,6 +132,33 @@ test.each([
   }),
 );
 
+test("a stalled leader is replaced although a follower has just recovered from a long stall", () =>
+  story(3, async (cluster) => {
+    const [leader, recovered] = [await cluster.leader(), await cluster.follower()];
+    hang(cluster, recovered, "stallMs");
+    await cluster.put("a", "1");
+    await cluster.run(HUNG_MS);
+    hang(cluster, leader, "stallMs");
+    cluster.write(leader, "b", "1");
+    await cluster.run(3000);
+    expect([leader, recovered]).not.toContain(await cluster.leader());
+    await cluster.run(HUNG_MS);
+  }));
+
+test.each([0, 1])("a leader that shuts down passes over stalled follower %i", (at) =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    const followers = cluster.machines.filter((machine) => machine !== leader);
+    hang(cluster, followers[at] as Machine, "stallMs");
+    await cluster.put("a", "1");
+    await cluster.run(1000);
+    void leader.member?.handOver();
+    await cluster.run(100);
+    expect(await cluster.leader()).toBe(followers[1 - at]);
+    await cluster.run(HUNG_MS);
+  }),
+);
+
 test("a long entry is no stall", () =>
   story(3, async (cluster) => {
     await cluster.puts(pairs(200));
