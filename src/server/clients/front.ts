@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { GrpcEndpoint, type GrpcEndpointOptions } from "../h2/index.ts";
@@ -53,6 +54,7 @@ export class Front implements Acceptor {
       held: load.held,
       waiting: load.waiting,
       isExempt: isExemptRequest,
+      renewalPath: LeaseService.leaseKeepAlive.path,
       keepalive: config.grpcKeepalive,
       http,
       certificateNameOf,

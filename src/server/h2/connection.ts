@@ -41,6 +41,9 @@ export interface ConnectionShare {
   readonly output: OutputShare;
   readonly held: HeldBytes;
   readonly intake: Intake;
+  /** Takes the place of `intake` for connections that have called `renewalPath`. */
+  readonly renewalIntake: Intake;
+  readonly renewalPath: string | undefined;
   readonly admission: Admission;
   streamOpened(): void;
   streamClosed(): void;
@@ -83,6 +86,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
   readonly #frames: FrameHandler;
   readonly #splitter: FrameSplitter;
   readonly #keepaliveTimer: KeepaliveTimer;
+  #intake: Intake;
   #prefaceBytesSeen = 0;
   #draining = false;
   /** Input that has to wait; nothing more is read meanwhile. */
@@ -95,6 +99,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     this.http = kinds === "grpc" ? undefined : share.http;
     this.takesGrpc = kinds !== "http";
     this.#share = share;
+    this.#intake = share.intake;
     this.peerAddress = peerAddress;
     this.certificateName = share.certificateNameOf(socket);
     this.limits = limits;
@@ -140,7 +145,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     if (this.closing) return;
     const nowMs = this.#share.clock.monotonicMs();
     this.#frames.nowMs = nowMs;
-    if (this.#share.intake.admits(this, this.usage, chunk.length, nowMs)) return this.#take(chunk);
+    if (this.#intake.admits(this, this.usage, chunk.length, nowMs)) return this.#take(chunk);
     this.#heldChunk = chunk;
     this.socket.pause();
   }
@@ -180,7 +185,8 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     return this.#share.clock.monotonicMs();
   }
 
-  streamOpened(): void {
+  streamOpened(path: string): void {
+    if (path === this.#share.renewalPath) this.#intake = this.#share.renewalIntake;
     this.#share.streamOpened();
   }
 

@@ -45,6 +45,8 @@ export interface GrpcEndpointOptions {
    * and pings too, so it must not depend on a disk or on Raft.
    */
   readonly isBacklogged?: () => boolean;
+  /** A connection that has called this method is read even while the queues are full. */
+  readonly renewalPath?: string;
   /** Called when a client broke the protocol or a limit, with the code of its GOAWAY. */
   readonly onProtocolError?: (peerAddress: string, code: ErrorCode, reason: string) => void;
 }
@@ -99,6 +101,8 @@ export class GrpcEndpoint {
       },
       held: this.#held,
       intake: new Intake(options.clock, () => admission.isFull || isBacklogged()),
+      renewalIntake: new Intake(options.clock, isBacklogged),
+      renewalPath: options.renewalPath,
       admission,
       http: options.http,
       certificateNameOf: options.certificateNameOf ?? (() => undefined),

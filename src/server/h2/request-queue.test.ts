@@ -160,3 +160,16 @@ test("full queues stop the reading without errors, and a closed connection frees
   client.socket.destroy();
   await vi.waitUntil(() => waiting.total === 0, 60_000);
 });
+
+test("a connection that renews is read while the queues are full, and the excess starts", async () => {
+  const { state, waiting, client, renewed } = await busyEndpoint({
+    limits: { heldBytesMax: 4 * MB },
+    renewalPath: RENEW,
+  });
+  const value = "v".repeat(10_000);
+  client.send(...Array.from({ length: 500 }, (_, at) => request(id(at), PUT, value)));
+  await renewed();
+  expect(waiting.total).toBeLessThan(2.1 * MB);
+  state.isBusy = false;
+  await vi.waitUntil(() => state.started.length === 500, 60_000);
+});

@@ -15,7 +15,7 @@ const BUSY_FRAMES_BYTES = 4096;
 const BACKLOG_BYTES = 2 * 1024 * 1024;
 /** Large requests that a thread receives concurrently, beyond one per connection. */
 const GRANTED_BYTES_MAX = 16 * 1024 * 1024;
-/** Waiting requests of all threads; above it, connections that send much are not read. */
+/** Waiting requests of all threads; above it, connections that send much and renew nothing are not read. */
 const WAITING_BYTES_MAX = 256 * 1024 * 1024;
 
 /** Whether a request starts however busy the server is. `message` is undefined for plain HTTP. */
@@ -90,7 +90,7 @@ export class RequestQueue<Request extends QueuedRequest> implements Waiting {
     const { turns, waiting, waitingBytesMax, isExempt } = this.#admission;
     const isNext = this.#complete.size === 0;
     if (isNext && (!turns.isBusy() || this.#usage.isLight(this.#host.nowMs()))) return false;
-    // Connections that send little are read even if the queues are full. The server has limits too.
+    // Some connections are read even if the queues are full. The server has limits too.
     return waiting.total <= 2 * waitingBytesMax && !isExempt(path, message);
   }
 

@@ -37,7 +37,7 @@ export interface StreamTableContext {
   nowMs(): number;
   readonly peerAddress: string;
   readonly certificateName: string | undefined;
-  streamOpened(): void;
+  streamOpened(path: string): void;
   /** `left` streams are still open on the connection. */
   streamClosed(left: number): void;
 }
@@ -117,7 +117,7 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
         : new MessageStream(this, id, head, counters, deadlineMs, window);
     this.#streams.add(stream);
     this.held.add(head.largeBytes);
-    this.#context.streamOpened();
+    this.#context.streamOpened(head.path);
     stream.clientDone = endStream;
     if (timeoutMs === 0) {
       stream.deadlineReached();
@@ -140,7 +140,7 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
     );
     this.#streams.add(stream);
     this.held.add(head.largeBytes);
-    this.#context.streamOpened();
+    this.#context.streamOpened(head.path);
     stream.clientDone = endStream;
     if (endStream) stream.receive(EMPTY_BUFFER, 0, 0);
     if (stream.hasLeft) return;
