@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { setImmediate as settled } from "node:timers/promises";
+import { expect, test, vi } from "vitest";
+import { ManualTimers } from "../../../test/support/harness/manual-timers.ts";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import {
   type Backend,
@@ -9,39 +11,34 @@ import {
   MemoryDisk,
   openMemoryBackend,
 } from "../../core/backend/index.ts";
-import { systemTimers } from "../../platform/system-timers.ts";
 import { ownPace } from "../config/index.ts";
 import { StoreWriter } from "./store-writer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-beforeEach(() => {
-  vi.useFakeTimers({ toFake: ["setTimeout", "clearTimeout"] });
-});
-
-afterEach(() => {
-  vi.useRealTimers();
-});
-
 class Bench {
   readonly backend: Backend;
   readonly writer: StoreWriter;
+  readonly timers = new ManualTimers();
   readonly failures: unknown[] = [];
   readonly durations: number[] = [];
   afterCommits = 0;
   /** Makes every later write to the disk fail. */
   isBroken = false;
+  /** Writes to the disk wait for this. */
+  stalled: Promise<void> | undefined;
 
   constructor(clock = new SimClock()) {
     const beforeWrite = async (): Promise<void> => {
       clock.advance(7);
+      await this.stalled;
       if (this.isBroken) throw new Error("disk gone");
     };
     this.backend = openMemoryBackend(new MemoryDisk(), { beforeWrite });
     this.writer = new StoreWriter({
       backend: this.backend,
       clock,
-      timers: systemTimers,
+      timers: this.timers,
       observer: { committed: (ms) => this.durations.push(ms) },
       failed: (error) => this.failures.push(error),
       afterCommit: () => {
@@ -49,6 +46,11 @@ class Bench {
       },
       pace: ownPace,
     });
+  }
+
+  async advance(ms: number): Promise<void> {
+    this.timers.advance(ms);
+    await settled();
   }
 
   entry(index: number, key = `k${index}`): void {
@@ -78,19 +80,18 @@ test("a commit that is asked for during another one covers what came meanwhile",
 test("what is pending is committed an interval later; while nothing is, no timer runs", async () => {
   const bench = new Bench();
   bench.writer.check();
-  expect(vi.getTimerCount()).toBe(0);
+  expect(bench.timers.pending).toBe(0);
   for (const index of [1, 2]) {
     bench.entry(index);
     bench.writer.check();
-    await vi.advanceTimersByTimeAsync(COMMIT_INTERVAL_MS - 1);
+    await bench.advance(COMMIT_INTERVAL_MS - 1);
     bench.writer.check();
     expect(bench.afterCommits).toBe(index - 1);
-    await vi.advanceTimersByTimeAsync(1);
-    await Promise.resolve();
+    await bench.advance(1);
     expect(bench.backend.durable.consistentIndex).toBe(index);
   }
   bench.writer.check();
-  expect(vi.getTimerCount()).toBe(0);
+  expect(bench.timers.pending).toBe(0);
   await bench.writer.close();
 });
 
@@ -133,7 +134,7 @@ test("closing commits the rest, abandoning does not", async () => {
   abandoned.writer.check();
   abandoned.writer.abandon();
   abandoned.writer.check();
-  await vi.advanceTimersByTimeAsync(2 * COMMIT_INTERVAL_MS);
+  await abandoned.advance(2 * COMMIT_INTERVAL_MS);
   expect(abandoned.backend.durable.consistentIndex).toBe(0);
 });
 
@@ -144,7 +145,7 @@ test("under load, small commits follow each other after a pause", async () => {
     bench.backend.put("auth", bytes("large"), new Uint8Array(128 * 1024));
     bench.entry(index);
     bench.writer.check();
-    await vi.advanceTimersByTimeAsync(0);
+    await bench.advance(0);
     return bench.backend.durable.consistentIndex;
   };
   expect(await write(1)).toBe(1);
@@ -152,4 +153,20 @@ test("under load, small commits follow each other after a pause", async () => {
   expect(await write(2)).toBe(1);
   clock.advance(1);
   expect(await write(3)).toBe(3);
+});
+
+test("a commit is overdue after the time that its size needs on a slow disk", async () => {
+  const clock = new SimClock();
+  const bench = new Bench(clock);
+  const disk = Promise.withResolvers<void>();
+  bench.stalled = disk.promise;
+  bench.backend.put("auth", bytes("large"), new Uint8Array(4 * 1024 * 1024));
+  expect(bench.writer.measureWait()).toBe(0);
+  const committed = bench.writer.commit();
+  expect(bench.writer.measureWait()).toBe(0);
+  clock.advance(1500);
+  expect(bench.writer.measureWait()).toBeCloseTo(1500 - 1024, 0);
+  disk.resolve();
+  await committed;
+  expect(bench.writer.measureWait()).toBe(0);
 });
