@@ -65,14 +65,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     observer: observer.snapshotsReceived,
     appliedIndex: () => loop.status().appliedIndex,
   });
-  const leader = new LeaderClient({
-    client,
-    leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
-    whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
-    leaderSignal: () => loop.leaderSignal,
-    timeoutMs: config.requestTimeoutMs,
-    batches,
-  });
+  const leader = leaderClient(base, batches);
   const changes = memberChanges(base, links, leader);
   const port = new PeerPort({
     config,
@@ -96,6 +89,20 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     for (const part of [snapshots, transport, port]) part.stop();
   };
   return { links, port, snapshots, leader, changes, stop };
+}
+
+function leaderClient(
+  { config, client, state: { membership }, member: { loop } }: MemberBase,
+  batches: RenewalBatches,
+): LeaderClient {
+  return new LeaderClient({
+    client,
+    leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
+    whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
+    leaderSignal: () => loop.leaderSignal,
+    timeoutMs: config.requestTimeoutMs,
+    batches,
+  });
 }
 
 function renewalBatches(
