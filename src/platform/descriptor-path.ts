@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readlinkSync } from "node:fs";
+import { readlink } from "node:fs/promises";
 import { dirname, resolve } from "node:path";
 
 const DESCRIPTOR = /^\/(?:dev\/(?:std(?:in|out|err)|fd\/\d+)|proc\/self\/fd\/\d+)$/;
@@ -12,11 +12,11 @@ export function isDescriptorPath(path: string): boolean {
 }
 
 /** The same after following symbolic links. */
-export function leadsToDescriptor(path: string): boolean {
+export async function leadsToDescriptor(path: string): Promise<boolean> {
   let current = resolve(path);
   for (let links = 0; links < LINKS_MAX && !isDescriptorPath(current); links++) {
     try {
-      current = resolve(dirname(current), readlinkSync(current));
+      current = resolve(dirname(current), await readlink(current));
     } catch {
       return false;
     }

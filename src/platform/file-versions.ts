@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { statfsSync, statSync } from "node:fs";
+import { type BigIntStats, statfsSync, statSync } from "node:fs";
+import { stat } from "node:fs/promises";
 import { errorText } from "../base/error-text.ts";
 
 /** The types of tmpfs and ramfs, on which Kubernetes and systemd provide secrets. */
@@ -11,10 +12,19 @@ export function fileVersions(paths: readonly string[]): string {
   return paths.map(fileVersion).join();
 }
 
+/** The same value, without blocking. */
+export async function fileVersionsAsync(paths: readonly string[]): Promise<string> {
+  const versions = paths.map((path) => stat(path, { bigint: true }).then(versionOf, errorText));
+  return (await Promise.all(versions)).join();
+}
+
+function versionOf({ ino, mtimeNs, size }: BigIntStats): string {
+  return `${ino} ${mtimeNs} ${size}`;
+}
+
 function fileVersion(path: string): string {
   try {
-    const { ino, mtimeNs, size } = statSync(path, { bigint: true });
-    return `${ino} ${mtimeNs} ${size}`;
+    return versionOf(statSync(path, { bigint: true }));
   } catch (error) {
     return errorText(error);
   }

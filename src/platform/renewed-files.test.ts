@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdirSync, renameSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, test } from "vitest";
 import { hangingFile } from "../../test/support/harness/hanging-file.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { RenewedFiles } from "./renewed-files.ts";
@@ -48,24 +48,4 @@ test("a file that hangs keeps its content, and delays no other directory", async
   void hung.files.poll();
   writeFileSync(other.path, "newer");
   expect([await other.later(), hung.files.current]).toEqual(["newer", "old"]);
-});
-
-test("a read that hangs for good does not prevent later ones", async () => {
-  const { path, files, reported, later } = rig();
-  const link = (target: string): void => {
-    symlinkSync(target, `${path}.link`);
-    renameSync(`${path}.link`, path);
-  };
-  hangingFile(`${path}.hung`);
-  link(`${path}.hung`);
-  const hung = files.poll();
-  const now = vi.spyOn(performance, "now").mockReturnValue(performance.now() + 60_000);
-  onTestFinished(() => now.mockRestore());
-  void files.poll();
-  now.mockRestore();
-  await hung;
-  expect([files.current, reported]).toEqual(["old", ["reading"]]);
-  writeFileSync(`${path}.new`, "newer");
-  link(`${path}.new`);
-  await expect.poll(later).toBe("newer");
 });

@@ -4,12 +4,10 @@ import { readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { asError, errorText } from "../base/error-text.ts";
 import { errorCode } from "../base/system-error.ts";
-import { createFileReader, type FileReader } from "./file-reader.ts";
+import { createFileReader, type FileReader, READ_MS_MAX } from "./file-reader.ts";
 import { fileVersions, isOnProgramVolume } from "./file-versions.ts";
 
 const POLL_MS = 500;
-/** A poll that takes longer fails. Its process is replaced, so that a remounted volume is read. */
-const STALL_MS = 10_000;
 
 /** Returns the bytes of one of the files; throws the error of reading it. */
 export type ReadFile = (path: string) => Buffer;
@@ -30,7 +28,7 @@ const readers = new Map<string, FileReader>();
 
 function readerOf(paths: readonly string[]): FileReader {
   const key = [...new Set(paths.map((path) => dirname(path)))].sort().join();
-  const reader = readers.get(key) ?? createFileReader();
+  const reader = readers.get(key) ?? createFileReader(READ_MS_MAX);
   readers.set(key, reader);
   return reader;
 }
@@ -50,7 +48,7 @@ export class RenewedFiles<Content> {
   #versions: string;
   /** What a poll has found since the last use: the files, or why it failed. */
   #found: Files | string | undefined;
-  #poll: { readonly sinceMs: number; readonly done: Promise<void> } | undefined;
+  #poll: Promise<void> | undefined;
   #failure: string | undefined;
 
   /** Throws what `parse` throws. */
@@ -77,21 +75,14 @@ export class RenewedFiles<Content> {
 
   /** Checks the files, unless a check is running. Never rejects. */
   poll(): Promise<void> {
-    this.#poll ??= {
-      sinceMs: performance.now(),
-      done: this.#readChanges()
-        .catch((error: unknown) => {
-          this.#found ??= errorText(error);
-        })
-        .finally(() => {
-          this.#poll = undefined;
-        }),
-    };
-    if (performance.now() - this.#poll.sinceMs > STALL_MS) {
-      const text = `reading the files takes more than ${STALL_MS} ms: check their volume`;
-      readerOf(this.#options.paths).kill(text);
-    }
-    return this.#poll.done;
+    this.#poll ??= this.#readChanges()
+      .catch((error: unknown) => {
+        this.#found ??= errorText(error);
+      })
+      .finally(() => {
+        this.#poll = undefined;
+      });
+    return this.#poll;
   }
 
   async #readChanges(): Promise<void> {

@@ -17,6 +17,8 @@ export interface WorkerProcessOptions {
   readonly handlers?: object;
   /** The process is ended after this long without a call; by default it stays. */
   readonly idleMs?: number;
+  /** The process is killed if a call takes longer, not counting its start. */
+  readonly callMs?: number | undefined;
 }
 
 interface Running<Calls> {
@@ -47,7 +49,7 @@ function childEnvironment(): NodeJS.ProcessEnv {
 
 /**
  * A child process whose module calls `serveParentProcess`. A call starts it if it is not running. If
- * it exits, the waiting calls reject. Callers set their own deadlines.
+ * it exits, the waiting calls reject. Without `callMs`, callers set their own deadlines.
  */
 export class WorkerProcess<Calls> {
   readonly #url: URL;
@@ -72,9 +74,17 @@ export class WorkerProcess<Calls> {
     ...args: ArgumentsOf<Calls[Name]>
   ): Promise<ResultOf<Calls[Name]>> {
     const running = this.#start();
+    const { callMs } = this.#options;
+    let limit: NodeJS.Timeout | undefined;
     try {
+      if (callMs !== undefined) {
+        await running.started;
+        const text = `no response within ${callMs} ms: check the volume`;
+        limit = setTimeout(() => this.kill(text), callMs).unref();
+      }
       return await running.channel.call(name, ...args);
     } finally {
+      clearTimeout(limit);
       this.#endWhenIdle(running);
     }
   }
@@ -175,6 +185,7 @@ export function serveParentProcess<Data, Parent>(
     void process.send?.(message, sent);
   detachFromParent();
   process.on("disconnect", exit);
+  if (!process.connected) exit();
   process.on("uncaughtException", (error) =>
     send({ kind: "crashed", text: errorText(error) }, exit),
   );

@@ -8,7 +8,7 @@ import { asError, errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
-import { createFileReader } from "../../platform/file-reader.ts";
+import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
 import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
@@ -204,7 +204,7 @@ function followHangups(
     logger.setLevel(config.logging.level);
     server.reconfigure(config);
   };
-  const reader = createFileReader();
+  const reader = createFileReader(READ_MS_MAX);
   const read = async (): Promise<ConfigReport> => {
     const bytes = (await reader.call("read", configFile).catch(asError)) ?? configBytes;
     return report(() => {

@@ -32,8 +32,8 @@ function open(): (line: string) => void {
   };
 }
 
-function firstOpen(): OpenResult {
-  if (path !== undefined && leadsToDescriptor(path)) return { kind: "descriptor" };
+async function firstOpen(): Promise<OpenResult> {
+  if (path !== undefined && (await leadsToDescriptor(path))) return { kind: "descriptor" };
   try {
     write = open();
     return { kind: "opened" };
@@ -63,7 +63,7 @@ function copy(line: string): string {
 detachFromParent();
 // The parent's deadline for the volume begins with the first byte.
 report(STDOUT, " ");
-report(STDOUT, `${JSON.stringify(firstOpen())}\n`);
+report(STDOUT, `${JSON.stringify(await firstOpen())}\n`);
 const buffer = Buffer.alloc(READ_BYTES);
 const decoder = new StringDecoder();
 for (let rest = ""; ; ) {
