@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { AuthService, KVService } from "../api/gen/etcdserverpb.ts";
-import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
-import { stallErrors } from "../api/stall-errors.ts";
+import { GrpcCode } from "../api/rpc-errors.ts";
 import { Balancer } from "./balancer.ts";
 import { type Attempt, type CallableMethod, Connection, type DuplexStream } from "./connection.ts";
 import { isOver, timeIsOver, within } from "./deadline.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
+import { ATTEMPTS_MAX, type FailedAttempt, mayRepeat, memberProblemOf } from "./error-policy.ts";
 import { ClientOptionsError, RpcError, statusText } from "./errors.ts";
 import { type ConnectionOptions, LoginKeeper } from "./login.ts";
 import {
@@ -18,9 +18,10 @@ import {
 } from "./options.ts";
 import { proxiesFor } from "./proxy.ts";
 
-const ATTEMPTS_MAX = 100;
 const ROUND_PAUSE_MS = 25;
 const ROUND_PAUSE_JITTER = 0.1;
+/** Between attempts at a stalled member, while no other one is healthy. */
+const STALL_PAUSE_MS = 250;
 /** Details of the error of a call whose client is closed. */
 export const CLOSED = "grpc: the client connection is closing";
 
@@ -120,11 +121,18 @@ export class Client {
         if (generation === this.#login.generation && !isLogin) await this.#login.renew(options);
         continue;
       }
-      const again = options.repeatable === true && isPassing(outcome.error, options);
-      if (!again && !this.#isElsewhere(outcome.error)) throw outcome.error;
-      if (attempt + 1 >= ATTEMPTS_MAX) throw outcome.error;
+      const { error } = outcome;
+      const kind = options.repeatable === true ? "read" : "write";
+      const hasDeadline = options.deadlineMs !== undefined;
+      if (isOver(options) && memberProblemOf(error) === undefined) throw error;
+      if (!this.#mayRepeat(error, { kind, attempt, hasDeadline, wasServed: false })) throw error;
       const quorum = Math.floor(this.#parsed.length / 2) + 1;
-      if ((attempt + 1) % quorum === 0) await within(roundPauseMs(), options);
+      if (memberProblemOf(error) === "stalled" && !this.hasHealthyEndpoint) {
+        await within(
+          Math.min(STALL_PAUSE_MS, (options.deadlineMs ?? Infinity) - Date.now()),
+          options,
+        );
+      } else if ((attempt + 1) % quorum === 0) await within(roundPauseMs(), options);
     }
   }
 
@@ -146,10 +154,23 @@ export class Client {
     return isStale;
   }
 
-  /** A learner or a stalled member has not executed the request, and the next endpoint may. */
-  #isElsewhere(error: RpcError): boolean {
-    if (Object.values(stallErrors).some(({ message }) => message === error.details)) return true;
-    return error.details === rpcErrors.notSupportedForLearner.message && this.#parsed.length > 1;
+  /** Whether a stream that ended with this error is opened again. */
+  mayResume(error: unknown, stream: Pick<FailedAttempt, "attempt" | "wasServed">): boolean {
+    if (!(error instanceof RpcError)) return false;
+    if (this.mayReopen(error)) return true;
+    return this.#mayRepeat(error, { ...stream, kind: "stream", hasDeadline: false });
+  }
+
+  #mayRepeat(
+    error: RpcError,
+    failed: Omit<FailedAttempt, "hasHealthyConnection" | "hasOtherEndpoints">,
+  ): boolean {
+    if (error.details === CLOSED) return false;
+    return mayRepeat(error, {
+      ...failed,
+      hasHealthyConnection: this.hasHealthyEndpoint,
+      hasOtherEndpoints: this.#parsed.length > 1,
+    });
   }
 
   async #attempt<Request, Response>(
@@ -225,7 +246,7 @@ export class Client {
 
   /**
    * Opens a stream with the current token. It fails as unavailable if its endpoint goes silent or
-   * loses its leader. The caller reopens it then, and after errors that `mayReopen` accepts.
+   * loses its leader. The caller reopens it then, and after errors that `mayResume` accepts.
    * @throws {RpcError}
    */
   async resumableStream(path: string, options: CallOptions): Promise<ResumableStream> {
@@ -273,13 +294,6 @@ function checkOptions(options: ClientOptions): void {
       `gRPC message recv limit (${receive} bytes) must be greater than send limit (${send} bytes)`,
     );
   }
-}
-
-/** Whether the servers have a temporary problem, or gave up before the caller's deadline. */
-function isPassing({ code, details }: RpcError, options: CallOptions): boolean {
-  if (details === CLOSED) return false;
-  if (code === GrpcCode.unavailable) return true;
-  return (code === GrpcCode.deadlineExceeded || code === GrpcCode.canceled) && !isOver(options);
 }
 
 /** The text is that of Go's gRPC library. */

@@ -9,20 +9,24 @@ import { GrpcCode } from "../api/rpc-errors.ts";
 import type { Client, ResumableStream } from "./client.ts";
 import { RpcError } from "./errors.ts";
 import { WANTS_LEADER } from "./monitored-link.ts";
+import type { CallOptions } from "./options.ts";
 
 /** A successful or rejected renewal. */
 export interface Renewal {
   readonly response: LeaseKeepAliveResponse;
   /** When the request was sent, by `performance.now()`. The lease lasts for its TTL from then. */
   readonly sentMs: number;
+  /** The same by `Date.now()`, which also advances while the machine is suspended. */
+  readonly sentUnixMs: number;
 }
 
 interface Request {
   readonly result: PromiseWithResolvers<Renewal>;
   sentMs: number;
+  sentUnixMs: number;
 }
 
-/** One LeaseKeepAlive RPC for any number of leases. It does not keep the process alive. */
+/** One LeaseKeepAlive RPC for any number of leases. */
 export class KeepAliveStream {
   /** How many responses it has received. */
   responses = 0;
@@ -33,15 +37,17 @@ export class KeepAliveStream {
   /** At most one for each lease, oldest first. */
   readonly #requests = new Map<bigint, Request>();
 
-  constructor(client: Client) {
-    this.#run(client).catch((error: unknown) => this.#fail(client, error));
+  constructor(client: Client, options: CallOptions) {
+    this.#run(client, { ...options, signal: this.#stop.signal }).catch((error: unknown) =>
+      this.#fail(client, error),
+    );
   }
 
   /** @throws {RpcError} */
   renew(id: bigint): Promise<Renewal> {
     let request = this.#requests.get(id);
     if (request === undefined) {
-      request = { result: Promise.withResolvers(), sentMs: 0 };
+      request = { result: Promise.withResolvers(), sentMs: 0, sentUnixMs: 0 };
       this.#requests.set(id, request);
       this.#send(id, request);
     }
@@ -69,11 +75,11 @@ export class KeepAliveStream {
 
   #send(ID: bigint, request: Request): void {
     request.sentMs = performance.now();
+    request.sentUnixMs = Date.now();
     this.#stream?.write(LeaseKeepAliveRequest.encode({ ID }));
   }
 
-  async #run(client: Client): Promise<void> {
-    const options = { signal: this.#stop.signal, isBackground: true, metadata: WANTS_LEADER };
+  async #run(client: Client, options: CallOptions): Promise<void> {
     this.#stream = await client.resumableStream(LeaseService.leaseKeepAlive.path, options);
     for (const [id, request] of this.#requests) this.#send(id, request);
     for await (const message of this.#stream) {
@@ -81,7 +87,7 @@ export class KeepAliveStream {
       const request = this.#requests.get(response.ID);
       this.responses++;
       this.#requests.delete(response.ID);
-      request?.result.resolve({ response, sentMs: request.sentMs });
+      request?.result.resolve({ response, sentMs: request.sentMs, sentUnixMs: request.sentUnixMs });
       if (!this.isCurrent && this.#requests.size === 0) return;
     }
     throw new RpcError(GrpcCode.unavailable, "the keep-alive stream has ended");
@@ -104,7 +110,7 @@ export class BystanderError extends Error {
   override readonly name = "BystanderError";
 }
 
-/** The keep-alive stream that all leases of a client share. */
+/** The keep-alive stream that all leases of a client share. It does not keep the process alive. */
 export class KeepAliveStreams {
   static readonly #ofClient = new WeakMap<Client, KeepAliveStreams>();
   readonly #client: Client;
@@ -124,7 +130,10 @@ export class KeepAliveStreams {
   }
 
   get current(): KeepAliveStream {
-    if (this.#current?.isCurrent !== true) this.#current = new KeepAliveStream(this.#client);
+    if (this.#current?.isCurrent !== true) {
+      const options = { isBackground: true, metadata: WANTS_LEADER };
+      this.#current = new KeepAliveStream(this.#client, options);
+    }
     return this.#current;
   }
 

@@ -1,18 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as delay } from "node:timers/promises";
-import {
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseService,
-} from "../api/gen/etcdserverpb.ts";
+import type { LeaseKeepAliveResponse } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import type { Client } from "./client.ts";
 import { within } from "./deadline.ts";
+import { memberProblemOf } from "./error-policy.ts";
 import { RpcError } from "./errors.ts";
 import {
   BystanderError,
-  type KeepAliveStream,
+  KeepAliveStream,
   KeepAliveStreams,
   type Renewal,
 } from "./keep-alive-streams.ts";
@@ -35,21 +31,24 @@ const FIRST_ANSWER_UNLIMITED_MS = 5000;
  * @throws {RpcError} if the server refuses; unavailable servers are retried
  */
 export async function keepAliveOnce(client: Client, id: bigint): Promise<LeaseKeepAliveResponse> {
-  for (;;) {
-    const stream = (await client.connected()).duplexStream(LeaseService.leaseKeepAlive.path, {
-      repeatable: true,
-    });
+  for (let attempt = 0; ; attempt++) {
+    const stream = new KeepAliveStream(client, {});
     try {
-      stream.write(LeaseKeepAliveRequest.encode({ ID: id }));
-      for await (const message of stream) return LeaseKeepAliveResponse.decode(message);
-      throw new RpcError(GrpcCode.unavailable, "the keep-alive stream has ended");
+      return (await stream.renew(id)).response;
     } catch (error) {
-      if (!(error instanceof RpcError && (isPassing(error) || client.mayReopen(error)))) {
+      if (!client.mayResume(error, { attempt, wasServed: false }) || isFinal(client, error))
         throw error;
-      }
-      await delay(REOPEN_PAUSE_MS);
+    } finally {
+      stream.close();
     }
+    await within(REOPEN_PAUSE_MS, {});
   }
+}
+
+/** As in etcd's client, a single renewal ends with an error of the cluster, such as its timeout. */
+function isFinal(client: Client, error: unknown): boolean {
+  if (!(error instanceof RpcError) || memberProblemOf(error) !== undefined) return false;
+  return (error.isEtcdError || error.code === GrpcCode.internal) && !client.mayReopen(error);
 }
 
 /**
@@ -143,9 +142,4 @@ async function renewBefore(
 interface Failure {
   readonly stream: KeepAliveStream;
   readonly error: unknown;
-}
-
-/** Whether another attempt may succeed: the server is temporarily unavailable. */
-function isPassing(error: RpcError): boolean {
-  return error.code === GrpcCode.unavailable && !error.isEtcdError;
 }

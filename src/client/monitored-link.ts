@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { GrpcCode, rpcErrors } from "../api/rpc-errors.ts";
+import { GrpcCode } from "../api/rpc-errors.ts";
 import { timerAt } from "./deadline.ts";
+import { isLeaderless } from "./error-policy.ts";
 import { RpcError } from "./errors.ts";
 import type { CallOptions } from "./options.ts";
 import type { CallEnd, CallRequest, Link, LinkCall, ResponseSink } from "./transport.ts";
@@ -165,11 +166,6 @@ export class MonitoredLink {
     };
     this.#link.start(PROBE, { message: () => {}, end });
   }
-}
-
-/** Whether a member has rejected a call because it has no leader. */
-export function isLeaderless(error: unknown): boolean {
-  return error instanceof RpcError && error.details === rpcErrors.noLeader.message;
 }
 
 export function dropped(): RpcError {

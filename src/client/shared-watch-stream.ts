@@ -1,13 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type WatchRequest, WatchResponse, WatchService } from "../api/gen/etcdserverpb.ts";
-import type { Init } from "../api/message-codec.ts";
+import type { WatchResponse } from "../api/gen/etcdserverpb.ts";
 import { Fifo } from "../base/fifo.ts";
 import type { Client } from "./client.ts";
-import type { DuplexStream } from "./connection.ts";
 import { within } from "./deadline.ts";
 import { statusDetails } from "./errors.ts";
 import type { CallOptions } from "./options.ts";
+import { ResumingWatchCall } from "./resuming-watch-call.ts";
 import type { SharedWatch, WatchCarrier } from "./shared-watch.ts";
 
 /** The ID of responses for all watches, and of rejected create requests. */
@@ -25,7 +24,7 @@ export interface SharedStreamOptions {
   readonly choosesIds: boolean;
   /** The stream's token is no longer accepted for new watches, such as this one. */
   onStale(watch: SharedWatch): void;
-  /** The stream is over, with the watches that it still had; undefined if without an error. */
+  /** The stream is over, with the watches that it still had; without an error, they need another stream. */
   onEnd(watches: readonly SharedWatch[], error: unknown): void;
 }
 
@@ -33,8 +32,8 @@ export interface SharedStreamOptions {
 export class SharedWatchStream implements WatchCarrier {
   readonly #options: SharedStreamOptions;
   readonly #stop = new AbortController();
-  readonly #opened = Promise.withResolvers<void>();
-  #stream: DuplexStream | undefined;
+  readonly #call: ResumingWatchCall;
+  #opened = Promise.withResolvers<void>();
   /** All watches of the stream, with their IDs once they are created. */
   readonly #members = new Map<SharedWatch, bigint | undefined>();
   readonly #created = new Map<bigint, SharedWatch>();
@@ -48,7 +47,18 @@ export class SharedWatchStream implements WatchCarrier {
 
   constructor(options: SharedStreamOptions) {
     this.#options = options;
-    this.#run().then(
+    const { client, call } = options;
+    const signal = AbortSignal.any([this.#stop.signal, ...(call.signal ? [call.signal] : [])]);
+    this.#call = new ResumingWatchCall({
+      client,
+      call: { ...call, signal },
+      onOpen: () => {
+        this.#createNext();
+        this.#opened.resolve();
+      },
+      onBreak: () => this.#queueAll(),
+    });
+    this.#run({ ...call, signal }).then(
       () => this.close(),
       (error: unknown) => this.close(error),
     );
@@ -67,13 +77,13 @@ export class SharedWatchStream implements WatchCarrier {
     this.#members.delete(watch);
     if (this.#members.size === 0) this.close();
     else if (watchId !== undefined && this.#created.delete(watchId)) {
-      this.#write({ cancelRequest: { watchId } });
+      this.#call.write({ cancelRequest: { watchId } });
     }
   }
 
   async requestProgress(): Promise<void> {
     await this.#opened.promise;
-    this.#write({ progressRequest: {} });
+    this.#call.write({ progressRequest: {} });
   }
 
   close(error?: unknown): void {
@@ -86,27 +96,33 @@ export class SharedWatchStream implements WatchCarrier {
     this.#options.onEnd(watches, error);
   }
 
-  async #run(): Promise<void> {
-    const { client, call, delayMs } = this.#options;
-    const signal = AbortSignal.any([this.#stop.signal, ...(call.signal ? [call.signal] : [])]);
-    const options = { ...call, signal };
+  async #run(options: CallOptions): Promise<void> {
+    const { delayMs } = this.#options;
     if (delayMs > 0) await within(delayMs, options);
-    this.#stream = await client.resumableStream(WatchService.watch.path, options);
-    this.#createNext();
-    this.#opened.resolve();
-    for await (const message of this.#stream) {
+    for await (const { response, bytes } of this.#call) {
       if (this.#stop.signal.aborted) return;
-      this.#take(WatchResponse.decode(message), message.length);
+      this.#take(response, bytes);
     }
   }
 
-  #write(request: Init<WatchRequest>): void {
-    this.#stream?.write(WatchService.watch.request.encode(request));
+  /** The next stream knows none of the watches, and may reach a server of another version. */
+  #queueAll(): void {
+    if (this.#stop.signal.aborted) return;
+    const earlier = this.#opened;
+    this.#opened = Promise.withResolvers();
+    earlier.resolve(this.#opened.promise);
+    this.#echoesIds = false;
+    this.#rejections.length = 0;
+    for (const each of [this.#created, this.#requested, this.#queued]) each.clear();
+    for (const watch of this.#members.keys()) {
+      this.#members.set(watch, undefined);
+      this.#queued.push(watch);
+    }
   }
 
   /** Unless the server echoes IDs, only the order tells which request a response belongs to. */
   #createNext(): void {
-    if (this.#stream === undefined || this.#rejections.length > 0) return;
+    if (!this.#call.isOpen || this.#rejections.length > 0) return;
     while (this.#requested.size < (this.#echoesIds ? CREATES_IN_FLIGHT_MAX : 1)) {
       const watch = this.#queued.shift();
       if (watch === undefined) return;
@@ -114,7 +130,7 @@ export class SharedWatchStream implements WatchCarrier {
       const watchId = this.#nextId++;
       const { createRequest } = watch;
       this.#requested.set(watchId, watch);
-      this.#write({
+      this.#call.write({
         createRequest: this.#options.choosesIds ? { ...createRequest, watchId } : createRequest,
       });
     }
@@ -147,7 +163,7 @@ export class SharedWatchStream implements WatchCarrier {
     const watch = this.#requested.get(requestId);
     this.#requested.delete(requestId);
     if (watch === undefined || !this.#members.has(watch)) {
-      return this.#write({ cancelRequest: { watchId } });
+      return this.#call.write({ cancelRequest: { watchId } });
     }
     if (response.canceled) return this.#reject(watch, response);
     this.#members.set(watch, watchId);

@@ -3,7 +3,7 @@
 import type { WatchCreateRequest, WatchResponse } from "../api/gen/etcdserverpb.ts";
 import type { Init } from "../api/message-codec.ts";
 import { Fifo } from "../base/fifo.ts";
-import { nextRevision } from "./watch-stream.ts";
+import { nextRevision } from "./resuming-watch-call.ts";
 
 /** Beyond this, a watch is suspended until its consumer has caught up. */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
@@ -25,8 +25,6 @@ export class SharedWatch implements AsyncIterable<WatchResponse> {
   /** Called when no more responses will arrive. */
   onEnd: (() => void) | undefined;
   carrier: WatchCarrier | undefined;
-  /** Whether a server has ever created it. */
-  wasServed = false;
   readonly #request: Init<WatchCreateRequest>;
   readonly #resume: (watch: SharedWatch) => void;
   readonly #start = Promise.withResolvers<void>();
@@ -58,7 +56,6 @@ export class SharedWatch implements AsyncIterable<WatchResponse> {
     this.#arrival.resolve();
     if (response.created) this.#start.resolve();
     if (response.canceled) return this.end(undefined);
-    this.wasServed = true;
     if (this.#unreadBytes <= UNREAD_BYTES_MAX || response.fragment) return;
     // One large response alone is no sign of a slow consumer.
     if (this.#unread.length === 1) return;

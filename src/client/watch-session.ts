@@ -7,9 +7,9 @@ import type { Client } from "./client.ts";
 import { timeIsOver } from "./deadline.ts";
 import { WatchRefusedError } from "./errors.ts";
 import type { CallOptions } from "./options.ts";
+import { WATCH_REOPEN_PAUSE_MS } from "./resuming-watch-call.ts";
 import { SharedWatch } from "./shared-watch.ts";
 import { SharedWatchStream } from "./shared-watch-stream.ts";
-import { mayResume, WATCH_REOPEN_PAUSE_MS } from "./watch-stream.ts";
 
 /** Streams with an expired token keep their watches; beyond this number, the oldest is merged. */
 const STREAMS_MAX = 8;
@@ -106,10 +106,8 @@ export class WatchSession {
       onEnd: (watches, error) => {
         if (this.#current === stream) this.#current = undefined;
         this.#streams.delete(stream);
-        const wasServed = watches.some((watch) => watch.wasServed);
-        const resumes = mayResume(this.#client, error, wasServed);
         for (const watch of watches) {
-          if (resumes) this.#place(watch, WATCH_REOPEN_PAUSE_MS);
+          if (error === undefined) this.#place(watch, WATCH_REOPEN_PAUSE_MS);
           else watch.end(error);
         }
       },

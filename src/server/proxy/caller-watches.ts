@@ -1,22 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as delay } from "node:timers/promises";
 import {
   type ResponseHeader,
   type WatchCreateRequest,
-  type WatchRequest,
   type WatchResponse,
   WatchService,
 } from "../../api/gen/etcdserverpb.ts";
-import type { Init } from "../../api/message-codec.ts";
 import { binaryString } from "../../base/binary-string.ts";
 import { Fifo } from "../../base/fifo.ts";
-import { isHalting, WATCH_REOPEN_PAUSE_MS } from "../../client/index.ts";
+import { ResumingWatchCall } from "../../client/index.ts";
 import type { Caller } from "./caller.ts";
 import type { ClusterLink } from "./cluster-link.ts";
-import { completeResponses, Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
+import { Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
 
-const { path, request: requests, response: responses } = WatchService.watch;
+const { request: requests, response: responses } = WatchService.watch;
 const NO_WATCH_ID = -1n;
 
 export interface CallerWatchesOptions {
@@ -40,7 +37,7 @@ export class CallerWatches {
   readonly #feedOf = new Map<Receiver, Feed>();
   /** Feeds requested from the cluster, which responds in this order. */
   readonly #asked = new Fifo<Feed>();
-  #write: ((message: Uint8Array) => void) | undefined;
+  readonly #call: ResumingWatchCall;
   #lastId = 0n;
   /** Of the last response. */
   header: ResponseHeader | undefined;
@@ -49,7 +46,15 @@ export class CallerWatches {
 
   constructor(options: CallerWatchesOptions) {
     this.#options = options;
-    void this.#run();
+    this.#call = new ResumingWatchCall({
+      client: () => options.link.acquire(),
+      call: { metadata: options.caller.metadata, signal: this.#stop.signal },
+      onOpen: () => {
+        for (const feed of this.#feeds.values()) this.#ask(feed);
+      },
+      onBreak: () => this.#asked.clear(),
+    });
+    this.#run().catch((error: unknown) => this.#fail(error));
   }
 
   /** Watches without a feed of their own. */
@@ -72,21 +77,17 @@ export class CallerWatches {
   }
 
   #ask(feed: Feed): void {
-    if (this.#write === undefined) return;
+    if (!this.#call.isOpen) return;
     feed.isAsked = true;
     this.#asked.push(feed);
     const createRequest = { ...feed.request, watchId: feed.id, startRevision: feed.next };
-    this.#send({ createRequest });
-  }
-
-  #send(request: Init<WatchRequest>): void {
-    this.#write?.(requests.encode(request));
+    this.#call.write({ createRequest });
   }
 
   #cancel(feed: Feed): void {
     this.#forget(feed);
     // A watch that is not created yet is canceled when it is.
-    if (!feed.isAsked) this.#send({ cancelRequest: { watchId: feed.id } });
+    if (!feed.isAsked) this.#call.write({ cancelRequest: { watchId: feed.id } });
   }
 
   #forget(feed: Feed): void {
@@ -105,38 +106,14 @@ export class CallerWatches {
   }
 
   async #run(): Promise<void> {
-    const { signal } = this.#stop;
-    while (!signal.aborted) {
-      const error = await this.#serve().catch((cause: unknown) => cause);
-      this.#write = undefined;
-      this.#asked.clear();
-      if (signal.aborted) return;
-      if (isHalting(error)) return this.#fail(error);
-      await delay(WATCH_REOPEN_PAUSE_MS, undefined, { signal }).catch(() => {});
+    for await (const { response } of this.#call) {
+      for (const client of this.#take(response)) await client.untilRoom();
     }
   }
 
   #fail(error: unknown): void {
     const clients = new Set([...this.#feedOf.keys()].map(({ client }) => client));
     for (const client of clients) client.fail(error);
-  }
-
-  #serve(): Promise<void> {
-    const { link, caller } = this.#options;
-    const { signal } = this.#stop;
-    const options = { metadata: caller.metadata, signal };
-    return link.stream(options, async (connection) => {
-      const stream = connection.duplexStream(path, { ...options, repeatable: true });
-      try {
-        this.#write = (message) => stream.write(message);
-        for (const feed of this.#feeds.values()) this.#ask(feed);
-        for await (const response of completeResponses(stream)) {
-          for (const client of this.#take(response)) await client.untilRoom();
-        }
-      } finally {
-        stream.cancel();
-      }
-    });
   }
 
   /** The clients that have to catch up. */
@@ -159,7 +136,7 @@ export class CallerWatches {
     feed.isAsked = false;
     const isRefused = response.canceled || response.watchId === NO_WATCH_ID;
     if (!this.#feeds.has(feed.id)) {
-      if (!isRefused) this.#send({ cancelRequest: { watchId: feed.id } });
+      if (!isRefused) this.#call.write({ cancelRequest: { watchId: feed.id } });
       return [];
     }
     if (isRefused) return this.#refused(feed, response);

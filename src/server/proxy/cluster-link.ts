@@ -12,6 +12,7 @@ import {
   type CallOptions,
   Client,
   type ClientOptions,
+  type ClientUse,
   type Connection,
   RpcError,
   type TlsOptions,
@@ -40,6 +41,7 @@ export interface ClusterLinkOptions {
 /** A client, and the number of its current calls. */
 interface Generation {
   readonly client: Client;
+  readonly replaced: AbortController;
   calls: number;
 }
 
@@ -102,8 +104,22 @@ export class ClusterLink {
     await this.with(async (client) => work(await client.connected(options)));
   }
 
-  /** Does something with the current client, which stays open for it. */
-  async with<T>(work: (client: Client) => Promise<T>): Promise<T> {
+  /**
+   * Does something with the current client, which stays open for it.
+   * @param work its signal aborts when there is a newer client
+   */
+  async with<T>(work: (client: Client, replaced: AbortSignal) => Promise<T>): Promise<T> {
+    const { signal } = this.#current.replaced;
+    const { client, release } = this.acquire();
+    try {
+      return await work(client, signal);
+    } finally {
+      release();
+    }
+  }
+
+  /** @throws {RpcError} if there are too many calls */
+  acquire(): ClientUse {
     if (this.#calls >= CALLS_MAX) {
       const text = "etcdx: too many calls are waiting for the cluster: try again later";
       throw new RpcError(GrpcCode.resourceExhausted, text);
@@ -111,13 +127,12 @@ export class ClusterLink {
     const generation = this.#current;
     this.#calls++;
     generation.calls++;
-    try {
-      return await work(generation.client);
-    } finally {
+    const release = (): void => {
       this.#calls--;
       generation.calls--;
       if (generation !== this.#current && generation.calls === 0) generation.client.close();
-    }
+    };
+    return { client: generation.client, release };
   }
 
   close(): void {
@@ -139,12 +154,13 @@ export class ClusterLink {
       login: { token: "" },
       ...(this.#tls === undefined ? {} : { tls: this.#tls }),
     };
-    return { client: new Client(options), calls: 0 };
+    return { client: new Client(options), replaced: new AbortController(), calls: 0 };
   }
 
   #replace(): void {
     const old = this.#current;
     this.#current = this.#open();
+    old.replaced.abort();
     if (old.calls === 0) old.client.close();
   }
 

@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setTimeout as delay } from "node:timers/promises";
-import {
-  LeaseKeepAliveRequest,
-  LeaseKeepAliveResponse,
-  LeaseService,
-} from "../../api/gen/etcdserverpb.ts";
+import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
-import { timerDelay } from "../../base/timer-delay.ts";
-import { RpcError } from "../../client/index.ts";
+import { type Client, leaseRenewals } from "../../client/index.ts";
 import type { ClusterLink } from "./cluster-link.ts";
 import { LeaseTerm } from "./lease-term.ts";
 
-const RENEWALS_PER_TTL = 3;
-/** The pause after a failed renewal. */
-const RETRY_MS = 500;
 const GRANT_MS_MAX = 5000;
 /** How long the proxy waits at its end for the removal of its lease. */
 const REVOKE_MS_MAX = 1000;
@@ -56,39 +47,28 @@ export class OwnLease {
 
   /** Renews the lease; resolves when it has expired, or must be assumed to have. */
   async untilOver(): Promise<void> {
-    const { ttlSeconds, signal } = this.#options;
-    const everyMs = timerDelay((ttlSeconds * 1000) / RENEWALS_PER_TTL);
-    let pauseMs = everyMs;
-    while (this.term.restMs > 0) {
-      await delay(pauseMs, undefined, { signal });
-      const sent = this.term.now();
-      const limitMs = Math.min(this.term.restMs, everyMs);
-      const seconds = await this.#renew(Date.now() + limitMs).catch((error: unknown) => {
-        if (error instanceof RpcError) return undefined;
-        throw error;
+    const { link, signal } = this.#options;
+    for (let isReplaced = true; isReplaced; ) {
+      isReplaced = await link.with(async (client, replaced) => {
+        await this.#renew(client, AbortSignal.any([signal, replaced]));
+        return replaced.aborted;
       });
-      if (seconds === 0) return;
-      if (seconds !== undefined) this.term.renew(sent, seconds);
-      pauseMs = seconds === undefined ? Math.min(RETRY_MS, everyMs) : everyMs;
+      signal.throwIfAborted();
     }
   }
 
-  /** The remaining seconds of the lease; 0 if it does not exist. */
-  async #renew(deadlineMs: number): Promise<number> {
-    let seconds = 0;
-    const options = { deadlineMs, signal: this.#options.signal };
-    await this.#options.link.stream(options, async (connection) => {
-      const stream = connection.duplexStream(LeaseService.leaseKeepAlive.path, {
-        ...options,
-        repeatable: true,
-      });
-      stream.write(LeaseKeepAliveRequest.encode({ ID: this.id }));
-      for await (const message of stream) {
-        seconds = LeaseKeepAliveResponse.decode(message).TTL;
-        break;
-      }
-    });
-    return Math.max(seconds, 0);
+  async #renew(client: Client, signal: AbortSignal): Promise<void> {
+    const { term } = this;
+    const renewals = leaseRenewals(client, this.id, performance.now() + term.restMs, { signal });
+    for await (const { response, sentMs, sentUnixMs } of renewals) {
+      if (term.restMs <= 0) return;
+      const now = term.now();
+      const sent = {
+        monotonicMs: now.monotonicMs - (performance.now() - sentMs),
+        unixMs: now.unixMs - (Date.now() - sentUnixMs),
+      };
+      term.renew(sent, response.TTL);
+    }
   }
 
   /** Removes the lease with its keys; without a response it expires. */

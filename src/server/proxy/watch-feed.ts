@@ -99,23 +99,3 @@ function unseen(response: WatchResponse, receiver: Receiver): WatchResponse | un
   receiver.next = 0;
   return response;
 }
-
-/**
- * The responses of one stream, with fragments held back until the last one has arrived. After a broken
- * connection a watch resumes before them, and a client that had received some would get them twice.
- */
-export async function* completeResponses(
-  messages: AsyncIterable<Uint8Array>,
-): AsyncGenerator<WatchResponse> {
-  const held = new Map<bigint, WatchResponse[]>();
-  for await (const message of messages) {
-    const response = codec.decode(message);
-    const parts = held.get(response.watchId) ?? [];
-    parts.push(response);
-    if (response.fragment) held.set(response.watchId, parts);
-    else {
-      held.delete(response.watchId);
-      yield* parts;
-    }
-  }
-}

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { type WatchResponse, WatchService } from "../../api/gen/etcdserverpb.ts";
-import { completeResponses, Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
+import { Feed, type Receiver, type WatchClient } from "./watch-feed.ts";
 
 const { request: requests, response: responses } = WatchService.watch;
 
@@ -59,26 +59,4 @@ test("a feed serves those who are as far as it is, but not amid a split answer",
   expect([early.next, early.canServe(late)]).toEqual([8, true]);
   early.advance(answer(20));
   expect([early.next, early.canServe(late)]).toEqual([21, false]);
-});
-
-test("fragments are passed on only when their last one has arrived", async () => {
-  async function* broken(): AsyncGenerator<Uint8Array> {
-    const parts = [
-      [1n, 2, true],
-      [2n, 9, false],
-      [1n, 3, false],
-      [1n, 4, true],
-    ] as const;
-    for (const [watchId, modRevision, fragment] of parts) {
-      yield responses.encode({ watchId, fragment, events: [{ kv: { modRevision } }] });
-    }
-    throw new Error("connection reset");
-  }
-  const seen: unknown[] = [];
-  const read = async (): Promise<void> => {
-    for await (const { events } of completeResponses(broken()))
-      seen.push(events[0]?.kv?.modRevision);
-  };
-  await expect(read()).rejects.toThrow("connection reset");
-  expect(seen).toEqual([9, 2, 3]);
 });
