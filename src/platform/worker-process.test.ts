@@ -34,5 +34,6 @@ test("a read that hangs fails at its deadline, and a new process serves later on
   onTestFinished(() => reader.stop());
   hangingFile(join(directory, "file"));
   await expect(reader.call("read", join(directory, "file"))).rejects.toThrow("within 500 ms");
+  // Polled, because a busy machine may miss this short deadline.
   await expect.poll(() => reader.call("list", directory)).toEqual(["file"]);
 });

@@ -5,8 +5,10 @@
 
 import { type ChildProcess, type StdioOptions, spawn } from "node:child_process";
 import { closeSync, readdirSync, readlinkSync } from "node:fs";
+import { settlesWithin } from "../base/contracts/timers.ts";
 import { errorText } from "../base/error-text.ts";
 import { type ArgumentsOf, CallChannel, type CallMessage, type ResultOf } from "./call-channel.ts";
+import { systemTimers } from "./system-timers.ts";
 
 export interface WorkerProcessOptions {
   /** For errors. */
@@ -25,6 +27,7 @@ interface Running<Calls> {
   readonly child: ChildProcess;
   readonly channel: CallChannel<Calls>;
   readonly started: Promise<void>;
+  readonly exited: Promise<unknown>;
 }
 
 /** Starts a module of this program as a child process, which does not keep its parent alive. */
@@ -73,8 +76,11 @@ export class WorkerProcess<Calls> {
     name: Name,
     ...args: ArgumentsOf<Calls[Name]>
   ): Promise<ResultOf<Calls[Name]>> {
-    const running = this.#start();
     const { callMs } = this.#options;
+    // A killed process usually exits at once, and this call can then have a new one.
+    if (callMs !== undefined && this.#running?.channel.hasFailed)
+      await settlesWithin(systemTimers, this.#running.exited, callMs);
+    const running = this.#start();
     let limit: NodeJS.Timeout | undefined;
     try {
       if (callMs !== undefined) {
@@ -146,7 +152,8 @@ export class WorkerProcess<Calls> {
       started.resolve();
     });
     send({ data });
-    return { child, channel, started: started.promise };
+    const exited = new Promise((resolve) => child.once("exit", resolve));
+    return { child, channel, started: started.promise, exited };
   }
 }
 
