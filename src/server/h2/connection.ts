@@ -291,6 +291,7 @@ export class Connection implements KeepaliveTarget, FrameHandlerDependencies, Wa
     this.output.close();
     this.headers.discard();
     this.streams.cancelAll();
+    this.streams.requests.endWideWindows();
     this.#share.connectionClosed(this);
   }
 }

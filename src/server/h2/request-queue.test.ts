@@ -173,3 +173,48 @@ test("a connection that renews is read while the queues are full, and the excess
   state.isBusy = false;
   await vi.waitUntil(() => state.started.length === 500, 60_000);
 });
+
+/** Sends a request of 200 kB that waits for its window, and returns its status. */
+async function largePut(client: RawClient, streamId: number): Promise<string | undefined> {
+  const body = message(Buffer.alloc(200_000));
+  const first = framesOf(streamId, body.subarray(0, 64_000), false);
+  client.send(headers(streamId, requestFields(PUT)), ...first);
+  await client.until(() => client.of(FRAME_WINDOW_UPDATE, streamId)[0]);
+  client.send(...framesOf(streamId, body.subarray(64_000), true));
+  return (await client.response(streamId))["grpc-status"];
+}
+
+test("after one large request, the next ones need no round trip until a request has to wait", async () => {
+  const { state, client, renewed } = await busyEndpoint();
+  state.isBusy = false;
+  await largePut(client, id(0));
+  expect(initialWindows(client)).toEqual([65_536, 2 * 2 ** 20]);
+  const whole = (at: number): Buffer[] => [
+    headers(id(at), requestFields(PUT)),
+    ...framesOf(id(at), message(Buffer.alloc(1.5 * MB)), true),
+  ];
+  client.send(...whole(1));
+  expect(await client.response(id(1))).toMatchObject({ "grpc-status": "0" });
+  state.isBusy = true;
+  // The second one was sent before its client knew of the smaller window.
+  client.send(...whole(2), ...whole(3));
+  await renewed();
+  expect(initialWindows(client).slice(2)).toEqual([65_536, 1024]);
+  state.isBusy = false;
+  expect(await client.response(id(3))).toMatchObject({ "grpc-status": "0" });
+});
+
+test("memory limits the connections with wide windows, and many incomplete requests end them", async () => {
+  const { state, served, client } = await busyEndpoint({ limits: { heldBytesMax: 100 * MB } });
+  state.isBusy = false;
+  const other = greet(served);
+  expect([await largePut(client, id(0)), await largePut(other, id(0))]).toEqual(["0", "0"]);
+  expect(initialWindows(other)).toEqual([65_536]);
+  const part = message(Buffer.alloc(MB)).subarray(0, 900_000);
+  for (let at = 1; at <= 10; at++)
+    client.send(headers(id(at), requestFields(PUT)), ...framesOf(id(at), part, false));
+  await client.handled();
+  expect(initialWindows(client)).toEqual([65_536, 2 * 2 ** 20, 65_536]);
+  await largePut(other, id(1));
+  expect(initialWindows(other)).toEqual([65_536, 2 * 2 ** 20]);
+});

@@ -13,6 +13,10 @@ const OBJECTS_BYTES = 1024;
 const BUSY_FRAMES_BYTES = 4096;
 /** A connection whose waiting requests take more memory gets narrow stream windows. */
 const BACKLOG_BYTES = 2 * 1024 * 1024;
+/** The initial window on a connection with a backlog of requests: enough for renewals and probes. */
+const NARROW_WINDOW_BYTES = 1024;
+/** The one on a connection that has sent a large request and has no backlog: it saves a round trip. */
+const WIDE_WINDOW_BYTES = 2 * 1024 * 1024;
 /** Large requests that a thread receives concurrently, beyond one per connection. */
 const GRANTED_BYTES_MAX = 16 * 1024 * 1024;
 /** Waiting requests of all threads; above it, connections that send much and renew nothing are not read. */
@@ -31,6 +35,9 @@ export class Admission {
   /** Bytes of large requests that may be sent and have not started yet. */
   grantedBytes = 0;
   readonly grantedBytesMax: number;
+  /** Connections with wide windows. Each can send its connection window before it can be stopped. */
+  readonly wide = new Set<Waiting>();
+  readonly wideMax: number;
   readonly waitingBytesMax: number;
   /** Gives connections their turns while the server is not busy. */
   readonly turns: Intake;
@@ -41,6 +48,7 @@ export class Admission {
   constructor(limits: H2Limits, turns: Intake, waiting: HeldBytes, isExempt: IsExempt) {
     this.grantedBytesMax = Math.min(limits.heldBytesMax / 16, GRANTED_BYTES_MAX);
     this.waitingBytesMax = Math.min(limits.heldBytesMax / 4, WAITING_BYTES_MAX);
+    this.wideMax = Math.floor(limits.heldBytesMax / 4 / limits.connectionWindowBytes);
     this.turns = turns;
     this.waiting = waiting;
     this.isExempt = isExempt;
@@ -57,8 +65,8 @@ export interface QueueHost<Request> {
   nowMs(): number;
   /** Lets the client send the rest of a large request. */
   widen(request: Request): void;
-  /** Narrows the initial window of all streams, or restores it. */
-  setNarrow(isNarrow: boolean): void;
+  /** Changes the initial window of all streams. */
+  setInitialWindow(bytes: number): void;
 }
 
 /**
@@ -95,6 +103,7 @@ export class RequestQueue<Request extends QueuedRequest> implements Waiting {
   }
 
   add(request: Request, bytes: number): void {
+    this.#admission.wide.delete(this);
     this.#withoutWindow.delete(request);
     this.#complete.set(request, bytes);
     this.#count(bytes + OBJECTS_BYTES);
@@ -102,10 +111,18 @@ export class RequestQueue<Request extends QueuedRequest> implements Waiting {
   }
 
   /** A request of this size needs more than its stream's initial window. */
-  requestWindow(request: Request, bytes: number): void {
+  requestWindow(request: Request, bytes: number, hasFewIncomplete: boolean): void {
     if (this.#withoutWindow.has(request)) return;
+    const { wide, wideMax, turns } = this.#admission;
+    const isAlone = this.#complete.size + this.#withoutWindow.size + this.#granted.size === 0;
+    if (isAlone && hasFewIncomplete && wide.size < wideMax && !turns.isBusy()) wide.add(this);
     this.#withoutWindow.set(request, bytes + OBJECTS_BYTES);
     this.#update();
+  }
+
+  /** The connection has many incomplete requests, or is closed. */
+  endWideWindows(): void {
+    if (this.#admission.wide.delete(this)) this.#update();
   }
 
   /** The request has started or ended. */
@@ -149,12 +166,13 @@ export class RequestQueue<Request extends QueuedRequest> implements Waiting {
       this.#awaitsTurn = true;
       this.#admission.turns.wait(this, this.#usage);
     }
-    const bytes =
-      this.#completeBytes + this.#withoutWindow.size * this.#host.limits.initialWindowBytes;
-    const isNarrow = bytes > (this.#isNarrow ? 0 : BACKLOG_BYTES);
-    if (isNarrow === this.#isNarrow) return;
-    this.#isNarrow = isNarrow;
-    this.#host.setNarrow(isNarrow);
+    const { initialWindowBytes } = this.#host.limits;
+    const bytes = this.#completeBytes + this.#withoutWindow.size * initialWindowBytes;
+    this.#isNarrow = bytes > (this.#isNarrow ? 0 : BACKLOG_BYTES);
+    const usual = this.#admission.wide.has(this) ? WIDE_WINDOW_BYTES : initialWindowBytes;
+    this.#host.setInitialWindow(
+      this.#isNarrow ? Math.min(NARROW_WINDOW_BYTES, initialWindowBytes) : usual,
+    );
   }
 
   /** A connection's first grant does not depend on the others, whose clients may never send. */

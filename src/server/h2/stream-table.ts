@@ -42,8 +42,8 @@ export interface StreamTableContext {
   streamClosed(left: number): void;
 }
 
-/** The initial window on a connection with a backlog of requests: enough for renewals and probes. */
-const NARROW_WINDOW_BYTES = 1024;
+/** With more bytes of incomplete messages, a connection's large requests must ask for their windows. */
+const WIDE_ASSEMBLY_BYTES_MAX = 8 * 1024 * 1024;
 
 /** The open streams of a connection, from their headers to the last frame of their response. */
 export class StreamTable implements StreamHost, QueueHost<OpenStream> {
@@ -57,8 +57,10 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
   readonly #context: StreamTableContext;
   readonly #streams = new StreamIndex<OpenStream>();
   #initialSendWindow = WINDOW_BYTES_DEFAULT;
-  /** By how much the client was told to narrow all windows. `receiveWindow` ignores it: data may be in flight. */
-  #narrowedBytes = 0;
+  /** What SETTINGS have added to all windows; negative while they are narrow. */
+  #addedBytes = 0;
+  /** The most that they have ever added. A stream may exceed its `receiveWindow` by it: data may be in flight. */
+  toleratedBytes = 0;
   #assemblyBytes = 0;
   /** Calls that have left the connection while their handler was still working. */
   #workingOn = 0;
@@ -204,9 +206,13 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
   consumed(stream: OpenStream, bytes: number): void {
     stream.unacknowledged += bytes;
     if (stream.clientDone) return;
-    if (stream.unacknowledged < (this.#windowOf(stream) - this.#narrowedBytes) / 2) return;
+    if (stream.unacknowledged < (this.#windowOf(stream) + this.#addedBytes) / 2) return;
     if (stream.isWidened || stream.announcedBytes === undefined) this.widen(stream);
-    else this.requests.requestWindow(stream, stream.announcedBytes);
+    else this.requests.requestWindow(stream, stream.announcedBytes, this.#hasFewIncomplete);
+  }
+
+  get #hasFewIncomplete(): boolean {
+    return this.#assemblyBytes <= WIDE_ASSEMBLY_BYTES_MAX;
   }
 
   #windowOf({ isWidened }: OpenStream): number {
@@ -221,14 +227,16 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
     stream.isWidened = true;
   }
 
-  setNarrow(isNarrow: boolean): void {
-    const { initialWindowBytes } = this.limits;
-    this.#narrowedBytes = isNarrow ? Math.max(initialWindowBytes - NARROW_WINDOW_BYTES, 0) : 0;
-    const window = initialWindowBytes - this.#narrowedBytes;
+  setInitialWindow(window: number): void {
+    const before = this.#addedBytes;
+    this.#addedBytes = window - this.limits.initialWindowBytes;
+    if (this.#addedBytes === before) return;
+    this.toleratedBytes = Math.max(this.toleratedBytes, this.#addedBytes);
     const settings = encodeSettings([SETTING_INITIAL_WINDOW_SIZE, window]);
     this.#output.frame(FRAME_SETTINGS, 0, 0, settings.subarray(FRAME_HEADER_BYTES));
     // This has closed the windows of open streams that have carried some requests.
-    if (isNarrow) for (const stream of this.#streams.all()) this.consumed(stream, 0);
+    if (this.#addedBytes < before)
+      for (const stream of this.#streams.all()) this.consumed(stream, 0);
   }
 
   assemblyGrew(bytes: number): boolean {
@@ -240,6 +248,7 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
     if (bytes > 0 && isTooMuch) return false;
     this.#assemblyBytes += bytes;
     this.held.add(bytes);
+    if (!this.#hasFewIncomplete) this.requests.endWideWindows();
     return true;
   }
 }
