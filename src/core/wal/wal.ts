@@ -189,10 +189,10 @@ export class Wal {
     this.#syncsInFlight++;
     try {
       const written = this.#file.commit(batch, position, { zeros, isDurable, patienceMs, synced });
-      this.#preparer.advance(this.#offset);
       if (typeof written !== "number" || this.#offset >= this.#segmentBytes) {
         return this.#committed(written, bytes);
       }
+      this.#preparer.advance(this.#offset);
       this.#syncsInFlight--;
       return { bytes, writeMs: written };
     } catch (error) {
@@ -207,6 +207,8 @@ export class Wal {
       const writeMs = await written;
       this.#assertUsable();
       if (this.#offset >= this.#segmentBytes) await this.#cutAside();
+      // Not before the write has ended: this creates a file, which blocks on a disk that hangs.
+      else this.#preparer.advance(this.#offset);
       this.#assertUsable();
       return { bytes, writeMs };
     } catch (error) {
