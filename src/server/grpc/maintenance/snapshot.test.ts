@@ -17,7 +17,8 @@ class SlowCall {
   readonly certificateName = undefined;
   readonly deadlineMs = undefined;
   bufferedBytes = 0;
-  readonly tryReserveResponseBytes = (): boolean => true;
+  hasMemory = true;
+  readonly tryReserveResponseBytes = (): boolean => this.hasMemory;
   readonly releaseResponseBytes = (): void => {};
   readonly metadata = { get: () => undefined } as unknown as StreamCall["metadata"];
   readonly taken: SnapshotResponse[] = [];
@@ -193,4 +194,35 @@ test("a further client waits until one has taken nothing for a while, which is e
   await further.take(listener);
   expect(further.taken).toHaveLength(1);
   expect(open).toBe(SNAPSHOTS_MAX);
+});
+
+test("without memory, one snapshot runs at a time", async () => {
+  const delays: (() => void)[] = [];
+  const opened: PromiseWithResolvers<DatabaseStream>[] = [];
+  const service = new SnapshotService({
+    clock: new WaitedClock(),
+    delay: () => new Promise((resolve) => delays.push(resolve)),
+    logger: silentLogger,
+    open: () => {
+      const opening = Promise.withResolvers<DatabaseStream>();
+      opened.push(opening);
+      return opening.promise;
+    },
+    version: () => "3.7.0",
+    failed: () => {},
+  });
+  const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+  for (const call of [new SlowCall(), new SlowCall()]) {
+    call.hasMemory = false;
+    const listener = service.snapshot(call);
+    listener.onMessage(new Uint8Array(0));
+    listener.onHalfClose();
+  }
+  await turn();
+  expect(opened).toHaveLength(1);
+  opened[0]?.reject(new Error("the first one ends"));
+  await turn();
+  delays[0]?.();
+  await turn();
+  expect(opened).toHaveLength(2);
 });

@@ -13,6 +13,8 @@ import { singleRequest } from "../single-request.ts";
 const CALLER = "grpc/maintenance/snapshot.ts";
 /** Concurrent snapshots; each takes its size on the disk. */
 export const SNAPSHOTS_MAX = 4;
+/** Measured memory of one export. The first never waits for it, so that a backup is always possible. */
+const EXPORT_BYTES = 24 * 1024 * 1024;
 /** Clients that wait for one of them to end; further ones are refused. */
 const WAITING_MAX = 16;
 /** A client that takes no data for this long is cancelled if another one waits. */
@@ -93,13 +95,13 @@ export class SnapshotService {
   /** Waits until fewer snapshots run; false if the call ended first. */
   async #enter(reader: Reader): Promise<boolean> {
     const { call } = reader;
-    if (this.#running.size >= SNAPSHOTS_MAX && this.#waiting >= WAITING_MAX) {
+    if (this.#waiting >= WAITING_MAX) {
       const { code, message } = rpcErrors.requestTooManyRequests;
       call.fail(code, message);
       return false;
     }
     this.#waiting++;
-    while (!call.ended && this.#running.size >= SNAPSHOTS_MAX) {
+    while (!call.ended && !this.#reserve(call)) {
       const leftMs = this.#endStalled();
       if (leftMs > 0) await this.#options.delay(leftMs);
     }
@@ -107,6 +109,12 @@ export class SnapshotService {
     if (call.ended) return false;
     this.#running.add(reader);
     return true;
+  }
+
+  /** Whether another snapshot may run; its memory stays reserved until its call ends. */
+  #reserve(call: StreamCall): boolean {
+    const { size } = this.#running;
+    return size === 0 || (size < SNAPSHOTS_MAX && call.tryReserveResponseBytes(EXPORT_BYTES));
   }
 
   /**
