@@ -175,3 +175,23 @@ test("a long entry is no stall", () =>
     expect(termOf(leader)).toBe(term);
     for (const [key] of pairs(200)) await cluster.put(key, "1");
   }));
+
+test.each([
+  { members: 2, down: 0, part: "storeStallMs", isReplaced: true },
+  { members: 2, down: 0, part: "stallMs", isReplaced: false },
+  { members: 3, down: 1, part: "storeStallMs", isReplaced: true },
+  { members: 5, down: 1, part: "stallMs", isReplaced: true },
+  { members: 5, down: 2, part: "stallMs", isReplaced: false },
+] as const)(
+  "$members members, $down down: a leader with $part is replaced: $isReplaced",
+  ({ members, down, part, isReplaced }) =>
+    story(members, async (cluster) => {
+      const leader = await cluster.leader();
+      cluster.stop(...cluster.machines.filter((machine) => machine !== leader).slice(0, down));
+      hang(cluster, leader, part);
+      cluster.write(leader, "a", "1");
+      await cluster.run(3000);
+      expect(leader.member?.replica.status.role).toBe(isReplaced ? "follower" : "leader");
+      await cluster.run(HUNG_MS);
+    }),
+);
