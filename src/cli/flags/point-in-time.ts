@@ -3,6 +3,7 @@
 import { nanosecondsToMs, parseGoDuration } from "../../base/go-duration.ts";
 import { localTime } from "../../base/local-time.ts";
 import { badArguments } from "../failures/exit-code.ts";
+import { dateOutputToRfc3339 } from "./date-output.ts";
 
 /** RFC 3339 with optional parts; without colons, the time is as in the names of backups. */
 const TIME =
@@ -11,14 +12,15 @@ const HOUR_MS = 3_600_000;
 
 /**
  * The point in time that a flag names, in milliseconds since 1970: a local time, one with its zone,
- * or how long ago it was.
+ * the output of `date`, or how long ago it was.
  * @throws {CommandFailure} for anything else, since other forms mean different days to different people
  */
 export function pointInTime(flag: string, text: string, nowMs = Date.now()): number {
   const ago = parseGoDuration(text);
   if (ago.ok && ago.value >= 0n) return Math.round(nowMs - nanosecondsToMs(ago.value));
+  const written = dateOutputToRfc3339(text) ?? text;
   const [, date, hours = "00", minutes = "00", seconds = "00", fraction = "", zone = ""] =
-    TIME.exec(text) ?? [];
+    TIME.exec(written) ?? [];
   const clock = `${date}T${hours}:${minutes}:${seconds}`;
   const unixMs = Date.parse(`${clock}${fraction}${zone.toUpperCase().replace("UTC", "Z")}`);
   // `Date.parse` turns 30 February into 2 March.
@@ -32,7 +34,7 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
   }
   if (
     zone === "" &&
-    hasTime(text) &&
+    hasTime(written) &&
     (localTime(unixMs) !== clock || localTime(unixMs + HOUR_MS) === clock)
   ) {
     throw badArguments(

@@ -32,7 +32,9 @@ async function run(program: string, words: readonly string[], cwd: string): Prom
 }
 
 test("every release has its scripts", () => {
-  expect(new Set(filesOf(".sh").map(dirname))).toEqual(new Set(["b85ac51", "090c88b", "9ad1287e"]));
+  expect(new Set(filesOf(".sh").map(dirname))).toEqual(
+    new Set(["b85ac51", "090c88b", "9ad1287e", "e7590667"]),
+  );
 });
 
 test.each(filesOf(".mjs"))("the program %s works", async (file) => {
