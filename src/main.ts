@@ -2,6 +2,8 @@
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
 import { closeNames } from "./cli/command-tree.ts";
+import { movedSnapshotCommand } from "./cli/ctl/moved-commands.ts";
+import type { Flags } from "./cli/flags/flag.ts";
 import { rawArguments } from "./cli/flags/raw-arguments.ts";
 import { inCompatMode, ownProgram } from "./cli/own-program.ts";
 import { runProgram, unknownCommandText } from "./cli/program.ts";
@@ -115,7 +117,12 @@ async function runCtl(words: readonly string[], isExact: boolean): Promise<numbe
   const { ctlProgram } = await import("./commands/ctl/index.ts");
   const surroundings = { environment: process.env, terminal: processTerminal() };
   const program = isExact ? inCompatMode(ctlProgram) : ownProgram(ctlProgram, "etcdx ctl");
-  return runProgram(program, rawArguments(words), surroundings);
+  const moved = movedSnapshotCommand(program, words);
+  if (moved === undefined) return runProgram(program, rawArguments(words), surroundings);
+  // Backup scripts for etcd 3.5 call these, often with the flags of a connection.
+  const own = isExact ? "" : ` or \`etcdx util snapshot ${moved}\``;
+  surroundings.terminal.error(`Deprecated: Use \`etcdutl snapshot ${moved}\`${own} instead.\n\n`);
+  return runUtil(words, isExact, program.globalFlags);
 }
 
 async function runServer(programName: string, words: readonly string[]): Promise<number> {
@@ -128,9 +135,14 @@ async function runServer(programName: string, words: readonly string[]): Promise
   return server.runServer(words, { environment, stdout, stderr, programName });
 }
 
-async function runUtil(words: readonly string[], isExact: boolean): Promise<number> {
+async function runUtil(
+  words: readonly string[],
+  isExact: boolean,
+  unusedFlags: Flags = {},
+): Promise<number> {
   const { utilProgram } = await import("./commands/util/index.ts");
   const surroundings = { environment: process.env, terminal: processTerminal() };
   const program = isExact ? inCompatMode(utilProgram) : ownProgram(utilProgram, "etcdx util");
-  return runProgram(program, rawArguments(words), surroundings);
+  const globalFlags = { ...unusedFlags, ...program.globalFlags };
+  return runProgram({ ...program, globalFlags }, rawArguments(words), surroundings);
 }

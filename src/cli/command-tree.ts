@@ -126,8 +126,8 @@ function takesNextWord(word: string, flags: Flags): boolean {
 const SUGGESTION_DISTANCE_MAX = 2;
 
 /** Suggestions for an unknown command. */
-export function suggestions(program: Program, word: string): string[] {
-  const names = subcommands(program, []).map((command) => command.words.at(-1) ?? "");
+export function suggestions(program: Program, group: readonly string[], word: string): string[] {
+  const names = subcommands(program, group).map((command) => command.words.at(-1) ?? "");
   return closeNames(names, word);
 }
 

@@ -35,8 +35,12 @@ export async function runProgram(
   }
   const { command, rest } = findCommand(program, words);
   const flags = allFlags(program, command);
-  const stray = command === undefined ? firstWord(rest, flags) : undefined;
-  if (stray !== undefined) return unknownCommand(program, rest[stray] ?? "", terminal);
+  // etcd's programs print the help of a group for an unknown subcommand, and exit with 0.
+  const needsSubcommand =
+    command === undefined || (command.run === undefined && program.isExact !== true);
+  const stray = needsSubcommand ? firstWord(rest, flags) : undefined;
+  if (stray !== undefined)
+    return unknownCommand(program, command?.words ?? [], rest[stray] ?? "", terminal);
   const parsed = parseFlags(rest, flags);
   if (!parsed.ok) return misused(program, command, parsed.error, surroundings);
   const { values, positional, countAtDash } = parsed.words;
@@ -109,10 +113,16 @@ function flagHint(program: Program, command: Command | undefined, text: string):
     : `Did you mean ${close.map((name) => `--${name}`).join(" or ")}?\n`;
 }
 
-function unknownCommand(program: Program, word: string, terminal: Terminal): number {
-  const text = unknownCommandText(program.name, word, suggestions(program, word));
+function unknownCommand(
+  program: Program,
+  group: readonly string[],
+  word: string,
+  terminal: Terminal,
+): number {
+  const path = [program.name, ...group].join(" ");
+  const text = unknownCommandText(path, word, suggestions(program, group, word));
   const again = program.repeatsErrors === true ? text : "";
-  terminal.error(`${text}Run '${program.name} --help' for usage.\n${again}`);
+  terminal.error(`${text}Run '${path} --help' for usage.\n${again}`);
   return ExitCode.error;
 }
 

@@ -18,6 +18,7 @@ import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { checkHash, MISSING_HASH } from "./check/check-hash.ts";
+import { rejectCompressed } from "./database/compressed-file.ts";
 import { isEncryptedFile } from "./database/database-file.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
@@ -214,6 +215,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   refuseReplacedDatabase(disk, snapshot, request.snapshot);
   const file = disk.open(snapshot, "read");
   try {
+    rejectCompressed(file, request.snapshot);
     if (!isEncryptedFile(file)) return plain;
     return { ...converted, decryption: { identities, checksHash: !skipsHashCheck } };
   } finally {

@@ -9,27 +9,42 @@ import {
   databaseStatus,
   hashKv,
   readRevisionKey,
+  verifySnapshot,
 } from "../../core/etcd-db/index.ts";
 import { hashAtRest, type RowsAtRest, type StoredHash } from "../../core/mvcc/index.ts";
+import { createSha256 } from "../../platform/sha256.ts";
 import { OfflineError } from "../errors.ts";
 import { findOwnStore } from "./bucket-rows.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 
-/** Checks every page, then computes the output of `snapshot status`. */
-export async function snapshotStatus(options: OpenDatabase): Promise<DatabaseStatus> {
+export interface SnapshotStatus extends DatabaseStatus {
+  /** Whether the file ends with a SHA-256, which then matches. */
+  readonly hasChecksum: boolean;
+}
+
+/** Checks every page and the SHA-256, then computes the output of `snapshot status`. */
+export async function snapshotStatus(options: OpenDatabase): Promise<SnapshotStatus> {
   const own = findOwnStore(options);
   if (own !== undefined) {
     const text = "is a member's store, not a snapshot; `hashkv` compares it with other members";
     throw new OfflineError(`invalid database: ${own} ${text}`);
   }
-  return readDatabase(options, (reader) => {
+  return readDatabase(options, (reader, file) => {
     const { findings } = checkBolt(reader);
     if (findings.length > 0) {
       const lines = findings.map(({ page, problem }) => `page ${page ?? "-"}: ${problem}`);
       const head = `snapshot file integrity check failed. ${findings.length} errors found.`;
       throw new OfflineError([head, ...lines].join("\n"));
     }
-    return databaseStatus(reader);
+    const status = databaseStatus(reader);
+    const { kind } = verifySnapshot(file, createSha256);
+    if (kind === "mismatch") {
+      throw new OfflineError(
+        `snapshot file integrity check failed. ${options.path} does not match the sha256 at its ` +
+          "end: it was changed after it was saved, and a restore rejects it; use another copy of it",
+      );
+    }
+    return { ...status, hasChecksum: kind === "good" };
   });
 }
 

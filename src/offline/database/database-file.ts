@@ -10,6 +10,7 @@ import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
 import { OfflineError } from "../errors.ts";
+import { rejectCompressed } from "./compressed-file.ts";
 
 const LOCK_POLL_MS = 50;
 const AGE_MAGIC = Buffer.from("age-encryption.org/");
@@ -28,12 +29,13 @@ export interface OpenDatabase {
  */
 export function readDatabase<T>(
   options: OpenDatabase,
-  action: (reader: BoltReader) => T | Promise<T>,
+  action: (reader: BoltReader, file: DiskFile) => T | Promise<T>,
 ): Promise<T> {
   const holder = async () => findForeignLock([resolve(options.path)])?.holder;
   return readFile(options, holder, (file) => {
-    if (!isEncryptedFile(file)) return action(new BoltReader(file));
     const { path } = options;
+    rejectCompressed(file, path);
+    if (!isEncryptedFile(file)) return action(new BoltReader(file), file);
     throw new OfflineError(
       `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
     );

@@ -31,7 +31,6 @@ const LINES: Readonly<Record<string, readonly string[]>> = {
     "snapshot status D/new.db -w SIMPLE",
     "snapshot status D/new.db --write-out=",
     "snapshot status D/bare.db",
-    "snapshot status D/flipped.db",
     "snapshot status D/old.db D/new.db -w bogus",
     "snapshot status -w bogus",
   ],

@@ -30,11 +30,17 @@ async function run(call: Call): Promise<number> {
     const text = "snapshot status requires exactly one argument";
     throw badArguments(text);
   }
-  // One pass each for the pages, the hash and the keys.
-  const passes = [{ path, times: 3 }];
+  // One pass each for the pages, the hash, the keys and the SHA-256.
+  const passes = [{ path, times: 4 }];
   const found = await reading(call, { passes, isOfEtcd: true, printsRows: false }, (disk) =>
     snapshotStatus(databaseOptions(call, path, disk)),
   );
+  if (!found.hasChecksum && call.program.isExact !== true) {
+    call.terminal.error(
+      `Warning: ${path} has no sha256 at its end, so its values are not verified. It is truncated, ` +
+        "or a copy of a member's database; a restore needs --skip-hash-check\n",
+    );
+  }
   const { hash, revision, totalKeys, totalSizeBytes, version } = found;
   await printReport(call, reportFormat(call), {
     titles: ["hash", "revision", "total keys", "total size", "version"],
