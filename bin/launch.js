@@ -50,10 +50,32 @@ function failIfUnfinished(name) {
   });
 }
 
+/**
+ * Scripts find a server with `pidof etcd` or `pgrep -f ^etcd`, so the name replaces Node's path in
+ * `ps`. The program's own path stays in the command line, since other scripts match that.
+ */
+function nameProcess(name) {
+  if (process.platform !== "linux") return;
+  try {
+    const [node, ...words] = fs.readFileSync("/proc/self/cmdline", "utf8").split("\0").slice(0, -1);
+    // A command reads arguments that are not UTF-8 from this file later.
+    if (!words.some((word) => word.includes("\ufffd"))) {
+      // A title cannot be longer than the command line that it overwrites.
+      const fits = name.length <= node.length;
+      process.title = [name, ...(fits ? words : process.argv.slice(2))].join(" ");
+    }
+    // The title has set this to its own first 15 bytes.
+    fs.writeFileSync("/proc/self/comm", name);
+  } catch {
+    // Without /proc there is no `ps` either.
+  }
+}
+
 async function launch() {
   if (process.pid === 1) endAsProcessOne();
   enableCompileCache();
   const name = programName();
+  nameProcess(name);
   failIfUnfinished(name);
   const { main } = await loadMain();
   const code = await main(name, process.argv.slice(2));

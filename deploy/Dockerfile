@@ -1,11 +1,12 @@
 # npm run tarball && docker build -f deploy/Dockerfile -t etcdx release
+# Add --target nonroot for an image that runs as user 2379.
 
 FROM debian:bookworm-slim AS unpacked
 ARG TARGETARCH
 ADD etcdx-*-linux-${TARGETARCH}.tar.gz /unpacked/
 RUN mv /unpacked/etcdx-* /opt/etcdx
 
-FROM debian:bookworm-slim
+FROM debian:bookworm-slim AS base
 COPY --from=unpacked /opt/etcdx /opt/etcdx
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates libatomic1 libstdc++6 \
@@ -13,10 +14,15 @@ RUN apt-get update \
  && ln -s /opt/etcdx/bin/* /usr/local/bin/ \
  && useradd --system --uid 2379 etcd \
  && install -d -o etcd -m 700 /var/lib/etcd
-# No USER, as in etcd's image: kubeadm's pod and many operators mount a volume that only root can
-# write to. Run it with --user 2379 where you can; our manifest and chart do.
 WORKDIR /var/lib/etcd
 VOLUME /var/lib/etcd
 EXPOSE 2379 2380
 # As in etcd's own image: other programs, such as etcdctl, take its place.
 CMD ["etcd"]
+
+FROM base AS nonroot
+USER 2379
+
+# The last target is the default. It has no USER, as etcd's image: kubeadm's pod and many operators
+# mount a volume that only root can write to.
+FROM base AS root

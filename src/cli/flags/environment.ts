@@ -47,7 +47,7 @@ export function applyEnvironment(source: EnvironmentSource): void {
     if (state !== "shadowed") {
       const line = source.isPersonHelped
         ? unknownWarning(name, state === "empty")
-        : logLine("warn", unknownFields(name, text));
+        : logLine("warn", unknownFields(name));
       terminal.error(line);
     } else if (source.isExact) {
       terminal.error(logLine("fatal", conflictFields(name)));
@@ -80,10 +80,11 @@ function conflictFields(variable: string): LogFields {
   ];
 }
 
-function unknownFields(variable: string, value: string): LogFields {
+/** etcdctl adds the value, which may be a password. */
+function unknownFields(variable: string): LogFields {
   return [
     ["caller", "flags/flag.go:94"],
     ["msg", "unrecognized environment variable"],
-    ["environment-variable", `${variable}=${value}`],
+    ["environment-variable", variable],
   ];
 }

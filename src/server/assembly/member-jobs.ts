@@ -13,6 +13,7 @@ import {
   advanceElectionTicks,
   ClusterVersionMonitor,
   compactionSchedule,
+  disarmRemovedMembers,
   FilePurge,
   LeaderMonitor,
   LearnerPromoter,
@@ -227,10 +228,17 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   if (config.watchesSpace) {
     const space = spaceWatch(assembly);
     cleanup.add(() => space.stop());
+    cleanup.add(removedMemberAlarms(assembly));
   }
   assembly.backups?.startSchedule();
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
+}
+
+function removedMemberAlarms({ member, engines, state, timers, logger }: Assembly): () => void {
+  const isRemoved = (id: bigint): boolean => state.membership.isRemoved(id);
+  const { alarms } = engines;
+  return disarmRemovedMembers({ replica: member.loop, alarms, isRemoved, timers, logger });
 }
 
 function spaceWatch({

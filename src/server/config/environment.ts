@@ -70,10 +70,11 @@ export function readEnvironment(
   return { values, lines, refusals, conflicts };
 }
 
-function warning({ name, text }: FlagVariable): ConfigLine {
+/** etcd adds the value, which may be a password that is meant for an entrypoint script. */
+function warning({ name }: FlagVariable): ConfigLine {
   const nearest = nearestWord(name.slice("ETCD_".length), variables);
   return line("warn", "unrecognized environment variable", {
-    "environment-variable": `${name}=${text}`,
+    "environment-variable": name,
     "did-you-mean": successorOf(name) ?? (nearest && `ETCD_${nearest}`),
   });
 }

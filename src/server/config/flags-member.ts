@@ -63,7 +63,7 @@ export const memberFlags: readonly FlagRow[] = [
     "bool",
     "true",
     "member",
-    "Warn at 80% and 95% of the quota or the disk, and disarm NOSPACE when 10% of the quota is free.",
+    "Warn at 80% and 95% of the quota or the disk, and disarm NOSPACE when 10% of the quota is free, and CORRUPT when its member is removed.",
     { isOwn: true, etcdDefault: "false" },
   ),
   row(

@@ -285,7 +285,7 @@ test("unknown variables and ETCD_VERSION are warned about", () => {
     "cannot set special environment variable",
     "unrecognized environment variable",
   ]);
-  expect(early[1]?.fields).toEqual({ "environment-variable": "ETCD_FOO=1" });
+  expect(early[1]?.fields).toEqual({ "environment-variable": "ETCD_FOO" });
 });
 
 test("of several bad variables the last by name is reported", () => {

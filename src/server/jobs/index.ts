@@ -23,5 +23,6 @@ export { LeaderMonitor } from "./leader-monitor.ts";
 export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MemoryRelease } from "./memory-release.ts";
+export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";

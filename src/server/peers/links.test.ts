@@ -40,6 +40,7 @@ class Node {
   readonly received: Message[] = [];
   readonly renewals: string[] = [];
   readonly lost: bigint[] = [];
+  readonly logged: string[] = [];
   readonly transport: Transport;
   readonly url: string;
   readonly #server: Server;
@@ -79,7 +80,7 @@ class Node {
       transport: this.transport,
       isRemoved,
       receive,
-      logger: silentLogger,
+      logger: { enabled: () => true, log: (_, __, message) => void this.logged.push(message) },
       requestBytesMax: REQUEST_BYTES_MAX,
     });
     const keep = async (_: Message, { bytes }: ArrivingState): Promise<void> => {
@@ -281,6 +282,14 @@ test.for([
     ...(method === "POST" ? { body: new Uint8Array(body) } : {}),
   });
   expect([response.status, (await response.text()).trim()]).toEqual([status, text]);
+});
+
+test("a stream for another member ID is logged once, in etcd's words", async () => {
+  const [one] = await linked();
+  const headers = { ...good, "X-Raft-To": "3" };
+  for (const kind of ["message", "msgapp"])
+    await (await fetch(`${one.url}/raft/stream/${kind}/2`, { headers })).text();
+  expect(one.logged).toEqual(["ignored streaming request; ID mismatch"]);
 });
 
 test("an entry may be as large as a request", async () => {

@@ -12,6 +12,7 @@ const PATIENCE_MS = 3000;
 const FORGOTTEN_MS = 60_000;
 /** Reasons that are remembered; what an unknown server returns may differ each time. */
 const REASONS_MAX = 8;
+const OTHER_CLUSTER = "cluster ID mismatch";
 
 export interface PeerStatusOptions {
   readonly id: bigint;
@@ -54,6 +55,11 @@ export class PeerStatus {
     const { id, clock, logger, changed } = this.#options;
     const nowMs = clock.monotonicMs();
     const { error, fix } = unreachedReason(thrown);
+    if (error.endsWith(OTHER_CLUSTER) && this.#isNews(OTHER_CLUSTER, nowMs)) {
+      // Entrypoint scripts wait for this field, exactly as etcd writes it.
+      const text = `request sent was ignored by remote peer due to ${OTHER_CLUSTER}`;
+      logger.log("warn", CALLER, text, { "remote-peer-id": hexId(id), error: OTHER_CLUSTER });
+    }
     if (this.#activeSinceMs !== undefined) {
       this.#activeSinceMs = undefined;
       this.#inactiveSinceMs = nowMs;

@@ -109,6 +109,7 @@ export class RaftRoutes {
     }
     if (!transport.isPeer(id)) return respondError(response, 404, "error sender not found");
     if (addresseeOf(request.headers) !== hexId(transport.own.memberId)) {
+      this.#logWrongAddressee(id, addresseeOf(request.headers));
       return respondError(response, 412, "to field mismatch");
     }
     response.writeHead(200);
@@ -140,6 +141,18 @@ export class RaftRoutes {
       "local-member-id": own,
       "remote-peer-id-stream-handler": own,
       "remote-peer-id-from": hexId(id),
+    });
+  }
+
+  /** Entrypoint scripts wait for etcd's text: this member's data belongs to an earlier member. */
+  #logWrongAddressee(id: bigint, addressee: string | undefined): void {
+    if (!this.#isNew(`addressee ${id}`)) return;
+    const { logger, transport } = this.#options;
+    logger.log("warn", CALLER, "ignored streaming request; ID mismatch", {
+      "local-member-id": hexId(transport.own.memberId),
+      "remote-peer-id-header": addressee,
+      "remote-peer-id-from": hexId(id),
+      "cluster-id": hexId(transport.own.clusterId),
     });
   }
 

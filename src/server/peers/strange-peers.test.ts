@@ -70,7 +70,6 @@ async function told(url: string, line: RegExp): Promise<string[]> {
 test.each<[string, RequestListener, RegExp]>([
   ["a client port", answering(404, "404 page not found"), /status 404.*port of --listen-peer-urls/],
   ["a web page", page, /status 200: <html>;.*port of --listen-peer-urls/],
-  ["another cluster", answering(412, "cluster ID mismatch", ofEtcd), /--initial-cluster-token/],
   ["a later release", answering(412, "incompatible version", ofEtcd), /minor version/],
   ["a TLS port", answering(400, "Client sent an HTTP request to an HTTPS server."), /begin.*https/],
 ])("the log says once that %s answers for a peer", async (_, listener, line) => {
@@ -81,6 +80,14 @@ test.each<[string, RequestListener, RegExp]>([
   const lines = await told(await urlOf(server), line);
   await askedAgain.promise;
   expect(lines).toHaveLength(1);
+});
+
+test("another cluster is logged with the error that entrypoint scripts wait for", async () => {
+  const url = await urlOf(createServer(answering(412, "cluster ID mismatch", ofEtcd)));
+  expect(await told(url, /--initial-cluster-token/)).toEqual([
+    "request sent was ignored by remote peer due to cluster ID mismatch: cluster ID mismatch; undefined",
+    expect.stringMatching(/^peer cannot be reached: /),
+  ]);
 });
 
 test("the log names other reasons why a peer is not reached", async () => {

@@ -25,10 +25,20 @@ test("the manual states a glibc that LMDB runs on, and an older one fails the bu
 });
 
 test("the image runs as root by default, which kubeadm's data directory needs", () => {
-  expect(read("deploy/Dockerfile")).not.toMatch(/^USER/m);
+  expect(stageOf("base")).not.toMatch(/^USER/m);
+  expect(read("deploy/Dockerfile")).toMatch(/\nFROM base AS root\n$/);
 });
 
-test("npm's commands need no shell, and give a server the malloc setting", async () => {
+test("the target nonroot has the numeric user of 0.1.0, which runAsNonRoot needs", () => {
+  expect(stageOf("nonroot")).toMatch(/^base AS nonroot\nUSER 2379\n/);
+});
+
+function stageOf(name: string): string | undefined {
+  const stages = read("deploy/Dockerfile").split(/^FROM /m);
+  return stages.find((stage) => stage.includes(` AS ${name}\n`));
+}
+
+test("npm's commands need no shell, and give a server its name and the malloc setting", async () => {
   for (const path of Object.values(commands))
     expect(read(path)).toMatch(/^#!\/usr\/bin\/env node\n/);
   const words = ["env", "-u", "MALLOC_MMAP_THRESHOLD_", join(root, commands["etcd"] ?? "")];
@@ -37,6 +47,8 @@ test("npm's commands need no shell, and give a server the malloc setting", async
     expect(readFileSync(`/proc/${server.pid}/environ`, "utf8")).toContain(
       "MALLOC_MMAP_THRESHOLD_=",
     );
+    expect(readFileSync(`/proc/${server.pid}/comm`, "utf8")).toBe("etcd\n");
+    expect(readFileSync(`/proc/${server.pid}/cmdline`, "utf8")).toMatch(/^etcd .* --data-dir/);
   } finally {
     await server.dispose();
   }

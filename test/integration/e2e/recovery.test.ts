@@ -8,6 +8,7 @@ import { expect, onTestFinished, test, vi } from "vitest";
 import {
   AlarmRequest_AlarmAction,
   AlarmType,
+  ClusterService,
   KVService,
   MaintenanceService,
 } from "../../../src/api/gen/etcdserverpb.ts";
@@ -252,4 +253,18 @@ test("the NOSPACE alarm of a former member is disarmed", async () => {
   };
   expect((await client.unary(MaintenanceService.alarm, raise)).alarms).toHaveLength(1);
   await vi.waitFor(() => client.unary(KVService.put, { key: Buffer.from("k") }), PATIENCE);
+});
+
+test("a CORRUPT alarm is disarmed only if its member was removed", async () => {
+  const { client } = await startMember();
+  const learner = { peerURLs: [`http://127.0.0.1:${await freePort()}`], isLearner: true };
+  const id = (await client.unary(ClusterService.memberAdd, learner)).member?.ID ?? 0n;
+  const raise = { action: AlarmRequest_AlarmAction.ACTIVATE, alarm: AlarmType.CORRUPT };
+  for (const memberID of [0n, 7n, id])
+    await client.unary(MaintenanceService.alarm, { ...raise, memberID });
+  await client.unary(ClusterService.memberRemove, { ID: id });
+  await vi.waitFor(async () => {
+    const { alarms } = await client.unary(MaintenanceService.alarm, {});
+    expect(alarms.map(({ memberID }) => memberID).sort()).toEqual([0n, 7n]);
+  }, PATIENCE);
 });

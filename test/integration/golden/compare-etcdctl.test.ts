@@ -44,6 +44,8 @@ function mask(text: string, server: ServerProcess): string {
       .replace(/^.*[0-9]+ p\/s\n?/m, "")
       .replace(/(with revision )\d+/g, "$1<revision>")
       .replace(/LocalAddr: '127\.0\.0\.1:\d+'/g, "LocalAddr: '<local>'")
+      // etcdctl logs the value of an unknown variable, and we do not.
+      .replace(/("environment-variable":"\w+)=[^"]*/g, "$1")
       .replace(/,"stacktrace":"[^"]*"/g, "")
       // Output of stty, which etcdctl calls to hide passwords even without a terminal.
       .replace(/^stty: .*\n/gm, "")
