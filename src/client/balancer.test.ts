@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterEach, beforeEach, expect, test, vi } from "vitest";
+import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../api/gen/etcdserverpb.ts";
 import { Client } from "./client.ts";
 import type { Transport } from "./transport.ts";
@@ -42,8 +42,13 @@ test("while a call waits, a dial gets 6 s, then 12 s, then 20 s", async () => {
   expect(dials).toBe(2 * 3);
 });
 
-test("without a call, dials pause together, so that the process can exit", async () => {
-  await callFor(100);
+test("without a call, the dials of all clients pause together, so that the process can exit", async () => {
+  for (let count = 0; count < 4; count++) {
+    const earlier = client;
+    onTestFinished(() => earlier.close());
+    client = new Client({ endpoints: ["a.invalid:1", "b.invalid:1"], dialer });
+    await callFor(1100);
+  }
   let longest = 0;
   for (let ms = 0, since = 0; ms < 60_000; ms += 100) {
     await vi.advanceTimersByTimeAsync(100);

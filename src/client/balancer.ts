@@ -10,7 +10,7 @@ const TICKS_PER_SILENCE = 6;
 const PROBE_TICKS = 6;
 const LEADERLESS_PROBE_TICKS = 1;
 /** Dials that no call waits for get this long, and then as long a pause. */
-const SPARE_DIAL_TICKS = 4;
+const SPARE_DIAL_MS = 2000;
 /** A client without calls for this long stops probing and redialling until its next call. */
 const IDLE_MS = 300_000;
 /** How long one wait for a connection lasts before it is renewed. */
@@ -18,13 +18,16 @@ const STATE_WAIT_MS = 60_000;
 
 /** Keeps every endpoint connected, and rotates through the healthy ones. */
 export class Balancer {
+  /** The balancers of this thread that may dial. */
+  static readonly #ticking = new Set<Balancer>();
   readonly #connections: readonly Connection[];
   readonly #silenceMs: number;
   readonly #tickMs: number;
   #next = 0;
   #idleTicks = 0;
   #waiters = 0;
-  #spareDialTicks = 0;
+  /** For how long dials have been pending that no call waits for; negative during a pause. */
+  #spareDialMs = 0;
   #ticker: NodeJS.Timeout | undefined;
 
   constructor(connections: readonly Connection[], silenceMs: number) {
@@ -40,7 +43,10 @@ export class Balancer {
   /** The next healthy connection, else a ready one, else one that has failed with a reason. */
   pick(): Connection | undefined {
     this.#idleTicks = 0;
-    this.#ticker ??= setInterval(() => this.#tick(), this.#tickMs).unref();
+    if (this.#ticker === undefined) {
+      this.#ticker = setInterval(() => this.#tick(), this.#tickMs).unref();
+      Balancer.#ticking.add(this);
+    }
     return this.#nextThat(isHealthy) ?? this.#nextThat(isReady) ?? this.#nextThat(isFailing);
   }
 
@@ -81,8 +87,9 @@ export class Balancer {
     if (this.#idleTicks * this.#tickMs > IDLE_MS) return this.#stopTicker();
     const silenceTicks = this.#silenceMs / this.#tickMs;
     const isElecting = connections.some(({ leaderless }) => leaderless);
-    // With one endpoint there is no rotation to take it out of.
-    const usualTicks = connections.length > 1 ? PROBE_TICKS : Infinity;
+    // A single healthy endpoint is checked only while it is in use.
+    const isChecked = connections.length > 1 || this.#idleTicks === 0 || !this.hasHealthy;
+    const usualTicks = isChecked ? PROBE_TICKS : Infinity;
     const limits = {
       quietTicks: Math.round(silenceTicks / 3),
       probeTicks: Math.round((silenceTicks * 2) / 3),
@@ -95,22 +102,38 @@ export class Balancer {
 
   /**
    * A pending TCP connect keeps the process alive, even on an unreferenced socket. So unless a call
-   * waits, there are regular pauses without any dial, in which a finished program can exit.
+   * waits, there are regular pauses without any dial, in which a finished program can exit. The
+   * pauses of all clients begin together.
    */
   #redial(): void {
     const connections = this.#connections;
-    const isPaused = this.#spareDialTicks < 0;
+    const isPaused = this.#spareDialMs < 0;
     const isSpare = this.#waiters === 0 && connections.some(({ dialling }) => dialling);
-    this.#spareDialTicks = isPaused || isSpare ? this.#spareDialTicks + 1 : 0;
-    if (this.#spareDialTicks >= SPARE_DIAL_TICKS) {
-      this.#spareDialTicks = -SPARE_DIAL_TICKS;
-      for (const connection of connections) connection.cancelDial();
-    } else if (!isPaused) for (const connection of connections) connection.connect();
+    this.#spareDialMs = isPaused || isSpare ? this.#spareDialMs + this.#tickMs : 0;
+    if (this.#spareDialMs >= SPARE_DIAL_MS) {
+      for (const balancer of Balancer.#ticking) balancer.#pauseDials();
+      return;
+    }
+    if (isPaused) return;
+    const needsMember = !this.hasHealthy;
+    for (const connection of connections) {
+      connection.connect(this.#waiters > 0);
+      connection.searchMember(needsMember);
+    }
+  }
+
+  /** A client that searches for a healthy member may lose its leases, and continues at its next tick. */
+  #pauseDials(): void {
+    if (this.#waiters > 0) return;
+    this.#spareDialMs = this.hasHealthy || !this.#connections.some(isReady) ? -SPARE_DIAL_MS : 0;
+    for (const connection of this.#connections) connection.cancelDial();
   }
 
   #stopTicker(): void {
     clearInterval(this.#ticker);
     this.#ticker = undefined;
+    Balancer.#ticking.delete(this);
+    for (const connection of this.#connections) connection.searchMember(false);
   }
 
   close(): void {

@@ -64,7 +64,7 @@ export class Client {
       },
     });
     this.#options = { ...options, credentials: this.#login };
-    const proxies = proxiesFor(this.#parsed, process.env);
+    const proxies = proxiesFor(this.#parsed, options.ignoresProxy === true ? {} : process.env);
     const connections = this.#parsed.map(
       (endpoint, at) => new Connection({ endpoint, tls, proxy: proxies[at] }, this.#options),
     );
@@ -76,7 +76,7 @@ export class Client {
     return this.#isClosed;
   }
 
-  /** Whether an endpoint is connected, and not known to be unresponsive or without a leader. */
+  /** Whether an endpoint is connected, and its member is not known to be unable to serve. */
   get hasHealthyEndpoint(): boolean {
     return this.#balancer.hasHealthy;
   }
@@ -246,7 +246,7 @@ export class Client {
 
   /**
    * Opens a stream with the current token. It fails as unavailable if its endpoint goes silent or
-   * loses its leader. The caller reopens it then, and after errors that `mayResume` accepts.
+   * cannot serve. The caller reopens it then, and after errors that `mayResume` accepts.
    * @throws {RpcError}
    */
   async resumableStream(path: string, options: CallOptions): Promise<ResumableStream> {

@@ -135,6 +135,18 @@ describe.each(transports)("on $transport, with an HTTP/2 server", ({ on }) => {
     expect((await range(connection)).kind).toBe("failed");
   });
 
+  test("a member is not healthy while its health check says NOT_SERVING", async () => {
+    const limits = { quietTicks: Infinity, probeTicks: Infinity, intervalTicks: 1 };
+    for (const status of [2, 1]) {
+      serve = (stream) => {
+        respond(stream, Uint8Array.of(8, status));
+        stream.end();
+      };
+      connection.check(limits);
+      await expect.poll(() => connection.healthy).toBe(status === 1);
+    }
+  });
+
   test("after GOAWAY a call in flight completes, and the next one gets a new connection", async () => {
     const sessions = new Set<unknown>();
     serve = (stream) => {

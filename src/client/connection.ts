@@ -5,8 +5,10 @@ import { timerDelay } from "../base/timer-delay.ts";
 import { builtinTransport } from "./builtin-transport.ts";
 import { timerAt } from "./deadline.ts";
 import type { Endpoint } from "./endpoint.ts";
+import { EndpointAddresses } from "./endpoint-addresses.ts";
 import { RpcError, sizeProblem } from "./errors.ts";
 import type { ConnectionOptions } from "./login.ts";
+import { MemberSearch } from "./member-search.ts";
 import { MessageQueue } from "./message-queue.ts";
 import { dropped, type HealthLimits, MonitoredLink } from "./monitored-link.ts";
 import {
@@ -21,12 +23,17 @@ import {
   SILENCE_TIMEOUT_DEFAULT_MS,
 } from "./options.ts";
 import type { Route } from "./socket.ts";
-import type { CallEnd, CallRequest, LinkCall, LinkSettings, ResponseSink } from "./transport.ts";
+import type {
+  CallEnd,
+  CallRequest,
+  LinkCall,
+  LinkEvents,
+  LinkSettings,
+  ResponseSink,
+} from "./transport.ts";
 
 const BACKOFF_FACTOR = 1.6;
 const TIMEOUT_DIGITS_MAX = 8;
-/** One report may be an ordinary election; it is not worth moving streams for. */
-const LEADERLESS_REPORTS_TO_MOVE = 3;
 
 /** The properties of a method that a call needs: a descriptor, or less if messages stay encoded. */
 export interface CallableMethod<Request, Response> {
@@ -52,7 +59,7 @@ export interface DuplexStream extends MessageStream {
   write(message: Uint8Array): void;
 }
 
-/** The connection to one endpoint: a succession of links of one transport. */
+/** The connection to one endpoint: a succession of links of one transport, each to one member. */
 export class Connection {
   readonly endpoint: Endpoint;
   readonly secure: boolean;
@@ -72,6 +79,12 @@ export class Connection {
   #handshake: NodeJS.Timeout | undefined;
   #handshakeTimeouts = 0;
   readonly #observers = new Set<() => void>();
+  readonly #addresses = new EndpointAddresses();
+  readonly #search = new MemberSearch({
+    addresses: this.#addresses,
+    dial: (events) => this.#dial(false, events),
+    onFound: (link) => this.#switchTo(link),
+  });
 
   constructor(route: Route, options: ConnectionOptions) {
     this.endpoint = route.endpoint;
@@ -91,18 +104,18 @@ export class Connection {
     return this.#ready;
   }
 
-  /** Ready, and not known to be unresponsive or without a leader. */
+  /** Ready, and not known to be unresponsive, without a leader, stalled or a learner. */
   get healthy(): boolean {
-    return this.#ready && this.#link?.isSuspect === false && !this.leaderless;
+    return this.#ready && this.#link?.isSuspect === false && this.#link.problem === undefined;
   }
 
   get leaderless(): boolean {
-    return (this.#link?.leaderlessReports ?? 0) > 0;
+    return this.#link?.problem === "leaderless";
   }
 
   /** Whether an attempt to connect is still waiting for TCP or TLS. */
   get dialling(): boolean {
-    return this.#link?.hasSocket === false;
+    return this.#link?.hasSocket === false || this.#search.isDialling;
   }
 
   /** Whether calls are in flight. */
@@ -258,30 +271,61 @@ export class Connection {
     return { kind: "failed", error, peer: this.endpoint.address };
   }
 
-  /** Dials, unless there is a link or the backoff has not elapsed. */
-  connect(): void {
+  /**
+   * Dials, unless there is a link or the backoff has not elapsed.
+   * @param isAwaited whether a call waits for the connection
+   */
+  connect(isAwaited = true): void {
     if (this.#link !== undefined || this.#backoff !== undefined || this.#isClosed) return;
-    const transport = this.#options.dialer ?? builtinTransport;
-    const link: MonitoredLink = new MonitoredLink(
-      transport(this.#route, this.#settings, {
-        onReady: () => {
-          if (this.#link === link) this.#connected();
-        },
-        onEnd: (problem) => {
-          if (this.#link !== link) return;
-          if (!this.#ready) this.#backOff(problem);
-          this.#retire(link);
-        },
-      }),
-    );
+    const link: MonitoredLink = this.#dial(isAwaited, {
+      onReady: () => {
+        if (this.#link === link) this.#connected();
+      },
+      onEnd: () => {},
+    });
     this.#link = link;
     this.#handshake = setTimeout(() => {
       this.#handshakeTimeouts++;
+      this.#addresses.avoid(link.remoteAddress);
       this.#retire(link);
     }, timerDelay(this.#handshakeMs)).unref();
   }
 
+  #dial(isAwaited: boolean, { onReady, onEnd }: LinkEvents): MonitoredLink {
+    const transport = this.#options.dialer ?? builtinTransport;
+    const over = new AbortController();
+    const lookUp = (host: string) => this.#addresses.find(host, isAwaited, over.signal);
+    const link: MonitoredLink = new MonitoredLink(
+      transport({ ...this.#route, lookUp }, this.#settings, {
+        onReady,
+        onEnd: (problem) => {
+          if (this.#link !== link) return onEnd(problem);
+          if (!this.#ready) this.#backOff(problem);
+          this.#retire(link);
+        },
+      }),
+      () => over.abort(),
+    );
+    return link;
+  }
+
+  /** One tick of the search for another member, which runs while the current one cannot serve. */
+  searchMember(isNeeded: boolean): void {
+    if (!isNeeded || !this.#ready || this.#link?.isUnfit !== true) return this.#search.stop();
+    this.#addresses.avoid(this.#link.remoteAddress);
+    this.#search.tick();
+  }
+
+  #switchTo(link: MonitoredLink): void {
+    const earlier = this.#link;
+    if (earlier !== undefined) this.#retire(earlier);
+    this.#link = link;
+    this.#connected();
+    earlier?.moveCalls();
+  }
+
   cancelDial(): void {
+    if (this.#search.isDialling) this.#search.cancelTrial();
     if (this.#link?.hasSocket === false) this.#retire(this.#link);
   }
 
@@ -313,6 +357,7 @@ export class Connection {
   /** The link gets no new calls. Writes in flight stay on it: the server may only be slow. */
   #retire(link: MonitoredLink): void {
     clearTimeout(this.#handshake);
+    this.#search.stop();
     this.#link = undefined;
     this.#ready = false;
     this.#draining.add(link);
@@ -325,7 +370,9 @@ export class Connection {
     for (const link of this.#draining) link.check(limits);
     const link = this.#ready ? this.#link : undefined;
     link?.check(limits);
-    if (link?.isSilent === true) this.#retire(link);
+    if (link?.isSilent !== true) return;
+    this.#addresses.avoid(link.remoteAddress);
+    this.#retire(link);
   }
 
   /** Takes the connection out of rotation until the endpoint responds again. */
@@ -333,11 +380,11 @@ export class Connection {
     if (this.#ready) this.#link?.suspect();
   }
 
-  /** Ends the repeatable calls on links that are silent or have had no leader for a while. */
+  /** Ends the repeatable calls on links that are silent, or whose member cannot serve. */
   moveCalls(): void {
     for (const link of [this.#link, ...this.#draining]) {
       if (link === undefined) continue;
-      if (link.isSilent || link.leaderlessReports >= LEADERLESS_REPORTS_TO_MOVE) link.moveCalls();
+      if (link.isSilent || link.isUnfit) link.moveCalls();
     }
   }
 
@@ -350,6 +397,7 @@ export class Connection {
     this.#isClosed = true;
     this.#ready = false;
     this.#link = undefined;
+    this.#search.stop();
     clearTimeout(this.#backoff);
     clearTimeout(this.#handshake);
     for (const link of links) link?.destroy();

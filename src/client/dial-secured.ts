@@ -16,13 +16,13 @@ const ANSWER_BYTES_MAX = 16 * 1024;
 
 /** Connects by TLS, through a proxy, or both. */
 export async function dialSecured(
-  { endpoint, tls, proxy }: Route,
+  { endpoint, tls, proxy, lookUp }: Route,
   to: Dialling,
   signal: AbortSignal,
 ): Promise<void> {
   let tunnel: Socket | undefined;
   if (proxy !== undefined) {
-    tunnel = connect(dialAddress(parseEndpoint(proxy.address)));
+    tunnel = connect(dialAddress(parseEndpoint(proxy.address), lookUp));
     await established(tunnel, "connect", signal, () => {});
     await openTunnel(tunnel, proxy, endpoint.address, signal);
   }
@@ -35,7 +35,9 @@ export async function dialSecured(
   const socket = startTls(
     endpoint,
     tls,
-    tunnel === undefined ? { ...dialAddress(endpoint), onread: reader(to) } : { socket: tunnel },
+    tunnel === undefined
+      ? { ...dialAddress(endpoint, lookUp), onread: reader(to) }
+      : { socket: tunnel },
   );
   await established(socket, "secureConnect", signal, () => {
     to.opened(socket);

@@ -13,7 +13,7 @@ export async function dial(route: Route, to: Dialling, signal: AbortSignal): Pro
       await dialSecured(route, to, signal);
       return;
     }
-    const socket = connect({ ...dialAddress(route.endpoint), onread: reader(to) });
+    const socket = connect({ ...dialAddress(route.endpoint, route.lookUp), onread: reader(to) });
     await established(socket, "connect", signal, () => to.opened(socket));
   } catch (error) {
     to.failed(asError(error));

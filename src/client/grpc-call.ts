@@ -94,7 +94,10 @@ export class GrpcCall implements LinkCall {
     const call = client.getChannel().createCall(path, Infinity, null, null, null);
     call.start(metadata, {
       onReceiveMetadata: () => {},
-      onReceiveMessage: () => call.startRead(),
+      onReceiveMessage: (response: Buffer) => {
+        this.#receive(response);
+        call.startRead();
+      },
       onReceiveStatus: (status) => this.#finish(status),
     });
     call.sendMessageWithContext({}, message);

@@ -44,8 +44,11 @@ export function routeCredentials(
       const named = route.proxy ? { scheme: "dns", path: route.endpoint.authority } : target;
       const base = custom ?? grpc.credentials.createInsecure();
       const inner = base._createSecureConnector(named, options);
+      const { "grpc.ssl_target_name_override": serverName } = options;
+      const host = serverName || route.endpoint.host;
+      const verified = { ...route, endpoint: { ...route.endpoint, host } };
       return {
-        connect: (socket) => connect(socket, route, owner, custom && inner),
+        connect: (socket) => connect(socket, verified, owner, custom && inner),
         waitForReady: () => inner.waitForReady(),
         getCallCredentials: () => inner.getCallCredentials(),
         destroy: () => inner.destroy(),

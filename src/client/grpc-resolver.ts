@@ -4,18 +4,27 @@ import { isIP } from "node:net";
 import type * as Grpc from "@grpc/grpc-js";
 import { errorText } from "../base/error-text.ts";
 import { addressesOf } from "../platform/name-resolver.ts";
+import type { LookUp } from "./socket.ts";
 
 /** The scheme of channel targets `etcdx:host:port`. */
 export const RESOLVER_SCHEME = "etcdx";
+/** The channel option with the route's `lookUp`. */
+export const LOOK_UP_OPTION = "etcdx.look_up";
 
 /** grpc-js's own resolver lets a name whose lookups time out delay those of the other endpoints. */
 export function registerResolver({ experimental, status }: typeof Grpc): void {
   class Resolver implements Grpc.experimental.Resolver {
     readonly #target: string;
+    readonly #lookUp: LookUp;
     #listener: Grpc.experimental.ResolverListener | undefined;
     #isDestroyed = false;
 
-    constructor({ path }: Grpc.experimental.GrpcUri, listener: Grpc.experimental.ResolverListener) {
+    constructor(
+      { path }: Grpc.experimental.GrpcUri,
+      listener: Grpc.experimental.ResolverListener,
+      options: Grpc.ChannelOptions,
+    ) {
+      this.#lookUp = options[LOOK_UP_OPTION] ?? addressesOf;
       this.#target = path;
       this.#listener = listener;
     }
@@ -30,7 +39,7 @@ export function registerResolver({ experimental, status }: typeof Grpc): void {
       if (listener === undefined) return;
       this.#listener = undefined;
       const [, name = "", port] = /^\[?(.*?)\]?:(\d+)$/.exec(this.#target) ?? [];
-      const found = isIP(name) === 0 ? addressesOf(name) : Promise.resolve([{ address: name }]);
+      const found = isIP(name) === 0 ? this.#lookUp(name) : Promise.resolve([{ address: name }]);
       const report = (result: Parameters<typeof listener>[0]): void => {
         if (!this.#isDestroyed) listener(result, {}, null, "");
       };

@@ -8,7 +8,7 @@ import { dialProblem, prefaceProblem } from "./dial-error.ts";
 import { parseEndpoint } from "./endpoint.ts";
 import { GrpcCall } from "./grpc-call.ts";
 import { routeCredentials } from "./grpc-credentials.ts";
-import { RESOLVER_SCHEME, registerResolver } from "./grpc-resolver.ts";
+import { LOOK_UP_OPTION, RESOLVER_SCHEME, registerResolver } from "./grpc-resolver.ts";
 import { loadGrpc } from "./load-grpc.ts";
 import { dialAddress, type Route } from "./socket.ts";
 import { captureSockets } from "./socket-capture.ts";
@@ -176,11 +176,12 @@ function targetOf({ endpoint, proxy }: Route): string {
   return `${RESOLVER_SCHEME}:${host.includes(":") ? `[${host}]` : host}:${port}`;
 }
 
-function channelOptions({ endpoint }: Route, settings: LinkSettings): Grpc.ChannelOptions {
+function channelOptions({ endpoint, lookUp }: Route, settings: LinkSettings): Grpc.ChannelOptions {
   return {
     "grpc.default_authority": endpoint.target.startsWith("unix:")
       ? "localhost"
       : endpoint.authority,
+    [LOOK_UP_OPTION]: lookUp,
     "grpc.primary_user_agent": "etcdx",
     "grpc.max_receive_message_length": settings.receiveBytesMax,
     "grpc.keepalive_time_ms": timerDelay(settings.keepaliveTimeMs),

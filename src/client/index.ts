@@ -9,8 +9,9 @@
  * After each round of a quorum of endpoints there is a pause of about 25 ms.
  *
  * A `Transport` opens single HTTP/2 connections: the built-in one, or grpc-js. Everything else
- * exists once, above it. An endpoint that is silent or has no leader is taken out of rotation, and
- * repeatable calls and streams leave it. A write is never withdrawn or sent twice.
+ * exists once, above it. A member that is silent or cannot serve is taken out of rotation, and
+ * repeatable calls and streams leave it; if no other endpoint is healthy, `MemberSearch` looks for
+ * another member behind the same one. A write is never withdrawn or sent twice.
  *
  * Requests and responses are the generated messages of `api/gen`; a method descriptor such as
  * `KVService.put` has their codecs. Failures are `RpcError`s with the gRPC code.
@@ -41,6 +42,7 @@ export type {
   ClientLogin,
   ClientOptions,
 } from "./options.ts";
+export { SEND_BYTES_MAX_DEFAULT } from "./options.ts";
 export { rangePieces, rangeStream } from "./range-stream.ts";
 export { requestSecurity } from "./request-security.ts";
 export {

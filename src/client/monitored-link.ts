@@ -2,7 +2,7 @@
 
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { timerAt } from "./deadline.ts";
-import { isLeaderless } from "./error-policy.ts";
+import { type MemberProblem, memberProblemOf } from "./error-policy.ts";
 import { RpcError } from "./errors.ts";
 import type { CallOptions } from "./options.ts";
 import type { CallEnd, CallRequest, Link, LinkCall, ResponseSink } from "./transport.ts";
@@ -20,6 +20,11 @@ const PROBE: CallRequest = {
   metadata: WANTS_LEADER,
   message: new Uint8Array(),
 };
+
+/** `HealthCheckResponse { status: NOT_SERVING }`. */
+const NOT_SERVING = Buffer.of(0x08, 0x02);
+/** One report of no leader may be an ordinary election; it is not worth moving streams for. */
+const LEADERLESS_REPORTS_TO_LEAVE = 3;
 
 /**
  * Limits of a health check, in ticks of the balancer. Ticks are counted, not timed, so a blocked
@@ -45,9 +50,14 @@ export class MonitoredLink {
   isSilent = false;
   /** A caller has waited too long for a response, and nothing was received since. */
   isSuspect = false;
-  /** Consecutive reports that the member has no leader. */
-  leaderlessReports = 0;
+  /** Why the member cannot serve, by its last report. */
+  problem: MemberProblem | undefined;
+  /** Whether the last probe got a response that reports no problem. */
+  isConfirmed = false;
+  /** Consecutive reports of a problem. */
+  #reports = 0;
   readonly #link: Link;
+  readonly #onDestroyed: () => void;
   readonly #calls = new Set<Tracked>();
   #foregroundCalls = 0;
   #onDrained: (() => void) | undefined;
@@ -56,8 +66,19 @@ export class MonitoredLink {
   #ticksSinceProbe = 0;
   #isProbing = false;
 
-  constructor(link: Link) {
+  constructor(link: Link, onDestroyed: () => void) {
     this.#link = link;
+    this.#onDestroyed = onDestroyed;
+  }
+
+  /** Whether the member's problem is a reason to look for another member. */
+  get isUnfit(): boolean {
+    if (this.problem !== "leaderless") return this.problem !== undefined;
+    return this.#reports >= LEADERLESS_REPORTS_TO_LEAVE;
+  }
+
+  get remoteAddress(): string | undefined {
+    return this.#link.socket?.remoteAddress;
   }
 
   get isBusy(): boolean {
@@ -96,7 +117,8 @@ export class MonitoredLink {
       signal?.removeEventListener("abort", cancel);
       this.#calls.delete(tracked);
       if (!isBackground && --this.#foregroundCalls === 0) this.#link.setRef(false);
-      if (isLeaderless(end)) this.leaderlessReports ||= 1;
+      this.problem = memberProblemOf(end) ?? this.problem;
+      if (this.problem !== undefined) this.#reports ||= 1;
       sink.end(end);
       if (this.#calls.size === 0) this.#onDrained?.();
     };
@@ -114,14 +136,14 @@ export class MonitoredLink {
       return;
     }
     const isQuiet = this.isBusy && this.#quietTicks >= quietTicks;
-    if (isQuiet || this.#ticksSinceProbe >= intervalTicks) this.#probe();
+    if (isQuiet || this.#ticksSinceProbe >= intervalTicks) this.probe();
   }
 
   /** Marks the link as suspect until it receives something, and probes it now. */
   suspect(): void {
     this.#noteTraffic();
     this.isSuspect = true;
-    if (!this.#isProbing) this.#probe();
+    if (!this.#isProbing) this.probe();
   }
 
   /** Ends the calls that can continue on another link. */
@@ -132,7 +154,7 @@ export class MonitoredLink {
   /** Closes the link when its last call has ended. */
   drain(onClosed: () => void): void {
     this.#onDrained = () => {
-      this.#link.destroy();
+      this.destroy();
       onClosed();
     };
     if (!this.isBusy) this.#onDrained();
@@ -142,6 +164,7 @@ export class MonitoredLink {
   destroy(): void {
     for (const { call } of [...this.#calls]) call?.end(dropped());
     this.#link.destroy();
+    this.#onDestroyed();
   }
 
   /** Bytes, not messages: a large response on a slow network is not silence. */
@@ -154,17 +177,25 @@ export class MonitoredLink {
     this.isSuspect = false;
   }
 
-  #probe(): void {
+  /** Sends a health check. A server without that service responds with an error, which will do. */
+  probe(onChecked?: () => void): void {
     this.#isProbing = true;
     this.#ticksSinceProbe = 0;
+    let reported: MemberProblem | undefined;
+    const message = (response: Buffer): void => {
+      if (NOT_SERVING.equals(response)) reported = "stalled";
+    };
     const end = (end: CallEnd): void => {
       // A link that accepts no calls can only be judged by its other traffic.
       if (end === "unsent") return;
       this.#isProbing = false;
       this.isSuspect = false;
-      this.leaderlessReports = isLeaderless(end) ? this.leaderlessReports + 1 : 0;
+      this.problem = reported ?? memberProblemOf(end);
+      this.#reports = this.problem === undefined ? 0 : this.#reports + 1;
+      this.isConfirmed = this.problem === undefined && end?.code !== GrpcCode.unavailable;
+      onChecked?.();
     };
-    this.#link.start(PROBE, { message: () => {}, end });
+    this.#link.start(PROBE, { message, end });
   }
 }
 

@@ -46,6 +46,8 @@ export interface ClientOptions {
   readonly tls?: TlsOptions;
   /** Without it calls are anonymous, or made by the certificate's user. */
   readonly login?: ClientLogin;
+  /** Connects directly, even if `HTTPS_PROXY` is set. */
+  readonly ignoresProxy?: boolean;
   /** Opens the HTTP/2 connections; by default the built-in transport. */
   readonly dialer?: Transport;
   /**
@@ -68,7 +70,7 @@ export interface CallOptions {
   readonly isBackground?: boolean;
   /**
    * Whether it is harmless to send the request twice, or the caller reopens the duplex stream.
-   * Such a call leaves an endpoint that is silent or has no leader.
+   * Such a call leaves a member that is silent or cannot serve.
    */
   readonly repeatable?: boolean;
 }

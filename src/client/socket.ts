@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { LookupAddress } from "node:dns";
 import type { LookupFunction, Socket } from "node:net";
 import { reclaim } from "../base/borrowed-bytes.ts";
 import type { Endpoint, TlsOptions } from "./endpoint.ts";
@@ -14,7 +15,12 @@ export interface Route {
   /** Undefined for a connection without TLS. */
   readonly tls: TlsOptions | undefined;
   readonly proxy: HttpProxy | undefined;
+  /** By default, the addresses are tried in the resolver's order. */
+  readonly lookUp?: LookUp;
 }
+
+/** The addresses of a host, in the order in which to try them. */
+export type LookUp = (host: string) => Promise<LookupAddress[]>;
 
 /** The owner of a connection that is being made. */
 export interface Dialling {
@@ -70,17 +76,16 @@ export function established(
 }
 
 /** Where a socket of Node's has to connect to. */
-export function dialAddress({ target }: Endpoint) {
+export function dialAddress({ target }: Endpoint, lookUp?: LookUp) {
   const [, path] = /^unix:(.*)$/s.exec(target) ?? [];
   if (path !== undefined) return { path };
   const [, host = "", port] = /^dns:\[?(.*?)\]?:(\d*)$/.exec(target) ?? [];
+  // A name whose lookups time out must not delay the other endpoints. Addresses do not load this.
+  const lookup: LookupFunction = (name, options, done) => {
+    import("../platform/name-resolver.ts").then(
+      ({ socketLookupBy }) => socketLookupBy(lookUp)(name, options, done),
+      (error: Error) => done(error, ""),
+    );
+  };
   return { host: host === "" ? "localhost" : host, port: Number(port), lookup };
 }
-
-/** A name whose lookups time out must not delay the other endpoints. Addresses do not load this. */
-const lookup: LookupFunction = (host, options, done) => {
-  import("../platform/name-resolver.ts").then(
-    ({ socketLookup }) => socketLookup(host, options, done),
-    (error: Error) => done(error, ""),
-  );
-};

@@ -20,28 +20,39 @@ const QUERY_LIMITS = { timeout: 2000, tries: 2 } as const;
 type Lookup<T> = (name: string) => Promise<T>;
 
 /** Concurrent calls for one name share one lookup. Results are not cached. */
-function shared<T>(find: Lookup<T>): Lookup<T> {
+function shared<T, Rest extends unknown[]>(
+  find: (name: string, ...rest: Rest) => Promise<T>,
+): typeof find {
   const inFlight = new Map<string, Promise<T>>();
-  return (name) => {
-    const found = inFlight.get(name) ?? find(name).finally(() => inFlight.delete(name));
+  return (name, ...rest) => {
+    const found = inFlight.get(name) ?? find(name, ...rest).finally(() => inFlight.delete(name));
     inFlight.set(name, found);
     return found;
   };
 }
 
-/** The outcome of `system`, or an earlier success of `direct`, which starts if `system` is slow. */
+/**
+ * The outcome of `system`, or an earlier success of `direct`, which starts if `system` is slow.
+ * @param direct its signal aborts when `system` has an outcome
+ */
 export function withFallback<T>(
   system: Lookup<T>,
-  direct: Lookup<T>,
+  direct: (name: string, signal: AbortSignal) => Promise<T>,
   timers: Pick<Timers, "after"> = systemTimers,
 ): Lookup<T> {
   const [bySystem, directly] = [shared(system), shared(direct)];
   return (name) =>
     new Promise((resolve, reject) => {
+      const settled = new AbortController();
       const cancel = timers.after(SYSTEM_ALONE_MS, () => {
-        directly(name).then(resolve, () => {});
+        directly(name, settled.signal).then(resolve, () => {});
       });
-      bySystem(name).finally(cancel).then(resolve, reject);
+      bySystem(name)
+        .finally(() => {
+          cancel();
+          settled.abort();
+        })
+        .then(resolve, reject);
     });
 }
 
@@ -67,25 +78,36 @@ function hostsFile(): HostsLine[] {
   }
 }
 
-async function queryAddresses(name: string): Promise<string[]> {
+async function queryAddresses(name: string, signal: AbortSignal): Promise<string[]> {
+  signal.throwIfAborted();
   const resolver = new Resolver(QUERY_LIMITS);
+  const cancel = (): void => resolver.cancel();
+  signal.addEventListener("abort", cancel);
   const queries = await Promise.allSettled([resolver.resolve4(name), resolver.resolve6(name)]);
+  signal.removeEventListener("abort", cancel);
   const found = queries.flatMap((query) => (query.status === "fulfilled" ? query.value : []));
-  if (found.length === 0) throw new Error(`${name} has no address`);
-  return found;
+  if (found.length > 0) return found;
+  throw queries[0].status === "rejected" ? queries[0].reason : new Error(`${name} has no address`);
+}
+
+/** The addresses of a host from /etc/hosts or DNS. Unlike the system's lookup, it can be canceled. */
+export async function directAddressesOf(
+  host: string,
+  signal: AbortSignal,
+): Promise<LookupAddress[]> {
+  const name = host.toLowerCase().replace(/\.$/, "");
+  const listed = hostsFile().flatMap(({ address, names }) =>
+    names.includes(name) ? [address] : [],
+  );
+  const found =
+    listed.length > 0 ? listed : await searched(host, (each) => queryAddresses(each, signal));
+  return found.map((address) => ({ address, family: isIP(address) }));
 }
 
 /** All addresses of a host; rejects with the system's error if it has none. */
 export const addressesOf: Lookup<LookupAddress[]> = withFallback(
   (host) => lookup(host, { all: true }),
-  async (host) => {
-    const name = host.toLowerCase().replace(/\.$/, "");
-    const listed = hostsFile().flatMap(({ address, names }) =>
-      names.includes(name) ? [address] : [],
-    );
-    const found = listed.length > 0 ? listed : await searched(host, queryAddresses);
-    return found.map((address) => ({ address, family: isIP(address) }));
-  },
+  directAddressesOf,
 );
 
 /** One address of a host, IPv4 if it has one, as Go chooses. */
@@ -111,14 +133,18 @@ export const namesOf: Lookup<string[]> = withFallback(
 );
 
 /** For the `lookup` option of Node's connections. */
-export const socketLookup: LookupFunction = (host, { all, family }, done) => {
-  addressesOf(host).then(
-    (found) => {
-      const fitting = found.filter((each) => each.family === family);
-      const addresses = fitting.length > 0 ? fitting : found;
-      if (all === true) done(null, addresses);
-      else done(null, addresses[0]?.address ?? "", addresses[0]?.family);
-    },
-    (error: NodeJS.ErrnoException) => done(error, ""),
-  );
-};
+export const socketLookup: LookupFunction = socketLookupBy();
+
+export function socketLookupBy(find = addressesOf): LookupFunction {
+  return (host, { all, family }, done) => {
+    find(host).then(
+      (found) => {
+        const fitting = found.filter((each) => each.family === family);
+        const addresses = fitting.length > 0 ? fitting : found;
+        if (all === true) done(null, addresses);
+        else done(null, addresses[0]?.address ?? "", addresses[0]?.family);
+      },
+      (error: NodeJS.ErrnoException) => done(error, ""),
+    );
+  };
+}

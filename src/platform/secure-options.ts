@@ -50,6 +50,8 @@ export function authoritiesIn(file: Uint8Array): X509Certificate[] {
  */
 export function cipherList(names: readonly string[] = []): string {
   const list = names.length === 0 ? DEFAULT_CIPHERS : names.join(":");
+  // BoringSSL, as in Bun, has no levels and rejects the setting.
+  if ("boringssl" in process.versions) return list;
   // The level is part of the list for TLS 1.2, which must not be empty otherwise.
   return list.split(":").every((name) => name.startsWith("TLS_")) ? list : `${list}:@SECLEVEL=1`;
 }

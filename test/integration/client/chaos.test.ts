@@ -96,7 +96,11 @@ test.runIf(orLeftOut(isThorough, "the library's chaos test takes a minute"))(
     const watching = (async () => {
       for await (const { version } of watch) versions.push(version);
     })();
-    const workers = WORKERS.map((words) => new Worker([endpoints, ...words]));
+    // The first worker knows one address, that of a load balancer.
+    using service = await TcpRelay.open(...relays.map(({ endpoint }) => endpoint));
+    const workers = WORKERS.map(
+      (words, at) => new Worker([at === 0 ? service.endpoint : endpoints, ...words]),
+    );
     await progress(workers);
 
     for (const at of [0, 1, 2]) {

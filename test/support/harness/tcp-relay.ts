@@ -14,10 +14,10 @@ export class TcpRelay implements Disposable {
   #isBlackHole = false;
   #onRequest: ((bytes: number, requests: Socket, responses: Socket) => void) | undefined;
 
-  private constructor(target: string) {
-    const [, host = "", port] = /([^/]*):(\d+)$/.exec(target) ?? [];
+  private constructor(targets: readonly string[]) {
     this.#server = createServer((client) => {
-      this.accepted++;
+      const target = targets[this.accepted++ % targets.length] ?? "";
+      const [, host = "", port] = /([^/]*):(\d+)$/.exec(target) ?? [];
       this.#track(client);
       if (this.#isBlackHole) return void client.resume();
       const server = connect(Number(port), host);
@@ -28,9 +28,9 @@ export class TcpRelay implements Disposable {
     });
   }
 
-  /** @param target `host:port`, or a URL with them */
-  static async open(target: string): Promise<TcpRelay> {
-    const relay = new TcpRelay(target);
+  /** @param targets `host:port`, or URLs with them; connections go to each in turn */
+  static async open(...targets: readonly string[]): Promise<TcpRelay> {
+    const relay = new TcpRelay(targets);
     await once(relay.#server.listen(0, "127.0.0.1"), "listening");
     return relay;
   }
