@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { types } from "node:util";
 import { AuthService } from "../../api/gen/etcdserverpb.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { aString, check, checkProperties, rule } from "./arguments.ts";
+import { aString, check, checkObject, rule, standsFor } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { checkNamed, keyRange, type Range } from "./ranges.ts";
 import { isKey, type Key, keyBytes } from "./values.ts";
@@ -18,7 +19,9 @@ const USER = {
   password: aString,
   roles: rule(
     "an array of strings",
-    (value) => Array.isArray(value) && value.every((role) => typeof role === "string"),
+    (value) =>
+      (Array.isArray(value) || types.isSet(value)) &&
+      [...value].every((role) => typeof role === "string"),
   ),
 };
 
@@ -47,7 +50,7 @@ export class Auth {
     user: { password?: string; roles?: readonly string[] },
     limits?: Limits,
   ): Promise<void> {
-    checkProperties("the user", user, USER);
+    checkObject("the user", user, USER, standsFor({ password: ["pass", "pwd"], roles: [] }));
     const { password = "", roles = [] } = user;
     const options = { noPassword: password === "" };
     await this.#calls.write(AuthService.userAdd, { name, password, options }, limits);

@@ -59,8 +59,7 @@ export class Calls {
 
   /** @throws {EtcdError} or the reason of the signal */
   async run<T>(limits: Limits, work: (options: CallOptions) => Promise<T>): Promise<T> {
-    checkLimits(limits);
-    const { signal, timeoutMs = this.timeoutMs } = limits;
+    const { signal, timeoutMs = this.timeoutMs } = checkLimits(limits);
     signal?.throwIfAborted();
     const deadlineMs = Date.now() + timeoutMs;
     const options = {

@@ -31,7 +31,10 @@ export class Leadership extends Hold {
     const put = { key, value: valueBytes(value), lease: lease.id };
     const request = { compare: [createdAt(key, revision)], success: [{ requestPut: put }] };
     const { succeeded } = await this.#calls.write(KVService.txn, request, limits);
-    if (!succeeded) throw new LostError("another one leads");
+    if (succeeded) return;
+    const reason = new LostError("another one leads");
+    this.lose(reason);
+    throw reason;
   }
 }
 
@@ -84,8 +87,7 @@ export class Election {
    * when the last candidate resigns.
    */
   async *observe(options: Pick<Limits, "signal"> = {}): AsyncGenerator<Entry> {
-    checkProperties("the options", options, { signal: aSignal });
-    const { signal } = options;
+    const { signal } = checkProperties("the options", options, { signal: aSignal });
     let { leader, revision } = await this.#read({ signal });
     if (leader !== undefined) yield leader;
     const request = { ...queueRange(this.#name), startRevision: revision + 1 };

@@ -18,7 +18,7 @@ export class UnavailableError extends EtcdError {
   override readonly name = "UnavailableError";
 }
 
-/** The requested revision has been compacted. */
+/** The requested revision has been compacted, or a restore has removed the position of a watch. */
 export class CompactedError extends EtcdError {
   override readonly name = "CompactedError";
   /** The oldest revision that can still be watched; 0 if the server did not report it. */
@@ -149,7 +149,8 @@ export function explained(error: unknown, signal?: AbortSignal): unknown {
   if (signal?.aborted === true) return signal.reason;
   const [, problem] = UNREACHED.exec(details) ?? [];
   if (problem !== undefined) {
-    return new UnavailableError(`no member can be reached: ${problem}`, options);
+    const source = problem.includes("connect handshake") ? " (from the proxy in HTTPS_PROXY)" : "";
+    return new UnavailableError(`no member can be reached: ${problem}${source}`, options);
   }
   if (code === GrpcCode.unavailable) return new UnavailableError(text, options);
   if (code === GrpcCode.deadlineExceeded) {

@@ -5,13 +5,17 @@ import { Client, parseEndpoint } from "../../client/index.ts";
 import {
   aCount,
   aDuration,
+  advisory,
   anything,
   aString,
   checkProperties,
   describe,
   isObject,
+  numeric,
+  optional,
   orNull,
   rule,
+  warn,
 } from "./arguments.ts";
 import { Auth } from "./auth.ts";
 import { Calls, type Limits } from "./calls.ts";
@@ -23,7 +27,7 @@ import { type TransportOptions, transportOptions } from "./transport.ts";
 /** PEM, as text or bytes: the content of a file, not its name. */
 type Pem = string | Uint8Array;
 
-/** Options of a client. An unknown option is a `TypeError`. */
+/** Options of a client. An unknown option is ignored with a warning. */
 export interface EtcdOptions extends TransportOptions {
   /** Calls run as this user, even if `tls` has a client certificate. */
   readonly user?: string | undefined;
@@ -64,20 +68,24 @@ const TIMEOUT_MS = 5000;
 
 const OPTIONS = {
   user: orNull(aString),
-  password: orNull(aString),
+  password: advisory(orNull(aString)),
   tls: anything,
   timeoutMs: aDuration,
-  silenceTimeoutMs: rule("a positive number", (value) => typeof value === "number" && value > 0),
-  sendBytesMax: aCount,
-  receiveBytesMax: aCount,
+  silenceTimeoutMs: optional(
+    numeric(rule("a positive number", (value) => typeof value === "number" && value > 0)),
+  ),
+  sendBytesMax: optional(aCount),
+  receiveBytesMax: optional(aCount),
   transport: anything,
   grpc: anything,
 };
-const aPem = rule(
-  "the content of a PEM file",
-  (value) =>
-    (typeof value === "string" || types.isUint8Array(value)) &&
-    Buffer.from(value).includes("-----BEGIN "),
+const aPem = advisory(
+  rule(
+    "the content of a PEM file",
+    (value) =>
+      (typeof value === "string" || types.isUint8Array(value)) &&
+      Buffer.from(value).includes("-----BEGIN "),
+  ),
 );
 const TLS = { authorities: aPem, certificate: aPem, key: aPem };
 
@@ -125,9 +133,9 @@ export class Etcd extends Keys implements AsyncDisposable {
   }
 }
 
-function connect(to: string | readonly string[] | EtcdServer, options: EtcdOptions): Calls {
+function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions): Calls {
   const endpoints = endpointsOf(to);
-  checkProperties("the client's options", options, OPTIONS);
+  const options = checkProperties("the client's options", given, OPTIONS);
   const { silenceTimeoutMs, sendBytesMax, receiveBytesMax } = options;
   const client = new Client({
     endpoints,
@@ -136,7 +144,7 @@ function connect(to: string | readonly string[] | EtcdServer, options: EtcdOptio
     ...(receiveBytesMax && { receiveBytesMax }),
     ...loginOptions(options),
     ...tlsOptions(options, endpoints),
-    ...transportOptions(options, { endpoints, tls: options.tls }),
+    ...transportOptions(options, { ...options, endpoints }),
   });
   return new Calls(client, options.timeoutMs ?? TIMEOUT_MS);
 }
@@ -157,15 +165,15 @@ function endpointsOf(to: string | readonly string[] | EtcdServer): readonly stri
 /** An empty user, as from an unset environment variable, is none. */
 function loginOptions({ user, password }: EtcdOptions) {
   if (user) return { login: { username: user, password: password ?? "" } };
-  if (password) throw new TypeError("`password` needs a `user`");
+  if (password) warn("ignoring `password`, which needs a `user`");
   return {};
 }
 
-function tlsOptions({ tls }: EtcdOptions, [first = ""]: readonly string[]) {
-  if (!tls) return {};
-  checkProperties("`tls`", tls, TLS);
+function tlsOptions(options: EtcdOptions, [first = ""]: readonly string[]) {
+  if (!options.tls) return {};
+  const tls = checkProperties("`tls`", options.tls, TLS);
   if ((tls.certificate === undefined) !== (tls.key === undefined)) {
-    throw new TypeError("`tls` needs both `certificate` and `key`, or neither");
+    warn("`tls` needs both `certificate` and `key`, or neither");
   }
   const pem = (name: keyof EtcdTls) => {
     const text = tls[name];
@@ -173,7 +181,7 @@ function tlsOptions({ tls }: EtcdOptions, [first = ""]: readonly string[]) {
   };
   const files = { ...pem("authorities"), ...pem("certificate"), ...pem("key") };
   if (parseEndpoint(first).security === "none" && Object.keys(files).length > 0) {
-    throw new TypeError(`\`tls\` is given, but ${first} is not encrypted: use https://`);
+    warn(`\`tls\` is given, but ${first} is not encrypted: use https://`);
   }
   return { tls: files };
 }

@@ -2,6 +2,7 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
+import { within } from "../../client/index.ts";
 import { untilDeleted } from "../../concurrency/key-queue.ts";
 import { aTtl, checkProperties, describe, LIMITS } from "./arguments.ts";
 import type { Calls } from "./calls.ts";
@@ -22,6 +23,8 @@ export interface HoldOptions {
 
 const TTL_DEFAULT = 10;
 const HOLD_OPTIONS = { ttl: aTtl, ...LIMITS };
+/** Before a holder whose watch was rejected reads its key and watches again. */
+const REWATCH_PAUSE_MS = 1000;
 const KEY_DELETED = "the key of the lock or election was deleted";
 
 /**
@@ -32,12 +35,11 @@ export function holdOptionsOf(
   first: HoldOptions | ((hold: never) => unknown) | undefined,
   second: HoldOptions | undefined,
 ): HoldOptions {
-  if (typeof first !== "function" && second !== undefined) {
+  if (typeof first !== "function" && typeof second === "function") {
     throw new TypeError(`the work must be a function before the options, not ${describe(first)}`);
   }
   const options = typeof first === "function" ? second : first;
-  checkProperties("the options", options, HOLD_OPTIONS);
-  return options ?? {};
+  return checkProperties("the options", options, HOLD_OPTIONS) ?? {};
 }
 
 /**
@@ -106,14 +108,19 @@ export class Hold implements AsyncDisposable {
     };
     this.signal = polledSignal(this.#end, followLease);
     lease.signal.addEventListener("abort", followLease);
-    this.#watch().then(
-      () => this.#end.abort(new LostError(KEY_DELETED)),
-      (cause) => {
-        // A closed client stops renewing, which the lease reports.
-        if (calls.client.isClosed) return;
-        this.#end.abort(new LostError("the key can no longer be watched", { cause }));
-      },
-    );
+    // The signal reports whatever ends the watch.
+    this.#watch().catch(() => {});
+  }
+
+  /**
+   * Reports that the key is gone, and revokes the lease: nothing is left that blocks others.
+   * @internal
+   */
+  protected lose(reason = new LostError(KEY_DELETED)): void {
+    if (this.signal.aborted) return;
+    this.#end.abort(reason);
+    // It is no longer renewed, so it expires if this fails.
+    this.#lease.release().catch(() => {});
   }
 
   /**
@@ -132,15 +139,21 @@ export class Hold implements AsyncDisposable {
     }
   }
 
-  /** Resolves when the key is deleted, which lets the next one in the queue proceed. */
+  /** Waits for the deletion of the key. A failed watch or read is no evidence of it. */
   async #watch(): Promise<void> {
-    const keys = new RetryingCalls(this.#calls, { signal: this.signal, isBackground: true });
+    const options = { signal: this.signal, isBackground: true };
+    const keys = new RetryingCalls(this.#calls, options);
     let revision = this.token;
-    while (!(await untilDeleted(keys, this.#key, revision))) {
+    while (!this.signal.aborted && !this.#calls.client.isClosed) {
+      const isDeleted = await untilDeleted(keys, this.#key, revision).catch(() =>
+        within(REWATCH_PAUSE_MS, options),
+      );
+      if (isDeleted === true) return this.lose();
       // A compaction may have removed the event.
-      const { kvs, header } = await keys.ask(KVService.range, { key: this.#key });
-      if (kvs[0]?.createRevision !== this.token) return;
-      revision = header?.revision ?? 0;
+      const read = await keys.ask(KVService.range, { key: this.#key }).catch(() => undefined);
+      if (read === undefined) await within(REWATCH_PAUSE_MS, options);
+      else if (read.kvs[0]?.createRevision !== this.token) return this.lose();
+      revision = read?.header?.revision ?? revision;
     }
   }
 
@@ -153,7 +166,7 @@ export class Hold implements AsyncDisposable {
       throw error;
     });
     if (response === undefined || response.kvs[0]?.createRevision === this.token) return;
-    this.#end.abort(new LostError(KEY_DELETED));
+    this.lose();
     throw this.signal.reason;
   }
 

@@ -10,15 +10,20 @@ import {
   anything,
   check,
   checkLimits,
+  checkObject,
   checkProperties,
+  isObject,
   LIMITS,
-  type Rule,
+  type Misleads,
+  numeric,
+  optional,
+  standsFor,
 } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { Election } from "./elections.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
-import { type Lease, leaseIdOf } from "./leases.ts";
-import { checkNamed, keyRange, RANGE, type Range } from "./ranges.ts";
+import { type Lease, leaseIdOf, namesLease } from "./leases.ts";
+import { checkNamed, checkRange, keyRange, RANGE, type Range } from "./ranges.ts";
 import { Attempt, repeatedly } from "./transact.ts";
 import {
   comparesOf,
@@ -61,12 +66,30 @@ interface Limited {
   readonly limit?: number | undefined;
 }
 
-const aLimit: Rule = (value) => (value === Infinity ? undefined : aCount(value));
-const LIMITED_RANGE = { ...RANGE, limit: aLimit };
-const READ = { revision: aCount, ...LIMITS };
+const aLimit = numeric((value) => (value === Infinity ? undefined : aCount(value)));
+const LIMITED_RANGE = { ...RANGE, limit: optional(aLimit) };
+const READ = { revision: optional(aCount), ...LIMITS };
 const PUT = { lease: anything, ...LIMITS };
 const WATCH = { after: aCount, previous: aBoolean, ...LIMITS };
 const TRANSACTION = { when: anArray, do: anArray, otherwise: anArray };
+
+/** As other clients ask for a range. A prefix that is text belongs to another call's arguments. */
+const asksForRange: Misleads = (property, options) =>
+  property === "prefix" ? options[property] === true : /^range_?end$/i.test(property);
+const namesRevision = standsFor({ revision: ["rev"] });
+const MISLEADS = {
+  range: standsFor({ limit: [] }),
+  get: (property, options) => namesRevision(property, options) || asksForRange(property, options),
+  watch: standsFor({
+    after: ["revision", "rev", "startRevision", "start_revision", "since"],
+    previous: ["prevKv", "prev_kv"],
+  }),
+  transaction: standsFor({
+    when: ["if", "compare", "conditions"],
+    do: ["then", "success", "steps"],
+    otherwise: ["else", "failure"],
+  }),
+} satisfies Record<string, Misleads>;
 
 /** The key-value API of a cluster, or of one namespace in it. */
 export class Keys {
@@ -90,8 +113,7 @@ export class Keys {
 
   /** Stores a value, and returns the new revision. */
   async put(key: Key, value: Value, options: PutOptions = {}): Promise<number> {
-    checkProperties("the options", options, PUT);
-    const { lease, ...limits } = options;
+    const { lease, ...limits } = checkProperties("the options", options, PUT, namesLease);
     const request = { key: this.#at(key), value: valueBytes(value), lease: leaseIdOf(lease) };
     const { header } = await this.calls.write(KVService.put, request, limits);
     return header?.revision ?? 0;
@@ -99,7 +121,7 @@ export class Keys {
 
   /** Reads a key; undefined if it does not exist. */
   async get(key: Key, options: ReadOptions = {}): Promise<Entry | undefined> {
-    const { revision, limits } = readOptions(options);
+    const { revision, limits } = readOptions(options, MISLEADS.get);
     const request = { key: this.#at(key), revision };
     const { kvs } = await this.calls.read(KVService.range, request, limits);
     return kvs[0] && new Entry(kvs[0], this.#namespace.length);
@@ -124,8 +146,13 @@ export class Keys {
     for await (const { entries } of this.#pages(range, options)) yield* entries;
   }
 
-  async *#pages(range: Range & Limited, options: ReadOptions = {}) {
+  async *#pages(given: Range & Limited, options: ReadOptions = {}) {
     const { revision = 0, limits } = readOptions(options);
+    const range = checkRange(
+      withoutShared(given, options, "revision"),
+      LIMITED_RANGE,
+      MISLEADS.range,
+    );
     const request = { ...keyRange(range, this.#namespace, LIMITED_RANGE), revision };
     let rest = range.limit ?? Infinity;
     let pairs = PAGE_PAIRS;
@@ -147,14 +174,16 @@ export class Keys {
   /** Counts the keys in a range. */
   async count(range: Range = {}, options: ReadOptions = {}): Promise<number> {
     const { revision, limits } = readOptions(options);
-    const request = { ...keyRange(range, this.#namespace), revision, countOnly: true };
+    const bounds = withoutShared(range, options, "revision");
+    const request = { ...keyRange(bounds, this.#namespace), revision, countOnly: true };
     return (await this.calls.read(KVService.range, request, limits)).count;
   }
 
   /** Deletes a key, and returns whether it existed. */
   async delete(key: Key, limits?: Limits): Promise<boolean> {
     const request = { key: this.#at(key) };
-    return (await this.calls.write(KVService.deleteRange, request, limits)).deleted > 0;
+    const checked = checkLimits(limits, asksForRange);
+    return (await this.calls.write(KVService.deleteRange, request, checked)).deleted > 0;
   }
 
   /** Deletes a range, and returns the number of keys. All keys are `{ prefix: "" }`. */
@@ -169,7 +198,7 @@ export class Keys {
     const Do extends readonly Step[] = [],
     const Otherwise extends readonly Step[] = [],
   >(transaction: Transaction<Do, Otherwise>, limits?: Limits): Promise<Outcome<Do, Otherwise>> {
-    checkProperties("the transaction", transaction, TRANSACTION);
+    checkObject("the transaction", transaction, TRANSACTION, MISLEADS.transaction);
     const { when = [], do: steps = [], otherwise = [] } = transaction;
     const request = {
       compare: when.flatMap((condition) => comparesOf(condition, this.#namespace)),
@@ -191,19 +220,25 @@ export class Keys {
    * `work` runs again, so it should have no other side effects.
    * @throws {ConflictError} after 100 attempts
    */
-  async transact<T>(work: (tx: Attempt) => T, limits: Limits = {}): Promise<Awaited<T>> {
+  async transact<T>(work: (tx: Attempt) => T, options: Limits = {}): Promise<Awaited<T>> {
     check("the work", work, aFunction);
-    checkLimits(limits);
+    const limits = checkLimits(options);
     const begin = (): Attempt => new Attempt(this.calls, this.#namespace, limits);
     return await repeatedly(work, begin, limits);
   }
 
   /** Watches a key or a range. Leave the loop, or close the watch, to cancel it. */
   watch(keys: Key | Range, options: WatchOptions = {}): Watch {
-    checkProperties("the options", options, WATCH);
-    const { after, previous, ...limits } = options;
+    const { after, previous, ...limits } = checkProperties(
+      "the options",
+      options,
+      WATCH,
+      MISLEADS.watch,
+    );
     const request = {
-      ...(isKey(keys) ? { key: this.#at(keys) } : keyRange(keys, this.#namespace)),
+      ...(isKey(keys)
+        ? { key: this.#at(keys) }
+        : keyRange(withoutShared(keys, options, "after"), this.#namespace)),
       startRevision: after === undefined ? 0 : after + 1,
       prevKv: previous,
       // So that an idle watch can resume after a compaction.
@@ -239,8 +274,14 @@ export class Keys {
   }
 }
 
-function readOptions(options: ReadOptions) {
-  checkProperties("the options", options, READ);
-  const { revision, ...limits } = options;
+function readOptions(options: ReadOptions, misleads = namesRevision) {
+  const { revision, ...limits } = checkProperties("the options", options, READ, misleads);
   return { revision, limits };
+}
+
+/** One object may be both the range and the options, so that an option in the range has its effect. */
+function withoutShared<R extends Range, O>(range: R, options: O, name: keyof O & string): R {
+  const value = options?.[name];
+  const isShared = value !== undefined && isObject(range) && range[name] === value;
+  return isShared ? { ...range, [name]: undefined } : range;
 }

@@ -2,7 +2,7 @@
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import { leaseRenewals } from "../../client/index.ts";
-import { aTtl, check, describe, isObject } from "./arguments.ts";
+import { aTtl, check, checkLimits, describe, isObject, standsFor, warn } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { ClosedError, LostError, NotFoundError, TimeoutError, UnavailableError } from "./errors.ts";
 import { polledSignal } from "./polled-signal.ts";
@@ -43,8 +43,9 @@ export class Lease implements AsyncDisposable {
   }
 
   /** @internal */
-  static async grant(calls: Calls, ttl: number, limits?: Limits): Promise<Lease> {
-    check("the TTL", ttl, aTtl);
+  static async grant(calls: Calls, seconds: number, options?: Limits): Promise<Lease> {
+    const ttl = check("the TTL", seconds, aTtl);
+    const limits = checkLimits(options);
     let sentMs = performance.now();
     // A retry may leave an unused lease behind, which expires.
     const { ID, TTL } = await calls.read(LeaseService.leaseGrant, { TTL: ttl }, limits);
@@ -101,6 +102,9 @@ export class Lease implements AsyncDisposable {
   }
 }
 
+/** Without its lease, a key would never expire. */
+export const namesLease = standsFor({ lease: ["ttl", "TTL", "leaseId", "leaseID"] });
+
 /**
  * The ID of a `lease` option; undefined for none.
  * @throws {TypeError}
@@ -109,5 +113,11 @@ export function leaseIdOf(lease: unknown): bigint | undefined {
   if (lease === undefined || lease === null) return undefined;
   const id = isObject(lease) ? lease["id"] : lease;
   if (typeof id === "bigint") return id;
-  throw new TypeError(`\`lease\` must be a Lease or its bigint ID, not ${describe(lease)}`);
+  const problem = `a Lease or its bigint ID, not ${describe(lease)}`;
+  // As from `isTemporary && lease`, or from a lease that was passed on as JSON.
+  const isId =
+    isObject(lease) && (typeof id === "string" ? /^\d+$/.test(id) : Number.isSafeInteger(id));
+  if (lease && !isId) throw new TypeError(`\`lease\` must be ${problem}`);
+  warn(`\`lease\` should be ${problem}`);
+  return isId ? BigInt(String(id)) : undefined;
 }

@@ -13,7 +13,7 @@ import { within } from "../../client/index.ts";
 import { anything, checkProperties } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { CompactedError, ConflictError } from "./errors.ts";
-import { type Lease, leaseIdOf } from "./leases.ts";
+import { type Lease, leaseIdOf, namesLease } from "./leases.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 const ATTEMPTS_MAX = 100;
@@ -65,8 +65,8 @@ export class Attempt {
 
   /** Buffers a write of the value as it is now. */
   put(key: Key, value: Value, options: { readonly lease?: Lease | bigint | undefined } = {}): void {
-    checkProperties("the options", options, { lease: anything });
-    const lease = leaseIdOf(options.lease);
+    const checked = checkProperties("the options", options, { lease: anything }, namesLease);
+    const lease = leaseIdOf(checked.lease);
     this.#buffer(key, { requestPut: { key: this.#at(key), value: valueBytes(value), lease } });
   }
 

@@ -8,9 +8,9 @@ import {
   type ResponseOp,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import { aBoolean, aCount, anything, checkProperties } from "./arguments.ts";
-import { type Lease, leaseIdOf } from "./leases.ts";
-import { checkNamed, keyRange, type Range } from "./ranges.ts";
+import { aBoolean, aCount, anything, checkObject, converting, standsFor } from "./arguments.ts";
+import { type Lease, leaseIdOf, namesLease } from "./leases.ts";
+import { checkNamed, checkRange, keyRange, namesLimit, RANGE, type Range } from "./ranges.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
 /** A comparison on one key. All of its properties must hold. */
@@ -70,13 +70,24 @@ const CONDITION = {
   is: anything,
   isNot: anything,
   exists: aBoolean,
-  revision: aCount,
+  revision: converting(aCount, (value) => (value === null ? { value: 0 } : undefined)),
 };
+/** An entry has most of these too, but a condition made from one compares its revision. */
+const misleadsCondition = standsFor({
+  is: ["equals"],
+  isNot: ["not"],
+  exists: [],
+  revision: ["version", "created", "lease", "value", "modRevision", "createRevision"],
+});
 
 /** @throws {TypeError} for a condition that says nothing: it would always hold */
 export function comparesOf(condition: Condition, namespace: Uint8Array): Init<Compare>[] {
-  checkProperties("a condition", condition, CONDITION);
-  const { is, isNot, exists, revision } = condition;
+  const { is, isNot, exists, revision } = checkObject(
+    "a condition",
+    condition,
+    CONDITION,
+    misleadsCondition,
+  );
   const key = Buffer.concat([namespace, keyBytes(condition.key)]);
   const { EQUAL, NOT_EQUAL } = CompareResult;
   const { CREATE, MOD, VALUE: target } = CompareTarget;
@@ -98,14 +109,16 @@ const STEP = { ...Object.fromEntries(VERBS.map((verb) => [verb, anything])), ...
 /** @throws {TypeError} for a step that does not say one thing */
 export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
   const at = (key: Key): Uint8Array => Buffer.concat([namespace, keyBytes(key)]);
-  checkProperties("a step", step, STEP);
+  checkObject("a step", step, STEP, namesLease);
   const [verb, ...others] = VERBS.filter((name) => name in step);
   if (verb === undefined || others.length > 0) {
     throw new TypeError(`a step has one of ${VERBS.join(", ")}`);
   }
-  if (verb !== "put") checkProperties("a step", step, { [verb]: anything });
+  if (verb !== "put")
+    checkObject("a step", step, { [verb]: anything }, standsFor({ "": ["prefix"] }));
   if ("get" in step) return { requestRange: { key: at(step.get) } };
-  if ("getAll" in step) return { requestRange: keyRange(step.getAll, namespace) };
+  if ("getAll" in step)
+    return { requestRange: keyRange(checkRange(step.getAll, RANGE, namesLimit), namespace) };
   if ("delete" in step) return { requestDeleteRange: { key: at(step.delete) } };
   if ("deleteAll" in step) {
     checkNamed(step.deleteAll);

@@ -3,7 +3,7 @@
 import { isUtf8 } from "node:buffer";
 import { types } from "node:util";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
-import { describe } from "./arguments.ts";
+import { describe, warn } from "./arguments.ts";
 
 /** A key: a string, stored as UTF-8, or bytes. */
 export type Key = string | Uint8Array;
@@ -32,6 +32,11 @@ export function valueBytes(value: Value): Uint8Array {
   if (json === undefined) throw notStorable(value);
   if (json.includes("{}")) {
     JSON.stringify(value, (_name, part: unknown) => {
+      if (types.isNativeError(part) && Object.keys(part).length === 0) {
+        if (part === value) throw notStorable(part);
+        // The rest of the value is still worth storing, on a program's error path above all.
+        warn("an Error within a value is stored as {}: store its `message`");
+      }
       if (OPAQUE.some((is) => is(part))) throw notStorable(part);
       return part;
     });
@@ -42,7 +47,6 @@ export function valueBytes(value: Value): Uint8Array {
 /** JSON would silently store `{}` for these. */
 const OPAQUE: readonly ((value: unknown) => boolean)[] = [
   types.isAnyArrayBuffer,
-  (value) => types.isNativeError(value) && Object.keys(value).length === 0,
   types.isMap,
   types.isSet,
   types.isPromise,

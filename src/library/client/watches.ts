@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { WatchCreateRequest, WatchResponse } from "../../api/gen/etcdserverpb.ts";
+import {
+  KVService,
+  type WatchCreateRequest,
+  type WatchResponse,
+} from "../../api/gen/etcdserverpb.ts";
 import type { Event } from "../../api/gen/mvccpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
@@ -14,7 +18,7 @@ import {
   within,
 } from "../../client/index.ts";
 import { type Calls, LEADERLESS_PAUSE_MS, type Limits } from "./calls.ts";
-import { ClosedError, CompactedError, explained, TimeoutError } from "./errors.ts";
+import { ClosedError, CompactedError, explained, isTransient, TimeoutError } from "./errors.ts";
 import { Entry } from "./values.ts";
 
 /** A watch event. For a deletion, the value is empty. */
@@ -76,7 +80,8 @@ export class Watch implements AsyncIterable<Change>, AsyncDisposable {
 
   /**
    * Ends when the watch or the client is closed.
-   * @throws {CompactedError} if events that were not delivered yet have been compacted
+   * @throws {CompactedError} if events that were not delivered yet have been compacted, or the
+   * cluster was restored to an earlier revision
    */
   async *[Symbol.asyncIterator](): AsyncGenerator<Change> {
     try {
@@ -122,16 +127,48 @@ export async function* watchAnswers(
   options: CallOptions,
 ): AsyncGenerator<WatchResponse> {
   let { startRevision = 0 } = request;
+  let seenRevision = 0;
   for (;;) {
     const createRequest = { ...request, startRevision };
     try {
       for await (const answer of calls.watches.responses(createRequest, options)) {
         if (answer.canceled) throw refusal(answer, startRevision);
+        const revision = answer.header?.revision ?? seenRevision;
+        if (answer.created && revision < seenRevision) {
+          await checkNotRestored(calls, request, seenRevision, options);
+        }
+        seenRevision = Math.max(seenRevision, revision);
         startRevision = nextRevision(answer, startRevision);
         yield answer;
       }
     } catch (error) {
       if (!isLeaderless(error)) throw error;
+      await within(LEADERLESS_PAUSE_MS, options);
+    }
+  }
+}
+
+/**
+ * A watch has resumed on a member with a lower revision. Only a linearizable read shows whether the
+ * member lags, or the cluster was restored and the watch would miss the events up to its position.
+ * @throws {CompactedError} since the remedy is the same
+ */
+async function checkNotRestored(
+  calls: Calls,
+  { key }: Init<WatchCreateRequest>,
+  seenRevision: number,
+  options: CallOptions,
+): Promise<void> {
+  const { signal } = options;
+  for (;;) {
+    try {
+      const { header } = await calls.read(KVService.range, { key, countOnly: true }, { signal });
+      const revision = header?.revision ?? seenRevision;
+      if (revision >= seenRevision) return;
+      const text = `the cluster went back from revision ${seenRevision} to ${revision}, as after a restore`;
+      throw new CompactedError(`${text}: read the keys again, and watch from there`);
+    } catch (error) {
+      if (!isTransient(error)) throw error;
       await within(LEADERLESS_PAUSE_MS, options);
     }
   }

@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, onTestFinished, test } from "vitest";
-import { Etcd, type EtcdOptions, LeaseService, WatchStream } from "../../../src/library/client.ts";
+import {
+  CompactedError,
+  Etcd,
+  type EtcdOptions,
+  LeaseService,
+  WatchStream,
+} from "../../../src/library/client.ts";
 import { startCluster, startEtcd } from "../../../src/library/embed.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { TcpRelay } from "../../support/harness/tcp-relay.ts";
@@ -67,6 +73,26 @@ describe.each(transports)("on $transport", ({ transport }) => {
     expect(await direct.get("once")).toBeUndefined();
   });
 
+  test("a watch fails when its cluster is back at an earlier revision", async () => {
+    await using before = await startEtcd();
+    await using restored = await startEtcd();
+    using relay = await TcpRelay.open(...before.clientUrls, ...restored.clientUrls);
+    await using etcd = new Etcd(relay.endpoint, {
+      transport,
+      timeoutMs: 30_000,
+      silenceTimeoutMs: Infinity,
+    });
+    for (const value of [1, 2, 3]) await etcd.put("k", value);
+    const watch = etcd.watch("k");
+    await watch.started;
+    relay.reset();
+    const error = await watch[Symbol.asyncIterator]()
+      .next()
+      .catch((thrown: unknown) => thrown);
+    expect(error).toBeInstanceOf(CompactedError);
+    expect(String(error)).toContain("went back from revision 4 to 1");
+  });
+
   describe.runIf(orLeftOut(isThorough, "they wait for leases and elections"))("over time", () => {
     test("leases survive a silent endpoint, even if the health check is slower", async () => {
       const { relays, etcd, direct } = await relayed(2, { silenceTimeoutMs: Infinity });
@@ -86,6 +112,23 @@ describe.each(transports)("on $transport", ({ transport }) => {
         await expect.poll(() => relay.accepted, PATIENT).toBeGreaterThan(accepted);
       }
       expect(leases.map(({ signal }) => signal.aborted)).toEqual([false, false, false, false]);
+    });
+
+    test("behind one address, a client leaves a partitioned member and keeps its lock", async () => {
+      await using cluster = await startCluster(3);
+      const leader = await cluster.leader();
+      const cut = cluster.members.find((member) => member !== leader) ?? leader;
+      using relay = await TcpRelay.open(...cut.clientUrls, ...cut.clientUrls, ...leader.clientUrls);
+      await using etcd = new Etcd(relay.endpoint, { transport, timeoutMs: 30_000 });
+      await using direct = new Etcd(leader, { transport, timeoutMs: 30_000 });
+      await using lock = await etcd.lock("job", { ttl: 30 });
+      await using watch = etcd.watch("k");
+      await watch.started;
+      await cut.isolate();
+      await direct.put("k", "after");
+      expect((await watch[Symbol.asyncIterator]().next()).value?.text).toBe("after");
+      await etcd.put("k", "moved");
+      expect(lock.signal.aborted).toBe(false);
     });
 
     test("calls and watches that do not ask for a leader leave a member without one", async () => {

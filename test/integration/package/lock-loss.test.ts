@@ -2,7 +2,15 @@
 
 import { once } from "node:events";
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from "vitest";
-import { Etcd, LeaseLostError, LostError, TimeoutError } from "../../../src/library/client.ts";
+import {
+  Etcd,
+  GrpcCode,
+  LeaseLostError,
+  LeaseService,
+  LostError,
+  RpcError,
+  TimeoutError,
+} from "../../../src/library/client.ts";
 import { type RunningEtcd, startEtcd } from "../../../src/library/embed.ts";
 import { transports } from "../../support/harness/transports.ts";
 
@@ -68,6 +76,25 @@ describe.each(transports)("on $transport", ({ transport }) => {
     );
     const locked = holder.lock("late", () => etcd.deleteAll({ prefix: "late/" }));
     await expect(locked).rejects.toThrow(LostError);
+  });
+
+  test("a rejected watch does not lose a lock; a deleted key does, and ends the lease", async () => {
+    await using holder = new Etcd(server, { transport, timeoutMs: 30_000 });
+    const open = holder.client.resumableStream.bind(holder.client);
+    let watches = 0;
+    vi.spyOn(holder.client, "resumableStream").mockImplementation((path, options) =>
+      path.endsWith("/Watch") && watches++ === 0
+        ? Promise.reject(new RpcError(GrpcCode.failedPrecondition, "rejected"))
+        : open(path, options),
+    );
+    const lock = await holder.lock("rejected", { ttl: 600 });
+    await expect.poll(() => watches).toBe(2);
+    expect(lock.signal.aborted).toBe(false);
+    const [entry] = await etcd.getAll({ prefix: "rejected/" });
+    await etcd.deleteAll({ prefix: "rejected/" });
+    const lease = () => etcd.client.call(LeaseService.leaseTimeToLive, { ID: entry?.lease });
+    await expect.poll(lease).toMatchObject({ TTL: -1 });
+    expect(lock.signal.reason).toBeInstanceOf(LostError);
   });
 
   test("a timeout of 0 takes a free lock, and leaves the queue of a held one", async () => {

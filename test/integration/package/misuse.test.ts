@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, onTestFinished, test, vi } from "vitest";
 import { type Attempt, Etcd, FullError, QuotaExceededError } from "../../../src/library/client.ts";
 import { type RunningEtcd, startCluster, startEtcd } from "../../../src/library/embed.ts";
 
@@ -28,15 +28,18 @@ test.each<[string, () => unknown]>([
   ["`prefx`", () => etcd.getAll(js({ prefx: "a" }))],
   ["`revision`", () => etcd.getAll(js({ prefix: "a", revision: 1 }))],
   ["`limit`", () => etcd.deleteAll(js({ prefix: "a", limit: 1 }))],
+  ["`form`", () => etcd.deleteAll(js({ prefix: "a", form: "ab" }))],
+  ["`too`", () => etcd.deleteAll(js({ prefix: "a", too: "ab" }))],
+  ["`upTo`", () => etcd.deleteAll(js({ from: "a", upTo: "b" }))],
+  ["`after` must be", () => etcd.watch("a", js({ after: "five" }))],
+  ["`timeoutMs` must be", () => etcd.put("a", 1, js({ timeoutMs: "5s" }))],
   ["`limit` must be", () => etcd.getAll({ limit: -1 })],
   ["`prefix`", () => etcd.get("a", js({ prefix: true }))],
   ["`prefix`", () => etcd.delete("a", js({ prefix: true }))],
   ["`revision`", () => etcd.watch("a", js({ revision: 1 }))],
-  ["`after` must be", () => etcd.watch("a", js({ after: "5" }))],
   ["`ttl`", () => etcd.put("a", 1, js({ ttl: 5 }))],
   ["`await` is missing", () => etcd.put("a", 1, js({ lease: Promise.resolve() }))],
   ["bigint ID, not 5", () => etcd.put("a", 1, js({ lease: 5 }))],
-  ["`timeoutMs` must be", () => etcd.put("a", 1, js({ timeoutMs: "5" }))],
   ["an AbortSignal", () => etcd.put("a", 1, js({ signal: new AbortController() }))],
   ["not NaN", () => etcd.put("a", Number.NaN)],
   ["not Uint16Array", () => etcd.put("a", new Uint16Array(1))],
@@ -46,7 +49,6 @@ test.each<[string, () => unknown]>([
   ["`when` must be", () => etcd.transaction(js({ when: { key: "a", is: 1 } }))],
   ["`version`", () => etcd.transaction(js({ when: [{ key: "a", exists: true, version: 1 }] }))],
   ["`ttl`", () => etcd.transaction(js({ do: [{ put: "a", value: 1, ttl: 5 }] }))],
-  ["`value`", () => etcd.transaction(js({ do: [{ delete: "a", value: 1 }] }))],
   ["not a string", () => etcd.transaction(js({ do: [{ getAll: "a" }] }))],
   ["`ttl`", () => etcd.transact((tx) => tx.put("a", 1, js({ ttl: 5 })))],
   [
@@ -59,20 +61,12 @@ test.each<[string, () => unknown]>([
       ),
   ],
   ["`await` is missing", () => etcd.lock("a", js(Promise.resolve()))],
-  ["`timeout`", () => etcd.election("a").campaign("me", js({ timeout: 5 }))],
   ["the TTL must be", () => etcd.lease(js(undefined))],
   ["the access must be", () => etcd.auth.allow("r", js("rw"), "a")],
   ["not a string", () => etcd.auth.addUser("ann", js("password"))],
   ["the revision must be", () => etcd.maintenance.compact(js(undefined))],
   ["endpoints must be", () => new Etcd(js({ hosts: "a:1" }))],
   ["`await` is missing", () => new Etcd(js(Promise.resolve(server)))],
-  ["`username`", () => new Etcd(server, js({ username: "ann" }))],
-  ["needs a `user`", () => new Etcd(server, { password: "secret" })],
-  ["`ca`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
-  ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
-  ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
-  ["not encrypted", () => new Etcd("http://a:1", { tls: { authorities: PEM } })],
-  ["`transport` must be", () => new Etcd(server, js({ transport: "grpc" }))],
   ["need the transport", () => new Etcd(server, { transport: "builtin", grpc: {} })],
   ["`dataDir`", () => startEtcd(js({ dataDir: "data" }))],
   ["positive integer", () => startCluster(js({ size: 3 }))],
@@ -84,6 +78,32 @@ test.each<[string, () => unknown]>([
   expect(error).toBeInstanceOf(TypeError);
   expect(String(error)).toContain(text);
   expect((await etcd.getAll()).revision).toBe(revision);
+});
+
+const channel = (channelOptions: object) => ({ grpc: { channelOptions: js(channelOptions) } });
+
+test.each<[string, () => unknown]>([
+  ["ignoring `hosts`, `username`", () => new Etcd(server, js({ hosts: [], username: "ann" }))],
+  ["needs a `user`", () => new Etcd(server, { password: "secret" })],
+  ["ignoring `ca`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
+  ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
+  ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
+  ["not encrypted", () => new Etcd("http://a:1", { tls: { authorities: PEM } })],
+  ["`transport` should be", () => new Etcd(server, js({ transport: "grpc" }))],
+  ["silenceTimeoutMs", () => new Etcd(server, channel({ "grpc.max_reconnect_backoff_ms": 9 }))],
+  ["`timeoutMs` should be", () => etcd.put("a", 1, js({ timeoutMs: "30000" }))],
+  ["ignoring `token`", () => etcd.lock("l", (lock) => etcd.put("a", 1, lock))],
+  ["ignoring `limit`", () => etcd.count(js({ prefix: "a", limit: 1 }))],
+  ["ignoring `label`", () => etcd.deleteAll(js({ prefix: "a", label: "all" }))],
+  ["`lease` should be", () => etcd.put("a", 1, js({ lease: false }))],
+  ["the TTL should be", async () => (await etcd.lease(js("30"))).release()],
+  ["stored as {}", () => etcd.put("a", { error: new Error("lost") })],
+])("works, with one warning (%#): %s", async (text, call) => {
+  const warning = vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => warning.mockRestore());
+  await call();
+  await call();
+  expect(warning.mock.calls.map(([message]) => message)).toEqual([expect.stringContaining(text)]);
 });
 
 test("a signal of null is no signal", async () => {
@@ -147,6 +167,9 @@ test("requests may be as large as the server allows", async () => {
   await expect(etcd.put("large", value)).rejects.toThrow("larger than max");
   await using large = new Etcd(server, { sendBytesMax: 10_000_000, timeoutMs: 30_000 });
   await large.put("large", value);
+  const options = channel({ "grpc.max_send_message_length": -1 });
+  await using unlimited = new Etcd(server, { ...options, timeoutMs: 30_000 });
+  await unlimited.put("large", value);
   expect(await large.delete("large")).toBe(true);
 });
 
