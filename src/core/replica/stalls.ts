@@ -142,7 +142,9 @@ export class Stalls {
     const waitOf = (id: bigint): number =>
       id === ownId ? this.#ownWaitMs : this.followerWaitMs(id);
     const quorum = Math.floor(voters.length / 2) + 1;
-    this.#quorumWaitMs = voters.map(waitOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
+    const quorumWaitMs = voters.map(waitOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
+    // A new leader has no reports yet, and one without a quorum steps down.
+    if (quorumWaitMs < UNREACHABLE_MS) this.#quorumWaitMs = quorumWaitMs;
     const { stall } = this;
     const retryTicks = TRANSFER_RETRY_TIMEOUTS * this.#options.electionTicks;
     if (stall === undefined || this.#tick - this.#transfer.tick < retryTicks) return NONE;

@@ -97,11 +97,11 @@ test("a leader whose WAL stalls is replaced, and sends its clients to the others
   await server.logged("transferring leadership because this member is stalled");
   const id = await cluster.id(0);
   await expect.poll(async () => (await cluster.status(0)).leader).not.toBeOneOf([id, 0n]);
+  expect(await watched).toMatchObject({ details: stallErrors.read.message });
   await expect(stalled.client.unary(KVService.put, { key })).rejects.toMatchObject({
     details: stallErrors.write.message,
   });
   await expect(stalled.range("k")).rejects.toMatchObject({ details: stallErrors.read.message });
-  expect(await watched).toMatchObject({ details: stallErrors.read.message });
   expect(await healthOf(stalled)).toBe(NOT_SERVING);
   expect((await page(server, "/readyz")).status).toBe(503);
   const renewed = await withKeepAlive(stalled, (stream) => stream.renew(ID));
