@@ -39,7 +39,7 @@ test("a call is traced when its client wants it, and all spans are sent before t
     await client.unary(KVService.put, { key }, { metadata });
   }
   const pages = await Promise.all(
-    ["requests?fam=grpc.Recv.etcdserverpb.KV&exp=1", "events?fam=embed"].map(async (path) => {
+    ["requests?fam=grpc.Recv.etcdserverpb.KV&exp=1", "events?fam=assembly"].map(async (path) => {
       const answer = await fetch(`${server.url}/debug/${path}`);
       return answer.text();
     }),
