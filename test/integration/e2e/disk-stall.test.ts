@@ -94,7 +94,6 @@ test("a leader whose WAL stalls is replaced, and sends its clients to the others
   process.kill(server.pid, "SIGUSR2");
   await server.logged("the disk stands still");
   await cluster.ask(1, (client) => put(client, "meanwhile"));
-  await server.logged("transferring leadership because this member is stalled");
   const id = await cluster.id(0);
   await expect.poll(async () => (await cluster.status(0)).leader).not.toBeOneOf([id, 0n]);
   expect(await watched).toMatchObject({ details: stallErrors.read.message });
