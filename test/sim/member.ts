@@ -193,9 +193,11 @@ export class Member implements SimMember {
   start(): void {
     const { machine } = this;
     const { judge, operator, coverage } = machine.world;
-    const send = (messages: readonly Message[]): void => {
-      for (const message of messages) this.#send(message);
-    };
+    // A member whose disk fails sends its last messages outside of any turn.
+    const send = (messages: readonly Message[]): void =>
+      machine.guard(() => {
+        for (const message of messages) this.#send(message);
+      });
     this.#server.start({
       send,
       sendSnapshot: (message) => this.#sendSnapshot(message),
