@@ -95,6 +95,7 @@ export class Host {
 
   /** Once the member has ended. */
   async close(): Promise<void> {
+    await this.memory?.whenEmpty();
     this.memory?.remove();
     await this.disk?.unmount();
   }

@@ -2,8 +2,11 @@
 
 import { existsSync, mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 
 const STEP_BYTES = 4 * 1024 * 1024;
+const EXIT_MS_MAX = 30_000;
+const POLL_MS = 50;
 
 /** Where the kernel has the limits, what they are called, and what stands for none. */
 const hierarchies = [
@@ -68,6 +71,14 @@ export class MemoryLimit {
 
   #limit(value: string): void {
     writeFileSync(join(this.#path, this.#kind.limit), value);
+  }
+
+  /** A member's child processes exit a moment after it. */
+  async whenEmpty(): Promise<void> {
+    for (let waitedMs = 0; this.#read("cgroup.procs") !== ""; waitedMs += POLL_MS) {
+      if (waitedMs >= EXIT_MS_MAX) throw new Error(`processes are left in ${this.#path}`);
+      await delay(POLL_MS);
+    }
   }
 
   /** Once its processes have ended. */
