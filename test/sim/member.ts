@@ -16,6 +16,7 @@ import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
 import { ownPace } from "../../src/server/config/index.ts";
 import { FilePurge } from "../../src/server/jobs/file-purge.ts";
 import { LearnerPromoter } from "../../src/server/jobs/learner-promoter.ts";
+import { BackendQuota } from "../../src/server/replica/backend-quota.ts";
 import type { ReplicaLoop } from "../../src/server/replica/loop.ts";
 import { Member as ServerMember } from "../../src/server/replica/member.ts";
 import type { ProposalWaiter } from "../../src/server/replica/replica-handle.ts";
@@ -117,7 +118,15 @@ export class Member implements SimMember {
         pace: ownPace,
       },
       ...{ state, backend, clock, timers },
-      engines: { replica: this.replica, store: this.store, leases, alarms, auth, requestIds },
+      engines: {
+        replica: this.replica,
+        store: this.store,
+        leases,
+        alarms,
+        auth,
+        requestIds,
+        quota: new BackendQuota(-1, backend),
+      },
       snapshotFiles: this.#snapshotFiles(timers),
       logger: silentLogger,
       observer: {

@@ -13,10 +13,10 @@
  *
  * The index tables go to disk after the rows and less often (`INDEX_OPERATIONS`), since each change
  * of a key rewrites its index row. They are flushed in the background, in short transactions
- * (`write-pace.ts`) between later commits. After a crash the missing index rows are derived from the rows,
+ * (`background-scheduler.ts`) between later commits. After a crash the missing index rows are derived from the rows,
  * see `indexRevision`.
  *
- * Limits: the shell should commit at `COMMIT_OPERATIONS`, `COMMIT_BYTES` or after
+ * Limits are in `limits.ts`: the shell should commit at `COMMIT_OPERATIONS`, `COMMIT_BYTES` or after
  * `COMMIT_INTERVAL_MS`; at `BUFFER_BYTES_MAX` (`isFull`) it must stop applying until a commit has
  * resolved, except for small entries while `hasReserve` is true.
  *
@@ -30,17 +30,10 @@ export {
   BackendError,
   type BackendOptions,
   type Boundary,
-  BUFFER_BYTES_MAX,
-  COMMIT_BYTES,
-  COMMIT_INTERVAL_MS,
-  COMMIT_OPERATIONS,
   type CountedPiece,
-  DEFRAGMENT_SPARE_BYTES,
   DefragmentError,
   type DirectoryOps,
   type Existence,
-  INDEX_BYTES,
-  INDEX_OPERATIONS,
   KEY_BYTES_MAX,
   LayoutError,
   type PinnedView,
@@ -48,6 +41,8 @@ export {
   type RowVisitor,
   StoreSpaceError,
 } from "./backend.ts";
+export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
+export * from "./limits.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
 export { LmdbFile } from "./lmdb-file.ts";
 export * as lmdbFormat from "./lmdb-format.ts";
@@ -59,6 +54,7 @@ export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./lmdb-page-snapsh
 export type { LmdbTree } from "./lmdb-tree.ts";
 export { type CommittedView, openLmdbView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
+export { SliceTimer } from "./slice-timer.ts";
 export { boundaryRows, indexRevisionOf, indexRevisionRow } from "./state-rows.ts";
 export {
   FIRST_WITH_KEY,
@@ -88,4 +84,3 @@ export {
   type Table,
 } from "./tables.ts";
 export { HASHED_BYTES_PER_STEP, WholeHash } from "./whole-hash.ts";
-export { WritePace } from "./write-pace.ts";

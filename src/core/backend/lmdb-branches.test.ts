@@ -115,6 +115,17 @@ test("a branch with other content, or one that leads out of the file, is told as
   );
 });
 
+test("a branch that leads to itself is damage, not an endless walk", () => {
+  const page = pagesOf(BRANCH).find((each) => withoutPage(each) !== undefined) ?? 0;
+  const at = page * PAGE_BYTES;
+  const bytes = changed((all) => all.writeUInt32LE(page, at + 24 + store.readUInt16LE(at + 24)));
+  const file = new LmdbFile(fileOf(bytes));
+  const readAll = (): void => {
+    for (const table of file.tables) file.each(table, () => true);
+  };
+  expect(readAll).toThrow(`page ${page}: is not a leaf page`);
+});
+
 test("a file that lacks its end is told as soon as a branch leads there", () => {
   const last = Math.max(...pagesOf(LEAF));
   expect(damageOf(store.subarray(0, last * PAGE_BYTES))).toBeDefined();
@@ -147,6 +158,7 @@ test("no more pages are read than the bound says, the last of a level among them
       return file.readInto(target, position);
     },
   });
+  read.length = 0;
   bounded.checkBranches(8);
   expect(read.length).toBeLessThanOrEqual(8);
   const first = read.splice(0);

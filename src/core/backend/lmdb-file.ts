@@ -3,12 +3,11 @@
 import { compareBytes } from "../../base/bytes.ts";
 import { checkBranches } from "./lmdb-branches.ts";
 import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
+import { accountForPages, type PageAccount } from "./lmdb-free-list.ts";
 import { chooseMeta, type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
 import { usedPages } from "./lmdb-used-pages.ts";
 
-/** A tree of 4 kB pages with LMDB's minimum of nodes per page is far flatter. */
-const DEPTH_MAX = 24;
 /** Pages cached for lookups: 16 MB. */
 const CACHED_PAGES = 4096;
 
@@ -69,7 +68,7 @@ export class LmdbFile {
    */
   scan(visit: (place: LeafPosition, key: Uint8Array, value: Uint8Array) => void): void {
     for (let number = FIRST_TREE_PAGE; number < this.#source.pages; number++) {
-      const page = unlessDamaged(() => new TreePage(this.#source, number));
+      const page = unlessDamaged(() => new TreePage(this.#source).load(number));
       if (page?.isLeaf !== true) continue;
       for (let index = 0; index < page.count; index++) {
         const value = unlessDamaged(() => page.value(index));
@@ -81,17 +80,14 @@ export class LmdbFile {
 
   /** A row's value; undefined if there is no such row. */
   get(table: string, key: Uint8Array): Uint8Array | undefined {
-    let number = this.#tables.get(table)?.root;
-    for (let depth = 0; number !== undefined; depth++) {
-      const page = this.#cached(number, depth);
-      const at = lastNotAbove(page, key);
-      if (!page.isLeaf) {
-        number = page.child(Math.max(at, 0));
-        continue;
-      }
-      return at >= 0 && compareBytes(page.key(at), key) === 0 ? page.value(at) : undefined;
+    const tree = this.#tables.get(table);
+    if (tree?.root === undefined) return undefined;
+    let page = this.#cached(tree.root, tree.depth);
+    for (let height = tree.depth - 1; !page.isLeaf; height--) {
+      page = this.#cached(page.child(page.find(key)), height);
     }
-    return undefined;
+    const at = page.find(key);
+    return at < 0 ? undefined : page.value(at);
   }
 
   /** The pages of this state after the meta pages, see `usedPages`. */
@@ -128,11 +124,17 @@ export class LmdbFile {
     }
   }
 
-  #cached(number: number, depth: number): TreePage {
-    if (depth > DEPTH_MAX) throw new LmdbCorruptionError(number, "is too deep in the tree");
+  /** Checks that the used and the free pages partition the file. Call it after `check` has passed. */
+  accountForPages(): PageAccount {
+    return accountForPages(this.usedPages(), this.#source.isLittle, (visit) => {
+      this.#walk(this.#meta.free, undefined, (_key, record) => void visit(record));
+    });
+  }
+
+  #cached(number: number, height: number): TreePage {
     const known = this.#cache.get(number);
-    if (known !== undefined) return known;
-    const page = new TreePage(this.#source, number);
+    if (known?.isLeaf === (height === 1) && height > 0) return known;
+    const page = new TreePage(this.#source).load(number, height);
     if (this.#cache.size >= CACHED_PAGES) this.#cache.clear();
     this.#cache.set(number, page);
     return page;
@@ -149,22 +151,15 @@ export class LmdbFile {
     let before: Uint8Array | undefined;
     /** Keys of branches before the next row; only when walking forwards. */
     let atLeast: Uint8Array | undefined;
-    const descend = (number: number, depth: number): boolean => {
-      if (depth > DEPTH_MAX) throw new LmdbCorruptionError(number, "is too deep in the tree");
+    const descend = (number: number, height: number): boolean => {
       if (used !== undefined) mark(used, number, 1, this.#source.pages);
-      const page = new TreePage(this.#source, number);
-      if (page.isLeaf !== (depth === tree.depth)) {
-        throw new LmdbCorruptionError(
-          number,
-          `is a leaf at depth ${depth}, but the tree has depth ${tree.depth}`,
-        );
-      }
+      const page = new TreePage(this.#source).load(number, height);
       for (let step = 0; step < page.count; step++) {
         const at = isBackwards ? page.count - 1 - step : step;
         if (!page.isLeaf) {
           // The first key of a branch is meaningless.
           if (at > 0 && !isBackwards) atLeast = page.key(at);
-          if (!descend(page.child(at), depth + 1)) return false;
+          if (!descend(page.child(at), height - 1)) return false;
           continue;
         }
         const key = page.key(at);
@@ -191,7 +186,7 @@ export class LmdbFile {
       }
       return true;
     };
-    if (tree.root !== undefined) descend(tree.root, 1);
+    if (tree.root !== undefined) descend(tree.root, tree.depth);
     return rows;
   }
 
@@ -208,20 +203,6 @@ function unlessDamaged<T>(action: () => T): T | undefined {
     if (error instanceof LmdbCorruptionError) return undefined;
     throw error;
   }
-}
-
-/**
- * The last node whose key is not above `key`; -1 if all are above. A branch's first key is empty.
- */
-function lastNotAbove(page: TreePage, key: Uint8Array): number {
-  let low = page.isLeaf ? 0 : 1;
-  let high = page.count;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (compareBytes(page.key(middle), key) <= 0) low = middle + 1;
-    else high = middle;
-  }
-  return low - 1;
 }
 
 function mark(used: Uint8Array, first: number, count: number, pages: number): void {

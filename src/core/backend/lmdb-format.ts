@@ -40,6 +40,7 @@ export const NODE_KEY_SIZE = 6;
 /** The value is on overflow pages: first page, transaction and number of pages, 8 bytes each. */
 export const NODE_OVERFLOW = 0x01;
 export const NODE_OVERFLOW_BYTES = 24;
+export const NODE_OVERFLOW_PAGES = 16;
 /** The value describes a table. */
 export const NODE_IS_TABLE = 0x02;
 
@@ -69,3 +70,5 @@ export const META_NOT_FLUSHED = 0x1000;
 
 /** The first two pages are the meta pages. */
 export const FIRST_TREE_PAGE = 2;
+/** LMDB's own limit for the depth of a tree. */
+export const DEPTH_MAX = 32;

@@ -8,11 +8,19 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { KEY_BYTES_MAX } from "./backend.ts";
 import type { BaseView } from "./base-store.ts";
+import { READ_SLICE_MS } from "./limits.ts";
 import { LmdbEnvironment, PAGE_BYTES } from "./lmdb.ts";
-import { DATA_FILE, LMDB_HEADER_BYTES, PAGE_KIND, PAGE_LOWER } from "./lmdb-format.ts";
+import {
+  DATA_FILE,
+  LMDB_HEADER_BYTES,
+  NODE_HEADER_BYTES,
+  PAGE_KIND,
+  PAGE_LOWER,
+} from "./lmdb-format.ts";
 import { openWithFile } from "./lmdb-leaves.ts";
 import { LmdbCorruptionError } from "./lmdb-page.ts";
 import { OperationLog } from "./operation-log.ts";
+import { SliceTimer } from "./slice-timer.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 
 const TABLE = TABLE_NUMBERS.auth;
@@ -131,7 +139,7 @@ test("a file that is replaced while its environment is opened is opened again", 
 test.each([
   ["number", 0, "has the wrong page number"],
   ["kind", PAGE_KIND, "is not a tree page"],
-  ["count of nodes", PAGE_LOWER, "is not a tree page"],
+  ["count of nodes", PAGE_LOWER, "has invalid free space"],
   ["position of a node", LMDB_HEADER_BYTES, "node 0 extends beyond the page"],
 ])("a leaf with a wrong %s is an error, not a wrong result", (_name, offset, problem) => {
   const directory = tempDir();
@@ -142,7 +150,53 @@ test.each([
   const descriptor = openSync(file, "r+");
   writeSync(descriptor, Buffer.of(0xfe, 0xfe), 0, 2, page * PAGE_BYTES + offset);
   closeSync(descriptor);
-  expect(() => rowsOf(environment)).toThrow(new LmdbCorruptionError(page, problem));
+  expect(() => rowsOf(environment)).toThrow(LmdbCorruptionError);
+  expect(() => rowsOf(environment)).toThrow(`page ${page}: ${problem}`);
+});
+
+test("any flipped bit in the structure of a page is an error, or leaves the number of rows unchanged", () => {
+  const directory = tempDir();
+  const environment = opened(directory);
+  write(environment, [...numbered(100, "v".repeat(100)), ["key 1050 large", "w".repeat(9000)]]);
+  const file = join(directory, DATA_FILE);
+  const bytes = readFileSync(file);
+  const node = bytes.indexOf("key 1050 large") - NODE_HEADER_BYTES;
+  const pageOf = (offset: number): number => offset - (offset % PAGE_BYTES);
+  const starts = [pageOf(node), node, node + 22, pageOf(bytes.indexOf("w".repeat(100)))];
+  const descriptor = openSync(file, "r+");
+  onTestFinished(() => closeSync(descriptor));
+  let errors = 0;
+  for (const offset of starts.flatMap((start) =>
+    Array.from({ length: 32 }, (_, at) => start + at),
+  )) {
+    for (let bit = 0; bit < 8; bit++) {
+      writeSync(descriptor, Buffer.of(bytes.readUInt8(offset) ^ (1 << bit)), 0, 1, offset);
+      try {
+        expect(rowsOf(environment)).toHaveLength(101);
+      } catch (error) {
+        if (!(error instanceof LmdbCorruptionError)) throw error;
+        errors++;
+      }
+    }
+    writeSync(descriptor, bytes, offset, 1, offset);
+  }
+  expect(errors).toBeGreaterThan(400);
+});
+
+test("a count ends at a leaf when its time is over, and can be continued", () => {
+  const environment = opened();
+  write(environment, numbered(1000, "v".repeat(100)));
+  let nowMs = 0;
+  const timer = new SliceTimer({ monotonicMs: () => (nowMs += READ_SLICE_MS) });
+  const counts: number[] = [];
+  for (let from: Uint8Array | undefined = START; from !== undefined; ) {
+    timer.start();
+    const piece = environment.count(TABLE, { from, to: undefined }, 10_000, timer);
+    counts.push(piece.count);
+    from = piece.next;
+  }
+  expect(Math.max(...counts)).toBeLessThan(120);
+  expect(counts.reduce((sum, count) => sum + count)).toBe(1000);
 });
 
 test("a closed store can be closed again, and is not read", async () => {

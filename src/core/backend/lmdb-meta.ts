@@ -30,12 +30,17 @@ import {
 } from "./lmdb-format.ts";
 import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
-/** A tree: its root page (undefined if it has no rows) and its expected size. */
-export interface Tree {
+/** Where a tree begins. */
+export interface TreeShape {
+  /** Undefined if it has no rows. */
   readonly root: number | undefined;
-  readonly rows: number;
   /** Pages from the root to a leaf. */
   readonly depth: number;
+}
+
+/** A tree and its expected size. */
+export interface Tree extends TreeShape {
+  readonly rows: number;
   /** Whether values lie on pages of their own. */
   readonly hasOverflows: boolean;
 }

@@ -14,8 +14,8 @@ import { LmdbFile } from "./lmdb-file.ts";
 import { FIRST_TREE_PAGE, LMDB_VERSION } from "./lmdb-format.ts";
 import { metaPages } from "./lmdb-mark.ts";
 import { newestMeta } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
-import { type PageRun, runsOf } from "./lmdb-used-pages.ts";
+import { LmdbCorruptionError, type PageRun, type StoreBytes } from "./lmdb-page.ts";
+import { runsOf } from "./lmdb-used-pages.ts";
 
 /** A member that names the same form can use the page snapshot. */
 export const PAGE_FORMAT = [

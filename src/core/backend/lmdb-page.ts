@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Pages of the live store's file, as bytes. LMDB maps its file and trusts every number in it; here
-// every number is checked first, so that a damaged file can be read.
+// The parser for pages of the live store's file. LMDB maps its file and trusts every number in it;
+// here every number is checked first, so that a damaged file can be read.
 
+import { compareSlices } from "../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import {
+  DEPTH_MAX,
   FIRST_TREE_PAGE,
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_BRANCH,
@@ -17,11 +20,14 @@ import {
   NODE_KEY_SIZE,
   NODE_OVERFLOW,
   NODE_OVERFLOW_BYTES,
+  NODE_OVERFLOW_PAGES,
   PAGE_KIND,
   PAGE_LOWER,
   PAGE_RUN,
   PAGE_UPPER,
 } from "./lmdb-format.ts";
+
+const TWO_32 = 2 ** 32;
 
 /** A page that LMDB cannot have written. */
 export class LmdbCorruptionError extends Error {
@@ -41,139 +47,237 @@ export type StoreBytes = Pick<DiskFile, "read" | "readInto" | "size">;
 
 /** The context for reading pages. */
 export interface PageSource {
-  readonly file: StoreBytes;
+  readonly file: Pick<StoreBytes, "readInto" | "size">;
   readonly pageBytes: number;
   /** Pages in use, now or earlier; later ones do not exist. */
   readonly pages: number;
   readonly isLittle: boolean;
 }
 
-/** A page of a tree with all nodes inside it. */
-export class TreePage {
-  readonly number: number;
-  readonly isLeaf: boolean;
+/** Consecutive pages. */
+export interface PageRun {
+  readonly first: number;
   readonly count: number;
+}
+
+/**
+ * A page of a tree. Its memory is reused by each `load`, and `select` sets the positions of a node's
+ * key and value in `bytes`. After `load`, no method reads outside of the page.
+ */
+export class TreePage {
   readonly bytes: Uint8Array;
+  number = 0;
+  isLeaf = false;
+  count = 0;
+  keyStart = 0;
+  /** Also the start of the value. */
+  keyEnd = 0;
+  /** Equal to `keyEnd` in a branch, and if the value is on overflow pages. */
+  valueEnd = 0;
+  isOverflowValue = false;
   readonly #view: DataView;
   readonly #source: PageSource;
+  readonly #isLittle: boolean;
+  /** Memory for `borrowValue`. */
+  #run: Uint8Array = EMPTY_BYTES;
 
-  constructor(source: PageSource, number: number) {
-    const { pageBytes, isLittle } = source;
-    const bytes = readPages(source, number, 1);
-    this.number = number;
-    this.bytes = bytes;
+  constructor(source: PageSource) {
+    this.bytes = new Uint8Array(source.pageBytes);
+    this.#view = new DataView(this.bytes.buffer);
     this.#source = source;
-    this.#view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const kind = this.#view.getUint16(PAGE_KIND, isLittle) & KIND_MASK;
-    if (kind !== KIND_LEAF && kind !== KIND_BRANCH)
-      throw new LmdbCorruptionError(number, "is not a tree page");
+    this.#isLittle = source.isLittle;
+  }
+
+  /**
+   * Reads and checks a page. `height` is the number of pages from it to a row, 1 for a leaf; a descent
+   * that passes it cannot follow a cycle. Throws an `LmdbCorruptionError`.
+   */
+  load(number: number, height?: number): this {
+    const view = this.#view;
+    this.number = number;
+    this.count = 0;
+    readPages(this.#source, number, this.bytes, view);
+    const kind = view.getUint16(PAGE_KIND, this.#isLittle) & KIND_MASK;
+    if (kind !== KIND_LEAF && kind !== KIND_BRANCH) this.#reject("is not a tree page");
     this.isLeaf = kind === KIND_LEAF;
-    const lower = this.#view.getUint16(PAGE_LOWER, isLittle);
-    const upper = this.#view.getUint16(PAGE_UPPER, isLittle);
-    if (lower % 2 !== 0 || lower > upper || upper > pageBytes - HEADER_BYTES) {
-      throw new LmdbCorruptionError(number, `has invalid free space, from ${lower} to ${upper}`);
+    if (height !== undefined) this.#checkHeight(height);
+    const lower = view.getUint16(PAGE_LOWER, this.#isLittle);
+    const upper = view.getUint16(PAGE_UPPER, this.#isLittle);
+    if (
+      lower === 0 ||
+      lower % 2 !== 0 ||
+      lower > upper ||
+      upper > this.bytes.length - HEADER_BYTES
+    ) {
+      this.#reject(`has invalid free space, from ${lower} to ${upper}`);
     }
+    this.#checkNodes(lower / 2, HEADER_BYTES + upper);
     this.count = lower / 2;
-    if (this.count === 0 && !this.isLeaf)
-      throw new LmdbCorruptionError(number, "refers to no page");
-    for (let at = 0; at < this.count; at++) this.#checkNode(at, upper + HEADER_BYTES);
+    return this;
   }
 
-  #checkNode(at: number, lowest: number): void {
-    const start = this.#nodeStart(at);
-    const end = this.#source.pageBytes;
-    const isInside = start >= lowest && start + NODE_BYTES <= end;
-    if (!isInside || this.#valueStart(start) > end || this.#inlineEnd(start) > end) {
-      throw new LmdbCorruptionError(this.number, `node ${at} extends beyond the page`);
+  #checkHeight(height: number): void {
+    if (height < 1 || height > DEPTH_MAX)
+      this.#reject(`is in a tree of impossible depth ${height}`);
+    if (this.isLeaf === (height === 1)) return;
+    this.#reject(this.isLeaf ? "is not a branch page" : "is not a leaf page");
+  }
+
+  /** LMDB leaves no gap between nodes, so their sizes add up unless one, or their number, is wrong. */
+  #checkNodes(count: number, lowest: number): void {
+    const view = this.#view;
+    const isLittle = this.#isLittle;
+    const { isLeaf } = this;
+    const { pageBytes, pages } = this.#source;
+    let filled = lowest;
+    for (let at = 0; at < count; at++) {
+      const start = HEADER_BYTES + view.getUint16(HEADER_BYTES + 2 * at, isLittle);
+      if (start < lowest || start % 2 !== 0 || start + NODE_BYTES > pageBytes) this.#overflows(at);
+      const size = view.getUint32(start, isLittle);
+      const flags = view.getUint16(start + NODE_FLAGS, isLittle);
+      let length = NODE_BYTES + view.getUint16(start + NODE_KEY_SIZE, isLittle);
+      if (!isLeaf) {
+        const child = size + flags * TWO_32;
+        if (child < FIRST_TREE_PAGE || child >= pages) {
+          this.#reject(`refers to page ${child}, but the store has ${pages} pages`);
+        }
+      } else if (flags === NODE_OVERFLOW) length += NODE_OVERFLOW_BYTES;
+      else if (flags === 0 || flags === NODE_IS_TABLE) length += size;
+      else this.#reject(`node ${at} has an unknown type`);
+      if (start + length > pageBytes) this.#overflows(at);
+      filled += length + (length & 1);
     }
-    if (!this.isLeaf) return;
-    const flags = this.#half(start + NODE_FLAGS);
-    if ((flags & ~(NODE_OVERFLOW | NODE_IS_TABLE)) === 0) return;
-    throw new LmdbCorruptionError(this.number, `node ${at} has an unknown type`);
+    if (filled !== pageBytes) this.#reject("has nodes that do not add up to its size");
   }
 
-  #nodeStart(at: number): number {
-    return HEADER_BYTES + this.#view.getUint16(HEADER_BYTES + 2 * at, this.#source.isLittle);
+  #overflows(at: number): never {
+    this.#reject(`node ${at} extends beyond the page`);
   }
 
-  #half(at: number): number {
-    return this.#view.getUint16(at, this.#source.isLittle);
+  #reject(problem: string): never {
+    throw new LmdbCorruptionError(this.number, problem);
   }
 
-  #valueStart(start: number): number {
-    return start + NODE_BYTES + this.#half(start + NODE_KEY_SIZE);
+  select(at: number): void {
+    const view = this.#view;
+    const isLittle = this.#isLittle;
+    const start = HEADER_BYTES + view.getUint16(HEADER_BYTES + 2 * at, isLittle);
+    this.keyStart = start + NODE_BYTES;
+    this.keyEnd = this.keyStart + view.getUint16(start + NODE_KEY_SIZE, isLittle);
+    this.isOverflowValue = this.isLeaf && this.#flags === NODE_OVERFLOW;
+    this.valueEnd = this.keyEnd + (this.isLeaf && !this.isOverflowValue ? this.#size : 0);
   }
 
-  #inlineEnd(start: number): number {
-    const valueStart = this.#valueStart(start);
-    if (!this.isLeaf) return valueStart;
-    return valueStart + (this.#isApart(start) ? NODE_OVERFLOW_BYTES : this.#size(start));
+  /** Of the selected node. In a branch, size and flags together are the number of the child. */
+  get #size(): number {
+    return this.#view.getUint32(this.keyStart - NODE_BYTES, this.#isLittle);
   }
 
-  #size(start: number): number {
-    return this.#view.getUint32(start, this.#source.isLittle);
+  get #flags(): number {
+    return this.#view.getUint16(this.keyStart - NODE_BYTES + NODE_FLAGS, this.#isLittle);
   }
 
-  #isApart(start: number): boolean {
-    return (this.#half(start + NODE_FLAGS) & NODE_OVERFLOW) !== 0;
-  }
-
+  /** Shares the page's memory. */
   key(at: number): Uint8Array {
-    const start = this.#nodeStart(at);
-    return this.bytes.subarray(start + NODE_BYTES, this.#valueStart(start));
+    this.select(at);
+    return this.bytes.subarray(this.keyStart, this.keyEnd);
   }
 
   /** Whether the node describes a table. */
   isTable(at: number): boolean {
-    return (this.#half(this.#nodeStart(at) + NODE_FLAGS) & NODE_IS_TABLE) !== 0;
+    this.select(at);
+    return this.#flags === NODE_IS_TABLE;
   }
 
   /** Number of the page below a branch's node. */
   child(at: number): number {
-    const start = this.#nodeStart(at);
-    return this.#size(start) + this.#half(start + NODE_FLAGS) * 2 ** 32;
+    this.select(at);
+    return this.#size + this.#flags * TWO_32;
   }
 
-  /** The overflow pages with a leaf's value; undefined if the value is in the page itself. */
-  overflow(at: number): { readonly first: number; readonly count: number } | undefined {
-    const start = this.#nodeStart(at);
-    if (!this.#isApart(start)) return undefined;
-    const { isLittle, pageBytes } = this.#source;
-    const first = Number(this.#view.getBigUint64(this.#valueStart(start), isLittle));
-    return { first, count: Math.ceil((HEADER_BYTES + this.#size(start)) / pageBytes) };
+  /** The first node from `low` on whose key is not below `key`; `count` if there is none. */
+  search(key: Uint8Array, low: number): number {
+    let first = low;
+    for (let high = this.count; first < high; ) {
+      const middle = (first + high) >>> 1;
+      if (this.#compare(middle, key) < 0) first = middle + 1;
+      else high = middle;
+    }
+    return first;
   }
 
+  /** The node of a leaf that has this key, or -1; the node of a branch that leads to the key. */
+  find(key: Uint8Array): number {
+    // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
+    const at = this.search(key, this.isLeaf ? 0 : 1);
+    if (at < this.count && this.#compare(at, key) === 0) return at;
+    return this.isLeaf ? -1 : at - 1;
+  }
+
+  #compare(at: number, key: Uint8Array): number {
+    this.select(at);
+    return compareSlices(this.bytes, this.keyStart, this.keyEnd, key, 0, key.length);
+  }
+
+  /**
+   * The overflow pages of a leaf's value; undefined if the value is in the page itself. A value that
+   * has replaced a larger one may have more pages than it needs.
+   */
+  overflow(at: number): PageRun | undefined {
+    this.select(at);
+    if (!this.isOverflowValue) return undefined;
+    const first = number64(this.#view, this.keyEnd, this.#isLittle);
+    const count = number64(this.#view, this.keyEnd + NODE_OVERFLOW_PAGES, this.#isLittle);
+    if (HEADER_BYTES + this.#size <= count * this.bytes.length) return { first, count };
+    this.#reject(`the value of node ${at} is larger than its ${count} pages`);
+  }
+
+  /** A leaf's value, which is valid until the next `load`. */
   value(at: number): Uint8Array {
-    const start = this.#nodeStart(at);
-    const size = this.#size(start);
-    const apart = this.overflow(at);
-    if (apart === undefined) {
-      const valueStart = this.#valueStart(start);
-      return this.bytes.subarray(valueStart, valueStart + size);
+    const value = this.borrowValue(at);
+    this.#run = EMPTY_BYTES;
+    return value;
+  }
+
+  /** The same without an allocation: it is valid only until the next call. */
+  borrowValue(at: number): Uint8Array {
+    const run = this.overflow(at);
+    if (run === undefined) return this.bytes.subarray(this.keyEnd, this.valueEnd);
+    const { file, pageBytes } = this.#source;
+    const end = HEADER_BYTES + this.#size;
+    const length = Math.ceil(end / pageBytes) * pageBytes;
+    if (length > this.#run.length) {
+      if (run.first * pageBytes + length > file.size()) throw beyondEnd(run.first);
+      this.#run = new Uint8Array(length);
     }
-    const bytes = readPages(this.#source, apart.first, apart.count);
-    const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const { isLittle } = this.#source;
-    const kind = view.getUint16(PAGE_KIND, isLittle) & KIND_MASK;
-    if (kind !== KIND_OVERFLOW || view.getUint32(PAGE_RUN, isLittle) < apart.count) {
-      throw new LmdbCorruptionError(apart.first, "does not have the expected value");
+    const view = new DataView(this.#run.buffer);
+    readPages(this.#source, run.first, this.#run.subarray(0, length), view);
+    const kind = view.getUint16(PAGE_KIND, this.#isLittle) & KIND_MASK;
+    if (kind !== KIND_OVERFLOW || view.getUint32(PAGE_RUN, this.#isLittle) !== run.count) {
+      throw new LmdbCorruptionError(run.first, "does not have the expected value");
     }
-    return bytes.subarray(HEADER_BYTES, HEADER_BYTES + size);
+    return this.#run.subarray(HEADER_BYTES, end);
   }
 }
 
-/** Reads consecutive pages, the first of which has its own number in its header. */
-function readPages(source: PageSource, first: number, count: number): Uint8Array {
+/** Fills `target` with consecutive pages, the first of which has its own number in its header. */
+function readPages(source: PageSource, first: number, target: Uint8Array, view: DataView): void {
   const { file, pageBytes, pages, isLittle } = source;
-  if (first < FIRST_TREE_PAGE || first + count > pages) {
+  if (first < FIRST_TREE_PAGE || first + target.length / pageBytes > pages) {
     throw new LmdbCorruptionError(first, `is referred to, but the store has ${pages} pages`);
   }
-  const bytes = file.read(first * pageBytes, count * pageBytes);
-  if (bytes.length < count * pageBytes)
-    throw new LmdbCorruptionError(first, "is beyond the end of the file");
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  if (view.getBigUint64(0, isLittle) !== BigInt(first)) {
+  if (file.readInto(target, first * pageBytes) < target.length) throw beyondEnd(first);
+  if (number64(view, 0, isLittle) !== first) {
     throw new LmdbCorruptionError(first, "has the wrong page number");
   }
-  return bytes;
+}
+
+function beyondEnd(page: number): LmdbCorruptionError {
+  return new LmdbCorruptionError(page, "is beyond the end of the file");
+}
+
+/** Not exact above 2^53, which is far beyond the end of any file. */
+function number64(view: DataView, at: number, isLittle: boolean): number {
+  const low = view.getUint32(isLittle ? at : at + 4, isLittle);
+  return low + view.getUint32(isLittle ? at + 4 : at, isLittle) * TWO_32;
 }

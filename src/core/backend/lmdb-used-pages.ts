@@ -2,13 +2,7 @@
 
 import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
 import type { Tree } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageSource, TreePage } from "./lmdb-page.ts";
-
-/** Consecutive pages. */
-export interface PageRun {
-  readonly first: number;
-  readonly count: number;
-}
+import { LmdbCorruptionError, type PageRun, type PageSource, TreePage } from "./lmdb-page.ts";
 
 /**
  * Marks the pages of these trees, one byte for each page of the store. Reads their branches, and
@@ -16,6 +10,7 @@ export interface PageRun {
  */
 export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Array {
   const used = new Uint8Array(source.pages);
+  const levels: TreePage[] = [];
   const take = (first: number, count: number): void => {
     const isInside = first >= FIRST_TREE_PAGE && first + count <= source.pages;
     if (!isInside || used[first] !== 0)
@@ -26,9 +21,8 @@ export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Arra
     const descend = (number: number, height: number): void => {
       take(number, 1);
       if (height === 1 && !hasOverflows) return;
-      const page = new TreePage(source, number);
-      if (page.isLeaf !== (height === 1))
-        throw new LmdbCorruptionError(number, "has the wrong kind");
+      const page = levels[height] ?? new TreePage(source);
+      levels[height] = page.load(number, height);
       for (let at = 0; at < page.count; at++) {
         if (!page.isLeaf) {
           descend(page.child(at), height - 1);

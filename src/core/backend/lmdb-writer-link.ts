@@ -5,7 +5,8 @@ import { errorText } from "../../base/error-text.ts";
 import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import { BackendError, DefragmentError } from "./backend.ts";
-import type { IndexProgress, IndexStep, WriterAnswer, WriterRequest } from "./lmdb-writer.ts";
+import type { IndexStep } from "./base-store.ts";
+import type { IndexProgress, WriterAnswer, WriterRequest } from "./lmdb-writer.ts";
 import type { OperationLog } from "./operation-log.ts";
 import { OperationPacker, type PackedOperations } from "./packed-operations.ts";
 

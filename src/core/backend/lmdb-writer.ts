@@ -8,16 +8,11 @@ import { errorText } from "../../base/error-text.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { freeBytes } from "../../base/free-bytes.ts";
 import { invariant } from "../../base/invariant.ts";
+import type { IndexStep } from "./base-store.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
 import { type PackedOperations, spareOf } from "./packed-operations.ts";
 import { type RowPosition, SortedOperations } from "./sorted-operations.ts";
-
-/** The size of a transaction on the index, see `WritePace`. */
-export interface IndexStep {
-  readonly pages: number;
-  readonly operationsMin: number;
-}
 
 export interface IndexProgress {
   readonly written: number;

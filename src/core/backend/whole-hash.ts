@@ -3,6 +3,7 @@
 import { META_KEY_NAMES } from "../../api/storage-schema.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import type { PinnedView } from "./backend.ts";
+import { SliceTimer } from "./slice-timer.ts";
 import { ETCD_TABLES, type EtcdTable, etcdValueEnd } from "./tables.ts";
 
 /** Rows of `meta` that differ between members, or change without a write. */
@@ -21,12 +22,14 @@ export const HASHED_BYTES_PER_STEP = 2 * 1024 * 1024;
  */
 export class WholeHash {
   readonly #view: PinnedView;
+  readonly #timer: SliceTimer;
   #table = 0;
   #from: Uint8Array = new Uint8Array(0);
   #hash = 0;
   #isTableBegun = false;
 
-  constructor(view: PinnedView) {
+  constructor(view: PinnedView, timer = new SliceTimer()) {
+    this.#timer = timer;
     this.#view = view;
   }
 
@@ -58,9 +61,10 @@ export class WholeHash {
     let rows = 0;
     let bytes = 0;
     let ended = true;
+    this.#timer.start();
     this.#view.scan(table, this.#from, undefined, (keys, keyStart, keyEnd, values, start, end) => {
       const key = keys.subarray(keyStart, keyEnd);
-      if (rows === rowsMax || bytes >= bytesMax) {
+      if (rows === rowsMax || bytes >= bytesMax || this.#timer.isOver()) {
         this.#from = Uint8Array.prototype.slice.call(key);
         ended = false;
         return false;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { failpoint } from "../../base/failpoint.ts";
-import type { Backend } from "../backend/index.ts";
+import { type Backend, COMPACTION_QUEUE_ROWS_MAX } from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
@@ -13,8 +13,6 @@ import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 const HASHES_MAX = 10;
 /** Below every revision. */
 const NEVER = -1;
-/** Rows that are found before they are removed, in 8 MB. A larger queue puts more on each page. */
-const QUEUED_ROWS_MAX = 524_288;
 
 interface Due {
   readonly target: number;
@@ -86,11 +84,24 @@ export class Compactor {
     return this.#finished;
   }
 
+  /** The rows that are still to be removed; undefined until all of them are found. */
+  get rowsLeft(): number | undefined {
+    const run = this.#run;
+    return run?.phase === "index" && this.#due.length === 0 ? run.doomed.size : undefined;
+  }
+
   /** Whether nothing can be done before the backend's next commit. */
   get isWaiting(): boolean {
     const run = this.#run;
     if (run === undefined || run.hash !== undefined) return false;
     return this.#backend.durableIndexRevision < run.target;
+  }
+
+  /** Whether nothing can be done before a reader has finished. */
+  get isHeld(): boolean {
+    const run = this.#run;
+    if (run === undefined || run.hash !== undefined) return false;
+    return this.#held.some((revision) => revision < run.target);
   }
 
   /** `resumed`: requested before the last restart. */
@@ -136,7 +147,7 @@ export class Compactor {
       this.#backend.wantIndex("paced");
       return undefined;
     }
-    if (this.#held.some((revision) => revision < run.target)) return undefined;
+    if (this.isHeld) return undefined;
     failpoint("compactAfterCommitScheduledCompact", () => run.phase === "rows");
     if (!this.#remove(run, Math.max(rowsMax, 1), pagesMax)) return undefined;
     this.#run = undefined;
@@ -169,6 +180,7 @@ export class Compactor {
       hasKeys: (at) => lastChangeAt(this.#backend, at) !== undefined || this.#index.anyAt(at),
       hold: () => this.hold(),
       isReplaced: () => false,
+      timer: this.#index.timer,
     });
   }
 
@@ -185,7 +197,7 @@ export class Compactor {
       run.phase = "index";
       run.from = new Uint8Array(0);
       run.isDraining = true;
-    } else run.isDraining = run.doomed.size >= QUEUED_ROWS_MAX;
+    } else run.isDraining = run.doomed.size >= COMPACTION_QUEUE_ROWS_MAX;
     return false;
   }
 
@@ -208,8 +220,10 @@ export class Compactor {
     const to = encodeRevision(run.target + 1, 0, false);
     let rows = 0;
     let ended = true;
+    const { timer } = this.#index;
+    timer.start();
     this.#backend.scan("key", run.from, to, (keys, keyStart, keyEnd, values, _start, end) => {
-      if (rows === rowsMax) {
+      if (rows === rowsMax || timer.isOver()) {
         run.from = Uint8Array.prototype.slice.call(keys, keyStart, keyEnd);
         ended = false;
         return false;
@@ -236,10 +250,12 @@ export class Compactor {
     const doomed: Uint8Array[] = [];
     let rows = 0;
     let ended = true;
+    const { timer } = this.#index;
+    timer.start();
     this.#index.tombstones.scan(run.from, undefined, (values, start, end) => {
       this.#head.read(values, start);
       const pair = new KvView(values, this.#head.keyValueStart, end);
-      if (rows === rowsMax) {
+      if (rows === rowsMax || timer.isOver()) {
         run.from = Uint8Array.prototype.slice.call(pair.key);
         ended = false;
         return false;

@@ -2,7 +2,12 @@
 
 import { crc32c } from "../../base/crc32c.ts";
 import { invariant } from "../../base/invariant.ts";
-import { type Backend, etcdValueEnd, HASHED_BYTES_PER_STEP } from "../backend/index.ts";
+import {
+  type Backend,
+  etcdValueEnd,
+  HASHED_BYTES_PER_STEP,
+  type SliceTimer,
+} from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { RevisionSet } from "./revision-set.ts";
@@ -31,6 +36,8 @@ export interface HashInput {
   readonly hold: () => () => void;
   /** Whether the rows were replaced since the hash was started. */
   readonly isReplaced: () => boolean;
+  /** Ends a step by time. */
+  readonly timer?: SliceTimer;
 }
 
 /**
@@ -86,9 +93,8 @@ export class HashJob {
     let left = Math.max(maxRows, 1);
     this.#stepBytes = 0;
     this.#stepBytesMax = maxBytes;
-    while (this.#pass !== "done" && left > 0 && this.#stepBytes < maxBytes) {
-      left -= this.#slice(left);
-    }
+    this.#input.timer?.start();
+    while (this.#pass !== "done" && left > 0) left -= this.#slice(left);
     if (this.#pass !== "done") return { done: false };
     const { compactRevision, revision, currentRevision } = this.#input;
     this.close();
@@ -110,7 +116,7 @@ export class HashJob {
     this.#release();
   }
 
-  /** One scan of the current pass; returns the number of rows it took, at least one. */
+  /** One scan of the current pass; returns the rows it took, at least one, or all if the step is over. */
   #slice(rowsMax: number): number {
     const last = this.#pass === "collect" ? this.#collectTo : this.#input.revision;
     // There are no rows up to a negative revision; encoded, it would sort after all of them.
@@ -118,7 +124,11 @@ export class HashJob {
     let rows = 0;
     let ended = true;
     this.#backend.scan("key", this.#from, to, (keys, keyStart, keyEnd, values, start, end) => {
-      if (rows === rowsMax || this.#stepBytes >= this.#stepBytesMax) {
+      if (
+        rows === rowsMax ||
+        this.#stepBytes >= this.#stepBytesMax ||
+        this.#input.timer?.isOver()
+      ) {
         this.#from = Uint8Array.prototype.slice.call(keys, keyStart, keyEnd);
         ended = false;
         return false;
@@ -131,7 +141,8 @@ export class HashJob {
       }
       return true;
     });
-    if (ended) this.#nextPass();
+    if (!ended) return rowsMax;
+    this.#nextPass();
     return Math.max(rows, 1);
   }
 

@@ -2,7 +2,7 @@
 
 import type { ByteArena } from "../../base/byte-arena.ts";
 import { readVarint } from "../../base/varint.ts";
-import { type Backend, etcdValueEnd } from "../backend/index.ts";
+import { type Backend, etcdValueEnd, type SliceTimer } from "../backend/index.ts";
 import { PutEvent, type StoredEvent, TombstoneEvent } from "./event.ts";
 import type { KeySet } from "./key-set.ts";
 import { KvView, TAG_KEY, writeKeyField, writeModRevision } from "./kv-view.ts";
@@ -30,6 +30,8 @@ export interface HistoryQuery {
   /** It ends anywhere after so many bytes of pairs, or so many rows, wanted or not. */
   readonly bytesMax: number;
   readonly rowsMax: number;
+  /** Or when this timer is over. */
+  readonly timer?: SliceTimer;
   /** The keys whose events are wanted; all by default. */
   readonly keys?: KeySet;
 }
@@ -87,13 +89,14 @@ export class SliceBuilder implements HistorySlice {
     this.#arena = arena;
     this.#query = query;
     this.nextRevision = query.to + 1;
+    query.timer?.start();
   }
 
   /** Moves to the next row; false if the slice ends before it. */
   goesOn(main: number, sub: number): boolean {
-    const { eventsMax, bytesMax, rowsMax } = this.#query;
+    const { eventsMax, bytesMax, rowsMax, timer } = this.#query;
     const isInside = main === this.#main;
-    const isFull = this.#rows >= rowsMax || this.#bytes >= bytesMax;
+    const isFull = this.#rows >= rowsMax || this.#bytes >= bytesMax || timer?.isOver() === true;
     if (this.#rows > 0 && (isFull || (!isInside && this.events.length >= eventsMax))) {
       this.nextRevision = main;
       this.nextSub = isInside ? sub : 0;

@@ -27,7 +27,7 @@ export class KeyRowImporter {
   constructor(backend: ImportTarget, keyPartBytes?: number) {
     this.#backend = backend;
     const arena = new ByteArena();
-    const index = new KeyIndex(backend, new Rows(backend, arena), arena, keyPartBytes);
+    const index = new KeyIndex(backend, new Rows(backend), arena, keyPartBytes);
     this.#writer = new RowWriter(backend, index);
   }
 

@@ -1,37 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ByteArena } from "../../base/byte-arena.ts";
-import { etcdValueEnd, type RowStore } from "../backend/index.ts";
+import type { RowStore } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
-import { KvView } from "./kv-view.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
 /** Rows of the table `key`, by revision. */
 export class Rows {
   readonly #backend: RowStore;
-  readonly #arena: ByteArena;
   readonly #plainKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
   readonly #previous = new RevisionRef();
   readonly #jump = new RevisionRef();
 
-  constructor(backend: RowStore, arena: ByteArena) {
+  constructor(backend: RowStore) {
     this.#backend = backend;
-    this.#arena = arena;
   }
 
   /** A row in the store's memory, valid until the next call; undefined if it was compacted. */
   lent(main: number, sub: number, tombstone = false): Uint8Array | undefined {
     return this.#row(main, sub, tombstone);
-  }
-
-  /** A copy of a row's KeyValue; undefined if the row was compacted. */
-  view(main: number, sub: number): KvView | undefined {
-    const row = this.#row(main, sub, false);
-    if (row === undefined) return undefined;
-    const end = etcdValueEnd(row, 0, row.length);
-    const start = this.#arena.copy(row, 0, end);
-    return new KvView(this.#arena.buffer, start, start + end);
   }
 
   /**

@@ -127,9 +127,10 @@ export class WriteTxn {
       const { rows, next } = this.#index.headRows({ from, to }, keys);
       let bytes = 0;
       for (const { key, row } of rows) {
-        if (bytes >= BYTES_PER_STEP) {
+        if (bytes >= BYTES_PER_STEP || this.#index.timer.isOver()) {
           bytes = 0;
           yield;
+          this.#index.timer.start();
         }
         // Values are read only while they are wanted.
         if (previous?.isWanted === true) {

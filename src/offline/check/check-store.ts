@@ -73,6 +73,7 @@ async function useLmdb(
       lmdb.check((problem) => findings.error(path, problem, REMEDY_RESTORE));
     }
     if (findings.errors > before) return;
+    if (depth === "all-pages") checkFreePages(lmdb, path, findings);
     await use({
       path,
       get: (table, key) => {
@@ -88,6 +89,18 @@ async function useLmdb(
     if (!(error instanceof LmdbCorruptionError)) throw error;
     findings.error(path, error.message, REMEDY_RESTORE);
   }
+}
+
+/** The rows are intact, so a defragmentation, which copies only them, repairs the free list. */
+function checkFreePages(lmdb: LmdbFile, path: string, findings: Findings): void {
+  const { errors, leakedPages } = lmdb.accountForPages();
+  for (const problem of errors) {
+    const remedy = "run `util defrag` before the member starts: its next writes may corrupt rows";
+    findings.error(path, `the free list: ${problem}`, remedy);
+  }
+  if (leakedPages === 0) return;
+  const problem = `pages that are neither used nor free: ${leakedPages}`;
+  findings.warning(path, problem, "they only take space, which `util defrag` frees");
 }
 
 async function useBolt(

@@ -4,7 +4,13 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { errorText } from "../../base/error-text.ts";
-import { type Backend, storageVersionOf, WholeHash, wholeText } from "../../core/backend/index.ts";
+import {
+  type Backend,
+  SliceTimer,
+  storageVersionOf,
+  WholeHash,
+  wholeText,
+} from "../../core/backend/index.ts";
 import type { Storage } from "../grpc/index.ts";
 import { sizeFields } from "./logs/store-log.ts";
 
@@ -57,7 +63,7 @@ export class BackendStorage implements Storage {
   }
 
   wholeHash(): WholeHash {
-    return new WholeHash(this.#backend.pin());
+    return new WholeHash(this.#backend.pin(), new SliceTimer(this.#clock));
   }
 
   storageVersion(): string {

@@ -250,7 +250,7 @@ function unaryMethods(
   const { loop: replica } = member;
   const { membership } = state;
   const { access } = logins;
-  const space = new SpaceCheck(engines.quota, member.noSpace);
+  const space = new SpaceCheck(member.quotaGate);
   const kv = new KvService({
     replica,
     txnOperationsMax: () => live.current.maxTxnOps,

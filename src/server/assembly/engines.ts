@@ -92,7 +92,7 @@ export function buildEngines(
   });
   const memory = memoryBudget(config);
   backend.limitBuffer(memory.writeBufferBytesMax);
-  const store = new MvccStore(backend);
+  const store = new MvccStore(backend, { clock });
   const requestIds = new RequestIds(state.identity.memberId, clock.unixMs());
   const timeoutMs = config.requestTimeoutMs;
   const leases = buildLessor(config, backend, observer);

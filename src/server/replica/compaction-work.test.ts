@@ -1,7 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import type { Space } from "../../base/space.ts";
+import {
+  BackgroundScheduler,
+  COMPACTION_LAG_ROWS_MIN,
+  MemoryDisk,
+  openMemoryBackend,
+} from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { ownPace } from "../config/index.ts";
@@ -15,6 +21,8 @@ class Bench {
   readonly #backend = openMemoryBackend(new MemoryDisk());
   readonly store = new MvccStore(this.#backend);
   readonly work: CompactionWork;
+  readonly scheduler: BackgroundScheduler;
+  space: Space | undefined;
   commits = 0;
   readonly removedAtCommits: number[] = [];
   onCommit = (): void => {};
@@ -34,11 +42,23 @@ class Bench {
 
   constructor(keyAt: (count: number) => Uint8Array = () => KEY) {
     const { store } = this;
-    this.work = new CompactionWork({
-      clock: {
-        monotonicMs: () => this.nowMs,
-        unixMs: () => 1_000_000,
+    const clock = { monotonicMs: () => this.nowMs, unixMs: () => 1_000_000 };
+    this.scheduler = new BackgroundScheduler({
+      clock,
+      requests: () => this.requests,
+      writes: () => store.counters.puts,
+      timers: {
+        ...systemTimers,
+        after: (ms, run) => {
+          this.pauses.push(ms);
+          void this.paused.promise.then(run);
+          return () => {};
+        },
       },
+    });
+    this.work = new CompactionWork({
+      clock,
+      scheduler: this.scheduler,
       observer: {
         sliced: (durationMs) => this.sliced.push(durationMs),
         finished: (durationMs, unixMs) => this.finished.push([durationMs, unixMs]),
@@ -54,8 +74,8 @@ class Bench {
         get removedRevision() {
           return store.removedRevision;
         },
-        get compactedRows() {
-          return store.compactedRows;
+        get compactionBacklog() {
+          return store.compactionBacklog;
         },
         compactStep: (budget) => {
           this.steps++;
@@ -63,15 +83,7 @@ class Bench {
           return store.compactStep(budget);
         },
       },
-      requests: () => this.requests,
-      timers: {
-        ...systemTimers,
-        after: (ms, run) => {
-          this.pauses.push(ms);
-          void this.paused.promise.then(run);
-          return () => {};
-        },
-      },
+      space: () => this.space,
       isStoreFull: () => this.isFull,
       indexWritten: () => Promise.resolve(),
       commit: async () => {
@@ -94,6 +106,10 @@ class Bench {
     const txn = this.store.write();
     for (const key of keys) txn.put(key, KEY, 0n);
     txn.end();
+  }
+
+  async commit(): Promise<void> {
+    await this.#backend.commit();
   }
 
   compact(): void {
@@ -177,14 +193,14 @@ test("after a stop no slice and no commit follows, and nobody is called back", a
   const bench = new Bench();
   bench.compact();
   const asked = bench.askDone();
-  bench.work.stop();
+  bench.scheduler.stop();
   await bench.turns(40);
   bench.work.wake();
   await bench.turns(5);
   expect([asked.isDone, bench.store.isCompacting, bench.commits]).toEqual([false, true, 0]);
 });
 
-test("a slice ends when its time is over, and after so many steps at most", async () => {
+test("a slice ends when its time is over, or when a reader holds the rows", async () => {
   const slow = new Bench();
   slow.stepMs = 0.4;
   slow.compact();
@@ -199,11 +215,7 @@ test("a slice ends when its time is over, and after so many steps at most", asyn
   held.compact();
   held.work.wake();
   await held.turns(20);
-  const { steps } = held;
-  const slices = held.sliced.length;
-  await held.turns(20);
-  expect(held.store.isCompacting).toBe(true);
-  expect((held.steps - steps) / (held.sliced.length - slices)).toBe(20);
+  expect([held.store.isCompacting, held.pauses]).toEqual([true, [5]]);
 });
 
 test("metrics hear of every slice and of the end", async () => {
@@ -214,25 +226,6 @@ test("metrics hear of every slice and of the end", async () => {
   await bench.turns(80);
   expect(bench.sliced.reduce((sum, tookMs) => sum + tookMs)).toBe(bench.steps);
   expect(bench.finished).toEqual([[bench.steps, 1_000_000]]);
-});
-
-test("while requests come, slices are 5 ms apart; a while after the last one they follow", async () => {
-  const bench = new Bench();
-  bench.stepMs = 2;
-  bench.compact();
-  bench.requests = 1;
-  bench.work.wake();
-  await bench.turns(5);
-  expect([bench.steps, bench.pauses]).toEqual([1, [5]]);
-  bench.nowMs += 10;
-  bench.paused.resolve();
-  bench.paused = Promise.withResolvers();
-  await bench.turns(5);
-  expect([bench.steps, bench.pauses]).toEqual([2, [5, 5]]);
-  bench.nowMs += 50;
-  bench.paused.resolve();
-  await bench.turns(80);
-  expect([bench.store.isCompacting, bench.pauses]).toEqual([false, [5, 5]]);
 });
 
 test("without requests there is no pause", async () => {
@@ -263,10 +256,43 @@ test("scattered rows are removed in transactions whose size follows the disk's s
   expect((await scattered(240, 0)).sizes.slice(0, 4)).toEqual([64, 32, 16, 16]);
 });
 
-test("transactions are followed by pauses only while writers are slower than the removal", async () => {
+test("transactions are followed by pauses only while there are writers", async () => {
   expect((await scattered(40, 0)).pauses).toEqual([]);
-  expect(new Set((await scattered(40, 1)).pauses)).toEqual(new Set([80]));
-  expect((await scattered(40, 100)).pauses).toEqual([]);
+  expect(new Set((await scattered(40, 1)).pauses.map(Math.round))).toEqual(new Set([80]));
+});
+
+test("the pressure grows with the rows written since a compaction, and with the use of the quota", async () => {
+  const bench = new Bench();
+  const { counters } = bench.store;
+  bench.compact();
+  const done = new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  expect(bench.work.pressure).toBe(0);
+  counters.puts += COMPACTION_LAG_ROWS_MIN / 4;
+  expect(bench.work.pressure).toBe(0.25);
+  bench.put(KEY);
+  bench.compact();
+  bench.work.wake();
+  expect(bench.work.pressure).toBeCloseTo(0.25);
+  bench.space = { usedBytes: 80, limitBytes: 100 };
+  expect(bench.work.pressure).toBeCloseTo(0.75);
+  counters.deletes += 10 * COMPACTION_LAG_ROWS_MIN;
+  expect(bench.work.pressure).toBe(1);
+  await done;
+  await new Promise<void>((resolve) => bench.work.whenDone(resolve));
+  expect(bench.work.pressure).toBe(0);
+});
+
+test("the backlog falls from the compacted rows to zero, and the last removals are committed", async () => {
+  const bench = new Bench();
+  bench.compact();
+  await bench.commit();
+  expect(bench.store.compactionBacklog).toBe(REVISIONS - 1);
+  bench.work.wake();
+  while (bench.work.isUnfinished) await bench.turns(1);
+  expect([bench.store.compactionBacklog, bench.removedAtCommits.at(-1)]).toEqual([
+    0,
+    REVISIONS - 1,
+  ]);
 });
 
 test("adjacent rows need no transactions of their own", async () => {
@@ -288,5 +314,5 @@ test("a caller waits for the compactions before its call, not for later ones", a
     bench.work.whenDone(() => resolve(bench.store.removedRevision));
   });
   expect([removed, bench.store.isCompacting]).toEqual([target, true]);
-  bench.work.stop();
+  bench.scheduler.stop();
 });

@@ -1,25 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../base/contracts/clock.ts";
-import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { commitsBatch, failpoint } from "../../base/failpoint.ts";
-import { WritePace } from "../../core/backend/index.ts";
+import { type Space, shareOf } from "../../base/space.ts";
+import {
+  type BackgroundScheduler,
+  type BackgroundWork,
+  COMPACTION_LAG_ROWS_MIN,
+  COMPACTION_QUOTA_SHARES,
+  COMPACTION_STEP_ROWS,
+  SLICE_PAUSE_MS,
+} from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { BackendTuning } from "../config/index.ts";
-
-/** Operations per step: a fraction of a millisecond, or 2 ms before the code is compiled. */
-const STEP_OPERATIONS = 200;
-/** A slice ends with the step that exceeds this time, in milliseconds. */
-const SLICE_MS = 1.5;
-/** And after this many operations: there may be nothing to do for now, for example during a read. */
-const SLICE_OPERATIONS = 20 * STEP_OPERATIONS;
-/**
- * Pause between slices while there are requests, which leaves a compaction a fifth of the loop. The
- * duration of an iteration does not show whether there are any: writes mostly wait for the disk.
- */
-const PAUSE_MS = 5;
-/** After this time without a request, slices follow each other without a pause. */
-const QUIET_MS = 50;
 
 /** Reports about compactions, for metrics. Durations are in milliseconds. */
 export interface CompactionObserver {
@@ -31,7 +24,7 @@ export interface CompactionObserver {
 
 export interface CompactionDependencies {
   readonly clock: Clock;
-  readonly timers: Timers;
+  readonly scheduler: Pick<BackgroundScheduler, "register">;
   readonly observer: CompactionObserver;
   readonly store: Pick<
     MvccStore,
@@ -39,11 +32,11 @@ export interface CompactionDependencies {
     | "isCompacting"
     | "compactRevision"
     | "removedRevision"
-    | "compactedRows"
+    | "compactionBacklog"
     | "counters"
   >;
-  /** Increases with every served request. */
-  readonly requests: () => number;
+  /** The use of the quota; undefined without one. */
+  readonly space: () => Space | undefined;
   /** True while the backend accepts no more writes before a commit. */
   readonly isStoreFull: () => boolean;
   /** Commits the store; false if it has failed. */
@@ -54,98 +47,123 @@ export interface CompactionDependencies {
   readonly pace: BackendTuning;
 }
 
-/**
- * Removes compacted revisions from the store in short slices between event-loop iterations,
- * with pauses while there are requests, so that these get most of the time. The removals are
- * committed in small transactions, so that the WAL gets most of the disk's time.
- */
+/** The moment at which a compaction was requested. */
+interface Request {
+  readonly revision: number;
+  readonly writtenRows: number;
+  /** The rows that writers may add until it is done. */
+  readonly allowedRows: number;
+}
+
+type StepOutcome = ReturnType<MvccStore["compactStep"]>;
+
+/** Removes compacted revisions from the store, in the slices and transactions that the scheduler allows. */
 export class CompactionWork {
   readonly #dependencies: CompactionDependencies;
+  readonly #work: BackgroundWork;
   /** Each waits for the compaction at a revision; these ascend. */
   readonly #waiters: { readonly revision: number; readonly done: () => void }[] = [];
-  #running = false;
-  #stopped = false;
-  #endPause = (): void => {};
+  /** The two oldest unfinished compactions. Later ones are merged with the second. */
+  #requests: Request[] = [];
+  #isRunning = false;
   #startedMs: number | undefined;
-  #requests = 0;
-  readonly #writePace = new WritePace();
   /** Pages that were changed since this work last committed. */
   #pages = 0;
-  /** The store's numbers of written and removed rows at the first commit of this work. */
-  #began: { readonly written: number; readonly removed: number } | undefined;
-  /** When the last request was noticed. */
-  #busyMs = Number.NEGATIVE_INFINITY;
 
   constructor(dependencies: CompactionDependencies) {
     this.#dependencies = dependencies;
-    this.#requests = dependencies.requests();
+    this.#work = dependencies.scheduler.register(() => this.pressure);
+  }
+
+  /** Whether compacted rows are still in the store, or their removal is not committed yet. */
+  get isUnfinished(): boolean {
+    return this.#dependencies.store.isCompacting || this.#pages > 0;
+  }
+
+  /** Grows with the rows written since the oldest unfinished compaction, and with the use of the quota. */
+  get pressure(): number {
+    const oldest = this.#requests.find(({ revision }) => !this.#isRemoved(revision));
+    if (oldest === undefined) return 0;
+    const lag = (this.#writtenRows - oldest.writtenRows) / oldest.allowedRows;
+    const space = this.#dependencies.space();
+    const { from, to } = COMPACTION_QUOTA_SHARES;
+    const fullness = space === undefined ? 0 : (shareOf(space) - from) / (to - from);
+    return Math.min(Math.max(lag, fullness), 1);
   }
 
   /** There may be something to remove: a compaction was applied, or the member has started. */
   wake(): void {
-    if (this.#running || this.#stopped) return;
-    this.#running = true;
+    this.#noteRequest();
+    if (this.#isRunning || this.#work.isStopped) return;
+    this.#isRunning = true;
     void this.#run().catch(this.#dependencies.failed);
   }
 
-  /** Calls back when all compactions so far are done and committed. */
+  /** Calls back when all compactions so far are done and committed, unless the scheduler stops. */
   whenDone(done: () => void): void {
     this.#waiters.push({ revision: this.#dependencies.store.compactRevision, done });
     this.wake();
   }
 
-  /** Stops between two slices. Waiting callers are not called back. */
-  stop(): void {
-    this.#stopped = true;
-    this.#endPause();
+  get #writtenRows(): number {
+    const { puts, deletes } = this.#dependencies.store.counters;
+    return puts + deletes;
   }
 
-  /** One slice; `waits` means that the next one needs a commit of the store first. */
-  #step(): { readonly done: boolean; readonly waits: boolean } {
-    const { clock, observer, store } = this.#dependencies;
-    if (this.#dependencies.isStoreFull()) return { done: false, waits: true };
-    if (!store.isCompacting) return { done: true, waits: false };
-    const beganMs = clock.monotonicMs();
-    this.#startedMs ??= beganMs;
-    let left = Math.min(
-      this.#dependencies.pace.compactionRows || SLICE_OPERATIONS,
-      SLICE_OPERATIONS,
-    );
-    for (;;) {
-      const maxOperations = Math.min(STEP_OPERATIONS, left);
-      const maxPages = this.#writePace.pages - this.#pages;
-      const outcome = store.compactStep({ maxOperations, maxPages });
-      left -= maxOperations;
-      this.#pages += outcome.pages;
-      const tookMs = clock.monotonicMs() - beganMs;
-      const goesOn = left > 0 && tookMs < SLICE_MS && outcome.pages < maxPages;
-      if (goesOn && !outcome.done && !outcome.waits) continue;
-      observer.sliced(tookMs);
-      return outcome;
-    }
+  #noteRequest(): void {
+    const { store } = this.#dependencies;
+    const revision = store.compactRevision;
+    if (this.#requests.at(-1)?.revision === revision) return;
+    this.#requests = this.#requests.filter((request) => !this.#isRemoved(request.revision));
+    if (this.#requests.length === 2 || !store.isCompacting) return;
+    const allowedRows = Math.max(store.compactionBacklog, COMPACTION_LAG_ROWS_MIN);
+    this.#requests.push({ revision, writtenRows: this.#writtenRows, allowedRows });
   }
 
   async #run(): Promise<void> {
-    this.#writePace.begin();
-    this.#pages = 0;
-    this.#began = undefined;
-    while (!this.#stopped) {
-      const { done, waits } = this.#step();
+    const { store, pace, commit, indexWritten } = this.#dependencies;
+    const work = this.#work;
+    work.begin();
+    while (store.isCompacting) {
+      const { done, waits, isHeld } = await this.#slice();
+      if (work.isStopped) return;
       if (done) break;
       // Later compactions may keep this loop running.
       if (this.#isAnyDone() && !(await this.#release())) return;
       failpoint("compactBeforeCommitBatch", () => !waits);
-      if (commitsBatch(waits) && !(await this.#dependencies.commit())) return;
+      if (commitsBatch(waits) && !(await commit())) return;
       failpoint("compactAfterCommitBatch", () => !waits);
-      if (waits) await this.#dependencies.indexWritten();
-      if (this.#pages >= this.#writePace.pages && !(await this.#commitPages())) return;
-      if (!this.#stopped) await this.#yield();
+      if (waits) await indexWritten();
+      if (this.#pages >= work.pages && !(await this.#commitPages())) return;
+      const pauseMs = pace.compactionPauseMs || (isHeld ? SLICE_PAUSE_MS : 0);
+      if (pauseMs > 0) await work.pause(pauseMs);
     }
-    if (this.#stopped) return;
     this.#tellFinished();
-    if (this.#isAnyDone() && !(await this.#release())) return;
-    this.#running = false;
-    if (this.#waiters.length > 0 || this.#dependencies.store.isCompacting) this.wake();
+    if ((this.#isAnyDone() || this.#pages > 0) && !(await this.#release())) return;
+    this.#pages = 0;
+    this.#isRunning = false;
+    if (this.#waiters.length > 0 || store.isCompacting) this.wake();
+  }
+
+  /** One slice; `waits` means that the next one needs a commit of the store first. */
+  async #slice(): Promise<StepOutcome> {
+    const { clock, observer, store, pace, isStoreFull } = this.#dependencies;
+    let outcome: StepOutcome = { done: false, waits: true, isHeld: false, pages: 0 };
+    let left = pace.compactionRows || Number.POSITIVE_INFINITY;
+    const tookMs = await this.#work.slice(() => {
+      if (isStoreFull()) return false;
+      this.#startedMs ??= clock.monotonicMs();
+      const maxOperations = Math.min(COMPACTION_STEP_ROWS, left);
+      const maxPages = this.#work.pages - this.#pages;
+      outcome = store.compactStep({ maxOperations, maxPages });
+      left -= maxOperations;
+      this.#pages += outcome.pages;
+      return (
+        left > 0 && outcome.pages < maxPages && !(outcome.done || outcome.waits || outcome.isHeld)
+      );
+    });
+    observer.sliced(tookMs);
+    return outcome;
   }
 
   #isAnyDone(): boolean {
@@ -167,47 +185,14 @@ export class CompactionWork {
     return true;
   }
 
-  /** Commits, and pauses unless rows are written faster than they are removed. False after a failure. */
+  /** Commits, and makes the pause that the scheduler asks for. False after a failure. */
   async #commitPages(): Promise<boolean> {
-    const { clock, commit, store } = this.#dependencies;
-    const written = (): number => store.counters.puts + store.counters.deletes;
+    const { clock, commit } = this.#dependencies;
     const beganMs = clock.monotonicMs();
-    this.#pages = 0;
-    this.#began ??= { written: written(), removed: store.compactedRows };
-    const began = this.#began;
     if (!(await commit())) return false;
-    this.#writePace.stepped({
-      tookMs: clock.monotonicMs() - beganMs,
-      written: store.compactedRows - began.removed,
-      gathered: written() - began.written,
-      backlog: 0,
-      isUrgent: false,
-    });
-    const { pauseMs } = this.#writePace;
-    if (pauseMs >= 1 && !this.#stopped) await this.#pause(pauseMs);
+    this.#pages = 0;
+    await this.#work.wrote(clock.monotonicMs() - beganMs);
     return true;
-  }
-
-  /** Lets the next iteration run, or several while there are requests. */
-  async #yield(): Promise<void> {
-    const { clock, timers, requests, pace } = this.#dependencies;
-    if (pace.compactionPauseMs > 0) return this.#pause(pace.compactionPauseMs);
-    const nowMs = clock.monotonicMs();
-    const served = requests();
-    if (served !== this.#requests) this.#busyMs = nowMs;
-    this.#requests = served;
-    if (nowMs - this.#busyMs < QUIET_MS) await this.#pause(PAUSE_MS);
-    else await nextTurn(timers);
-  }
-
-  #pause(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const cancel = this.#dependencies.timers.after(ms, resolve);
-      this.#endPause = () => {
-        cancel();
-        resolve();
-      };
-    });
   }
 
   #tellFinished(): void {

@@ -24,6 +24,7 @@ export type { ReplicaLoop } from "./loop.ts";
 export { type DiskObserver, Member } from "./member.ts";
 export type { NoSpaceAlarm } from "./no-space-alarm.ts";
 export { proposeOwn } from "./publish.ts";
+export type { QuotaGate } from "./quota-gate.ts";
 export type {
   PreparedRequest,
   ProposalWaiter,

@@ -8,12 +8,17 @@ import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { AlarmSet } from "../../core/alarm/index.ts";
 import { leastVersion } from "../../core/apply/index.ts";
-import type { Backend, StorageVersion } from "../../core/backend/index.ts";
+import {
+  type Backend,
+  BackgroundScheduler,
+  type StorageVersion,
+} from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { EntryType, type MemoryStorage, type Snapshot } from "../../core/raft/index.ts";
 import type { AppendEffect } from "../../core/replica/index.ts";
 import type { Wal } from "../../core/wal/index.ts";
 import type { BackendTuning } from "../config/index.ts";
+import type { BackendQuota } from "./backend-quota.ts";
 import { type CompactionObserver, CompactionWork } from "./compaction-work.ts";
 import { DiskStall } from "./disk-stall.ts";
 import { LogWriter } from "./log-writer.ts";
@@ -26,6 +31,7 @@ import {
 import { LostEntriesError } from "./lost-entries-error.ts";
 import { NoSpaceAlarm } from "./no-space-alarm.ts";
 import { publishAttributes } from "./publish.ts";
+import { QuotaGate } from "./quota-gate.ts";
 import { LOG_BYTES_MAX, type SnapshotDependencies, SnapshotWork } from "./snapshot-work.ts";
 import { StoreWriter } from "./store-writer.ts";
 
@@ -55,6 +61,7 @@ export interface MemberLog {
 export interface MemberEngines
   extends Pick<LoopDependencies, "replica" | "store" | "leases" | "auth" | "requestIds"> {
   readonly alarms: AlarmSet;
+  readonly quota: BackendQuota;
 }
 
 export interface MemberOptions extends Omit<LoopOptions, "clusterId" | "memberId"> {
@@ -94,6 +101,8 @@ export interface MemberCallbacks
 export class Member {
   readonly loop: ReplicaLoop;
   readonly noSpace: NoSpaceAlarm;
+  readonly quotaGate: QuotaGate;
+  readonly background: BackgroundScheduler;
   readonly diskStall: DiskStall;
   readonly #dependencies: MemberDependencies;
   readonly #log: LogWriter;
@@ -119,7 +128,7 @@ export class Member {
       { replica, store, leases, auth, requestIds, clock, timers, logger, proposed },
       { ...options, ...state.identity },
     );
-    const { alarms } = engines;
+    const { alarms, quota } = engines;
     this.noSpace = new NoSpaceAlarm({ replica: this.loop, alarms, logger });
     this.#log = new LogWriter({
       wal: state.wal,
@@ -147,18 +156,29 @@ export class Member {
     });
     const commit = (): Promise<boolean> => this.#store.commit();
     const isStoreFull = (): boolean => backend.isFull;
-    this.#compaction = new CompactionWork({
+    this.background = new BackgroundScheduler({
       clock,
       timers,
+      requests: () => replica.appliedIndex + store.counters.ranges,
+      writes: () => replica.appliedIndex,
+    });
+    this.#compaction = new CompactionWork({
+      clock,
+      scheduler: this.background,
       observer: observer.compaction,
       store,
-      requests: () => replica.appliedIndex + store.counters.ranges,
+      space: () => quota.space,
       isStoreFull,
       indexWritten: () => backend.indexWritten(),
       commit,
       failed,
       pace,
     });
+    // A compaction waits for a flush of the index.
+    const indexPressure = (): number => Math.max(backend.indexPressure, this.#compaction.pressure);
+    backend.paceIndex(this.background.register(indexPressure));
+    const isCompacting = (): boolean => this.#compaction.isUnfinished;
+    this.quotaGate = new QuotaGate({ quota, alarm: this.noSpace, isCompacting, clock });
     this.#snapshots = new SnapshotWork(
       {
         backend,
@@ -236,11 +256,12 @@ export class Member {
         this.#store.check();
         this.diskStall.check();
         if (this.loop.store.isCompacting) this.#compaction.wake();
+        this.quotaGate.check();
         this.#snapshots.check(this.#dependencies.engines.replica.appliedIndex);
         turned();
       },
       whenCompacted: (done) => this.#compaction.whenDone(done),
-      overQuota: () => this.noSpace.raise(),
+      overQuota: () => this.quotaGate.exceeded(),
       lostEntries: (lost) => {
         const error = new LostEntriesError(lost, this.loop.memberId);
         try {
@@ -341,7 +362,7 @@ export class Member {
   async stop(): Promise<void> {
     this.#isStopped = true;
     this.loop.stop();
-    this.#compaction.stop();
+    this.background.stop();
     await this.#log.settle();
     await this.#replacing;
     await this.#snapshots.settle();
@@ -354,7 +375,7 @@ export class Member {
     this.#isFailed = true;
     this.#isStopped = true;
     this.loop.stop();
-    this.#compaction.stop();
+    this.background.stop();
     this.#dependencies.failed(error instanceof Error ? error : new Error(String(error)));
   }
 }

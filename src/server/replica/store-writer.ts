@@ -2,17 +2,14 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
-import { type Backend, COMMIT_INTERVAL_MS } from "../../core/backend/index.ts";
+import {
+  type Backend,
+  BUSY_COMMIT_BYTES,
+  BUSY_COMMIT_PAUSE_MS,
+  COMMIT_INTERVAL_MS,
+  SLOWEST_BYTES_PER_MS,
+} from "../../core/backend/index.ts";
 import type { BackendTuning } from "../config/index.ts";
-
-/**
- * Under load, commits follow each other after this pause, once they have this size. The WAL's fsync
- * waits for a commit's pages, which may be scattered: a cloud volume writes 50 in 100 ms.
- */
-const BUSY_PAUSE_MS = 100;
-const BUSY_BYTES = 128 * 1024;
-/** A large transaction shows no progress until it ends, so it may take as long as at this speed. */
-const SLOWEST_BYTES_PER_MS = 4096;
 
 export interface StoreWriterObserver {
   /** One commit of the backend took this long. */
@@ -52,7 +49,7 @@ export class StoreWriter {
   }) {
     const { commitMs, commitOperations } = options.pace;
     this.#intervalMs = commitMs || COMMIT_INTERVAL_MS;
-    this.#busyPauseMs = commitMs || BUSY_PAUSE_MS;
+    this.#busyPauseMs = commitMs || BUSY_COMMIT_PAUSE_MS;
     this.#operationsMax = commitOperations || Number.POSITIVE_INFINITY;
     this.#backend = options.backend;
     this.#clock = options.clock;
@@ -79,7 +76,7 @@ export class StoreWriter {
   }
 
   #isBusy(): boolean {
-    if (this.#backend.pendingBytes < BUSY_BYTES) return false;
+    if (this.#backend.pendingBytes < BUSY_COMMIT_BYTES) return false;
     return this.#clock.monotonicMs() - this.#committedAtMs >= this.#busyPauseMs;
   }
 

@@ -80,7 +80,7 @@ function putInFlight(): { call: FakeCall; waiter: ProposalWaiter } {
     observeRead: () => {},
   });
   const slices = new Slices(clock, setImmediate);
-  const space = new SpaceCheck({ hasRoomFor: () => true }, { raise: () => {} });
+  const space = new SpaceCheck({ admits: () => true, wait: () => {} });
   const access = openAccess();
   const service = new KvService({
     replica,

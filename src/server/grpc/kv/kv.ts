@@ -117,7 +117,12 @@ export class KvService {
   /** As in etcd, the space is checked before the request. */
   #propose(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
     const { request } = prepared;
-    if (!this.#space.admits(call, request)) return;
+    if (this.#space.admits(request)) this.#proposeWithRoom(call, prepared, messageBytes);
+    else this.#space.wait(call, request, () => this.#proposeWithRoom(call, prepared, messageBytes));
+  }
+
+  #proposeWithRoom(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
+    const { request } = prepared;
     const error =
       checkWrite(request, this.#txnOperationsMax()) ?? this.#deletes.fullLease(call, request);
     if (error !== undefined) return refuse(call, error);

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { rpcErrors } from "../../../api/rpc-errors.ts";
-import { type Request, type SpaceQuota, spaceCost } from "../../../core/apply/index.ts";
+import { type Request, spaceCost } from "../../../core/apply/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
-import type { NoSpaceAlarm } from "../../replica/index.ts";
+import type { QuotaGate } from "../../replica/index.ts";
 import { refuse } from "../service.ts";
 
 /**
@@ -11,20 +11,23 @@ import { refuse } from "../service.ts";
  * gets NOSPACE knows that nothing was written.
  */
 export class SpaceCheck {
-  readonly #quota: SpaceQuota;
-  readonly #alarm: Pick<NoSpaceAlarm, "raise">;
+  readonly #gate: Pick<QuotaGate, "admits" | "wait">;
 
-  constructor(quota: SpaceQuota, alarm: Pick<NoSpaceAlarm, "raise">) {
-    this.#quota = quota;
-    this.#alarm = alarm;
+  constructor(gate: Pick<QuotaGate, "admits" | "wait">) {
+    this.#gate = gate;
   }
 
-  /** True if there is room; otherwise the call is refused once the alarm is raised. */
-  admits(call: UnaryCall, request: Request): boolean {
-    if (this.#quota.hasRoomFor(spaceCost(request))) return true;
-    this.#alarm.raise(() => {
-      refuse(call, rpcErrors.noSpace);
+  /** Whether the request may be proposed now. If not, pass it to `wait`. */
+  admits(request: Request): boolean {
+    return this.#gate.admits(spaceCost(request));
+  }
+
+  /** Calls `propose` if a compaction makes room in time, and otherwise refuses the call. */
+  wait(call: UnaryCall, request: Request, propose: () => void): void {
+    this.#gate.wait(spaceCost(request), (outcome) => {
+      if (call.ended) call.release();
+      else if (outcome === "room") propose();
+      else refuse(call, outcome === "busy" ? rpcErrors.requestTooManyRequests : rpcErrors.noSpace);
     });
-    return false;
   }
 }

@@ -123,8 +123,9 @@ export class LeaseService {
     answer: (result: ApplyResult) => void,
   ): void {
     const prepared = this.#replica.prepare(kind, message, this.#access.caller(call));
-    if (!this.#space.admits(call, prepared.request)) return;
-    proposeFor(call, this.#replica, prepared, answer);
+    const propose = (): void => proposeFor(call, this.#replica, prepared, answer);
+    if (this.#space.admits(prepared.request)) propose();
+    else this.#space.wait(call, prepared.request, propose);
   }
 
   readonly #timeToLive = (call: UnaryCall, message: Uint8Array): void => {

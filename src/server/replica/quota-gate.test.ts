@@ -1,0 +1,84 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { QUOTA_WAIT_MS_MAX, QUOTA_WAIT_WRITES_MAX } from "../../core/backend/index.ts";
+import { BackendQuota, TABLES_BYTES } from "./backend-quota.ts";
+import { QuotaGate } from "./quota-gate.ts";
+
+/** A store that is at its quota of 1,000 bytes. */
+function full(isCompacting: boolean) {
+  const state = { usedBytes: TABLES_BYTES + 1000, isCompacting, isActive: false, nowMs: 0 };
+  const gate = new QuotaGate({
+    quota: new BackendQuota(1000, state),
+    alarm: {
+      get isActive() {
+        return state.isActive;
+      },
+      raise: (done) => {
+        state.isActive = true;
+        done?.();
+      },
+    },
+    isCompacting: () => state.isCompacting,
+    clock: { monotonicMs: () => state.nowMs },
+  });
+  const outcomes: string[] = [];
+  const write = (cost: number): void => gate.wait(cost, (end) => outcomes.push(`${cost} ${end}`));
+  return { state, gate, outcomes, write };
+}
+
+test("without a compaction, a write at the quota raises the alarm immediately", () => {
+  const { state, gate, outcomes, write } = full(false);
+  expect([gate.admits(0), gate.admits(1)]).toEqual([true, false]);
+  write(1);
+  expect([outcomes, state.isActive]).toEqual([["1 noSpace"], true]);
+});
+
+test("writes wait in order for the space that a compaction frees", () => {
+  const { state, gate, outcomes, write } = full(true);
+  write(300);
+  write(10);
+  state.usedBytes -= 100;
+  gate.check();
+  expect([outcomes, gate.admits(10), gate.admits(0)]).toEqual([[], false, true]);
+  state.usedBytes -= 300;
+  gate.check();
+  expect([outcomes, state.isActive, gate.admits(10)]).toEqual([
+    ["300 room", "10 room"],
+    false,
+    true,
+  ]);
+});
+
+test("a compaction that frees too little ends the wait with the alarm", () => {
+  const { state, gate, outcomes, write } = full(true);
+  write(10);
+  state.isCompacting = false;
+  gate.check();
+  expect([outcomes, state.isActive]).toEqual([["10 noSpace"], true]);
+});
+
+test("the wait is limited in time and in number, and neither limit raises the alarm", () => {
+  const { state, gate, outcomes, write } = full(true);
+  for (let count = 0; count < QUOTA_WAIT_WRITES_MAX; count++) write(1);
+  write(2);
+  expect(outcomes).toEqual(["2 busy"]);
+  state.nowMs = QUOTA_WAIT_MS_MAX;
+  gate.check();
+  expect([outcomes.at(-1), gate.waitingWrites, state.isActive]).toEqual(["1 busy", 0, false]);
+});
+
+test.each([
+  ["frees enough", { usedBytes: TABLES_BYTES + 900, isCompacting: false }, false],
+  ["frees too little", { isCompacting: false }, true],
+  ["continues", { usedBytes: TABLES_BYTES + 1249 }, false],
+  ["falls far behind", { usedBytes: TABLES_BYTES + 1250 }, true],
+])("after an entry beyond the quota, a compaction that %s decides", (_name, change, isActive) => {
+  const { state, gate } = full(true);
+  gate.exceeded();
+  gate.check();
+  expect(state.isActive).toBe(false);
+  Object.assign(state, change);
+  gate.check();
+  expect(state.isActive).toBe(isActive);
+});

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Clock } from "../../base/contracts/clock.ts";
+import { Fifo } from "../../base/fifo.ts";
+import { shareOf } from "../../base/space.ts";
+import {
+  QUOTA_EXCESS_MAX,
+  QUOTA_WAIT_BYTES_MAX,
+  QUOTA_WAIT_MS_MAX,
+  QUOTA_WAIT_WRITES_MAX,
+} from "../../core/backend/index.ts";
+import type { BackendQuota } from "./backend-quota.ts";
+import type { NoSpaceAlarm } from "./no-space-alarm.ts";
+
+/** `busy`: a compaction may still make room, but the write cannot wait any longer. */
+export type SpaceOutcome = "room" | "noSpace" | "busy";
+
+interface WaitingWrite {
+  readonly cost: number;
+  readonly untilMs: number;
+  readonly done: (outcome: SpaceOutcome) => void;
+}
+
+export interface QuotaGateDependencies {
+  readonly quota: Pick<BackendQuota, "hasRoomFor" | "space">;
+  readonly alarm: Pick<NoSpaceAlarm, "raise" | "isActive">;
+  /** Whether compacted rows still count against the quota. */
+  readonly isCompacting: () => boolean;
+  readonly clock: Pick<Clock, "monotonicMs">;
+}
+
+/**
+ * Decides what happens at the quota. While a compaction is removing rows, writes wait in their order
+ * of arrival for the space that it frees. Otherwise the member raises NOSPACE.
+ */
+export class QuotaGate {
+  readonly #dependencies: QuotaGateDependencies;
+  readonly #waiting = new Fifo<WaitingWrite>();
+  #waitingBytes = 0;
+  /** Whether an entry was applied without room, and the alarm depends on a compaction. */
+  #isExceeded = false;
+
+  constructor(dependencies: QuotaGateDependencies) {
+    this.#dependencies = dependencies;
+  }
+
+  get waitingWrites(): number {
+    return this.#waiting.length;
+  }
+
+  /** Whether a request of this cost in bytes may be proposed now. If not, call `wait`. */
+  admits(cost: number): boolean {
+    return cost === 0 || (this.#waiting.length === 0 && this.#dependencies.quota.hasRoomFor(cost));
+  }
+
+  /** Calls back with `noSpace` only after the attempt to raise the alarm. */
+  wait(cost: number, done: WaitingWrite["done"]): void {
+    const { length } = this.#waiting;
+    if (length >= QUOTA_WAIT_WRITES_MAX || this.#waitingBytes >= QUOTA_WAIT_BYTES_MAX) {
+      return done("busy");
+    }
+    const untilMs = this.#dependencies.clock.monotonicMs() + QUOTA_WAIT_MS_MAX;
+    this.#waiting.push({ cost, untilMs, done });
+    this.#waitingBytes += cost;
+    this.check();
+  }
+
+  /** An entry was applied that the store has no room for. Other members' clients cannot be held back. */
+  exceeded(): void {
+    if (this.#mayGetRoom) this.#isExceeded = true;
+    else this.#dependencies.alarm.raise();
+  }
+
+  /** Call it after each iteration. */
+  check(): void {
+    if (this.#isExceeded) this.#checkExcess();
+    for (let write = this.#waiting.first; write !== undefined; write = this.#waiting.first) {
+      const outcome = this.#outcomeOf(write);
+      if (outcome === undefined) return;
+      const { cost, done } = write;
+      this.#waiting.shift();
+      this.#waitingBytes -= cost;
+      if (outcome === "noSpace") this.#dependencies.alarm.raise(() => done(outcome));
+      else done(outcome);
+    }
+  }
+
+  #checkExcess(): void {
+    const hasRoom = this.#dependencies.quota.hasRoomFor(1);
+    if (!hasRoom && this.#mayGetRoom) return;
+    this.#isExceeded = false;
+    if (!hasRoom) this.#dependencies.alarm.raise();
+  }
+
+  #outcomeOf({ cost, untilMs }: WaitingWrite): SpaceOutcome | undefined {
+    const { quota, clock } = this.#dependencies;
+    if (quota.hasRoomFor(cost)) return "room";
+    if (!this.#mayGetRoom) return "noSpace";
+    return clock.monotonicMs() < untilMs ? undefined : "busy";
+  }
+
+  get #mayGetRoom(): boolean {
+    const { quota, alarm, isCompacting } = this.#dependencies;
+    const { space } = quota;
+    if (space === undefined || shareOf(space) >= QUOTA_EXCESS_MAX) return false;
+    return isCompacting() && !alarm.isActive;
+  }
+}
