@@ -44,6 +44,9 @@ export async function runProgram(
   const parsed = parseFlags(rest, flags);
   if (!parsed.ok) return misused(program, command, parsed.error, surroundings);
   const { values, positional, countAtDash } = parsed.words;
+  // The search for a command ends at `--`.
+  if (command?.run === undefined && program.isExact !== true && positional[0] !== undefined)
+    return unknownCommand(program, command?.words ?? [], positional[0], terminal);
   if (values.bool("help") || command?.run === undefined) {
     terminal.out(await helpOf(program, command));
     return ExitCode.success;

@@ -88,5 +88,10 @@ test.each([ownProgram(ctlProgram, "etcdx ctl"), util])(
       });
       expect((await runOwn(program, words)).code).toBe(0);
     }
+    for (const words of [[], ["snapshot"]]) {
+      expect((await runOwn(program, ["help", ...words])).code).toBe(0);
+      expect((await runOwn(program, ["help", ...words, "nosuch"])).code).toBe(1);
+      expect((await runOwn(program, [...words, "--", "nosuch"])).code).toBe(1);
+    }
   },
 );
