@@ -20,6 +20,8 @@ test.each([
   ["Fri 01 Jan 2027 10:00:05 PM CET", Date.UTC(2027, 0, 1, 21, 0, 5)],
   ["Fri  1 Jan 10:00:05 -03 2027", Date.UTC(2027, 0, 1, 13, 0, 5)],
   ["Fri, 01 Jan 2027 10:00:05 +0530", Date.UTC(2027, 0, 1, 4, 30, 5)],
+  ["Fri Jan  1 23:00:05 NZDT 2027", Date.UTC(2027, 0, 1, 10, 0, 5)],
+  ["Fri Jan  1 06:30:05 NST 2027", Date.UTC(2027, 0, 1, 10, 0, 5)],
   ["Sun Jan 31 12:00:30 2027", NOW_MS],
 ])("%s is a point in time", (text, unixMs) => {
   expect(pointInTime("since", text, NOW_MS)).toBe(unixMs);
