@@ -89,7 +89,8 @@ export async function openSession(call: Call, options: SessionOptions = {}): Pro
     const { personPrinter } = await import("./print/person.ts");
     printer = personPrinter(printer, terminal.errorColumns() ?? COLUMNS_DEFAULT, isTable);
   }
-  const clientOptions = await connection(values, terminal);
+  const seeksLeader = call.program.isExact !== true;
+  const clientOptions = { ...(await connection(values, terminal)), seeksLeader };
   if (!isPersonHelped(call.program, terminal)) return { format, printer, options: clientOptions };
   // Log lines about each attempt do not help a user who already has the error.
   const { onAttemptFailure: _, ...quiet } = clientOptions;

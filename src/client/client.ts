@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { AuthService, KVService } from "../api/gen/etcdserverpb.ts";
+import { AuthService, KVService, LeaseService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { Balancer } from "./balancer.ts";
 import { type Attempt, type CallableMethod, Connection, type DuplexStream } from "./connection.ts";
 import { isOver, timeIsOver, within } from "./deadline.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
-import { ATTEMPTS_MAX, type FailedAttempt, mayRepeat, memberProblemOf } from "./error-policy.ts";
+import {
+  ATTEMPTS_MAX,
+  type FailedAttempt,
+  isLeaderless,
+  mayRepeat,
+  memberProblemOf,
+} from "./error-policy.ts";
 import { ClientOptionsError, RpcError, statusText } from "./errors.ts";
 import { type ConnectionOptions, LoginKeeper } from "./login.ts";
+import { WANTS_LEADER } from "./monitored-link.ts";
 import {
   type CallOptions,
   type ClientOptions,
@@ -20,8 +27,15 @@ import { proxiesFor } from "./proxy.ts";
 
 const ROUND_PAUSE_MS = 25;
 const ROUND_PAUSE_JITTER = 0.1;
-/** Between attempts at a stalled member, while no other one is healthy. */
+/** Between attempts at a member that cannot serve, while no other one is healthy. */
 const STALL_PAUSE_MS = 250;
+/** Writes that never succeed without a leader. A transaction may be a serializable read. */
+const NEEDS_LEADER: ReadonlySet<string> = new Set([
+  KVService.put.path,
+  KVService.deleteRange.path,
+  LeaseService.leaseGrant.path,
+  LeaseService.leaseRevoke.path,
+]);
 /** Details of the error of a call whose client is closed. */
 export const CLOSED = "grpc: the client connection is closing";
 
@@ -36,6 +50,8 @@ export interface ResumableStream extends DuplexStream {
 /** A client of one cluster: calls rotate through its healthy endpoints, or wait for one. */
 export class Client {
   readonly endpoints: readonly string[];
+  /** @internal */
+  readonly seeksLeader: boolean;
   readonly #options: ConnectionOptions;
   readonly #parsed: readonly Endpoint[];
   readonly #balancer: Balancer;
@@ -46,6 +62,7 @@ export class Client {
   constructor(options: ClientOptions) {
     checkOptions(options);
     this.endpoints = options.endpoints;
+    this.seeksLeader = options.seeksLeader === true;
     this.#parsed = options.endpoints.map(parseEndpoint);
     const tls = tlsOf(this.#parsed, options);
     // Another transport may have credentials of its own.
@@ -107,9 +124,15 @@ export class Client {
   async #callUntilDone<Request, Response>(
     method: CallableMethod<Request, Response>,
     request: Request,
-    options: CallOptions,
+    given: CallOptions,
   ): Promise<Response> {
     const bytes = method.request.encode(request);
+    const hasDeadline = given.deadlineMs !== undefined;
+    // A write that waits at a partitioned member could not be sent to another one.
+    const seeksLeader = this.seeksLeader && hasDeadline && NEEDS_LEADER.has(method.path);
+    const options = seeksLeader
+      ? { ...given, metadata: { ...given.metadata, ...WANTS_LEADER } }
+      : given;
     for (let attempt = 0; ; attempt++) {
       if (this.#login.isDueFor(method.path)) await this.#login.renew(options);
       const { generation } = this.#login;
@@ -123,11 +146,12 @@ export class Client {
       }
       const { error } = outcome;
       const kind = options.repeatable === true ? "read" : "write";
-      const hasDeadline = options.deadlineMs !== undefined;
       if (isOver(options) && memberProblemOf(error) === undefined) throw error;
-      if (!this.#mayRepeat(error, { kind, attempt, hasDeadline, wasServed: false })) throw error;
+      const awaitsLeader = seeksLeader && isLeaderless(error);
+      const failed = { kind, attempt, hasDeadline, wasServed: false } as const;
+      if (!awaitsLeader && !this.#mayRepeat(error, failed)) throw error;
       const quorum = Math.floor(this.#parsed.length / 2) + 1;
-      if (memberProblemOf(error) === "stalled" && !this.hasHealthyEndpoint) {
+      if ((awaitsLeader || memberProblemOf(error) === "stalled") && !this.hasHealthyEndpoint) {
         await within(
           Math.min(STALL_PAUSE_MS, (options.deadlineMs ?? Infinity) - Date.now()),
           options,
@@ -220,6 +244,7 @@ export class Client {
   }
 
   #report(method: string, attempt: number, error: RpcError, connection?: Connection): void {
+    if (this.seeksLeader && isLeaderless(error)) return;
     const remote = connection?.endpoint.address;
     const local = connection?.localAddress;
     this.#options.onAttemptFailure?.({

@@ -7,6 +7,8 @@ import { stallErrors } from "../api/stall-errors.ts";
 import { RpcError } from "./errors.ts";
 
 export const ATTEMPTS_MAX = 100;
+/** How long an error that ends a call waits for the search for another member. */
+export const MEMBER_SEARCH_MS = 3000;
 
 /** Why a member rejects calls that another member would serve. Such a call had no effect. */
 export type MemberProblem = "leaderless" | "learner" | "stalled";

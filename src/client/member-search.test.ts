@@ -28,7 +28,11 @@ let openLinks = 0;
 let dials = 0;
 
 /** A client whose dials of an endpoint reach the member that `choose` returns. */
-function clientOf(endpoints: string[], choose: (endpoint: string) => Member): Client {
+function clientOf(
+  endpoints: string[],
+  choose: (endpoint: string) => Member,
+  seeksLeader = false,
+): Client {
   const dialer: Transport = ({ endpoint }, _settings, events) => {
     const reached = choose(endpoint.text);
     const socket = { bytesRead: 0 };
@@ -43,7 +47,7 @@ function clientOf(endpoints: string[], choose: (endpoint: string) => Member): Cl
         if (isOpen) openLinks--;
         isOpen = false;
       },
-      start: ({ kind }, sink) => {
+      start: ({ kind, metadata }, sink) => {
         let isOver = false;
         const end = (how: CallEnd): void => {
           if (!isOver) queueMicrotask(() => sink.end(how));
@@ -52,6 +56,14 @@ function clientOf(endpoints: string[], choose: (endpoint: string) => Member): Cl
         const { state } = reached;
         socket.bytesRead++;
         queueMicrotask(() => {
+          // Unless it asks for a leader, a write waits for one.
+          if (
+            seeksLeader &&
+            state === "leaderless" &&
+            metadata["hasleader"] !== "true" &&
+            kind === "unary"
+          )
+            return;
           if (kind === "probe" && (state === "healthy" || state === "stalled")) {
             sink.message(Buffer.of(8, state === "healthy" ? 1 : 2), true);
           } else if (state !== "healthy") {
@@ -69,7 +81,7 @@ function clientOf(endpoints: string[], choose: (endpoint: string) => Member): Cl
       },
     };
   };
-  const client = new Client({ endpoints, dialer });
+  const client = new Client({ endpoints, dialer, seeksLeader });
   onTestFinished(() => client.close());
   return client;
 }
@@ -106,6 +118,26 @@ test.each(PROBLEMS)("no write or watch fails because one endpoint is %s", async 
   await vi.advanceTimersByTimeAsync(10_000);
   await puts;
   expect([good.puts, good.watches, dials]).toEqual([4, 4, 2]);
+});
+
+test("a new client that seeks a leader leaves a partitioned member with its first calls", async () => {
+  const [first, other] = [member("leaderless"), member()];
+  const client = clientOf(["service:1"], () => (dials < 2 ? first : other), true);
+  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 5000 });
+  watch(client).catch(() => {});
+  await vi.advanceTimersByTimeAsync(5000);
+  await put;
+  expect([first.puts, other.puts, other.watches]).toEqual([0, 1, 1]);
+});
+
+test("if it finds none, a write times out, and a watch reports it", async () => {
+  const client = clientOf(["only:1"], () => member("leaderless"), true);
+  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 5000 });
+  await Promise.all([
+    expect(put).rejects.toThrow("deadline exceeded"),
+    expect(watch(client)).rejects.toThrow("no leader"),
+    vi.advanceTimersByTimeAsync(5500),
+  ]);
 });
 
 test("a write waits for its only member while that is stalled, until its deadline", async () => {

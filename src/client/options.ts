@@ -46,6 +46,11 @@ export interface ClientOptions {
   readonly tls?: TlsOptions;
   /** Without it calls are anonymous, or made by the certificate's user. */
   readonly login?: ClientLogin;
+  /**
+   * For a client that has had no time for health checks. Its writes ask for a leader and are repeated
+   * until their deadline, and a watch outlasts a member without one for a few seconds.
+   */
+  readonly seeksLeader?: boolean;
   /** Connects directly, even if `HTTPS_PROXY` is set. */
   readonly ignoresProxy?: boolean;
   /** Opens the HTTP/2 connections; by default the built-in transport. */

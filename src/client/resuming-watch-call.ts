@@ -5,6 +5,7 @@ import type { Init } from "../api/message-codec.ts";
 import type { Client } from "./client.ts";
 import type { DuplexStream } from "./connection.ts";
 import { within } from "./deadline.ts";
+import { isLeaderless, MEMBER_SEARCH_MS } from "./error-policy.ts";
 import type { CallOptions } from "./options.ts";
 
 // A stream that breaks before its first response is opened again without a limit: a watch waits for
@@ -59,6 +60,7 @@ export class ResumingWatchCall implements AsyncIterable<ReceivedResponse> {
   /** @throws {RpcError} if a new stream would fail too, or the call's signal aborts */
   async *[Symbol.asyncIterator](): AsyncGenerator<ReceivedResponse> {
     const { client: source, call } = this.#options;
+    let searchedMs = 0;
     for (let attempt = 0; ; attempt++) {
       const use = typeof source === "function" ? source() : { client: source, release: () => {} };
       let stream: DuplexStream | undefined;
@@ -68,11 +70,15 @@ export class ResumingWatchCall implements AsyncIterable<ReceivedResponse> {
         this.#options.onOpen();
         for await (const received of completeResponses(stream)) {
           this.#wasServed ||= !received.response.canceled;
+          searchedMs = 0;
           yield received;
           if (!this.isOpen) break;
         }
       } catch (error) {
-        if (!use.client.mayResume(error, { attempt, wasServed: this.#wasServed })) throw error;
+        if (use.client.seeksLeader && isLeaderless(error) && searchedMs < MEMBER_SEARCH_MS) {
+          searchedMs += WATCH_REOPEN_PAUSE_MS;
+        } else if (!use.client.mayResume(error, { attempt, wasServed: this.#wasServed }))
+          throw error;
       } finally {
         this.#stream = undefined;
         stream?.cancel();
