@@ -24,7 +24,7 @@ export { CLOSED, Client, type Repeatable } from "./client.ts";
 export type { Connection, DuplexStream, MessageStream } from "./connection.ts";
 export { within } from "./deadline.ts";
 export { pagesOf, parseEndpoint, type TlsOptions } from "./endpoint.ts";
-export { isHalting, isLeaderless } from "./error-policy.ts";
+export { isHalting, isLeaderless, MEMBER_SEARCH_MS, memberProblemOf } from "./error-policy.ts";
 export {
   ClientOptionsError,
   RpcError,

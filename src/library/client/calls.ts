@@ -6,6 +6,8 @@ import {
   type CallOptions,
   type Client,
   isLeaderless,
+  MEMBER_SEARCH_MS,
+  memberProblemOf,
   WANTS_LEADER,
   WatchSession,
 } from "../../client/index.ts";
@@ -13,6 +15,12 @@ import { checkLimits } from "./arguments.ts";
 import { explained } from "./errors.ts";
 
 export const LEADERLESS_PAUSE_MS = 100;
+
+/** Whether a rejected call is repeated. Behind a learner's address, the client may find a voter. */
+export function awaitsMember(error: unknown, startMs: number): boolean {
+  if (isLeaderless(error)) return true;
+  return memberProblemOf(error) === "learner" && Date.now() - startMs < MEMBER_SEARCH_MS;
+}
 
 /** Timeout and cancellation of a call. */
 export interface Limits {
@@ -61,7 +69,8 @@ export class Calls {
   async run<T>(limits: Limits, work: (options: CallOptions) => Promise<T>): Promise<T> {
     const { signal, timeoutMs = this.timeoutMs } = checkLimits(limits);
     signal?.throwIfAborted();
-    const deadlineMs = Date.now() + timeoutMs;
+    const startMs = Date.now();
+    const deadlineMs = startMs + timeoutMs;
     const options = {
       ...(timeoutMs === Infinity ? {} : { deadlineMs }),
       ...(signal === undefined ? {} : { signal }),
@@ -71,7 +80,7 @@ export class Calls {
       try {
         return await work(options);
       } catch (error) {
-        if (!isLeaderless(error) || Date.now() > deadlineMs) throw explained(error, signal);
+        if (!awaitsMember(error, startMs) || Date.now() > deadlineMs) throw explained(error, signal);
         await pause(LEADERLESS_PAUSE_MS);
       }
     }

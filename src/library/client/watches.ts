@@ -11,13 +11,12 @@ import { GrpcCode } from "../../api/rpc-errors.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import {
   type CallOptions,
-  isLeaderless,
   nextRevision,
   RpcError,
   statusDetails,
   within,
 } from "../../client/index.ts";
-import { type Calls, LEADERLESS_PAUSE_MS, type Limits } from "./calls.ts";
+import { awaitsMember, type Calls, LEADERLESS_PAUSE_MS, type Limits } from "./calls.ts";
 import { ClosedError, CompactedError, explained, isTransient, TimeoutError } from "./errors.ts";
 import { Entry } from "./values.ts";
 
@@ -128,6 +127,7 @@ export async function* watchAnswers(
 ): AsyncGenerator<WatchResponse> {
   let { startRevision = 0 } = request;
   let seenRevision = 0;
+  let servedMs = Date.now();
   for (;;) {
     const createRequest = { ...request, startRevision };
     try {
@@ -140,9 +140,10 @@ export async function* watchAnswers(
         seenRevision = Math.max(seenRevision, revision);
         startRevision = nextRevision(answer, startRevision);
         yield answer;
+        servedMs = Date.now();
       }
     } catch (error) {
-      if (!isLeaderless(error)) throw error;
+      if (!awaitsMember(error, servedMs)) throw error;
       await within(LEADERLESS_PAUSE_MS, options);
     }
   }
