@@ -138,11 +138,12 @@ async function runServer(programName: string, words: readonly string[]): Promise
 async function runUtil(
   words: readonly string[],
   isExact: boolean,
-  unusedFlags: Flags = {},
+  unusedFlags?: Flags,
 ): Promise<number> {
   const { utilProgram } = await import("./commands/util/index.ts");
   const surroundings = { environment: process.env, terminal: processTerminal() };
   const program = isExact ? inCompatMode(utilProgram) : ownProgram(utilProgram, "etcdx util");
   const globalFlags = { ...unusedFlags, ...program.globalFlags };
-  return runProgram({ ...program, globalFlags }, rawArguments(words), surroundings);
+  const isStandIn = unusedFlags !== undefined;
+  return runProgram({ ...program, globalFlags, isStandIn }, rawArguments(words), surroundings);
 }

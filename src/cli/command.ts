@@ -75,6 +75,8 @@ export interface Program {
   readonly globalFlags: Flags;
   /** Whether it was called by the name of etcd's program, and shows only what that has. */
   readonly isExact?: boolean;
+  /** Whether it runs a command for `etcdctl`, which upstream has removed: warnings may be added. */
+  readonly isStandIn?: boolean;
   /** Whether errors in the command line are printed again at the end, as by etcdutl. */
   readonly repeatsErrors?: boolean;
 }

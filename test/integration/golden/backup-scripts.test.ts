@@ -49,6 +49,7 @@ test("a missing hash is a warning", async () => {
     code: 0,
     stderr: expect.stringMatching(/^Warning: .* has no sha256 at its end/),
   });
+  expect((await run(`etcdctl snapshot status ${path}`)).stderr).toContain("has no sha256");
 });
 
 test.each(["status", "restore"])("snapshot %s names a compressed file", async (command) => {

@@ -35,7 +35,7 @@ async function run(call: Call): Promise<number> {
   const found = await reading(call, { passes, isOfEtcd: true, printsRows: false }, (disk) =>
     snapshotStatus(databaseOptions(call, path, disk)),
   );
-  if (!found.hasChecksum && call.program.isExact !== true) {
+  if (!found.hasChecksum && (call.program.isExact !== true || call.program.isStandIn === true)) {
     call.terminal.error(
       `Warning: ${path} has no sha256 at its end, so its values are not verified. It is truncated, ` +
         "or a copy of a member's database; a restore needs --skip-hash-check\n",
