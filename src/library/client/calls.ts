@@ -80,7 +80,8 @@ export class Calls {
       try {
         return await work(options);
       } catch (error) {
-        if (!awaitsMember(error, startMs) || Date.now() > deadlineMs) throw explained(error, signal);
+        if (!awaitsMember(error, startMs) || Date.now() > deadlineMs)
+          throw explained(error, signal);
         await pause(LEADERLESS_PAUSE_MS);
       }
     }
