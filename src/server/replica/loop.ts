@@ -6,13 +6,11 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
-import { durationText } from "../../base/duration-text.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { unreachable } from "../../base/invariant.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import {
   type Caller,
-  decodeRequest,
   type MemberChange,
   NOBODY,
   type Request,
@@ -24,21 +22,25 @@ import type { AuthStore } from "../../core/auth/index.ts";
 import type { Lessor } from "../../core/lease/index.ts";
 import type { FollowedLog } from "../../core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
-import { type ConfState, type Message, messageTypeName, NONE } from "../../core/raft/index.ts";
+import { type ConfState, type Message, NONE } from "../../core/raft/index.ts";
 import {
   APPLY_GAP_MAX,
   type DiskWaits,
   type Effect,
   type LostEntriesEffect,
-  type RefusedMessageEffect,
   type Replica,
   type RequestIds,
-  type SlowApplyEffect,
   type Stall,
   type Unserved,
 } from "../../core/replica/index.ts";
-import { describeEntry } from "./describe-request.ts";
 import type { LogWriter } from "./log-writer.ts";
+import {
+  logLateHeartbeat,
+  logLeaderChange,
+  logRefusedMessage,
+  logSlowApply,
+  logStalledTransfer,
+} from "./loop-log.ts";
 import { Outbox } from "./outbox.ts";
 import type {
   PreparedRequest,
@@ -51,7 +53,6 @@ import type {
 } from "./replica-handle.ts";
 import { type Role, TurnTimes } from "./turn-times.ts";
 
-const CALLER = "replica/loop.ts";
 /**
  * Applying and responding to many requests together blocks the loop for about this number times 20 µs.
  * With more in progress clients have to wait: the other members expect a heartbeat every 100 ms.
@@ -388,15 +389,14 @@ export class ReplicaLoop implements ReplicaHandle {
     } while (!this.#stopped && callbacks.log.flush());
     // The log may have failed in this iteration: then nothing more is started.
     if (this.#stopped) return;
-    this.#tellLeader();
+    this.#noteLeaderChange();
     for (const condition of this.#conditions) if (condition.holds()) condition.end(true);
     callbacks.turned();
     if (this.#replica.hasWork) this.wake();
   };
 
-  /** Logs changes of the leader, in etcd's words. */
-  #tellLeader(): void {
-    const { leader, term, id } = this.#replica.status;
+  #noteLeaderChange(): void {
+    const { leader } = this.#replica.status;
     const before = this.#leader;
     if (leader === before) return;
     this.#leader = leader;
@@ -404,15 +404,8 @@ export class ReplicaLoop implements ReplicaHandle {
       this.#leadership?.controller.abort();
       this.#leadership = undefined;
     }
-    const [own, now, old] = [id, leader, before].map((each) => each.toString(16));
-    const change =
-      leader === NONE
-        ? `lost leader ${old}`
-        : before === NONE
-          ? `elected leader ${now}`
-          : `changed leader from ${old} to ${now}`;
     if (leader !== NONE) this.turns.leaderSinceMs = this.#clock.monotonicMs();
-    this.#logger.log("info", CALLER, `raft.node: ${own} ${change} at term ${term}`);
+    logLeaderChange(this.#logger, this.#replica.status, before);
   }
 
   /** A leader that is more than two intervals late risks an election. */
@@ -421,11 +414,7 @@ export class ReplicaLoop implements ReplicaHandle {
     const { leader, id } = this.#replica.status;
     if (lateMs <= tickMs || leader !== id || this.confState.voters.length === 1) return;
     this.#lateHeartbeats++;
-    this.#logger.log("warn", CALLER, "leader failed to send out heartbeat on time", {
-      "heartbeat-interval": durationText(tickMs),
-      "exceeded-duration": durationText(lateMs),
-      cause: "this member was overloaded or paused for that long: check its CPU and disk",
-    });
+    logLateHeartbeat(this.#logger, tickMs, lateMs);
   }
 
   #onTimer(): void {
@@ -439,33 +428,6 @@ export class ReplicaLoop implements ReplicaHandle {
       this.#replica.tick(this.#callbacks?.diskWaits() ?? NO_WAITS);
     }
     this.wake();
-  }
-
-  #warnSlowApply({ request, data, tookMs }: SlowApplyEffect): void {
-    this.#logger.log("warn", CALLER, "apply request took too long", {
-      took: durationText(tookMs),
-      "expected-duration": durationText(this.#options.slowApplyMs),
-      prefix: "",
-      request: describeEntry(decodeRequest(data).id, request),
-    });
-  }
-
-  #warnRefused({ refusal, message }: RefusedMessageEffect): void {
-    const { type, from, term } = message;
-    this.#logger.log("warn", CALLER, "dropped a message from another member", {
-      cause: refusal,
-      "message-type": messageTypeName(type),
-      "remote-peer-id": from.toString(16),
-      term,
-      note: "logged once per cause and member",
-    });
-  }
-
-  #warnStalledTransfer(to: bigint): void {
-    this.#logger.log("warn", CALLER, "transferring leadership because this member is stalled", {
-      "local-member-id": this.memberId.toString(16),
-      "transferee-member-id": to.toString(16),
-    });
   }
 
   #cause(reason: Unserved): Refusal {
@@ -520,13 +482,13 @@ export class ReplicaLoop implements ReplicaHandle {
         this.#callbacks?.overQuota();
         return;
       case "slowApply":
-        this.#warnSlowApply(effect);
+        logSlowApply(this.#logger, effect, this.#options.slowApplyMs);
         return;
       case "refusedMessage":
-        this.#warnRefused(effect);
+        logRefusedMessage(this.#logger, effect);
         return;
       case "stalledTransfer":
-        this.#warnStalledTransfer(effect.to);
+        logStalledTransfer(this.#logger, this.memberId, effect.to);
         return;
       case "lostEntries":
         this.#callbacks?.lostEntries(effect);
