@@ -6,7 +6,7 @@ import * as v3lockpb from "../../api/gen/v3lockpb.ts";
 import type { MethodDescriptor } from "../../api/message-codec.ts";
 import type { GrpcEndpoint } from "../h2/index.ts";
 import type { MetricRegistry } from "../observe/index.ts";
-import { healthMethods, healthStreams } from "./health-service.ts";
+import { HEALTH_PATHS } from "./health-service.ts";
 
 type CallType = "unary" | "client_stream" | "server_stream" | "bidi_stream";
 type Counters = GrpcEndpoint["counters"][number];
@@ -34,10 +34,10 @@ const codeNames = [
 
 /** The type of each method of etcd's API and of the health service, by its path. */
 export function callTypes(): Map<string, CallType> {
-  const stalls = { stall: undefined, listeners: new Set<() => void>() };
   const types = new Map<string, CallType>([
-    ...[...healthMethods(stalls).keys()].map((path) => [path, "unary"] as const),
-    ...[...healthStreams(stalls).keys()].map((path) => [path, "server_stream"] as const),
+    [HEALTH_PATHS.check, "unary"],
+    [HEALTH_PATHS.list, "unary"],
+    [HEALTH_PATHS.watch, "server_stream"],
   ]);
   const services = [etcdserverpb, v3electionpb, v3lockpb].flatMap((api) => Object.values(api));
   for (const service of services) {

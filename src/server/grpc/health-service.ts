@@ -6,6 +6,12 @@ import type { Method, UnaryCall } from "../h2/index.ts";
 import type { Methods, UnaryMethods } from "./service.ts";
 import { singleRequest } from "./single-request.ts";
 
+export const HEALTH_PATHS = {
+  check: "/grpc.health.v1.Health/Check",
+  list: "/grpc.health.v1.Health/List",
+  watch: "/grpc.health.v1.Health/Watch",
+} as const;
+
 /** `HealthCheckResponse { status: SERVING }` of the gRPC health protocol. */
 const SERVING = Uint8Array.of(0x08, 0x01);
 /** `HealthCheckResponse { status: NOT_SERVING }`. */
@@ -30,14 +36,14 @@ const statusOf = ({ stall }: StallReports): Uint8Array => (stall ? NOT_SERVING :
 export function healthMethods(stalls: StallReports): UnaryMethods {
   return new Map([
     [
-      "/grpc.health.v1.Health/Check",
+      HEALTH_PATHS.check,
       (call: UnaryCall, message: Uint8Array): void => {
         if (serviceName(message) === "") call.respond(statusOf(stalls));
         else call.fail(GrpcCode.notFound, "unknown service");
       },
     ],
     [
-      "/grpc.health.v1.Health/List",
+      HEALTH_PATHS.list,
       (call: UnaryCall, message: Uint8Array): void => {
         checkEmpty(message);
         call.respond(Uint8Array.of(...LIST_HEAD, ...statusOf(stalls)));
@@ -76,7 +82,7 @@ export function healthStreams(stalls: StallReports): Methods {
       });
     },
   };
-  return new Map([["/grpc.health.v1.Health/Watch", watch]]);
+  return new Map([[HEALTH_PATHS.watch, watch]]);
 }
 
 /** A message without known fields. May throw a `WireError`. */
