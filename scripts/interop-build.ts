@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // Builds the genuine etcd programs from their published Go modules into test/interop/bin, and our
-// own Go programs: a client and a load generator. The conformance cases, the ledger and the
+// own Go programs: a client, a load generator and a generator of certificate chains. Tests and the
 // benchmark run them; they are never linked or copied.
 // Without Go it prints a message and succeeds, unless --require is given. With --older it also
 // builds etcd 3.5 and 3.6.
@@ -35,6 +35,7 @@ const current: Build = {
     etcdctl: "go.etcd.io/etcd/etcdctl/v3",
     etcdutl: "go.etcd.io/etcd/etcdutl/v3",
     "etcd-dump-db": "go.etcd.io/etcd/v3/tools/etcd-dump-db",
+    "go-chains": "./chains",
     "go-client": "./client",
     "go-load": "./load",
   },

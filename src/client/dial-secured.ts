@@ -3,9 +3,9 @@
 import { STATUS_CODES } from "node:http";
 import { connect, isIP, type Socket, type SocketConstructorOpts } from "node:net";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
-import { authoritiesIn, secureOptions } from "../platform/secure-options.ts";
+import { secureOptions } from "../platform/secure-options.ts";
 import { serverNameProblem } from "../platform/server-name.ts";
-import { overrideTlsVerifyError } from "../platform/tls-verify-override.ts";
+import { verifyServer } from "../platform/verify-server.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
@@ -54,17 +54,16 @@ export function startTls(
   tls: TlsOptions,
   over: ConnectionOptions & Pick<SocketConstructorOpts, "onread">,
 ): TLSSocket {
+  const options = secureOptions(tls);
   const socket = connectTls({
-    ...secureOptions(tls),
+    ...options,
     ...over,
     ALPNProtocols: [HTTP2],
     // TLS has no server name for an address; the certificate is checked against it all the same.
     ...(isIP(host) === 0 ? { servername: host } : {}),
     checkServerIdentity: (_name, peer) => serverNameProblem(host, peer),
   });
-  overrideTlsVerifyError(socket, () =>
-    tls.authorities === undefined ? [] : authoritiesIn(tls.authorities),
-  );
+  verifyServer(socket, options, host);
   return socket;
 }
 

@@ -4,11 +4,12 @@
 
 import { type Agent, type IncomingHttpHeaders, type IncomingMessage, request } from "node:http";
 import { request as secureRequest } from "node:https";
-import type { ConnectionOptions } from "node:tls";
+import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import type { UrlAddress } from "../base/url-address.ts";
 import { socketLookup } from "./name-resolver.ts";
+import { verifyServer } from "./verify-server.ts";
 
 /** A member has about 100 kB of metrics, which is the largest response that callers expect. */
 const BODY_BYTES_MAX = 16 * 1024 * 1024;
@@ -43,7 +44,13 @@ export async function httpRequest(options: HttpRequest): Promise<HttpResponse> {
   const { timeoutMs, bodyBytesMax = BODY_BYTES_MAX, onConnect } = options;
   const signal = AbortSignal.timeout(timeoutMs);
   const common = { ...address, path, method, headers, agent, signal, lookup: socketLookup };
-  const sent = tls === undefined ? request(common) : secureRequest({ ...tls, ...common });
+  // An agent must not resume a session, which has no chain to verify.
+  const secure = tls && { ...tls, ...common, session: undefined };
+  const sent = secure === undefined ? request(common) : secureRequest(secure);
+  sent.once("socket", (socket) => {
+    if (tls === undefined || sent.reusedSocket) return;
+    verifyServer(socket as TLSSocket, tls, "host" in address ? address.host : "localhost");
+  });
   if (onConnect !== undefined) sent.once("socket", (socket) => socket.once("connect", onConnect));
   try {
     const response = await new Promise<IncomingMessage>((resolve, reject) => {

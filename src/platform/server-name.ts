@@ -14,11 +14,24 @@ export function serverNameProblem(host: string, peer: PeerCertificate): Error | 
   const { subject, subjectaltname } = peer;
   const nameless = { ...peer, subject: { ...subject, CN: "" } };
   if (checkServerIdentity(host, nameless) === undefined) return undefined;
+  if (hasNameFor(subjectaltname, host)) return undefined;
   const isLegacy = subjectaltname === undefined && isPattern(subject.CN, host);
   const reason = isLegacy
     ? "certificate relies on legacy Common Name field, use SANs instead"
     : reasonOf(host, subjectaltname ?? "");
   return new Error(`tls: failed to verify certificate: x509: ${reason}`);
+}
+
+/**
+ * Whether one of the DNS names in Node's text of alternative names matches a host name. Unlike Node
+ * and OpenSSL, Go allows a wildcard before a single label, as in `*.etcd`.
+ */
+export function hasNameFor(names: string | undefined, host: string): boolean {
+  if (isIP(host) !== 0 || !/^[\w-]+(?:\.[\w-]+)+\.?$/.test(host)) return false;
+  // Node escapes the commas within a name.
+  const isMatch = (name: string): boolean =>
+    name.startsWith("DNS:") && isPattern(name.slice(4), host);
+  return names?.split(", ").some(isMatch) ?? false;
 }
 
 function isPattern(pattern: string | readonly string[] | undefined, host: string): boolean {

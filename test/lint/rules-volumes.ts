@@ -45,6 +45,7 @@ export const volumeRules: VolumeRules = {
     "src/server/observe/process-metrics.ts": SYSTEM,
     "src/server/observe/process-output.ts": "a non-blocking socket",
     "src/server/proxy/grpc-proxy.ts": START,
+    "src/server/tls/own-certificates.ts": "--check-config, which starts no member",
     "src/server/tls/self-signed.ts": DATA,
   },
 };

@@ -127,6 +127,23 @@ test("tells what this machine would refuse", async () => {
   expect(readdirSync(dataDir)).toEqual(["proxy"]);
 });
 
+test("a certificate that peers would reject is a warning, since the member starts with it", async () => {
+  const { certFile, keyFile } = await (await TestAuthority.create("a", tempDir())).issue("m1");
+  const answer = await ask([
+    `--data-dir=${tempDir()}`,
+    "--listen-peer-urls=https://127.0.0.1:2380",
+    "--initial-advertise-peer-urls=https://127.0.0.1:2380",
+    "--initial-cluster=default=https://127.0.0.1:2380",
+    `--peer-cert-file=${certFile}`,
+    `--peer-key-file=${keyFile}`,
+    `--peer-trusted-ca-file=${(await TestAuthority.create("b", tempDir())).caFile}`,
+  ]);
+  expect(answer.code).toBe(0);
+  expect(answer.warnings.filter((text) => text.includes(certFile))).toEqual([
+    expect.stringContaining("this member's certificate is signed by an unknown CA"),
+  ]);
+});
+
 test("a file takes our durations as the flags do, and names the section of a TLS key", async () => {
   const path = join(tempDir(), "etcd.yml");
   writeFileSync(path, "backup-interval: 30m\ncert-file: a.pem\n");

@@ -17,13 +17,19 @@ async function examine(config: ServerConfig): Promise<readonly Finding[]> {
   } catch (error) {
     return [{ level: "problem", text: errorText(error) }];
   }
-  const { migrationFindings, startProblems } = await import("../../server/assembly/index.ts");
+  const { certificateFindings, migrationFindings, startProblems } = await import(
+    "../../server/assembly/index.ts"
+  );
   const problems = await startProblems(config);
   // Unreadable directories or certificates would fail these checks in the same way.
   const migration = await migrationFindings(config).catch((error: unknown): Finding[] => [
     { level: "warning", text: `the checks for a migration from etcd failed: ${errorText(error)}` },
   ]);
-  return [...migration, ...problems.map((text) => ({ level: "problem", text }) as const)];
+  return [
+    ...migration,
+    ...certificateFindings(config),
+    ...problems.map((text) => ({ level: "problem", text }) as const),
+  ];
 }
 
 /** Prints the configuration and its errors; returns the exit code that a start would have. */

@@ -17,6 +17,8 @@
  *
  * Not here: commands and signals (`commands/server`), configuration (`server/config`).
  */
+
+export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
 export { type Finding, migrationFindings } from "./migration-preflight.ts";

@@ -3,8 +3,10 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
+import { EXPIRED } from "../../platform/certificate-path.ts";
+import { presentedWith } from "../../platform/chain-verifier.ts";
 import { addressesOf, namesOf } from "../../platform/name-resolver.ts";
-import { isSignedByTrustedCa } from "../../platform/tls-verify-override.ts";
+import { hasNameFor } from "../../platform/server-name.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { unmappedAddress } from "../net/index.ts";
 import type { Identity } from "./identity-files.ts";
@@ -24,17 +26,7 @@ export function demandsCertificate({ clientCertAuth, trustedCaFile }: CallerRule
 }
 
 const NO_CERTIFICATE = "the client did not send a certificate";
-const EXPIRED = "the client's certificate has expired";
-
-/** OpenSSL's error codes in plain words. */
-const verdicts: ReadonlyMap<string, string> = new Map([
-  ["CERT_HAS_EXPIRED", EXPIRED],
-  ["CERT_NOT_YET_VALID", "the client's certificate is not valid yet"],
-  [
-    "INVALID_PURPOSE",
-    "the client's certificate is not valid for client authentication (extended key usage)",
-  ],
-]);
+const WHOSE = "the client's";
 
 /** Node's error for a failed handshake. */
 export interface HandshakeError extends Error {
@@ -46,46 +38,51 @@ export interface HandshakeError extends Error {
 /** Why a handshake failed, in plain words. */
 export function handshakeProblem(error: HandshakeError, socket: TLSSocket): string {
   if (error.code === "ERR_SSL_PEER_DID_NOT_RETURN_A_CERTIFICATE") return NO_CERTIFICATE;
-  if (socket.authorizationError) return refusalOfVerdict(socket);
+  if (socket.authorizationError) {
+    return `OpenSSL rejected ${WHOSE} certificate (${socket.authorizationError})`;
+  }
   const distrust = remoteRejection(error);
   return distrust === undefined
     ? `TLS handshake failed: ${error.reason ?? error.message}`
     : `the client does not trust this member's certificate (${distrust})`;
 }
 
-function refusalOfVerdict({ authorizationError }: TLSSocket): string {
-  const code = String(authorizationError);
-  return verdicts.get(code) ?? `the client's certificate is signed by an unknown CA (${code})`;
-}
-
 /** Why a connection is refused, in plain words; undefined if it is accepted. */
 export async function refusalOfCaller(
   socket: TLSSocket,
   rules: CallerRules,
-  { revoked, authorities }: Pick<Identity, "revoked" | "authorities">,
+  { revoked, verifiers }: Pick<Identity, "revoked" | "verifiers">,
 ): Promise<string | undefined> {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
     return demandsCertificate(rules) ? NO_CERTIFICATE : undefined;
   }
-  const isTrusted =
-    socket.authorized ||
-    isSignedByTrustedCa(socket.authorizationError, certificate, authorities, "client");
-  if (!isTrusted && demandsCertificate(rules)) return refusalOfVerdict(socket);
-  // A session that goes on was verified when it began.
-  if (demandsCertificate(rules) && Date.parse(certificate.validTo) < Date.now()) return EXPIRED;
-  if (revoked.has(serialText(certificate.serialNumber))) {
-    return "the client's certificate is revoked";
-  }
-  // As in etcd, the list applies to every certificate that the client has sent.
-  for (let ca = certificate.issuerCertificate; ca !== undefined; ca = ca.issuerCertificate) {
-    if (!revoked.has(serialText(ca.serialNumber))) continue;
-    return `a CA certificate in the client's chain is revoked (serial ${ca.serialNumber})`;
+  const chain = presentedWith(certificate);
+  if (demandsCertificate(rules)) {
+    const handshake = { code: socket.authorizationError, isResumed: socket.isSessionReused() };
+    const problem = socket.authorized ? undefined : verifiers.client.problem(chain, handshake);
+    if (problem !== undefined) return `${WHOSE} certificate ${problem}`;
+    // OpenSSL does not verify a resumed session again.
+    if (Date.parse(certificate.validTo) < Date.now()) return `${WHOSE} certificate ${EXPIRED}`;
   }
   return (
-    refusalOfNames(certificate, rules, "the client's") ??
+    refusalOfSerials(chain, revoked, WHOSE) ??
+    refusalOfNames(certificate, rules, WHOSE) ??
     (await refusalOfAddress(socket, certificate, rules))
   );
+}
+
+/** As in etcd, a revocation list applies to every certificate that was sent. */
+export function refusalOfSerials(
+  chain: readonly X509Certificate[],
+  revoked: ReadonlySet<string>,
+  whose: string,
+): string | undefined {
+  const found = chain.find(({ serialNumber }) => revoked.has(serialText(serialNumber)));
+  if (found === undefined) return undefined;
+  return found === chain[0]
+    ? `${whose} certificate is revoked`
+    : `a CA certificate in ${whose} chain is revoked (serial ${found.serialNumber})`;
 }
 
 /** Why the names in a certificate are not allowed, if so; `whose` is the side that shows it. */
@@ -107,7 +104,7 @@ export function refusalOfNames(
 function isForHost(certificate: X509Certificate, host: string): boolean {
   const options = { subject: "never", partialWildcards: false } as const;
   const found = isIP(host) === 0 ? certificate.checkHost(host, options) : certificate.checkIP(host);
-  return found !== undefined;
+  return found !== undefined || hasNameFor(certificate.subjectAltName, host);
 }
 
 /** The last common name, as in Go; empty without one. */

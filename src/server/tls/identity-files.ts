@@ -5,8 +5,10 @@ import { createSecureContext, type SecureContext } from "node:tls";
 import { errorText } from "../../base/error-text.ts";
 import { type PemBlock, pemBlocks } from "../../base/pem.ts";
 import { systemErrorText } from "../../base/system-error.ts";
+import type { Side } from "../../platform/certificate-path.ts";
+import { ChainVerifier } from "../../platform/chain-verifier.ts";
 import type { ReadFile } from "../../platform/renewed-files.ts";
-import { cipherList } from "../../platform/secure-options.ts";
+import { authoritiesIn, cipherList } from "../../platform/secure-options.ts";
 import { systemAuthorities } from "../../platform/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { revokedSerials } from "./revocation-list.ts";
@@ -24,8 +26,10 @@ export interface Identity {
   /** The expiry of the own certificate, in Unix milliseconds. */
   readonly notAfterMs: number;
   readonly revoked: ReadonlySet<string>;
-  /** The trusted authorities of a file; none if the system's are trusted. */
-  readonly authorities: readonly X509Certificate[];
+  /** The own certificate and those that are sent with it. */
+  readonly chain: readonly X509Certificate[];
+  /** For the chains that OpenSSL rejects, by the side that presents them. */
+  readonly verifiers: Readonly<Record<Side, ChainVerifier>>;
 }
 
 export interface TlsFiles
@@ -66,11 +70,13 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
   const authorities = readAuthorities(files, read);
   // Parsing the system's list takes 30 ms: skip it if no certificates are verified.
   const isBySystem = authorities.length === 0 && files.clientCertAuth;
-  const ca = isBySystem ? systemAuthorities() : authorities.map(String);
+  const system = isBySystem ? systemAuthorities() : undefined;
+  const ca = system ?? authorities.map(String);
+  const trusted = (): X509Certificate[] => (system ? authoritiesIn(system) : authorities);
   return {
     context: createSecureContext({
       ...(own === undefined ? {} : { cert: own.cert, key: own.key }),
-      ...(ca === undefined || ca.length === 0 ? {} : { ca, allowPartialTrustChain: true }),
+      ...(ca.length === 0 ? {} : { ca, allowPartialTrustChain: true }),
       ciphers: cipherList(files.ciphers),
       minVersion: files.minVersion,
       maxVersion: files.maxVersion,
@@ -82,7 +88,11 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
     }),
     notAfterMs: own?.notAfterMs ?? Number.POSITIVE_INFINITY,
     revoked: crlFile === "" ? new Set() : readRevoked(crlFile, read),
-    authorities,
+    chain: own?.chain ?? [],
+    verifiers: {
+      client: new ChainVerifier("client", trusted),
+      server: new ChainVerifier("server", trusted),
+    },
   };
 }
 
@@ -107,7 +117,7 @@ function readPair(certFile: string, keyFile: string, read: ReadFile) {
     const text = `tls: private key does not match public key (${keyFile}, ${certFile})`;
     throw new TlsFilesError(text);
   }
-  return { cert: chain.join(""), key, notAfterMs: Date.parse(first?.validTo ?? "") };
+  return { chain, cert: chain.join(""), key, notAfterMs: Date.parse(first?.validTo ?? "") };
 }
 
 function readRevoked(path: string, read: ReadFile): ReadonlySet<string> {

@@ -8,7 +8,9 @@
  * Not here: the options (`server/config`), what callers may do (`server/grpc`).
  */
 export { commonNameOf } from "./caller-check.ts";
+export { TlsFilesError } from "./identity-files.ts";
 export { type OutgoingTls, outgoingTls } from "./outgoing.ts";
+export { clientCertificateProblems, peerCertificateProblems } from "./own-certificates.ts";
 export { remoteRejection } from "./remote-alert.ts";
 export { RenewedIdentity } from "./renewed-identity.ts";
 export { type CertificatePaths, selfSigned } from "./self-signed.ts";

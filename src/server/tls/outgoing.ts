@@ -4,9 +4,10 @@ import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from "node:tls";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { serverNameProblem } from "../../platform/server-name.ts";
-import { overrideTlsVerifyError } from "../../platform/tls-verify-override.ts";
+import { verifyServerWith } from "../../platform/verify-server.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { refusalOfNames } from "./caller-check.ts";
+import type { TlsFiles } from "./identity-files.ts";
 import { RenewedIdentity } from "./renewed-identity.ts";
 
 /** What secures an outgoing connection. */
@@ -28,22 +29,14 @@ export type OutgoingTls = () => ConnectionSecurity;
  * another member's port may show.
  */
 export function outgoingTls(tls: TlsConfig, logger: Logger): OutgoingTls {
-  const hasOwn = tls.clientCertFile !== "";
-  const files = {
-    ...tls,
-    certFile: hasOwn ? tls.clientCertFile : tls.certFile,
-    keyFile: hasOwn ? tls.clientKeyFile : tls.keyFile,
-    crlFile: "",
-    // The server always presents a certificate.
-    clientCertAuth: true,
-  };
+  const files = outgoingFiles(tls);
   // A member without files may never use TLS, and need not load the system's authorities.
   const isPlain = files.certFile === "" && files.trustedCaFile === "";
   const hasNames = tls.allowedNames.length > 0 || tls.allowedHosts.length > 0;
   let identity = isPlain ? undefined : new RenewedIdentity(files, logger);
   return () => {
     identity ??= new RenewedIdentity(files, logger);
-    const { context, authorities } = identity.current;
+    const { context, verifiers } = identity.current;
     const options: ConnectionOptions = {
       secureContext: context,
       // Members with self-signed certificates cannot verify others: whoever allows only some names
@@ -51,7 +44,23 @@ export function outgoingTls(tls: TlsConfig, logger: Logger): OutgoingTls {
       rejectUnauthorized: !tls.isAuto || hasNames,
       checkServerIdentity: (host, peer) => serverNameProblem(host, peer) ?? nameProblem(peer, tls),
     };
-    return { options, watch: (socket) => overrideTlsVerifyError(socket, () => authorities) };
+    const watch = (socket: TLSSocket): void => {
+      if (options.rejectUnauthorized) verifyServerWith(socket, verifiers.server);
+    };
+    return { options, watch };
+  };
+}
+
+/** The files for the connections that a member opens. */
+export function outgoingFiles(tls: TlsConfig): TlsFiles {
+  const hasOwn = tls.clientCertFile !== "";
+  return {
+    ...tls,
+    certFile: hasOwn ? tls.clientCertFile : tls.certFile,
+    keyFile: hasOwn ? tls.clientKeyFile : tls.keyFile,
+    crlFile: "",
+    // The server always presents a certificate.
+    clientCertAuth: true,
   };
 }
 

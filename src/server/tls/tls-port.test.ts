@@ -2,6 +2,7 @@
 
 import { once } from "node:events";
 import { copyFileSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { Agent, createServer as createHttpsServer } from "node:https";
 import { type AddressInfo, connect, createServer, type Server, Socket } from "node:net";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -14,10 +15,12 @@ import {
 } from "../../../test/support/harness/certificates.ts";
 import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { httpRequest } from "../../platform/http-request.ts";
 import { secureOptions } from "../../platform/secure-options.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { handshakeProblem, isAmongHosts } from "./caller-check.ts";
 import { outgoingTls } from "./outgoing.ts";
+import { clientCertificateProblems, peerCertificateProblems } from "./own-certificates.ts";
 import { REJECTION_NOTICE } from "./remote-alert.ts";
 import { RenewedIdentity } from "./renewed-identity.ts";
 import { certificateNameOf, TlsPort } from "./tls-port.ts";
@@ -177,6 +180,20 @@ describe.each(["TLSv1.2", "TLSv1.3"] as const)("%s", (maxVersion) => {
     expect(await connectAgain()).toEqual(["hello again", true]);
   });
 
+  test("a session is resumed with the verifier's first verdict", async () => {
+    const intermediate = await authority.intermediate("between", "4321");
+    const client = await intermediate.issue("manual", { keyUsage: "dataEncipherment" });
+    const [alone, key] = [readFileSync(client.certFile), readFileSync(client.keyFile)];
+    const cert = `${alone}\n${readFileSync(intermediate.caFile)}`;
+    const port = await open(configOf(), false, undefined, "peer");
+    const incomplete = resumingClient(port, { cert: alone, key, maxVersion });
+    expect(await incomplete()).toEqual([String(REJECTION_NOTICE), false]);
+    expect(await incomplete()).toEqual([String(REJECTION_NOTICE), true]);
+    const complete = resumingClient(port, { cert, key, maxVersion });
+    expect(await complete()).toEqual(["hello manual", false]);
+    expect(await complete()).toEqual(["hello manual", true]);
+  });
+
   test.each(["certificate", "intermediate CA"])(
     "a client is rejected once its %s is revoked, with any session ticket",
     async (revoked) => {
@@ -199,6 +216,63 @@ describe.each(["TLSv1.2", "TLSv1.3"] as const)("%s", (maxVersion) => {
       expect(await connectAgain()).toEqual([String(REJECTION_NOTICE), false]);
     },
   );
+});
+
+test("an HTTP request goes only to a server that Go accepts, on every connection", async () => {
+  const intermediate = await authority.intermediate("http", "2345");
+  const own = await intermediate.issue("localhost", {
+    keyUsage: "dataEncipherment",
+    hosts: ["127.0.0.1"],
+  });
+  const cert = `${readFileSync(own.certFile)}\n${readFileSync(intermediate.caFile)}`;
+  let requests = 0;
+  const listener = createHttpsServer({ cert, key: readFileSync(own.keyFile) }, (_, response) => {
+    response.end(String(++requests));
+  });
+  servers.push(listener);
+  await once(listener.listen(0, "127.0.0.1"), "listening");
+  const { port } = listener.address() as AddressInfo;
+  const agent = new Agent();
+  const ask = async (host: string, { caFile }: TestAuthority): Promise<string> => {
+    const tls = { ca: readFileSync(caFile), family: 4 };
+    return (
+      await httpRequest({ address: { host, port }, path: "/", tls, agent, timeoutMs: 60_000 })
+    ).text;
+  };
+  await expect(ask("127.0.0.1", stranger)).rejects.toThrow("signed by unknown authority");
+  await expect(ask("localhost", authority)).rejects.toThrow("not valid for any names");
+  expect([await ask("127.0.0.1", authority), await ask("127.0.0.1", authority)]).toEqual([
+    "1",
+    "2",
+  ]);
+});
+
+test("a member's own certificates are verified as others would verify them", async () => {
+  const causesOf = ({ certFile, keyFile }: CertificateFiles, changes = {}, host = "localhost") =>
+    peerCertificateProblems(configOf({ certFile, keyFile, ...changes }), [host]).join("\n");
+  expect(causesOf(await authority.issue("recipe", { keyUsage: "dataEncipherment" }))).toBe("");
+  const foreign = await stranger.issue("foreign");
+  expect(causesOf(foreign)).toContain(`other members may reject ${foreign.certFile}`);
+  expect(causesOf(foreign)).toContain("signed by an unknown CA");
+  const serving = await authority.issue("serving", { usages: ["1.3.6.1.5.5.7.3.1"] });
+  expect(causesOf(serving)).toContain("not valid for client authentication");
+  expect(
+    causesOf(serving, { clientCertFile: server.certFile, clientKeyFile: server.keyFile }),
+  ).toBe("");
+  expect(causesOf(server, {}, "n1.test")).toContain("valid for localhost, not n1.test");
+  const wildcard = await authority.issue("wildcard", { hosts: ["*.etcd"] });
+  expect(causesOf(wildcard, { allowedHosts: ["n2.etcd"] }, "n1.etcd")).toBe("");
+  expect(causesOf(wildcard, {}, "a.n1.etcd")).toContain("valid for *.etcd, not a.n1.etcd");
+  expect(causesOf(server, { allowedNames: ["member"] })).toContain('common name "server"');
+  expect(causesOf(server, { crlFile: await authority.revoke([server.serialNumber]) })).toContain(
+    "revoked",
+  );
+  const forClients = ({ certFile, keyFile }: CertificateFiles): string[] =>
+    clientCertificateProblems(configOf({ certFile, keyFile }), ["localhost"]);
+  expect(forClients(foreign)).toEqual([]);
+  expect(forClients(await authority.issue("past", { lifeMs: -1000 }))).toEqual([
+    expect.stringContaining("has expired"),
+  ]);
 });
 
 test("certificates of old clusters pass, with RSA keys of 1024 bits", async () => {
@@ -357,7 +431,7 @@ test("a member that is dialled is known by its certificate's alternative names, 
   };
   expect(await dial(server)).toBe("secure");
   expect(await dial(await authority.issue("good"))).toBe("secure");
-  expect(await dial(await stranger.issue("good"))).toContain("unable to get local issuer");
+  expect(await dial(await stranger.issue("good"))).toContain("signed by unknown authority");
   expect(await dial(server, { allowedNames: ["server"], allowedHosts: [] })).toBe("secure");
   expect(await dial(server, { allowedNames: ["member"] })).toContain('common name "server" of the');
   expect(await dial(server, { allowedHosts: ["*.local"] })).toContain("none of the host names of");

@@ -23,6 +23,8 @@ export interface CertificateOptions {
   /** Milliseconds from now; by default an hour. */
   readonly lifeMs?: number;
   readonly usages?: readonly string[];
+  /** A key usage without `digitalSignature`, which OpenSSL rejects and Go accepts. */
+  readonly keyUsage?: "dataEncipherment";
   /** Makes an RSA key of this size; by default the key is a curve's. */
   readonly rsaBits?: number;
 }
@@ -122,6 +124,9 @@ export class TestAuthority {
       extensions: [
         new x509.ExtendedKeyUsageExtension([...(options.usages ?? [serverAuth, clientAuth])]),
         ...alternativeNames(hosts),
+        ...(options.keyUsage
+          ? [new x509.KeyUsagesExtension(x509.KeyUsageFlags[options.keyUsage])]
+          : []),
       ],
     });
     const files = {
