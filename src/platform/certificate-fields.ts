@@ -18,8 +18,6 @@ const EXTENSIONS = {
   extendedKeyUsage: "2.5.29.37",
   inhibitAnyPolicy: "2.5.29.54",
 } as const;
-/** Authority key identifier and authority information access. */
-const OTHER_SEQUENCES = ["2.5.29.35", "1.3.6.1.5.5.7.1.1"];
 const ANY_POLICY = "2.5.29.32.0";
 /** `keyCertSign`, in the first byte of the key usage. */
 const SIGNS_CERTIFICATES = 0x04;
@@ -27,7 +25,12 @@ const CONTEXT_CLASS = 3;
 
 export type NameKind = "email" | "dns" | "uri" | "ip";
 /** By their tags. Go ignores all other kinds of names. */
-const NAME_KINDS: Readonly<Record<number, NameKind>> = { 1: "email", 2: "dns", 6: "uri", 7: "ip" };
+export const NAME_KINDS: Readonly<Record<number, NameKind>> = {
+  1: "email",
+  2: "dns",
+  6: "uri",
+  7: "ip",
+};
 
 export interface GeneralName {
   readonly kind: NameKind | "other";
@@ -85,10 +88,6 @@ function parse({ raw }: X509Certificate): CertificateFields {
     const bytes = values.get(id);
     return bytes && convert(decode(bytes));
   };
-  // Their values do not matter, but Go and OpenSSL both reject malformed ones.
-  for (const id of [EXTENSIONS.distributionPoints, EXTENSIONS.policies, ...OTHER_SEQUENCES]) {
-    read(id, itemsOf);
-  }
   const names = read(EXTENSIONS.alternativeNames, (list) => itemsOf(list).map(nameOf)) ?? [];
   const constraints = read(EXTENSIONS.nameConstraints, constraintsOf);
   const subtrees = [...(constraints?.permitted ?? []), ...(constraints?.excluded ?? [])];

@@ -5,7 +5,8 @@
 
 import type { X509Certificate } from "node:crypto";
 import { type CertificateFields, fieldsOf } from "./certificate-fields.ts";
-import { forbiddenName, isValidSubtree } from "./name-constraints.ts";
+import { isWellFormed } from "./certificate-syntax.ts";
+import { forbiddenName } from "./name-constraints.ts";
 
 export type Side = "client" | "server";
 export type Path = readonly X509Certificate[];
@@ -97,8 +98,6 @@ function usageProblem({ usages }: CertificateFields, side: Side): string | undef
 
 function constraintsProblem({ constraints }: CertificateFields, below: Path): string | undefined {
   if (constraints === undefined) return undefined;
-  const { permitted, excluded } = constraints;
-  if (![...permitted, ...excluded].every(isValidSubtree)) return "has malformed name constraints";
   const names = below.flatMap((certificate) => fieldsOf(certificate).names);
   const name = forbiddenName(names, constraints);
   if (name === undefined) return undefined;
@@ -106,17 +105,26 @@ function constraintsProblem({ constraints }: CertificateFields, below: Path): st
   return `does not allow ${text} (name constraints)`;
 }
 
-/** Go's objections to the form of a path, on which its security does not depend. */
-export function formProblem(path: Path): string | undefined {
+/** Why Go could not parse a certificate, if so. */
+function parseProblem(certificate: X509Certificate): string | undefined {
+  const { asymmetricKeyType, asymmetricKeyDetails } = certificate.publicKey;
+  const keyType = asymmetricKeyDetails?.namedCurve ?? asymmetricKeyType;
+  if (!KEY_TYPES.has(keyType)) return `has an unsupported type of key (${keyType})`;
+  if (certificate.serialNumber.startsWith("-")) return "has a negative serial number";
+  const datesMs = Date.parse(certificate.validFrom) + Date.parse(certificate.validTo);
+  if (!Number.isNaN(datesMs) && isWellFormed(certificate.raw)) return undefined;
+  return "has a field that is not valid DER or X.509";
+}
+
+/**
+ * Go's objections to the form of a path, on which its security does not depend.
+ * @param sent the other certificates that were presented; Go parses all of them
+ */
+export function formProblem(path: Path, sent: Path): string | undefined {
+  const unparsed = firstProblem([...path, ...sent], parseProblem);
+  if (unparsed !== undefined) return unparsed;
   return firstProblem(path, (certificate, at) => {
-    const { issuer, signature, names } = fieldsOf(certificate);
-    const { asymmetricKeyType, asymmetricKeyDetails } = certificate.publicKey;
-    const keyType = asymmetricKeyDetails?.namedCurve ?? asymmetricKeyType;
-    if (!KEY_TYPES.has(keyType)) return `has an unsupported type of key (${keyType})`;
-    if (certificate.serialNumber.startsWith("-")) return "has a negative serial number";
-    if (names.some(({ kind, bytes }) => kind === "ip" && ![4, 16].includes(bytes.length))) {
-      return "has a malformed IP address";
-    }
+    const { issuer, signature } = fieldsOf(certificate);
     const parent = path[at + 1];
     if (parent === undefined) return undefined;
     if (

@@ -112,7 +112,7 @@ export class ChainVerifier {
       const problem = orMalformed(
         () =>
           pathProblem(path, this.#side, nowMs) ??
-          (wasAcceptedBefore(path, code) ? undefined : formProblem(path)),
+          (wasAcceptedBefore(path, code) ? undefined : formProblem(path, others)),
       );
       if (problem === undefined) return path;
       first ??= problem;

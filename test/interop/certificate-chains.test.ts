@@ -43,16 +43,20 @@ interface Chain {
   readonly host: string;
 }
 
-let chains: Chain[];
-
-beforeAll(() => {
+function generate(...flags: string[]): Chain[] {
   const program = join(import.meta.dirname, "bin/go-chains");
   const options = { encoding: "utf8", maxBuffer: 256 * 1024 * 1024 } as const;
-  const lines = execFileSync(program, [`-seed=${SEED}`, `-count=${CHAINS}`], options);
-  chains = lines
+  const lines = execFileSync(program, [`-seed=${SEED}`, `-count=${CHAINS}`, ...flags], options);
+  return lines
     .trim()
     .split("\n")
     .map((line, number) => ({ number, ...JSON.parse(line) }));
+}
+
+let chains: Chain[];
+
+beforeAll(() => {
+  chains = generate();
 });
 
 const certificatesOf = (list: readonly string[]): X509Certificate[] =>
@@ -102,6 +106,25 @@ test("the verifier accepts exactly the chains that Go accepts", () => {
   expect(differences).toEqual([]);
   const accepted = chains.filter(({ client }) => client === "").length;
   expect(Math.min(accepted, CHAINS - accepted)).toBeGreaterThan(CHAINS / 4);
+});
+
+test("a field that a CA has signed with a wrong byte passes only if Go accepts it", () => {
+  let [accepted, malformed] = [0, 0];
+  const wronglyAccepted = generate("-damaged=100").filter((chain) => {
+    if (/malformed|invalid|cannot parse/.test(chain.client)) malformed++;
+    let problem: string | undefined;
+    try {
+      const verifier = new ChainVerifier("client", () => certificatesOf(chain.trusted));
+      problem = verifier.problem(certificatesOf(chain.presented));
+    } catch {
+      // OpenSSL cannot read the certificate, which ends the handshake.
+      return false;
+    }
+    if (problem === undefined) accepted++;
+    return problem === undefined && chain.client !== "";
+  });
+  expect(wronglyAccepted.map((chain) => `${labelOf(chain)}: ${chain.client}`)).toEqual([]);
+  expect(Math.min(accepted, malformed)).toBeGreaterThan(CHAINS / 20);
 });
 
 /**

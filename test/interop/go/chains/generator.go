@@ -3,6 +3,7 @@
 package main
 
 import (
+	"bytes"
 	"crypto"
 	"crypto/ecdsa"
 	"crypto/rand"
@@ -27,6 +28,8 @@ type generator struct {
 	keys   []crypto.Signer
 	now    time.Time
 	traits []string
+	// How many of 100 leaves have a damaged field; a tenth as many intermediate CAs have one.
+	damaged int
 }
 
 type issued struct {
@@ -88,6 +91,8 @@ func (g *generator) chain() (presented, trusted []*issued) {
 		next := g.issue(g.authority(pick(g, "root", fmt.Sprint("ca", level), fmt.Sprint("ca", level))), pick(g, g.keys...), parent)
 		if g.sometimes(2, "version 1 intermediate") {
 			next.toVersion1(parent.key)
+		} else if g.sometimes(g.damaged/10, "damaged field") {
+			g.damage(next, parent.key)
 		}
 		if !g.sometimes(5, "missing intermediate") {
 			presented = append(presented, next)
@@ -108,6 +113,8 @@ func (g *generator) chain() (presented, trusted []*issued) {
 	leaf := g.issue(g.leaf(), pick(g, g.keys...), parent)
 	if g.sometimes(3, "version 1 leaf") {
 		leaf.toVersion1(parent.key)
+	} else if g.sometimes(g.damaged, "damaged field") {
+		g.damage(leaf, parent.key)
 	}
 	if g.sometimes(3, "trusted leaf") {
 		trusted = []*issued{leaf}
@@ -156,6 +163,10 @@ func (g *generator) common(subject string) x509.Certificate {
 	}
 	if g.sometimes(4, "policy") {
 		extend(&c, g.IntN(2) == 0, sequence(sequence(must(asn1.Marshal(asn1.ObjectIdentifier{1, 2, 3})))), 2, 5, 29, 32)
+	}
+	if g.sometimes(10, "addresses of the CA") {
+		c.OCSPServer, c.IssuingCertificateURL = []string{"http://o.test"}, []string{"http://i.test"}
+		c.CRLDistributionPoints = []string{"http://c.test/1"}
 	}
 	if g.sometimes(1, "explicit policy") {
 		extend(&c, true, sequence(tagged(0, false, []byte{pick[byte](g, 0, 5)})), 2, 5, 29, 36)
@@ -261,17 +272,35 @@ func (g *generator) issue(c x509.Certificate, key crypto.Signer, parent *issued)
 	return &issued{c, key, der}
 }
 
-// Removes the version and the extensions. Only a signature with SHA-256 is valid afterwards.
+// Changes one byte of the signed part, other than the end of the key, and signs the result.
+func (g *generator) damage(c *issued, signer crypto.Signer) {
+	var parts []asn1.RawValue
+	must(asn1.Unmarshal(c.der, &parts))
+	body, key := parts[0].FullBytes, must(x509.MarshalPKIXPublicKey(c.key.Public()))
+	keyEnd := bytes.Index(body, key) + len(key)
+	at := g.IntN(len(body))
+	for at < keyEnd && at > keyEnd-len(key)+30 {
+		at = g.IntN(len(body))
+	}
+	body[at] = pick(g, body[at]^1<<g.IntN(8), body[at]+1, body[at]-1, byte(g.IntN(256)))
+	c.sign(body, parts[1].FullBytes, signer)
+}
+
+// Removes the version and the extensions.
 func (c *issued) toVersion1(signer crypto.Signer) {
 	var parts, fields []asn1.RawValue
 	must(asn1.Unmarshal(c.der, &parts))
 	must(asn1.Unmarshal(parts[0].FullBytes, &fields))
-	body := must(asn1.Marshal(fields[1:7]))
+	c.sign(must(asn1.Marshal(fields[1:7])), parts[1].FullBytes, signer)
+}
+
+// The signature is valid only if the algorithm is Ed25519 or uses SHA-256.
+func (c *issued) sign(body, algorithm []byte, signer crypto.Signer) {
 	digest := sha256.Sum256(body)
 	signature, err := signer.Sign(rand.Reader, digest[:], crypto.SHA256)
 	if err != nil {
 		// Ed25519 signs the message itself.
 		signature = must(signer.Sign(rand.Reader, body, crypto.Hash(0)))
 	}
-	c.der = sequence(body, parts[1].FullBytes, must(asn1.Marshal(asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)})))
+	c.der = sequence(body, algorithm, must(asn1.Marshal(asn1.BitString{Bytes: signature, BitLength: 8 * len(signature)})))
 }

@@ -116,10 +116,11 @@ func (g *generator) judgedChain() judgedChain {
 func main() {
 	seed := flag.Uint64("seed", 1, "determines the chains")
 	count := flag.Uint64("count", 2000, "number of chains")
+	damaged := flag.Int("damaged", 0, "percentage of chains in which a CA has signed a damaged field")
 	flag.Parse()
 	keys, output := newKeys(), json.NewEncoder(os.Stdout)
 	for number := range *count {
-		g := generator{Rand: random.New(random.NewPCG(*seed, number)), keys: keys, now: time.Now(), traits: []string{}}
+		g := generator{Rand: random.New(random.NewPCG(*seed, number)), keys: keys, now: time.Now(), traits: []string{}, damaged: *damaged}
 		if err := output.Encode(g.judgedChain()); err != nil {
 			panic(err)
 		}
