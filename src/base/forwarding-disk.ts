@@ -69,7 +69,11 @@ export class ForwardingFile implements DiskFile {
     this.file.datasyncNow();
   }
   commit(bytes: Uint8Array, position: number, options: CommitOptions): number | Promise<number> {
-    return this.file.commit(bytes, position, options);
+    const { receipt } = options;
+    if (!(receipt?.file instanceof ForwardingFile))
+      return this.file.commit(bytes, position, options);
+    const inner = { file: receipt.file.file, bytes: receipt.bytes };
+    return this.file.commit(bytes, position, { ...options, receipt: inner });
   }
   truncate(size: number): void {
     this.file.truncate(size);

@@ -19,12 +19,13 @@ import {
   type DiskFile,
   type DiskStat,
   type OpenMode,
+  type Receipt,
 } from "../base/contracts/disk.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
 import { makeDirectories } from "./make-directories.ts";
 import { syncPath, syncPathAsync } from "./sync-path.ts";
-import { WriteThread } from "./write-thread.ts";
+import { type WriteJob, WriteThread } from "./write-thread.ts";
 
 /** One write call of `fillZeros`; also the size of the shared block of zeros. */
 const ZEROS_BYTES = 1 << 20;
@@ -141,12 +142,13 @@ class NodeFile implements DiskFile {
     const descriptor = this.#open("commit");
     const { zeros, patienceMs, synced } = options;
     const isDurable = options.isDurable && !this.#neverSyncs;
+    const receipt = options.receipt && NodeFile.#withDescriptor(options.receipt);
     this.#thread.use(this);
     const failed = (cause: unknown): never => {
       throw new DiskError(isDurable ? "write and fdatasync" : "write", this.path, cause);
     };
     try {
-      const order = { descriptor, bytes, position, zeros, isDurable, synced };
+      const order = { descriptor, bytes, position, zeros, isDurable, synced, receipt };
       const result = this.#thread.run(order, patienceMs);
       if (typeof result === "number") return result;
       this.#inFlight++;
@@ -154,6 +156,11 @@ class NodeFile implements DiskFile {
     } catch (cause) {
       return failed(cause);
     }
+  }
+
+  static #withDescriptor({ file, bytes }: Receipt): WriteJob["receipt"] {
+    invariant(file instanceof NodeFile, "a receipt goes to a file of the same disk");
+    return { descriptor: file.#open("write"), bytes };
   }
 
   truncate(size: number): void {

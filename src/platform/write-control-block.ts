@@ -18,6 +18,9 @@ export const Word = {
   isDurable: 7,
   /** The length of the error in the area; 0 after a success. */
   errorBytes: 8,
+  receiptDescriptor: 9,
+  /** Bytes of the receipt, which follows the others in the area; 0 without one. */
+  receiptLength: 10,
 } as const;
 
 /** The number of the next job: never 0, and never beyond 32 bits. */

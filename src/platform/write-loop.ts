@@ -37,6 +37,12 @@ function write(): void {
   numbers[2] = performance.now() - syncBeganMs;
 }
 
+function writeReceipt(): void {
+  const length = words[Word.receiptLength] ?? 0;
+  if (length === 0) return;
+  fs.writeSync(words[Word.receiptDescriptor] ?? -1, area, words[Word.length], length, 0);
+}
+
 function fill(descriptor: number, position: number, length: number): void {
   try {
     fs.writeSync(descriptor, new Uint8Array(length), 0, length, position);
@@ -58,6 +64,7 @@ for (let before = Atomics.load(words, Word.done); ; ) {
   words[Word.errorBytes] = 0;
   try {
     write();
+    writeReceipt();
   } catch (error) {
     const message = error instanceof Error ? error.message : String(error);
     const text = Buffer.from(JSON.stringify({ code: errorCode(error), message }));

@@ -30,6 +30,8 @@ export interface WriteJob {
   readonly isDurable: boolean;
   /** Gets the duration of the sync, as the thread measured it. */
   readonly synced?: ((durationMs: number) => void) | undefined;
+  /** Written at the start of another file at the end of the job. */
+  readonly receipt?: { readonly descriptor: number; readonly bytes: Uint8Array } | undefined;
 }
 
 interface Promised {
@@ -97,9 +99,9 @@ export class WriteThread {
     return Atomics.exchange(words, Word.awaited, 0) === job;
   }
 
-  #put({ descriptor, bytes, position, zeros, isDurable }: WriteJob): void {
+  #put({ descriptor, bytes, position, zeros, isDurable, receipt }: WriteJob): void {
     const { words, numbers } = this.#control;
-    const { length } = bytes;
+    const length = bytes.length + (receipt?.bytes.length ?? 0);
     if (length > this.#area.length || this.#area.length > Math.max(AREA_KEEP_BYTES, length)) {
       this.#area = newArea(Math.max(AREA_BYTES, length));
       this.#worker?.postMessage(this.#area);
@@ -107,7 +109,12 @@ export class WriteThread {
     }
     this.#area.set(bytes);
     words[Word.descriptor] = descriptor;
-    words[Word.length] = length;
+    words[Word.length] = bytes.length;
+    words[Word.receiptLength] = length - bytes.length;
+    if (receipt !== undefined) {
+      this.#area.set(receipt.bytes, bytes.length);
+      words[Word.receiptDescriptor] = receipt.descriptor;
+    }
     words[Word.zeros] = zeros;
     words[Word.isDurable] = isDurable ? 1 : 0;
     numbers[0] = position;

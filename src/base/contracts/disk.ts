@@ -9,6 +9,12 @@ export interface DiskStat {
   readonly mode: number;
 }
 
+/** A few bytes for the start of another open file of the same disk. */
+export interface Receipt {
+  readonly file: DiskFile;
+  readonly bytes: Uint8Array;
+}
+
 /** How `commit` writes. */
 export interface CommitOptions {
   /** Zeros to write behind the bytes: later writes there need no new disk blocks. */
@@ -19,6 +25,8 @@ export interface CommitOptions {
   readonly patienceMs: number;
   /** Gets the duration of the sync alone: the result arrives later, when the event loop is free. */
   readonly synced?: ((durationMs: number) => void) | undefined;
+  /** Written after the sync and before the result, and not synced itself. */
+  readonly receipt?: Receipt | undefined;
 }
 
 /**

@@ -12,6 +12,8 @@ import { listSegments } from "./segments.ts";
 export interface WalOptions {
   /** Size at which a segment is cut, in bytes. */
   readonly segmentBytes?: number;
+  /** Whether `commit` records how far the WAL is synced, see synced-end.ts. */
+  readonly recordsSyncedEnd?: boolean;
 }
 
 /** The first records of a new log. */

@@ -8,7 +8,7 @@
 // it is truncated to its used length, and the next one opens with a checksum record (the chained
 // value so far), the metadata and the last hard state. A new segment is extended to its full
 // length; a length field of zero ends the used part. `0.tmp` and `1.tmp` are the next segment in
-// preparation, `.broken` is a copy made by a repair.
+// preparation, `.broken` is a copy made by a repair, and `9.tmp` records the synced end.
 //
 // Frames. Eight bytes of length, little-endian: the low 56 bits count the record, the top byte is
 // 0x80 + p when p zero bytes of padding follow so that every frame starts at a multiple of 8.
@@ -44,7 +44,7 @@ export {
   segmentName,
 } from "./format.ts";
 export type { LogCollector } from "./log-collector.ts";
-export type { ReadLog } from "./opening.ts";
+export type { AcceptLog } from "./opening.ts";
 export {
   lastValidSnapshot,
   listRecords,

@@ -7,15 +7,22 @@ import type { SnapshotMark } from "./format.ts";
 import type { LogCollector } from "./log-collector.ts";
 import { type CollectedLog, collectLog, type ReadEnd, readLog } from "./reader.ts";
 import { cutTornTail, type WalRepair } from "./repair.ts";
+import { lostSyncedRecords } from "./synced-end.ts";
 
 /** The WAL after the snapshot from which it is read. */
 export type ReadLog = Pick<LogCollector, "hardState" | "entries">;
+
+/**
+ * May refuse the WAL by throwing; nothing has been changed by then. `loss` is the error to throw if
+ * the WAL ends before its recorded synced end.
+ */
+export type AcceptLog = (log: ReadLog, loss: WalError | undefined) => void;
 
 /** Facts about the WAL that are known before reading it. */
 interface KnownLog {
   /** Entries up to here are already applied. */
   readonly heldIndex: number;
-  readonly accept: (log: ReadLog) => void;
+  readonly accept: AcceptLog;
 }
 
 /**
@@ -30,14 +37,14 @@ export function collectRepairing(
 ): CollectedLog & { readonly repaired: WalRepair | undefined } {
   try {
     const collected = collectLog(disk, directory, start);
-    accept(collected.log);
+    accept(collected.log, lostSyncedRecords(disk, directory, collected.end.offset));
     return { ...collected, repaired: undefined };
   } catch (error) {
     if (!(error instanceof WalError) || error.code !== "torn") throw error;
     const whole = readLog(disk, directory, start);
     refuseLoss(whole, start, heldIndex, error);
-    accept(whole);
     const torn = { path: error.file, offset: error.offset ?? 0, problem: error.message };
+    accept(whole, lostSyncedRecords(disk, directory, torn.offset));
     const repaired = cutOff(disk, directory, torn);
     return { ...collectLog(disk, directory, start), repaired };
   }

@@ -7,10 +7,12 @@ import { createLog, type WalCreateOptions, type WalOptions, type WalState } from
 import { RecordEncoder } from "./encoder.ts";
 import { FIX_FAILED, WalError } from "./errors.ts";
 import { SEGMENT_BYTES, type SegmentName, type SnapshotMark, segmentName } from "./format.ts";
-import { collectRepairing, openEnd, type ReadLog } from "./opening.ts";
+import { type AcceptLog, collectRepairing, openEnd } from "./opening.ts";
 import type { WalRepair } from "./repair.ts";
+import { scrubWal } from "./scrub.ts";
 import { type PreparedSegment, SegmentPreparer } from "./segment-preparer.ts";
 import { listSegments } from "./segments.ts";
+import { removeSyncedEnd, SyncedEnd } from "./synced-end.ts";
 
 /**
  * Zeros ahead of the records cost as many bytes as these, and save each sync a commit of the file
@@ -25,8 +27,7 @@ const FILL_AHEAD_BYTES = 256 << 10;
 export interface WalOpenOptions extends WalOptions {
   /** Entries up to here are already applied: a WAL without them is refused, not repaired. */
   readonly heldIndex?: number;
-  /** May refuse the WAL by throwing; nothing has been changed by then. */
-  readonly accept?: (log: ReadLog) => void;
+  readonly accept?: AcceptLog;
 }
 
 export interface OpenedWal {
@@ -66,6 +67,7 @@ export class Wal {
   readonly #metadata: Uint8Array;
   readonly #encoder: RecordEncoder;
   readonly #preparer: SegmentPreparer;
+  readonly #syncedEnd: SyncedEnd | undefined;
   /** All segments on disk, oldest first; the last one is written to. */
   readonly #segments: SegmentName[];
   #hardState: HardState;
@@ -101,12 +103,24 @@ export class Wal {
     this.#filledBytes = state.offset;
     this.#encoder = new RecordEncoder(state.crc);
     this.#preparer = new SegmentPreparer(disk, directory, this.#segmentBytes);
+    if (options.recordsSyncedEnd !== true) removeSyncedEnd(disk, directory);
+    else this.#syncedEnd = new SyncedEnd(disk, directory, this.#sequence, state.offset);
+  }
+
+  /** The number of the segment that is written to. */
+  get #sequence(): number {
+    return this.#segments.at(-1)?.sequence ?? 0;
   }
 
   /** The size of the segments that the next start has to read, when they are full. */
   get heldBytes(): number {
     const newest = this.#segments.at(-1)?.sequence ?? this.#heldSequence;
     return (newest - this.#heldSequence + 1) * this.#segmentBytes;
+  }
+
+  /** Verifies the segments that the next start has to read, in steps. Needs `recordsSyncedEnd`. */
+  scrub(): Generator<void> {
+    return scrubWal(this.#disk, this.#directory, this.#heldSequence);
   }
 
   /** Whether the directory has a WAL. */
@@ -174,7 +188,7 @@ export class Wal {
   commit(
     hardState: HardState | undefined,
     entries: readonly Entry[],
-    { isDurable, patienceMs, synced }: Omit<CommitOptions, "zeros">,
+    { isDurable, patienceMs, synced }: Omit<CommitOptions, "zeros" | "receipt">,
   ): Committed | Promise<Committed> {
     this.#assertUsable();
     this.#encode(hardState, entries);
@@ -186,9 +200,11 @@ export class Wal {
     const isLarge = this.#averageBatchBytes >= LARGE_BATCH_BYTES;
     if (isLarge) this.#preparer.skip(bytes);
     const zeros = this.#offset > this.#filledBytes && !isLarge ? this.#zerosAhead() : 0;
+    const receipt = isDurable ? this.#syncedEnd?.receipt(this.#sequence, this.#offset) : undefined;
     this.#syncsInFlight++;
     try {
-      const written = this.#file.commit(batch, position, { zeros, isDurable, patienceMs, synced });
+      const options = { zeros, isDurable, patienceMs, synced, receipt };
+      const written = this.#file.commit(batch, position, options);
       if (typeof written !== "number" || this.#offset >= this.#segmentBytes) {
         return this.#committed(written, bytes);
       }
@@ -332,6 +348,7 @@ export class Wal {
     } finally {
       this.#failure = this.#unusable("it is closed", CLOSED);
       this.#preparer.discard();
+      this.#syncedEnd?.close();
       this.#file.close();
     }
   }
@@ -409,7 +426,7 @@ export class Wal {
     const old = this.#file;
     old.truncate(this.#offset);
     const { file: next, path, filledBytes }: PreparedSegment = this.#preparer.take();
-    const sequence = (this.#segments.at(-1)?.sequence ?? -1) + 1;
+    const sequence = this.#sequence + 1;
     const index = this.#lastIndex + 1;
     this.#segments.push({ name: segmentName(sequence, index), sequence, index });
     this.#file = next;

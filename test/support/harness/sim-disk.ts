@@ -413,13 +413,17 @@ class SimFile implements DiskFile {
   }
 
   commit(bytes: Uint8Array, position: number, options: CommitOptions): number | Promise<number> {
-    const { zeros, isDurable, patienceMs } = options;
+    const { zeros, isDurable, patienceMs, receipt } = options;
     this.write(bytes, position);
     if (zeros > 0) this.#use(true).write(new Uint8Array(zeros), position + bytes.length);
     if (!isDurable) return 0;
-    if (patienceMs === 0 || this.#disk.isSlow()) return this.datasync().then(() => 0);
+    const synced = (): number => {
+      receipt?.file.write(receipt.bytes, 0);
+      return 0;
+    };
+    if (patienceMs === 0 || this.#disk.isSlow()) return this.datasync().then(synced);
     this.datasyncNow();
-    return 0;
+    return synced();
   }
 
   #sync(inode: SimInode, mark: number): void {
