@@ -3,7 +3,7 @@
  * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, which
  * restored members belong together, who saves a backup, and which backups are deleted.
  *
- * Invariants: ADR 27 and ADR 28. `test/sim/recovery` explores these functions exhaustively.
+ * Invariants: ADR 27, 28 and 47. `test/sim/recovery` explores these functions exhaustively.
  *
  * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
  * files (`server/bootstrap/rejoin`, `server/backups`), promotion (`core/membership/future-voter`).
@@ -21,7 +21,7 @@ export {
   reserveBytes,
   supersededBackups,
 } from "./backups.ts";
-export { REJOIN_INTERVAL_SECONDS } from "./rejoin.ts";
+export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type {
@@ -32,3 +32,4 @@ export type {
   StartupStep,
   StartupView,
 } from "./startup-view.ts";
+export { needsWholeCheck } from "./store-check.ts";

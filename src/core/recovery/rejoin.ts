@@ -15,6 +15,9 @@ import type { LocalData, MemberReport, StartupStep, StartupView } from "./startu
 
 /** Minimum time between two losses of one member's data: its disk may be failing. */
 export const REJOIN_INTERVAL_SECONDS = 600;
+/** A disk that keeps corrupting data would otherwise cost a snapshot in every such interval. */
+export const REJOINS_PER_DAY_MAX = 3;
+const DAY_SECONDS = 86_400;
 
 /** A peer's member list, and the other voters that report the same about this member. */
 interface Agreement extends MemberReport {
@@ -37,6 +40,17 @@ export function rejoinStep(view: StartupView): StartupStep {
     return wait("two clusters list this member: stop the members of the obsolete one");
   }
   return actions[0] ?? steps[0] ?? wait(noClusterReason([]));
+}
+
+/** Whether a voter could rejoin if it stopped now. */
+export function areOthersQuorum(
+  members: readonly Member[],
+  ownId: bigint,
+  isReached: (id: bigint) => boolean,
+): boolean {
+  const voters = members.filter(({ isLearner }) => !isLearner).map(({ id }) => id);
+  const others = voters.filter((id) => id !== ownId && isReached(id));
+  return voters.includes(ownId) && others.length >= majorityOf(voters.length);
 }
 
 /** Local data may be the last copy of its cluster, and is never exchanged for another cluster's. */
@@ -78,7 +92,7 @@ function agreementWith(peer: MemberReport, all: readonly MemberReport[]): Agreem
 
 function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   const { clusterId, members, own, voters } = agreement;
-  const { local, learnersMax, unixSeconds } = view;
+  const { local, learnersMax } = view;
   const change = { clusterId, voters };
   const isMarked =
     local.marker !== undefined && (local.marker.clusterId ?? clusterId) === clusterId;
@@ -107,16 +121,29 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   if (own.isLearner && !isFutureVoter(own)) {
     return wait(`a learner does not rejoin: remove member ${formatId(own.id)}, and add it again`);
   }
-  const age = secondsSinceJoining(own.id, unixSeconds) ?? REJOIN_INTERVAL_SECONDS;
+  const needed = majorityOf(own.isLearner ? others : others + 1);
+  // A lost quorum is reported first: waiting does not end it.
+  const obstacle = lacking(needed) ?? waitForDisk(own, view);
+  return obstacle ?? { kind: "remove", id: own.id, hasStarted: isStarted(own), ...change };
+}
+
+/** Limits how often a member with a failing disk replaces itself. */
+function waitForDisk(own: Member, { local, unixSeconds }: StartupView): StartupStep | undefined {
   // A volume that is mounted again is not a failing disk.
-  if (age < REJOIN_INTERVAL_SECONDS && local.state !== "intact") {
+  if (local.state === "intact") return undefined;
+  const isWithin = (seconds: number, id: bigint): boolean =>
+    (secondsSinceJoining(id, unixSeconds) ?? seconds) < seconds;
+  if (local.rejoinedIds.filter((id) => isWithin(DAY_SECONDS, id)).length >= REJOINS_PER_DAY_MAX) {
     return wait(
-      `this member has lost its data within ${REJOIN_INTERVAL_SECONDS} s of joining: check its disk; ` +
-        "it rejoins when that time has passed",
+      `this member has rejoined ${REJOINS_PER_DAY_MAX} times within 24 hours: replace its disk; ` +
+        "it rejoins when that time has passed, or when member/rejoined is deleted",
     );
   }
-  const needed = majorityOf(own.isLearner ? others : others + 1);
-  return lacking(needed) ?? { kind: "remove", id: own.id, hasStarted: isStarted(own), ...change };
+  if (!isWithin(REJOIN_INTERVAL_SECONDS, own.id)) return undefined;
+  return wait(
+    `this member has lost its data within ${REJOIN_INTERVAL_SECONDS} s of joining: check its disk; ` +
+      "it rejoins when that time has passed",
+  );
 }
 
 /** Whether a listed ID was added for this member, and no WAL has existed for it. */

@@ -6,7 +6,7 @@ import type { Member } from "../membership/index.ts";
 
 /** The contents of the member's own directories. */
 export interface LocalData {
-  /** `incomplete`: the WAL or the store is missing, or the WAL has lost acknowledged entries. */
+  /** `incomplete`: the WAL or the store is missing or corrupt, or the WAL has lost acknowledged entries. */
   readonly state: "empty" | "incomplete" | "intact";
   /** From the WAL, or recorded next to the store. */
   readonly identity: { readonly clusterId: bigint; readonly memberId: bigint } | undefined;
@@ -14,6 +14,8 @@ export interface LocalData {
   readonly storedMemberIds: readonly bigint[];
   /** Present once this member has begun to replace itself. Earlier releases recorded no cluster ID. */
   readonly marker: { readonly clusterId: bigint | undefined } | undefined;
+  /** The IDs that its latest rejoins gave this member. */
+  readonly rejoinedIds: readonly bigint[];
   /** Looked up only for an empty member; `unknown` while the backup directory does not respond. */
   readonly hasBackups: boolean | "unknown";
 }

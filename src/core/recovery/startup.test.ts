@@ -4,14 +4,15 @@
 
 import { expect, test } from "vitest";
 import type { Member } from "../membership/index.ts";
-import { type LocalData, type StartupStep, startupStep } from "./index.ts";
+import { type LocalData, needsWholeCheck, type StartupStep, startupStep } from "./index.ts";
 
-const NOW = 1000;
+const NOW = 100_000;
 const EMPTY: LocalData = {
   state: "empty",
   identity: undefined,
   storedMemberIds: [],
   marker: undefined,
+  rejoinedIds: [],
   hasBackups: false,
 };
 const MARKED: LocalData = { ...EMPTY, marker: { clusterId: 1n } };
@@ -54,8 +55,29 @@ test("a rejoin neither adds a stranger nor makes a learner a voter", () => {
   expect(step(EMPTY, member(1n, true))).toEqual(waits("a learner does not rejoin"));
 });
 
+const joined = (seconds: number) => member((0xacceden << 40n) | (BigInt(seconds) << 16n));
+
+test("a member rejoins three times a day at most", () => {
+  const after = (...ages: number[]): StartupStep => {
+    const rejoinedIds = ages.map((age) => joined(NOW - age).id);
+    return step({ ...EMPTY, state: "incomplete", rejoinedIds }, joined(NOW - 1000));
+  };
+  expect(after(2000, 1000).kind).toBe("remove");
+  expect(after(86_399, 2000, 1000)).toEqual(waits("replace its disk"));
+  expect(after(86_400, 2000, 1000).kind).toBe("remove");
+});
+
+test("a member that has just joined reports a lost quorum, and promises no rejoin", () => {
+  expect(step(EMPTY, joined(NOW - 1), member(4n))).toEqual(waits("2 of the 3 other voters"));
+});
+
+test("a small store is checked after each crash, and a large one after three", () => {
+  const checks = (bytes: number) => [0, 1, 2, 3].map((crashes) => needsWholeCheck(crashes, bytes));
+  expect(checks(1 << 20)).toEqual([false, true, true, true]);
+  expect(checks(1 << 30)).toEqual([false, false, false, true]);
+});
+
 test("a member that has just joined waits before it rejoins", () => {
-  const joined = (seconds: number) => member((0xacceden << 40n) | (BigInt(seconds) << 16n));
   expect(step(EMPTY, joined(NOW - 599))).toEqual(waits("check its disk"));
   expect(step(EMPTY, joined(NOW - 600)).kind).toBe("remove");
 });

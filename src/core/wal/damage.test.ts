@@ -173,7 +173,7 @@ describe("a changed byte", () => {
           const record = offsets.indexOf(error.offset ?? -1) + 1;
           expect(record).toBeGreaterThan(0);
           expect(error.message).toContain(`${path} at offset ${error.offset} (record ${record})`);
-          expect(error.message).toContain("restore this file from a copy");
+          expect(error.message).toContain("start the member with --rejoin");
         }
       }
     }

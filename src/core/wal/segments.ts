@@ -21,7 +21,7 @@ export function checkSequence(directory: string, segments: readonly SegmentName[
         problem:
           `WAL file number ${segment.sequence - 1} is missing: the previous file is ` +
           `${before.name}`,
-        fix: "restore the missing files, or remove the member and add it again",
+        fix: "restore the missing files, start the member with --rejoin, or remove it and add it again",
       },
     );
   }

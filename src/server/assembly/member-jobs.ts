@@ -4,6 +4,7 @@ import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../api/gen
 import { stallErrors } from "../../api/stall-errors.ts";
 import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Cancel } from "../../base/contracts/timers.ts";
+import { areOthersQuorum } from "../../core/recovery/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { anonymousBytes, collectGarbage } from "../../platform/memory.ts";
@@ -23,6 +24,7 @@ import {
   MemoryRelease,
   SpaceWatch,
   StorageVersionMonitor,
+  scrubWalPeriodically,
 } from "../jobs/index.ts";
 import { fetchVersions, unnamedVotersLog } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
@@ -233,6 +235,23 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   assembly.backups?.startSchedule();
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
+  if (config.rejoin) cleanup.add(walScrub(assembly));
+}
+
+function walScrub({ member, peers, state, failed, random, timers, logger }: Assembly): Cancel {
+  const { membership, identity, wal } = state;
+  const isReached = (id: bigint): boolean => peers.links.transport.activeSinceMs(id) !== undefined;
+  return scrubWalPeriodically({
+    intervalMs: 86_400_000,
+    pass: () => wal.scrub(),
+    canRejoin: () =>
+      member.loop.status().leader !== 0n &&
+      areOthersQuorum(membership.members(), identity.memberId, isReached),
+    failed,
+    random,
+    timers,
+    logger,
+  });
 }
 
 function removedMemberAlarms({ member, engines, state, timers, logger }: Assembly): () => void {

@@ -16,7 +16,10 @@ import {
   openMember,
   prepareDataDir,
   removeMarker,
+  resetCrashCount,
+  storeDamage,
   takeOverGoDirectory,
+  writeMarker,
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
@@ -58,12 +61,14 @@ export class MemberRun {
   readonly #logger: Logger;
   readonly #platform: Platform;
   readonly #ports: Ports;
+  readonly #paths: DataPaths;
   readonly #traces: TraceSources | undefined;
   readonly #end = Promise.withResolvers<RunEnd>();
   readonly #rejoining: PeerRejoining | undefined;
   #assembly: Assembly | undefined;
   #stopCompaction: (() => void) | undefined;
   #isLeaving = false;
+  #isStopping = false;
 
   constructor(config: ServerConfig, logger: Logger, platform: Platform, ports: Ports) {
     this.#config = config;
@@ -71,6 +76,7 @@ export class MemberRun {
     this.#logger = this.#traces?.events.listenTo(logger) ?? logger;
     this.#platform = platform;
     this.#ports = ports;
+    this.#paths = dataPaths(config.dataDir, config.walDir);
     const waiting = (reason: string): void => ports.reportWaiting(reason);
     const parts = { ...platform, client: ports.client, config, logger: this.#logger, waiting };
     this.#rejoining = config.rejoin ? new PeerRejoining(parts) : undefined;
@@ -86,11 +92,17 @@ export class MemberRun {
    * fails; `undo` gives back what it has taken.
    */
   async start(): Promise<void> {
-    const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
-    const { backend, state } = await this.#openData(paths).catch((error: unknown) => {
+    const opened = await this.#openData(this.#paths).catch((error: unknown) => {
       this.#logger.log("error", CALLER, "bootstrap failed", { error: errorText(error) });
       throw error;
     });
+    await this.#serve(opened).catch((error: unknown) => {
+      throw this.#recordDamage(error) ?? error;
+    });
+  }
+
+  async #serve({ backend, state }: OpenedMember): Promise<void> {
+    const paths = this.#paths;
     const members = new MembershipLog(state.membership, state.identity, this.#logger);
     members.tellKnown();
     await defragmentAtStart(this.#config, backend, this.#logger);
@@ -186,6 +198,9 @@ export class MemberRun {
       walDirectory: paths.wal,
     });
     this.#cleanup.add(() => lock.leave());
+    this.#cleanup.add(() => {
+      if (this.#isStopping) resetCrashCount(disk, paths);
+    });
     if (lock.warning !== undefined) {
       logger.log("warn", CALLER, "data directory is not locked", { warning: lock.warning });
     }
@@ -212,7 +227,7 @@ export class MemberRun {
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,
-      wal,
+      wal: { ...wal, recordsSyncedEnd: this.#config.rejoin },
     });
     this.#cleanup.add(() => opened.backend.close());
     this.#cleanup.add(() => opened.state.wal.close());
@@ -234,8 +249,7 @@ export class MemberRun {
 
   /** A member that was replaced rather than removed fails, so that its supervisor restarts it. */
   async #endAfterRemoval(): Promise<RunEnd> {
-    const paths = dataPaths(this.#config.dataDir, this.#config.walDir);
-    const local = this.#rejoining && localData(this.#platform.disk, paths);
+    const local = this.#rejoining && localData(this.#platform.disk, this.#paths);
     if (local === undefined) return { kind: "removed" };
     if (local.marker !== undefined || (await this.#rejoining?.isReplaced(local))) {
       throw new Error("the ID in this data directory was replaced; restart the member to rejoin");
@@ -244,10 +258,25 @@ export class MemberRun {
   }
 
   /** Closes all connections at once: nothing may be acknowledged that is not on the disk. */
-  #fail(error: Error): void {
-    this.#logger.log("error", CALLER, "the member cannot continue", { error: error.message });
+  #fail(cause: Error): void {
     this.#assembly?.endpoint.close();
+    const error = this.#recordDamage(cause) ?? cause;
+    this.#logger.log("error", CALLER, "the member cannot continue", { error: error.message });
     this.#end.resolve({ kind: "failed", error });
+  }
+
+  /** If the error proves that the store is corrupt: leaves a marker, and returns it with its remedy. */
+  #recordDamage(error: unknown): Error | undefined {
+    const damage = storeDamage(this.#paths, error);
+    if (damage === undefined) return undefined;
+    try {
+      writeMarker(this.#platform.disk, this.#paths, "corrupt", damage.message);
+    } catch (cause) {
+      // The count of crashes leads to a check too.
+      const fields = { error: errorText(cause) };
+      this.#logger.log("warn", CALLER, "failed to mark the store as corrupt", fields);
+    }
+    return damage;
   }
 
   /** Releases everything that a failed start, or a run that ended, still holds. */
@@ -268,6 +297,7 @@ export class MemberRun {
 
   /** Hands over, finishes what is in flight and closes everything but the ports. */
   async stop(): Promise<void> {
+    this.#isStopping = true;
     const assembly = this.#assembly;
     await assembly?.member.handOver(
       (id) => assembly.peers.links.transport.activeSinceMs(id),

@@ -3,7 +3,9 @@
 // Whether a store and a WAL fit together.
 
 import { positionInLog } from "../../member/index.ts";
-import { DataDirError, type DataPaths } from "./data-dir.ts";
+import { DamagedDataError, DataDirError, type DataPaths } from "./data-dir.ts";
+
+const REJOIN = "start the member with --rejoin";
 
 /** A store without its WAL. */
 export function withoutLog(paths: DataPaths): DataDirError {
@@ -32,16 +34,16 @@ export function checkPosition(
   const position = positionInLog(applied, { startIndex: start, lastIndex: last });
   if (position === "before") {
     const wayOut = applied === 0 ? "" : `; ${rescue(paths.store)}`;
-    return new DataDirError(
+    return new DamagedDataError(
       `the store in ${paths.store} ends at entry ${applied}, but the WAL in ${paths.wal} starts ` +
-        `after entry ${start}; restore both from the same backup${wayOut}`,
+        `after entry ${start}; ${REJOIN}, or restore both from the same backup${wayOut}`,
     );
   }
   if (position === "after") {
-    return new DataDirError(
+    return new DamagedDataError(
       `the store in ${paths.store} has applied entry ${applied}, but the WAL in ${paths.wal} ` +
-        `ends at entry ${last}; the WAL was lost or replaced: restore both from the same backup; ` +
-        rescue(paths.store),
+        `ends at entry ${last}; the WAL was lost or replaced: ${REJOIN}, or restore both ` +
+        `from the same backup; ${rescue(paths.store)}`,
     );
   }
   return undefined;
@@ -50,9 +52,8 @@ export function checkPosition(
 /** The WAL must hold all entries that it marks as committed. */
 export function checkEnd(paths: DataPaths, commit: number, last: number): DataDirError | undefined {
   if (commit <= last) return undefined;
-  return new DataDirError(
+  return new DamagedDataError(
     `the WAL in ${paths.wal} has committed entry ${commit}, but ends at entry ${last}; its ` +
-      "end was lost: restore the data directory from a copy, or replace this member; " +
-      `${rescue(paths.store)}`,
+      `end was lost: ${REJOIN}; ${rescue(paths.store)}`,
   );
 }

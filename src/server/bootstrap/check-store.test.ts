@@ -63,8 +63,9 @@ test("other bytes, a lost end and damaged pages are told with file, page, cause 
   const path = paths.storeFile;
   const whole = readFileSync(path);
   const told = (page: string, problem: string): string =>
-    `the store ${path} is corrupt: page ${page}: ${problem}; restore the whole data ` +
-    `directory from a copy or a snapshot (for details, run etcdx util check ` +
+    `the store ${path} is corrupt: page ${page}: ${problem}; start the member with --rejoin to ` +
+    "replace its data from the other members, or, if there are none, restore a backup with " +
+    `etcdx util snapshot restore (for details, run etcdx util check ` +
     `--data-dir ${paths.data})`;
   for (const text of ["short", "x".repeat(20_000)]) {
     writeFileSync(path, text);

@@ -13,19 +13,23 @@ import {
   openMemoryBackend,
   readStore,
 } from "../../core/backend/index.ts";
-import { DataDirError, type DataPaths, storeError } from "./data-dir.ts";
+import { DamagedDataError, type DataPaths, storeError } from "./data-dir.ts";
 
 /** A store with pages that LMDB cannot have written. */
-export class DamagedStoreError extends DataDirError {}
+export class DamagedStoreError extends DamagedDataError {}
 
 /** A store's position in the WAL, its storage version and its members. */
 export type StoredState = Pick<Backend, "get" | "forEach" | "boundary">;
 
 /**
  * Refuses a damaged store with a `DamagedStoreError`. Returns undefined for a missing or empty one,
- * which is to be created.
+ * which is to be created. A `whole` check reads every page.
  */
-export function checkStore(disk: Disk, paths: DataPaths): StoredState | undefined {
+export function checkStore(
+  disk: Disk,
+  paths: DataPaths,
+  extent: "branches" | "whole" = "branches",
+): StoredState | undefined {
   const { storeFile } = paths;
   try {
     if ((disk.stat(storeFile)?.size ?? 0) === 0) return undefined;
@@ -33,13 +37,27 @@ export function checkStore(disk: Disk, paths: DataPaths): StoredState | undefine
     try {
       const store = readStore(file);
       store.checkBranches();
+      if (extent === "whole") {
+        store.check((problem) => {
+          throw new LmdbCorruptionError(0, problem);
+        });
+      }
       return stateIn(store);
     } finally {
       file.close();
     }
   } catch (cause) {
-    throw cause instanceof LmdbCorruptionError ? damaged(paths, cause) : storeError(paths, cause);
+    throw storeDamage(paths, cause) ?? storeError(paths, cause);
   }
+}
+
+export function memberIdsIn(stored: StoredState): bigint[] {
+  const ids: bigint[] = [];
+  stored.forEach("members", (key) => {
+    const id = new TextDecoder().decode(key);
+    if (/^[0-9a-f]+$/.test(id)) ids.push(BigInt(`0x${id}`));
+  });
+  return ids;
 }
 
 /** A copy of these rows, since the file is closed afterwards. */
@@ -59,10 +77,16 @@ function stateIn(store: LmdbFile): StoredState {
   return rows;
 }
 
-function damaged({ data, storeFile }: DataPaths, damage: LmdbCorruptionError): DamagedStoreError {
+/** The error with file and remedy, if `error` or one of its causes proves that the store is corrupt. */
+export function storeDamage(paths: DataPaths, error: unknown): DamagedStoreError | undefined {
+  if (error instanceof DamagedStoreError) return error;
+  if (!(error instanceof LmdbCorruptionError)) {
+    return error instanceof Error ? storeDamage(paths, error.cause) : undefined;
+  }
   return new DamagedStoreError(
-    `the store ${storeFile} is corrupt: ${damage.message}; restore the whole data directory ` +
-      `from a copy or a snapshot (for details, run etcdx util check --data-dir ${data})`,
-    { cause: damage },
+    `the store ${paths.storeFile} is corrupt: ${error.message}; start the member with --rejoin to ` +
+      "replace its data from the other members, or, if there are none, restore a backup with " +
+      `etcdx util snapshot restore (for details, run etcdx util check --data-dir ${paths.data})`,
+    { cause: error },
   );
 }

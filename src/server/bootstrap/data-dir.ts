@@ -28,6 +28,9 @@ export class DataDirError extends Error {
   override readonly name = "DataDirError";
 }
 
+/** Files that were read, and are corrupt or do not match. With `--rejoin`, peers replace them. */
+export class DamagedDataError extends DataDirError {}
+
 /** Creates the directories, unless another kind of member has left files there. */
 export function prepareDataDir(disk: Disk, paths: DataPaths, logger: Logger): void {
   checkKind(disk, paths, logger);

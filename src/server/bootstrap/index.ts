@@ -10,10 +10,13 @@
  * - The store's last applied entry is in the WAL; raft delivers what follows it.
  * - Whatever is interrupted is continued or undone by the next start.
  * - Files that do not fit are left as they are: a `DataDirError` names the cause and the remedy.
+ * - Only a `DamagedDataError` leads to a rejoin (ADR 47).
  *
  * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
+export { storeDamage } from "./check-store.ts";
+export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
 export { localData } from "./local-data.ts";

@@ -4,34 +4,37 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
-import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
+import { checkStore, DamagedStoreError, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { hasMarker, rejoinMarker } from "./marker-files.ts";
-import { logStart } from "./member-state.ts";
 import { readOrigin } from "./origin-file.ts";
+import { rejoinedIds } from "./rejoined-ids.ts";
 
-/** What a member's data and WAL directories contain. Changes nothing, and looks for no backups. */
-export function localData(disk: Disk, paths: DataPaths): LocalData {
-  const metadata = Wal.exists(disk, paths.wal) ? readMetadata(disk, paths.wal) : undefined;
+/**
+ * What a member's data and WAL directories contain. Changes nothing, and looks for no backups.
+ * Only opening the files shows whether they are damaged, so the caller says that.
+ */
+export function localData(disk: Disk, paths: DataPaths, isDamaged = false): LocalData {
+  const hasWal = Wal.exists(disk, paths.wal);
+  const metadata = hasWal ? readMetadata(disk, paths.wal) : undefined;
   const stored = storedState(disk, paths);
   const isReadable = stored !== undefined && stored !== "damaged";
   const hasStore = stored === "damaged" || (isReadable && stored.boundary.consistentIndex > 0);
-  const hasLostEntries = hasMarker(disk, paths, "lost-entries");
   const state = (): LocalData["state"] => {
-    if (hasLostEntries) return "incomplete";
-    if (!Wal.exists(disk, paths.wal)) return hasStore ? "incomplete" : "empty";
-    // A missing store is rebuilt from a WAL that still has every entry.
-    return hasStore || logStart(disk, paths).index === 0 ? "intact" : "incomplete";
+    if (isDamaged || hasMarker(disk, paths, "lost-entries")) return "incomplete";
+    if (hasWal) return "intact";
+    return hasStore ? "incomplete" : "empty";
   };
   return {
     state: state(),
     identity: metadata
       ? decodeMetadata(metadata)
-      : hasStore
+      : hasStore || hasWal
         ? readOrigin(disk, paths)?.identity
         : undefined,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
     marker: rejoinMarker(disk, paths),
+    rejoinedIds: rejoinedIds(disk, paths),
     hasBackups: false,
   };
 }
@@ -43,12 +46,4 @@ function storedState(disk: Disk, paths: DataPaths): StoredState | "damaged" | un
     if (error instanceof DamagedStoreError) return "damaged";
     throw error;
   }
-}
-
-function memberIdsIn(stored: StoredState): bigint[] {
-  const ids: bigint[] = [];
-  stored.forEach("members", (key) => {
-    ids.push(BigInt(`0x${new TextDecoder().decode(key)}`));
-  });
-  return ids;
 }

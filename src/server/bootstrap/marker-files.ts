@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Marker files in a member's directory. Each has the error for an ordinary start, which it
-// prevents.
+// Marker files in a member's directory. Each has the text of an error for the next start.
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -13,9 +12,9 @@ import { DataDirError, type DataPaths } from "./data-dir.ts";
  * - `lost-entries`: it has lost entries that it had acknowledged. The cluster would accept it again
  *   after a change of its leader, but a vote before that could elect a leader without those entries.
  * - `rejoining`: it gives up its place in the cluster for another one.
+ * - `corrupt`: it has found corruption in its store. Unlike the others, this prevents no start by itself.
  */
-const MARKER_FILES = ["lost-entries", "rejoining"] as const;
-export type MarkerFile = (typeof MARKER_FILES)[number];
+export type MarkerFile = "lost-entries" | "rejoining" | "corrupt";
 
 function pathOf({ member }: DataPaths, name: MarkerFile): string {
   return join(member, name);
@@ -31,7 +30,7 @@ export function writeMarker(disk: Disk, paths: DataPaths, name: MarkerFile, reas
   writeSmallFile(disk, pathOf(paths, name), `${reason}\n`);
 }
 
-function textOf(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefined {
+export function markerText(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefined {
   const path = pathOf(paths, name);
   return disk.stat(path) && readSmallFile(disk, path).trim();
 }
@@ -39,10 +38,10 @@ function textOf(disk: Disk, paths: DataPaths, name: MarkerFile): string | undefi
 export function rejectIfMarked(
   disk: Disk,
   paths: DataPaths,
-  names: readonly MarkerFile[] = MARKER_FILES,
+  names: readonly MarkerFile[] = ["lost-entries", "rejoining"],
 ): void {
   for (const name of names) {
-    const text = textOf(disk, paths, name);
+    const text = markerText(disk, paths, name);
     if (text !== undefined) throw new DataDirError(text);
   }
 }
@@ -56,7 +55,7 @@ export function writeRejoinMarker(disk: Disk, paths: DataPaths, clusterId: bigin
 }
 
 export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] {
-  const text = textOf(disk, paths, "rejoining");
+  const text = markerText(disk, paths, "rejoining");
   if (text === undefined) return undefined;
   const id = /^this member was about to rejoin cluster ([0-9a-f]+) /.exec(text)?.[1];
   return { clusterId: id === undefined ? undefined : BigInt(`0x${id}`) };

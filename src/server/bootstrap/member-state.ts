@@ -19,9 +19,9 @@ import {
 } from "../../core/membership/index.ts";
 import { EMPTY_CONF_STATE, type HardState, MemoryStorage } from "../../core/raft/index.ts";
 import {
+  type AcceptLog,
   lastValidSnapshot,
   type OpenedWal,
-  type ReadLog,
   type SnapshotMark,
   Wal,
   type WalCreateOptions,
@@ -165,6 +165,13 @@ export interface OpenedLog extends OpenedWal {
   readonly start: SnapshotMark;
 }
 
+interface LogPlace {
+  readonly start: SnapshotMark;
+  readonly consistentIndex: number;
+  /** No other member relies on what this one has acknowledged, so it may start without some of it. */
+  readonly isAlone?: boolean;
+}
+
 /**
  * Opens the WAL for a store that has applied everything up to `consistentIndex`. Refuses a WAL that
  * does not fit with a `DataDirError`, and leaves it unchanged.
@@ -172,18 +179,27 @@ export interface OpenedLog extends OpenedWal {
 export function openLog(
   disk: Disk,
   paths: DataPaths,
-  place: { readonly start: SnapshotMark; readonly consistentIndex: number },
+  place: LogPlace,
   logger: Logger,
   walOptions?: WalOptions,
 ): OpenedLog {
   const { start, consistentIndex } = place;
   tellStrayFiles(disk, paths, logger);
-  const accept = ({ hardState, entries }: ReadLog): void => {
+  const accept: AcceptLog = ({ hardState, entries }, loss) => {
     const last = start.index + entries.length;
     const misplaced =
       checkPosition(paths, consistentIndex, start.index, last) ??
       checkEnd(paths, Math.max(hardState.commit, start.index), last);
     if (misplaced !== undefined) throw misplaced;
+    if (loss === undefined) return;
+    if (place.isAlone !== true) throw loss;
+    const fields = { path: loss.file, offset: loss.offset, error: loss.problem };
+    logger.log(
+      "warn",
+      CALLER,
+      "the WAL has lost its end; acknowledged writes may be missing",
+      fields,
+    );
   };
   const options = { ...walOptions, heldIndex: consistentIndex, accept };
   const opened = Wal.open(disk, paths.wal, start, options);

@@ -6,37 +6,32 @@
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
-import {
-  type Backend,
-  markStore,
-  openLmdbBackend,
-  openMemoryBackend,
-} from "../../core/backend/index.ts";
+import { type Backend, markStore, openLmdbBackend } from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
-import { type SnapshotMark, Wal, WalError } from "../../core/wal/index.ts";
+import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { BackupProbe } from "./backup-probe.ts";
-import { rescue, withoutLog } from "./check-position.ts";
-import { checkStore, DamagedStoreError, type StoredState } from "./check-store.ts";
-import { DataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
+import { type CheckDataOptions, checkData } from "./check-data.ts";
+import { withoutLog } from "./check-position.ts";
+import { checkStore, storeDamage } from "./check-store.ts";
+import { markRunning, resetCrashCount } from "./crash-count.ts";
+import { DamagedDataError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { rejectIfMarked, removeMarker } from "./marker-files.ts";
 import {
-  checkVersions,
   type FoundingOptions,
   foundMember,
   type Joining,
   joinMember,
-  logStart,
   type MemberState,
   type OpenedLog,
-  openLog,
   type StateOptions,
   stateOf,
 } from "./member-state.ts";
 import { removeOrigin } from "./origin-file.ts";
 import { placeReceivedStore } from "./received-store.ts";
 import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
+import { recordRejoin } from "./rejoined-ids.ts";
 
 const CALLER = "bootstrap/open-member.ts";
 /** The name under which a damaged store is kept after it was rebuilt from the WAL. */
@@ -56,7 +51,7 @@ export interface OpenMemberOptions extends StateOptions {
   readonly bootstrapMode: BootstrapMode;
   /** Whether an existing member continues without all others of its cluster. */
   readonly forceNewCluster?: boolean;
-  /** Has a member that has lost its data join its cluster again. */
+  /** Has a member whose data is lost or corrupt join its cluster again. */
   readonly rejoining?: Rejoining | undefined;
   readonly logger: Logger;
 }
@@ -70,18 +65,44 @@ export async function openMember(
   paths: DataPaths,
   options: OpenMemberOptions,
 ): Promise<OpenedMember> {
-  const { rejoining, forceNewCluster = false } = options;
-  if (!forceNewCluster && rejoining !== undefined) {
+  const { rejoining, forceNewCluster = false, logger } = options;
+  if (forceNewCluster || rejoining === undefined) {
+    if (!forceNewCluster) rejectIfMarked(disk, paths);
+    return resume(disk, paths, options, { mayRejoin: false });
+  }
+  const start = async (isDamaged: boolean): Promise<OpenedMember> => {
     const { backupDir } = rejoining;
     const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
     const plan = await rejoining
-      .plan(localDisk(disk, paths, backups))
+      .plan(localDisk(disk, paths, { backups, isDamaged }))
       .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     rejectIfMarked(disk, paths, ["lost-entries"]);
-  } else if (!forceNewCluster) rejectIfMarked(disk, paths);
-  return Wal.exists(disk, paths.wal) ? reopen(disk, paths, options) : begin(disk, paths, options);
+    // Damaged data is resumed only if there are no peers.
+    return resume(disk, paths, options, { mayRejoin: !isDamaged });
+  };
+  return start(false).catch((error: unknown) => {
+    if (!(error instanceof DamagedDataError)) throw error;
+    const fields = { "data-dir": paths.data, error: error.message };
+    logger.log(
+      "error",
+      CALLER,
+      "the data is corrupt; looking for peers to replace it from",
+      fields,
+    );
+    return start(true);
+  });
+}
+
+function resume(
+  disk: Disk,
+  paths: DataPaths,
+  options: OpenMemberOptions,
+  { mayRejoin }: Pick<CheckDataOptions, "mayRejoin">,
+): Promise<OpenedMember> {
+  if (!Wal.exists(disk, paths.wal)) return begin(disk, paths, options);
+  return reopen(disk, paths, { ...options, mayRejoin });
 }
 
 async function beginPlanned(
@@ -94,6 +115,7 @@ async function beginPlanned(
     const bootstrapMode: BootstrapMode = { kind: "found", founding: async () => plan.founding };
     return begin(disk, paths, { ...options, bootstrapMode });
   }
+  recordRejoin(disk, paths, plan.joining.identity.memberId);
   moveDataAside(disk, paths, options.logger);
   const bootstrapMode: BootstrapMode = { kind: "join", joining: async () => plan.joining };
   const opened = await begin(disk, paths, { ...options, bootstrapMode });
@@ -111,6 +133,7 @@ async function begin(
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
   removeOrigin(disk, paths);
+  forgetFailures(disk, paths);
   const opened = await withStore(disk, paths, logger, first);
   const { memberId, clusterId } = opened.state.identity;
   const ids = { "local-member-id": memberId.toString(16), "cluster-id": clusterId.toString(16) };
@@ -135,19 +158,14 @@ async function firstState(
 async function reopen(
   disk: Disk,
   paths: DataPaths,
-  options: OpenMemberOptions,
+  options: OpenMemberOptions & CheckDataOptions,
 ): Promise<OpenedMember> {
-  const { logger, wal } = options;
+  const { logger } = options;
   const isAlone = options.forceNewCluster === true;
-  const { start, stored, isBroken } = look(disk, paths);
-  checkVersions(paths, stored, logger);
-  const { consistentIndex } = stored.boundary;
-  const log = namingRescue(paths, consistentIndex, () =>
-    openLog(disk, paths, { start, consistentIndex }, logger, wal),
-  );
+  const { log, needsRebuild } = checkData(disk, paths, options);
   try {
     const begun = await withFounding(log, options);
-    if (isBroken) setAside(disk, paths, logger);
+    if (needsRebuild) setAside(disk, paths, logger);
     return await withStore(disk, paths, logger, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
@@ -159,38 +177,6 @@ async function reopen(
   } catch (cause) {
     log.wal.close();
     throw cause;
-  }
-}
-
-/**
- * The starting points of log and store. A damaged store is rebuilt from a WAL that has all of it.
- */
-function look(
-  disk: Disk,
-  paths: DataPaths,
-): { readonly start: SnapshotMark; readonly stored: StoredState; readonly isBroken: boolean } {
-  const nothing = openMemoryBackend();
-  try {
-    const stored = checkStore(disk, paths) ?? nothing;
-    const { consistentIndex } = stored.boundary;
-    const start = namingRescue(paths, consistentIndex, () => logStart(disk, paths));
-    return { start, stored, isBroken: false };
-  } catch (cause) {
-    if (!(cause instanceof DamagedStoreError)) throw cause;
-    const start = logStart(disk, paths);
-    if (start.index > 0) throw cause;
-    return { start, stored: nothing, isBroken: true };
-  }
-}
-
-/** Damage of the WAL is not fatal if the store has data. */
-function namingRescue<T>(paths: DataPaths, consistentIndex: number, action: () => T): T {
-  try {
-    return action();
-  } catch (cause) {
-    const isLost = cause instanceof WalError && cause.code !== "unusable" && consistentIndex > 0;
-    if (!isLost) throw cause;
-    throw new DataDirError(`${cause.message}; ${rescue(paths.store)}`, { cause });
   }
 }
 
@@ -217,11 +203,22 @@ async function withFounding(log: OpenedLog, options: OpenMemberOptions): Promise
   return { ...log, hardState, entries };
 }
 
-function setAside(disk: Disk, { store, snap, wal }: DataPaths, logger: Logger): void {
+/** They concern a store that has been replaced. */
+function forgetFailures(disk: Disk, paths: DataPaths): void {
+  removeMarker(disk, paths, "corrupt");
+  resetCrashCount(disk, paths);
+}
+
+function setAside(disk: Disk, paths: DataPaths, logger: Logger): void {
+  const { store, snap, wal } = paths;
   const broken = `${store}${BROKEN_SUFFIX}`;
-  disk.removeTree(broken);
-  disk.rename(store, broken);
-  disk.syncDirectory(snap);
+  // The marker outlives the store if a crash interrupts this.
+  if (disk.stat(store) !== undefined) {
+    disk.removeTree(broken);
+    disk.rename(store, broken);
+    disk.syncDirectory(snap);
+  }
+  forgetFailures(disk, paths);
   const fields = { "kept-as": broken, log: wal };
   logger.log("warn", CALLER, "the store is corrupt; rebuilding it from the WAL", fields);
 }
@@ -234,6 +231,7 @@ async function withStore(
   use: (backend: Backend) => MemberState,
 ): Promise<OpenedMember> {
   prepareStore(disk, paths, logger);
+  markRunning(disk, paths);
   const begunMs = performance.now();
   const backend = await openStore(disk, paths);
   const took = durationText(performance.now() - begunMs);
@@ -242,7 +240,7 @@ async function withStore(
     return { backend, state: use(backend) };
   } catch (cause) {
     await backend.close();
-    throw cause;
+    throw storeDamage(paths, cause) ?? cause;
   }
 }
 
@@ -263,6 +261,6 @@ async function openStore(disk: Disk, paths: DataPaths): Promise<Backend> {
     if (isThere) markStore(disk, paths.storeFile);
     return await openLmdbBackend(paths.store, { directoryOps: disk });
   } catch (cause) {
-    throw storeError(paths, cause);
+    throw storeDamage(paths, cause) ?? storeError(paths, cause);
   }
 }

@@ -12,7 +12,7 @@ import { invariant } from "../../base/invariant.ts";
 import { importInWorker } from "../../convert/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
-import { lastValidSnapshot } from "../../core/wal/index.ts";
+import { lastValidSnapshot, WalError } from "../../core/wal/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { takePageSnapshot } from "./received-page-snapshot.ts";
 
@@ -109,7 +109,14 @@ function removeReceived(disk: Disk, paths: DataPaths, kept: ReadonlySet<number>)
 /** At a start: uses the received state that the WAL continues from, and deletes all others. */
 export function installReceivedStore(disk: Disk, paths: DataPaths, logger: Logger): void {
   const indexes = receivedIndexes(disk, paths);
-  const index = indexes.length === 0 ? 0 : (lastValidSnapshot(disk, paths.wal)?.index ?? 0);
+  let index = 0;
+  try {
+    if (indexes.length > 0) index = lastValidSnapshot(disk, paths.wal)?.index ?? 0;
+  } catch (error) {
+    // Opening the WAL reports its corruption, with the remedy.
+    if (error instanceof WalError) return;
+    throw error;
+  }
   removeReceived(disk, paths, new Set([index]));
   if (indexes.includes(index)) placeReceivedStore(disk, paths, index, logger);
 }

@@ -15,7 +15,7 @@ import { removeMarker, writeRejoinMarker } from "./marker-files.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
 const CALLER = "bootstrap/rejoin.ts";
-/** Segments, the next segment in preparation, and the copy that a repair leaves. */
+/** Segments, the next segment in preparation, the synced end, and the copy that a repair leaves. */
 const WAL_FILE = /^([0-9a-f]{16}-[0-9a-f]{16}\.wal(\.broken)?|\d\.tmp)$/;
 
 /** The member's disk, as used by the code that negotiates its start with the peers. */
@@ -36,10 +36,17 @@ export interface Rejoining {
   plan(disk: LocalDisk): Promise<StartPlan>;
 }
 
-export function localDisk(disk: Disk, paths: DataPaths, backups?: BackupProbe): LocalDisk {
+export function localDisk(
+  disk: Disk,
+  paths: DataPaths,
+  {
+    backups,
+    isDamaged,
+  }: { readonly backups?: BackupProbe | undefined; readonly isDamaged?: boolean } = {},
+): LocalDisk {
   return {
     inspect: async () => {
-      const local = localData(disk, paths);
+      const local = localData(disk, paths, isDamaged);
       // Backups matter only to a member that could create a new cluster.
       const mayBootstrap = local.state === "empty" && local.marker === undefined;
       return mayBootstrap && backups ? { ...local, hasBackups: await backups.hasBackups() } : local;

@@ -158,7 +158,7 @@ export const clusteringFlags: readonly FlagRow[] = [
     "bool",
     "false",
     "clustering",
-    "If this member has lost its data, remove its old ID from the cluster and join under a new one.",
+    "If this member's data is lost or corrupt, remove its old ID from the cluster and join under a new one.",
     { isOwn: true },
   ),
   row(

@@ -26,3 +26,4 @@ export { MemoryRelease } from "./memory-release.ts";
 export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";
+export { scrubWalPeriodically } from "./wal-scrub.ts";

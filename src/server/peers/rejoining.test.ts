@@ -16,7 +16,7 @@ const PEER = "http://127.0.0.1:7001";
 
 const EMPTY: LocalData = {
   ...{ state: "empty", identity: undefined, storedMemberIds: [] },
-  ...{ marker: undefined, hasBackups: false },
+  ...{ marker: undefined, rejoinedIds: [], hasBackups: false },
 };
 
 /** The first step of a member next to a peer at the URL: its plan, or why it waits. */

@@ -165,7 +165,7 @@ describe("a start is refused with cause and fix when", () => {
     const reason = await refusalIn(dataDir);
     expect(reason).toMatch(/^wal: .* at offset \d+ \(record \d+\): /);
     expect(reason).toContain(path);
-    expect(reason).toContain("check the disk, then restore this file from a copy");
+    expect(reason).toContain("check the disk, then start the member with --rejoin");
     expect(filesOf(walDirectory(dataDir))).toEqual(before);
   });
 
@@ -193,7 +193,9 @@ describe("a start is refused with cause and fix when", () => {
     expect(reason).toMatch(
       /has applied entry \d+, but the WAL in .* ends at entry \d+; the WAL was/,
     );
-    expect(reason).toMatch(/lost or replaced: restore both from the same backup; if /);
+    expect(reason).toMatch(
+      /replaced: start the member with --rejoin, or restore both from the same backup; if /,
+    );
   });
 
   test("the WAL is gone and the store is not, and then the way out is named", async () => {
@@ -224,8 +226,9 @@ describe("a start is refused with cause and fix when", () => {
     );
     writeFileSync(path, "not an LMDB file ".repeat(1000));
     expect(await refusalIn(dataDir)).toBe(
-      `the store ${path} is corrupt: page 0: is not the start of a store of etcdx; restore the ` +
-        `whole data directory from a copy or a snapshot (for details, run etcdx util check ` +
+      `the store ${path} is corrupt: page 0: is not the start of a store of etcdx; start the ` +
+        "member with --rejoin to replace its data from the other members, or, if there are none, " +
+        `restore a backup with etcdx util snapshot restore (for details, run etcdx util check ` +
         `--data-dir ${dataDir})`,
     );
     expect(readFileSync(path, "latin1")).toMatch(/^not an LMDB file/);

@@ -140,8 +140,8 @@ describe("wal dump", () => {
     expect(outcome.stdout).toBe("");
     expect(outcome.stderr).toBe(
       `Error: /member/wal/${NAME} at offset 568 (record 11): wrong checksum: expected 1166307058, ` +
-        "found 4240384533; the WAL was changed after it was written: check the disk, then restore " +
-        "this file from a copy, or remove the member and add it again with an empty data " +
+        "found 4240384533; the WAL was changed after it was written: check the disk, then start " +
+        "the member with --rejoin, or remove it and add it again with an empty data " +
         "directory\n",
     );
   });

@@ -66,6 +66,7 @@ function viewOf(world: World, at: number, reached: readonly number[]): StartupVi
       ...{ state, hasBackups, storedMemberIds: membersOf(volume.log).map((member) => member.id) },
       identity:
         id === undefined ? undefined : { clusterId: BigInt(cluster ?? 0), memberId: realId(id) },
+      rejoinedIds: [],
       marker: marker === undefined ? undefined : { clusterId: BigInt(marker) },
     },
     initial: {

@@ -33,7 +33,11 @@ export const operatorKinds = [
   "recovered",
   "from another cluster",
 ] as const;
-export type DiskKind = (typeof faultKinds)[number] | (typeof operatorKinds)[number];
+/** The last kind is what corruption would lead to if a start missed it. */
+export type DiskKind =
+  | (typeof faultKinds)[number]
+  | (typeof operatorKinds)[number]
+  | "rolled back unnoticed";
 
 function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): Machine {
   const initial = initialLog(count);
@@ -52,6 +56,7 @@ function machineWith(rules: Rules, kind: DiskKind, at: number, count: number): M
     case "intact":
       return { volume: intact };
     case "lagging":
+    case "rolled back unnoticed":
       return { volume: { ...intact, log: started } };
     case "empty":
       return { volume: EMPTY };

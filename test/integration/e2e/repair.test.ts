@@ -1,0 +1,60 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What the damage campaign leaves out: a repair while the others are no quorum, and a member that
+// cannot rejoin.
+
+import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { listRecords } from "../../../src/core/wal/index.ts";
+import { dataPaths } from "../../../src/member/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { TestCluster } from "../../support/harness/cluster.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { clientOf, freshDataDir, ownServer, put, startIn, storedKeys } from "./members.ts";
+
+test("a member whose WAL lost an acknowledged write forms no quorum with one that lags", async () => {
+  const commands = [ownServer(), ownServer(), ownServer()];
+  const cluster = await TestCluster.start(commands, tempDir(), { args: ["--rejoin"] });
+  onTestFinished(() => cluster.dispose());
+  await cluster.lead(0);
+  await cluster.kill(2);
+  await cluster.ask(0, (client) => put(client, "acknowledged"));
+  await Promise.all([cluster.kill(0), cluster.kill(1)]);
+  const paths = dataPaths(cluster.member(1).dataDir, undefined);
+  const records = listRecords(new NodeDisk(), paths.wal);
+  const write = records.find(({ data }) => Buffer.from(data).includes("acknowledged"));
+  truncateSync(write?.file ?? "", write?.offset);
+
+  await Promise.all([cluster.begin(1), cluster.begin(2)]);
+  await cluster.member(1).process?.logged("1 of the 2 other voters respond");
+  expect(existsSync(join(paths.member, "previous"))).toBe(false);
+
+  await cluster.run(0);
+  await cluster.sameHash();
+  expect(await cluster.ask(1, storedKeys)).toEqual(new Set(["acknowledged"]));
+  expect(existsSync(join(paths.member, "previous/member/snap/store.lmdb"))).toBe(true);
+});
+
+test.each([[[]], [["--rejoin"]]])(
+  "after a crash, a single member with %j finds a corrupt page, and names the remedy",
+  async (flags) => {
+    const dataDir = freshDataDir();
+    const args = ["--snapshot-count=5", "--log-level=info", ...flags];
+    const server = await startIn(dataDir, { args });
+    const client = clientOf(server);
+    for (let at = 0; at < 20; at++) await put(client, `k${at}`, `<${at}>`.repeat(2000));
+    await server.logged("saved snapshot");
+    await server.kill("SIGKILL");
+    const { storeFile } = dataPaths(dataDir, undefined);
+    const bytes = readFileSync(storeFile);
+    const value = bytes.indexOf("<0><0>");
+    writeFileSync(storeFile, bytes.fill(0, value - (value % 4096), value));
+
+    const refused = await ServerProcess.runToEnd(ownServer(), { dataDir, args });
+    expect(await refused.exited()).toEqual({ code: 1, signal: null });
+    expect(refused.log).toMatch(/data\.mdb is corrupt: .*--rejoin.*etcdx util snapshot restore/);
+    expect(readFileSync(storeFile).equals(bytes)).toBe(true);
+  },
+);
