@@ -24,6 +24,10 @@ export class SeededRandom implements Random {
     return this.intBelow(100) < percent;
   }
 
+  pick<T>(items: readonly T[]): T {
+    return items[this.intBelow(items.length)] as T;
+  }
+
   bytes(length: number): Uint8Array {
     return Uint8Array.from({ length }, () => this.intBelow(256));
   }

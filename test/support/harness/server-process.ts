@@ -144,6 +144,10 @@ export class ServerProcess {
     return this.#log;
   }
 
+  clearLog(): void {
+    this.#log = "";
+  }
+
   get hasExited(): boolean {
     return this.#exit !== undefined;
   }

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Corrupts one file of a member that is stopped or paused, at bytes that are in use.
+
+import { basename, join } from "node:path";
+import type { DiskFile } from "../../../src/base/contracts/disk.ts";
+import { LmdbFile } from "../../../src/core/backend/index.ts";
+import { Snapshotter } from "../../../src/core/snap/index.ts";
+import { listRecords } from "../../../src/core/wal/index.ts";
+import { type DataPaths, dataPaths } from "../../../src/member/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import type { SeededRandom } from "../../support/harness/seeded-random.ts";
+
+const SECTOR_BYTES = 512;
+const PAGE_BYTES = 4096;
+const META_PAGES = [0, 1];
+/** The end of the WAL, where corruption looks like a torn write. */
+const TAIL_BYTES = 1500;
+const ATTEMPTS_MAX = 10_000;
+
+export const fileKinds = ["store", "WAL", "snapshot"] as const;
+export const damageKinds = [
+  "flipped bit",
+  "zeroed sector",
+  "swapped sectors",
+  "truncation",
+] as const;
+export type FileKind = (typeof fileKinds)[number];
+export type DamageKind = (typeof damageKinds)[number];
+
+const disk = new NodeDisk();
+
+interface Target {
+  readonly path: string;
+  /** A random offset in the part of the file that is in use. */
+  readonly offset: () => number;
+}
+
+const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Target> = {
+  store({ storeFile: path }, random) {
+    const used = withFile(path, (file) => new LmdbFile(file).usedPages());
+    const pages = [...used.keys()].filter((page) => used[page] === 1);
+    // Few pages are meta pages, but all others depend on them.
+    const page = (): number => random.pick(random.chance(8) ? META_PAGES : pages);
+    return { path, offset: () => page() * PAGE_BYTES + random.intBelow(PAGE_BYTES) };
+  },
+  WAL({ wal }, random) {
+    const last = listRecords(disk, wal).at(-1);
+    if (last === undefined) throw new Error(`${wal} has no records`);
+    const end = last.offset + last.data.length;
+    const span = random.chance(50) ? Math.min(TAIL_BYTES, end) : end;
+    return { path: last.file, offset: () => end - random.intBelow(span) };
+  },
+  snapshot({ snap }, random) {
+    const path = join(snap, new Snapshotter(disk, snap).list()[0] ?? "none.snap");
+    const size = withFile(path, (file) => file.size());
+    return { path, offset: () => random.intBelow(size) };
+  },
+};
+
+function withFile<T>(path: string, use: (file: DiskFile) => T): T {
+  const file = disk.open(path, "write");
+  try {
+    return use(file);
+  } finally {
+    file.close();
+  }
+}
+
+/** Returns what was done, in words. */
+export function damageFile(
+  dataDir: string,
+  fileKind: FileKind,
+  kind: DamageKind,
+  random: SeededRandom,
+): string {
+  const { path, offset } = targets[fileKind](dataPaths(dataDir, undefined), random);
+  return withFile(path, (file) => {
+    for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
+      const [at, other] = [offset(), offset()];
+      // Most zeros are free space.
+      if (file.read(at, 1)[0] === 0) continue;
+      const done = damage(file, kind, at, other, random);
+      if (done !== undefined) return `${basename(path)}: ${done}`;
+    }
+    throw new Error(`found no place for a ${kind} in ${path}`);
+  });
+}
+
+/** Undefined if that would change nothing. */
+function damage(file: DiskFile, kind: DamageKind, at: number, other: number, random: SeededRandom) {
+  const sector = at - (at % SECTOR_BYTES);
+  const bytes = file.read(sector, SECTOR_BYTES);
+  switch (kind) {
+    case "flipped bit": {
+      const bit = random.intBelow(8);
+      file.write(Uint8Array.of((bytes[at - sector] ?? 0) ^ (1 << bit)), at);
+      return `bit ${bit} of byte ${at}`;
+    }
+    case "zeroed sector":
+      file.write(new Uint8Array(bytes.length), sector);
+      return `sector at ${sector}`;
+    case "swapped sectors": {
+      const otherSector = other - (other % SECTOR_BYTES);
+      const otherBytes = file.read(otherSector, SECTOR_BYTES);
+      if (Buffer.compare(bytes, otherBytes) === 0) return undefined;
+      file.write(otherBytes, sector);
+      file.write(bytes, otherSector);
+      return `sectors at ${sector} and ${otherSector}`;
+    }
+    case "truncation": {
+      const size = random.pick([at, sector, at - (at % PAGE_BYTES)]);
+      file.truncate(size);
+      return `to ${size} bytes`;
+    }
+  }
+}

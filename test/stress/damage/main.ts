@@ -1,0 +1,71 @@
+// SPDX-License-Identifier: Apache-2.0
+// npm run damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2]
+
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { parseArgs } from "node:util";
+import { errorText } from "../../../src/base/error-text.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { DamagedCluster, planCase } from "./cases.ts";
+
+const { values } = parseArgs({
+  options: {
+    cases: { type: "string", default: "100" },
+    seed: { type: "string", default: String(Date.now() % 1_000_000) },
+    first: { type: "string", default: "1" },
+    clusters: { type: "string", default: "2" },
+  },
+});
+const numbers = [values.cases, values.seed, values.first, values.clusters].map(Number);
+const [cases = 0, seed = 0, first = 0, clusters = 0] = numbers;
+if (!numbers.every((number) => Number.isInteger(number) && number > 0)) {
+  throw new Error("--cases, --seed, --first and --clusters take positive integers");
+}
+
+const command = etcdxCommand();
+const directory = mkdtempSync(join(tmpdir(), "etcdx-damage-"));
+const counts = new Map<string, number>();
+const total = { cases: 0, failures: 0, responses: 0 };
+let next = first;
+let isInterrupted = false;
+for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (isInterrupted = true));
+
+/** Runs cases on one cluster, and replaces it after a failure. */
+async function work(): Promise<void> {
+  let cluster: DamagedCluster | undefined;
+  while (next < first + cases && !isInterrupted) {
+    const planned = planCase(seed, next++);
+    const { number, member, file, kind, moment } = planned;
+    const title = `case ${number}: ${kind} in the ${file} of a ${moment} member`;
+    cluster ??= await DamagedCluster.start(command, join(directory, `${number}`), seed + number);
+    const { clients } = cluster;
+    let result = "FAILED";
+    try {
+      const { detector, repair } = await cluster.run(planned);
+      result = [detector ? `found by ${detector}` : "harmless", repair ?? []].flat().join("; ");
+      console.log(`${title}: ${result}`);
+    } catch (error) {
+      total.failures++;
+      const path = join(directory, `case-${number}`);
+      console.log(`${title}: FAILED: ${errorText(error)}\n${cluster.log}\nits data is in ${path}`);
+      await cluster.dispose({ at: member, path });
+      cluster = undefined;
+    }
+    total.cases++;
+    total.responses += clients.checked;
+    clients.checked = 0;
+    counts.set(`${file}: ${result}`, (counts.get(`${file}: ${result}`) ?? 0) + 1);
+  }
+  await cluster?.dispose();
+}
+
+console.log(`damage: seed ${seed}`);
+await Promise.all(Array.from({ length: clusters }, work));
+for (const [text, count] of [...counts].sort())
+  console.log(`${String(count).padStart(6)}  ${text}`);
+console.log(
+  `damage: ${total.cases} cases, ${total.responses} responses checked, ${total.failures} failed`,
+);
+if (total.failures === 0) rmSync(directory, { recursive: true });
+process.exitCode = total.failures === 0 && total.cases === cases ? 0 : 1;
