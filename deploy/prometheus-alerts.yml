@@ -72,6 +72,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} uses more than 80% of its quota"
           runbook_url: docs/alerts.md#etcdquotanearlyfull
+      - alert: EtcdStoreFileTooLarge
+        expr: etcd_mvcc_db_total_size_in_bytes > etcdx_store_file_bound_bytes
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "The store's file of {{ $labels.instance }} exceeds its bound"
+          runbook_url: docs/alerts.md#etcdstorefiletoolarge
       - alert: EtcdDiskNearlyFull
         expr: etcdx_disk_used_bytes / (etcdx_disk_limit_bytes > 0) > 0.8
         for: 10m

@@ -15,6 +15,7 @@ import { failpoint } from "../../base/failpoint.ts";
 import { type Backend, BackendError, type Boundary, type IndexUrgency } from "./backend.ts";
 import type { WritePace } from "./background-scheduler.ts";
 import type { BaseStore } from "./base-store.ts";
+import type { FileUsage } from "./file-bound.ts";
 import { type Generation, Lane } from "./generation.ts";
 import {
   BUFFER_BYTES_MAX,
@@ -71,7 +72,9 @@ export class StoreContents {
   wantsIndex: IndexUrgency | undefined;
   /** Bytes of rows written since the index was: after a crash a start reads them again. */
   unindexedBytes = 0;
-  committedBytes: number;
+  /** Bytes of the file in use after the last write. */
+  committedBytes = 0;
+  fileUsage: FileUsage = { fileBytes: 0, highestUsedBytes: 0 };
   /** Number of open views of the base store. */
   views = 0;
 
@@ -85,7 +88,13 @@ export class StoreContents {
     this.durable = this.boundary;
     this.indexRevision = this.#number("indexState", INDEX_REVISION_KEY);
     this.durableIndexRevision = this.indexRevision;
-    this.committedBytes = base.sizeInUseBytes();
+    this.measure();
+  }
+
+  measure(): void {
+    this.committedBytes = this.base.sizeInUseBytes();
+    const highestUsedBytes = Math.max(this.fileUsage.highestUsedBytes, this.committedBytes);
+    this.fileUsage = { fileBytes: this.base.sizeBytes(), highestUsedBytes };
   }
 
   #number(table: Table, key: Uint8Array): number {
@@ -265,7 +274,7 @@ export class Committer {
       await contents.base.write(rows.log);
       this.#transactions++;
       contents.rows.release();
-      contents.committedBytes = contents.base.sizeInUseBytes();
+      contents.measure();
       contents.durable = boundary;
       if (index !== undefined) this.#startFlush(index, indexRevision);
       if (awaitsIndex) await this.#hurryFlush();
@@ -316,7 +325,7 @@ export class Committer {
         },
       });
       contents.index.release();
-      contents.committedBytes = contents.base.sizeInUseBytes();
+      contents.measure();
       contents.durableIndexRevision = revision;
     } catch (cause) {
       this.#fail(cause);

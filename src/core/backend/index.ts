@@ -42,6 +42,7 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
+export { fileBoundBytes, inheritedUseBytes, isFileFull, needsDefragment } from "./file-bound.ts";
 export * from "./limits.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
 export { LmdbFile } from "./lmdb-file.ts";

@@ -113,6 +113,21 @@ export const READ_SLICE_MS = 2;
 
 // The file.
 
+/** Entries of the free list that the allocator loads. A commit's CPU time grows with their square. */
+export const FREE_ENTRIES_LOADED_MAX = 8000;
+/** A longer list is discarded after a commit. One that is kept but full would never be refilled. */
+export const FREE_ENTRIES_RETAINED_MAX = 7500;
+/** Its bound: this multiple of the highest use, plus these bytes. */
+export const FILE_BOUND = { factor: 2, bytes: 64 * MIB } as const;
+/** The size, in the same terms, at which a member defragments. */
+export const FILE_DEFRAGMENT = { factor: 1.75, bytes: 48 * MIB } as const;
+/** At a start, the file is taken to be this multiple of the highest use so far. */
+export const FILE_INHERITED_FACTOR = 1.5;
+export const FILE_CHECK_MS = 500;
+/** The time between a failed defragmentation and the next attempt. */
+export const DEFRAGMENT_RETRY_MS = 10_000;
+/** With less free disk space, a file that needs a defragmentation raises NOSPACE. */
+export const DISK_RESERVE_BYTES = 256 * MIB;
 /** A defragmentation leaves this much of the disk free: room for the next segment of the WAL. */
 export const DEFRAGMENT_SPARE_BYTES = 80 * MIB;
 
@@ -124,3 +139,10 @@ invariant(2 * INDEX_BUFFER_SHARE_MAX < 1, "the index alone does not fill the buf
 invariant(STEP_MS < TRANSACTION_MS_MAX && TRANSACTION_MS_MAX < STEP_MS_MAX, "durations ascend");
 invariant(STEP_PAGES_MIN < STEP_PAGES_FIRST && STEP_PAGES_FIRST < STEP_PAGES_MAX, "sizes ascend");
 invariant(SLICE_MS * STEP_SCALE_MAX < BUSY_COMMIT_PAUSE_MS, "a slice does not delay a commit");
+invariant(
+  FILE_INHERITED_FACTOR < FILE_DEFRAGMENT.factor,
+  "a start alone causes no defragmentation",
+);
+invariant(FILE_DEFRAGMENT.factor < FILE_BOUND.factor, "a defragmentation begins before the bound");
+invariant(DEFRAGMENT_SPARE_BYTES < DISK_RESERVE_BYTES, "the alarm leaves room for the WAL");
+invariant(FREE_ENTRIES_RETAINED_MAX < FREE_ENTRIES_LOADED_MAX, "a full free list is not kept");

@@ -22,6 +22,7 @@ export class BackendStorage implements Storage {
   readonly #backend: Backend;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  #defragmentations = 0;
 
   constructor(backend: Backend, quota: { readonly bytes: number }, clock: Clock, logger: Logger) {
     this.#backend = backend;
@@ -34,17 +35,24 @@ export class BackendStorage implements Storage {
     return this.#quota.bytes;
   }
 
+  get isDefragmenting(): boolean {
+    return this.#defragmentations > 0;
+  }
+
   async defragment(): Promise<void> {
     const beganMs = this.#clock.monotonicMs();
     const before = this.#backend.sizeBytes();
     this.#logger.log("info", CALLER, "starting defragment");
     this.#logger.log("info", CALLER, "defragmenting", sizeFields(this.#backend));
+    this.#defragmentations++;
     try {
       await this.#backend.defragment();
     } catch (cause) {
       const error = errorText(cause);
       this.#logger.log("warn", CALLER, "failed to defragment", { error });
       throw cause;
+    } finally {
+      this.#defragmentations--;
     }
     this.#logger.log("info", CALLER, "finished defragmenting directory", {
       "current-db-size-bytes-diff": this.#backend.sizeBytes() - before,

@@ -9,6 +9,7 @@ import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { HashJobs, LeaseRenewals, type MaintenanceTimes } from "../grpc/index.ts";
+import type { FileWatch } from "../jobs/index.ts";
 import { MetricRegistry } from "../observe/index.ts";
 import { type PeerClient, storeExporter } from "../peers/index.ts";
 import { Member, Slices, snapshotFiles } from "../replica/index.ts";
@@ -31,6 +32,7 @@ import {
 } from "./metrics/duration-metrics.ts";
 import { leaseMetrics, timedExports, timedFiles } from "./metrics/rare-metrics.ts";
 import type { Platform } from "./platform.ts";
+import { buildFileWatch } from "./store-file.ts";
 
 /** The input of a member: what a start has opened, and callbacks for its end. */
 export interface Opened extends Platform {
@@ -59,6 +61,7 @@ export interface MemberBase extends Opened {
   readonly slices: Slices;
   readonly memory: MemoryBudget;
   readonly load: SharedLoad;
+  readonly fileWatch: FileWatch;
   readonly hashes: HashJobs;
   readonly renewals: LeaseRenewals;
   readonly backupStatus: BackupStatus;
@@ -113,6 +116,7 @@ export function buildBase(opened: Opened): MemberBase {
     engines,
     member,
     storage,
+    fileWatch: buildFileWatch({ ...opened, engines, member, storage, metrics }),
     slices,
     memory,
     load: SharedLoad.create(memory.heldBytesMax),

@@ -227,6 +227,7 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   });
   cleanup.add(() => purge.stop());
   purge.start();
+  cleanup.add(assembly.fileWatch.start());
   if (config.watchesSpace) {
     const space = spaceWatch(assembly);
     cleanup.add(() => space.stop());
@@ -262,6 +263,7 @@ function removedMemberAlarms({ member, engines, state, timers, logger }: Assembl
 
 function spaceWatch({
   backend,
+  fileWatch,
   engines,
   member,
   state,
@@ -277,7 +279,7 @@ function spaceWatch({
   return new SpaceWatch({
     quota: () => engines.quota.space,
     disk: () => diskSpace(paths.member),
-    hasAlarm: () => ownOrOrphaned().length > 0,
+    hasAlarm: () => !fileWatch.isFull && ownOrOrphaned().length > 0,
     disarm: () => {
       for (const id of ownOrOrphaned()) member.noSpace.disarm(id);
     },

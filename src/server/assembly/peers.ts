@@ -78,6 +78,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     hashes,
     changes,
     access,
+    isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
     lastBackup: () =>
       backupStatus.isEnabled
         ? { lastMs: backupStatus.ownMs, isFailing: backupStatus.isFailing }

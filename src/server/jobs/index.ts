@@ -18,6 +18,7 @@ export { ClusterVersionMonitor } from "./cluster-version.ts";
 export { compactionSchedule } from "./compaction-schedule.ts";
 export { CorruptionCheck, isContradicted, type PeerHash } from "./corruption-check.ts";
 export { FilePurge, type LimitedFiles } from "./file-purge.ts";
+export { FileWatch } from "./file-watch.ts";
 export { largestFolders } from "./largest-folders.ts";
 export { LeaderMonitor } from "./leader-monitor.ts";
 export { LearnerPromoter } from "./learner-promoter.ts";

@@ -27,6 +27,14 @@ export const runtimeMetrics = {
     "Unix time at which the certificate of a port expires; port is client or peer.",
     ["port"],
   ),
+  etcdx_compaction_backlog_rows: gauge(
+    "Estimate of the rows that are compacted but not yet removed.",
+  ),
+  etcdx_index_backlog_bytes: gauge("Bytes of the key index that are not written to the store yet."),
+  etcdx_quota_waiting_writes: gauge(
+    "Writes that wait at the quota for a compaction to free space.",
+  ),
+  etcdx_store_file_bound_bytes: gauge("Size within which the member keeps the store's file."),
   etcdx_disk_used_bytes: gauge("Bytes in use on the disk of the data directory."),
   etcdx_disk_limit_bytes: gauge("Usable bytes on the disk of the data directory."),
   etcdx_event_loop_delay_seconds: summary(

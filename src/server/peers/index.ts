@@ -40,6 +40,7 @@ export { PeerClient } from "./peer-request.ts";
 export { PeerRejoining } from "./rejoining.ts";
 export {
   fetchCluster,
+  fetchDefragmentation,
   fetchHash,
   fetchLastBackup,
   fetchVersions,

@@ -40,6 +40,16 @@ export function backupRoute(lastBackup: () => LastBackup | undefined): Http1Endp
   };
 }
 
+/** `busy` while a member defragments its store, or is about to; else `idle`. */
+export const DEFRAGMENTATION_PATH = "/members/defragmentation";
+
+export function defragmentationRoute(isBusy: () => boolean): Http1Endpoint {
+  return (request, response) => {
+    if (!allowOnly("GET", request, response)) return;
+    respond(response, 200, "text/plain", isBusy() ? "busy" : "idle");
+  };
+}
+
 /** Whether the cluster is being downgraded. */
 export const DOWNGRADE_PATH = "/downgrade/enabled";
 

@@ -21,7 +21,9 @@ import { leaseRoutes } from "./lease-routes.ts";
 import {
   BACKUP_PATH,
   backupRoute,
+  DEFRAGMENTATION_PATH,
   DOWNGRADE_PATH,
+  defragmentationRoute,
   downgradeRoute,
   type LastBackup,
   membersRoute,
@@ -49,6 +51,7 @@ export interface PeerPortOptions {
   readonly access: Access;
   /** Undefined if this member makes no backups. */
   readonly lastBackup: () => LastBackup | undefined;
+  readonly isDefragmenting: () => boolean;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -80,6 +83,7 @@ export class PeerPort {
       ["/members/hashkv", hashRoute(own, loop, options.hashes)],
       [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
       [BACKUP_PATH, backupRoute(options.lastBackup)],
+      [DEFRAGMENTATION_PATH, defragmentationRoute(options.isDefragmenting)],
       [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),

@@ -7,7 +7,12 @@ import { decodeMember, type Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import { remoteRejection } from "../tls/index.ts";
 import { CLUSTER_ID_HEADER, hexId, parseHexId } from "./headers.ts";
-import { BACKUP_PATH, DOWNGRADE_PATH, type LastBackup } from "./member-routes.ts";
+import {
+  BACKUP_PATH,
+  DEFRAGMENTATION_PATH,
+  DOWNGRADE_PATH,
+  type LastBackup,
+} from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
 
 /** A cluster as described by one of its members. */
@@ -128,6 +133,21 @@ export function fetchLastBackup(
     const [, ms, failing] = /^(\d+)( failing)?$/.exec(body) ?? [];
     return ms === undefined ? undefined : { lastMs: Number(ms), isFailing: failing !== undefined };
   });
+}
+
+/** A member without this route never defragments by itself, and counts as idle. */
+export async function fetchDefragmentation(
+  client: PeerClient,
+  urls: readonly string[],
+): Promise<"idle" | "busy" | "unreachable"> {
+  for (const url of urls) {
+    const path = DEFRAGMENTATION_PATH;
+    const asked = client.ask({ url, path, method: "GET", timeoutMs: SHORT_TIMEOUT_MS });
+    const response = await asked.catch(() => undefined);
+    if (response?.status === 404) return "idle";
+    if (response?.status === 200) return response.body.toString() === "idle" ? "idle" : "busy";
+  }
+  return "unreachable";
 }
 
 /** Whether the cluster is being downgraded; undefined if the member does not know. */

@@ -155,28 +155,13 @@ export class Member {
       pace,
     });
     const commit = (): Promise<boolean> => this.#store.commit();
-    const isStoreFull = (): boolean => backend.isFull;
     this.background = new BackgroundScheduler({
       clock,
       timers,
       requests: () => replica.appliedIndex + store.counters.ranges,
       writes: () => replica.appliedIndex,
     });
-    this.#compaction = new CompactionWork({
-      clock,
-      scheduler: this.background,
-      observer: observer.compaction,
-      store,
-      space: () => quota.space,
-      isStoreFull,
-      indexWritten: () => backend.indexWritten(),
-      commit,
-      failed,
-      pace,
-    });
-    // A compaction waits for a flush of the index.
-    const indexPressure = (): number => Math.max(backend.indexPressure, this.#compaction.pressure);
-    backend.paceIndex(this.background.register(indexPressure));
+    this.#compaction = this.#paceBackgroundWork(commit, failed);
     const isCompacting = (): boolean => this.#compaction.isUnfinished;
     this.quotaGate = new QuotaGate({ quota, alarm: this.noSpace, isCompacting, clock });
     this.#snapshots = new SnapshotWork(
@@ -198,6 +183,30 @@ export class Member {
         lastIndex: state.snapshotIndex,
       },
     );
+  }
+
+  /** Registers compactions and flushes of the index with the scheduler. */
+  #paceBackgroundWork(
+    commit: () => Promise<boolean>,
+    failed: (error: unknown) => void,
+  ): CompactionWork {
+    const { options, backend, engines, clock, observer } = this.#dependencies;
+    const compaction = new CompactionWork({
+      clock,
+      scheduler: this.background,
+      observer: observer.compaction,
+      store: engines.store,
+      space: () => engines.quota.space,
+      isStoreFull: () => backend.isFull,
+      indexWritten: () => backend.indexWritten(),
+      commit,
+      failed,
+      pace: options.pace,
+    });
+    // A compaction waits for a flush of the index.
+    const indexPressure = (): number => Math.max(backend.indexPressure, compaction.pressure);
+    backend.paceIndex(this.background.register(indexPressure));
+    return compaction;
   }
 
   #persisted(append: AppendEffect): void {

@@ -32,6 +32,8 @@ const HEALTHY: Series = {
   'etcdx_event_loop_delay_seconds quantile="1"': 0.4,
   etcd_mvcc_db_total_size_in_use_in_bytes: 79,
   etcd_server_quota_backend_bytes: 100,
+  etcd_mvcc_db_total_size_in_bytes: 200,
+  etcdx_store_file_bound_bytes: 200,
   etcdx_disk_used_bytes: 79,
   etcdx_disk_limit_bytes: 100,
   etcdx_memory_used_bytes: 89,
@@ -70,6 +72,7 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["pauses", { 'etcdx_event_loop_delay_seconds quantile="1"': 0.6 }, "EtcdEventLoopDelay"],
   ["quota", { etcd_mvcc_db_total_size_in_use_in_bytes: 81 }, "EtcdQuotaNearlyFull"],
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],
+  ["file", { etcd_mvcc_db_total_size_in_bytes: 201 }, "EtcdStoreFileTooLarge"],
   ["disk", { etcdx_disk_used_bytes: 81 }, "EtcdDiskNearlyFull"],
   ["memory", { etcdx_memory_used_bytes: 91 }, "EtcdMemoryNearlyFull"],
   [

@@ -2,6 +2,7 @@
 
 import { createHistogram, type RecordableHistogram } from "node:perf_hooks";
 import { UnaryConnection } from "../../support/harness/unary-connection.ts";
+import { frameBytesMax, LargeCalls } from "./large-calls.ts";
 import { keyAt, keyCount, type LoadCall, type Workload } from "./workload.ts";
 
 const connectionCount = 10;
@@ -20,6 +21,7 @@ export class CallLoad {
   readonly #latency: RecordableHistogram = createHistogram();
   readonly #failure = Promise.withResolvers<never>();
   #connections: UnaryConnection<LoadCall>[] = [];
+  #large: LargeCalls | undefined;
   #pace: Pace = { kind: "stopped" };
   #allowed = 0;
   #lastPortionAt = 0;
@@ -36,7 +38,7 @@ export class CallLoad {
   static async open(port: number, workload: Workload): Promise<CallLoad> {
     const load = new CallLoad(workload);
     const source = {
-      next: () => load.#next(),
+      next: () => load.#nextSmall(),
       ended: (call: LoadCall, micros: number, answerBytes: number) => {
         call.ended(answerBytes > 0);
         load.#answered += 1;
@@ -44,6 +46,7 @@ export class CallLoad {
       },
       failed: load.#failure.reject,
     };
+    load.#large = new LargeCalls(port, source);
     const opening = Array.from({ length: connectionCount }, () =>
       UnaryConnection.open(port, inFlightPerConnection, source),
     );
@@ -92,13 +95,14 @@ export class CallLoad {
   /** Stops making calls and waits for those in flight. */
   async stop(): Promise<void> {
     this.#pace = { kind: "stopped" };
-    await this.#until(() => this.#connections.every(({ inFlight }) => inFlight === 0));
+    await this.#until(() => [...this.#connections, this.#large].every((each) => !each?.inFlight));
     clearInterval(this.#timer);
   }
 
   close(): void {
     clearInterval(this.#timer);
     for (const connection of this.#connections) connection.close();
+    this.#large?.close();
   }
 
   #start(pace: Pace): void {
@@ -118,6 +122,16 @@ export class CallLoad {
     }
     this.#lastPortionAt = now;
     for (const connection of this.#connections) connection.pump();
+  }
+
+  #nextSmall(): LoadCall | undefined {
+    const large = this.#large;
+    while (large !== undefined && large.inFlight < inFlightPerConnection) {
+      const call = this.#next();
+      if (call === undefined || call.message.length <= frameBytesMax) return call;
+      large.send(call);
+    }
+    return undefined;
   }
 
   #next(): LoadCall | undefined {

@@ -13,7 +13,14 @@ function run(residentAt: (seconds: number) => number, more: Partial<SoakResult> 
     const rest = { requestsPerSecond: 1000, latencyP99Ms: 7, anonymousMib: 50, loopDelayP99Ms };
     return { seconds, residentMib, ...rest };
   });
-  const totals = { peakPerSecond: 1250, requests: 600_000, events: 1, renewals: 1, refused: 0 };
+  const totals = {
+    peakPerSecond: 1250,
+    requests: 600_000,
+    events: 1,
+    renewals: 1,
+    refused: 0,
+    pageProblems: [],
+  };
   return { ...totals, samples, ...more };
 }
 

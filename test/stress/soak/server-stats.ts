@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { LmdbFile } from "../../../src/core/backend/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 
 /** The memory of the server's process in MiB (Linux). */
@@ -20,10 +23,44 @@ export function memoryOf(server: ServerProcess): Memory {
   return { resident: mebibytes("VmRSS"), anonymous: mebibytes("RssAnon") };
 }
 
-/** In milliseconds; undefined for a server without this metric. */
-export async function loopDelayP99Ms(server: ServerProcess): Promise<number | undefined> {
+export interface StoreSizes {
+  readonly fileMib: number;
+  readonly usedMib: number;
+  readonly backlogRows: number;
+}
+
+/** Each is undefined for a server without its metric. */
+export async function metricsOf(
+  server: ServerProcess,
+): Promise<{ loopDelayP99Ms: number | undefined; store: StoreSizes | undefined }> {
   const answer = await fetch(`${server.url}/metrics`);
-  const text = await answer.text();
-  const found = /^etcdx_event_loop_delay_seconds\{quantile="0\.99"\} (\S+)$/m.exec(text);
-  return found?.[1] === undefined ? undefined : Number(found[1]) * 1000;
+  const lines = (await answer.text()).split("\n");
+  const value = (name: string): number =>
+    Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
+  const delayMs = value('etcdx_event_loop_delay_seconds{quantile="0.99"}') * 1000;
+  const store = {
+    fileMib: value("etcd_mvcc_db_total_size_in_bytes") / 2 ** 20,
+    usedMib: value("etcd_mvcc_db_total_size_in_use_in_bytes") / 2 ** 20,
+    backlogRows: value("etcdx_compaction_backlog_rows"),
+  };
+  return {
+    loopDelayP99Ms: Number.isNaN(delayMs) ? undefined : delayMs,
+    store: Number.isNaN(store.backlogRows) ? undefined : store,
+  };
+}
+
+/** What is wrong with the pages of a stopped server's store. */
+export function pageProblemsOf(server: ServerProcess): string[] {
+  const path = join(server.dataDir, "member", "snap", "store.lmdb", "data.mdb");
+  const file = new NodeDisk().open(path, "read");
+  try {
+    const store = new LmdbFile(file);
+    const problems: string[] = [];
+    store.check((problem) => problems.push(problem));
+    if (problems.length > 0) return problems;
+    const { errors, leakedPages } = store.accountForPages();
+    return leakedPages === 0 ? errors : [...errors, `${leakedPages} are neither used nor free`];
+  } finally {
+    file.close();
+  }
 }

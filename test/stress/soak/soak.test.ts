@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { runSoak } from "./soak.ts";
+import { judgeSpace } from "./space-report.ts";
 
 const command = etcdxCommand();
 
@@ -17,3 +18,12 @@ test("a few seconds of mixed load go by without a refusal", async () => {
   expect(sample?.residentMib).toBeGreaterThan(sample?.anonymousMib ?? Number.NaN);
   expect(sample?.loopDelayP99Ms).toBeGreaterThanOrEqual(0);
 }, 60_000);
+
+test("a few seconds of mixed sizes and compactions leave a bounded file with sound pages", async () => {
+  const options = { command, minutes: 0.08, share: 1, seed: 5, peakSeconds: 0, spaceRate: 500 };
+  const result = await runSoak(options);
+  // The run is too short for anything to level off.
+  const { lines } = judgeSpace(result);
+  expect(lines.filter((line) => !line.includes("quarter") && !line.startsWith("ok"))).toEqual([]);
+  expect(result.requests).toBeGreaterThan(0);
+}, 120_000);

@@ -9,7 +9,7 @@ import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { CallLoad } from "./call-load.ts";
-import { loopDelayP99Ms, memoryOf } from "./server-stats.ts";
+import { memoryOf, metricsOf, pageProblemsOf, type StoreSizes } from "./server-stats.ts";
 import { StreamLoad } from "./stream-load.ts";
 import { keyAt, Workload } from "./workload.ts";
 
@@ -21,6 +21,8 @@ export interface SoakOptions {
   readonly seed: number;
   /** How long the peak is measured, after a warm-up of the same length. */
   readonly peakSeconds: number;
+  /** Calls per second with values of mixed sizes, instead of a share of the peak. */
+  readonly spaceRate?: number | undefined;
   readonly onSample?: (sample: SoakSample) => void;
 }
 
@@ -32,6 +34,7 @@ export interface SoakSample {
   readonly residentMib: number;
   readonly anonymousMib: number;
   readonly loopDelayP99Ms: number | undefined;
+  readonly store?: StoreSizes | undefined;
 }
 
 export interface SoakResult {
@@ -41,14 +44,17 @@ export interface SoakResult {
   readonly events: number;
   readonly renewals: number;
   readonly samples: readonly SoakSample[];
+  /** Of the store after the run; checked only with `spaceRate`. */
+  readonly pageProblems: readonly string[];
 }
 
 /** A stall during a short measurement must not make the peak zero. */
 const peakCallsMin = 1_000;
 const sampleMs = 5_000;
+/** Every second of these periods ends with a compaction, which keeps the history of that period. */
 const compactionMs = 10_000;
-/** A compaction keeps this many seconds of history. */
-const historySeconds = 10;
+/** A short run has at least this many of these periods, and of samples. */
+const periodsMin = 8;
 const replaceWatchersMs = 20_000;
 const slowReaderMs = 30_000;
 const slowReaderReadsMs = 500;
@@ -57,11 +63,10 @@ export async function runSoak(options: SoakOptions): Promise<SoakResult> {
   const server = await ServerProcess.start(options.command);
   try {
     const soak = await Soak.open(server, options);
-    try {
-      return await soak.run();
-    } finally {
-      soak.close();
-    }
+    const result = await soak.run().finally(() => soak.close());
+    if (options.spaceRate === undefined) return result;
+    await server.kill("SIGTERM");
+    return { ...result, pageProblems: pageProblemsOf(server) };
   } finally {
     await server.dispose();
   }
@@ -92,7 +97,7 @@ class Soak {
 
   static async open(server: ServerProcess, options: SoakOptions): Promise<Soak> {
     const random = new SeededRandom(options.seed);
-    const workload = new Workload(random);
+    const workload = new Workload(random, options.spaceRate !== undefined);
     const calls = await CallLoad.open(server.ports.client, workload);
     await calls.preload();
     const streams = await StreamLoad.open(server.ports.client, random, workload);
@@ -103,14 +108,15 @@ class Soak {
     const chores = Promise.race([
       this.#calls.failed,
       this.#streams.failed,
-      this.#every(compactionMs, () => this.#compact()),
+      this.#every(this.#period(compactionMs), () => this.#compact()),
       this.#every(replaceWatchersMs, async () => this.#streams.replaceOne(await this.#revision())),
       this.#every(slowReaderMs, () => this.#streams.drainSlow(slowReaderReadsMs)),
     ]);
-    const peakPerSecond = await Promise.race([this.#peak(), chores]);
+    const { spaceRate, share } = this.#options;
+    const peakPerSecond = spaceRate ?? (await Promise.race([this.#peak(), chores]));
     if (peakPerSecond === undefined) throw new Error("the chores ended before the load");
     const before = this.#calls.answered;
-    this.#calls.paced(peakPerSecond * this.#options.share);
+    this.#calls.paced(spaceRate ?? peakPerSecond * share);
     await Promise.race([this.#hold(), chores]);
     const requests = this.#calls.answered - before;
     await this.#calls.stop();
@@ -118,7 +124,15 @@ class Soak {
     await chores;
     const { refused } = this.#workload;
     const { events, renewals } = this.#streams;
-    return { peakPerSecond, requests, refused, events, renewals, samples: this.#samples };
+    return {
+      peakPerSecond,
+      requests,
+      refused,
+      events,
+      renewals,
+      samples: this.#samples,
+      pageProblems: [],
+    };
   }
 
   close(): void {
@@ -126,6 +140,10 @@ class Soak {
     this.#calls.close();
     this.#streams.close();
     this.#client.close();
+  }
+
+  #period(ms: number): number {
+    return Math.min(ms, (this.#options.minutes * 60_000) / periodsMin);
   }
 
   /** Measures the maximum rate of requests per second. */
@@ -150,7 +168,7 @@ class Soak {
     let sampledAt = startedAt;
     this.#calls.takeLatencyP99Ms();
     for (let isOver = false; !isOver; ) {
-      await delay(Math.min(sampleMs, durationMs - (sampledAt - startedAt)));
+      await delay(Math.min(this.#period(sampleMs), durationMs - (sampledAt - startedAt)));
       const now = performance.now();
       const { resident, anonymous } = memoryOf(this.#server);
       const sample: SoakSample = {
@@ -159,7 +177,7 @@ class Soak {
         latencyP99Ms: this.#calls.takeLatencyP99Ms(),
         residentMib: resident,
         anonymousMib: anonymous,
-        loopDelayP99Ms: await loopDelayP99Ms(this.#server),
+        ...(await metricsOf(this.#server)),
       };
       this.#samples.push(sample);
       this.#options.onSample?.(sample);
@@ -183,10 +201,12 @@ class Soak {
     return answer.header?.revision ?? 0;
   }
 
-  /** Compacts to the revision that was current `historySeconds` ago. */
+  /** Compacts to the revision that was current one period ago. */
   async #compact(): Promise<void> {
     const revision = await this.#revision();
-    await delay(historySeconds * 1000, undefined, { signal: this.#stop.signal }).catch(() => {});
+    await delay(this.#period(compactionMs), undefined, { signal: this.#stop.signal }).catch(
+      () => {},
+    );
     if (!this.#stop.signal.aborted) await this.#client.unary(KVService.compact, { revision });
   }
 }

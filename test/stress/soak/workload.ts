@@ -37,6 +37,14 @@ const mix = {
   lease: 100,
 } as const;
 
+/** Mixed sizes: of 100 values, so many are at most so large. The mean is 4 kB. */
+const mixedSizes = [
+  { share: 70, bytesMax: 512 },
+  { share: 20, bytesMax: 4096 },
+  { share: 9, bytesMax: 32 * 1024 },
+  { share: 1, bytesMax: 384 * 1024 },
+] as const;
+
 const encoder = new TextEncoder();
 
 export function keyAt(index: number): Uint8Array {
@@ -50,15 +58,27 @@ export function keyAt(index: number): Uint8Array {
  */
 export class Workload {
   readonly #random: SeededRandom;
-  readonly #value = new Uint8Array(valueBytes).fill(0x76);
+  readonly #hasMixedSizes: boolean;
+  readonly #bytes = new Uint8Array(mixedSizes[3].bytesMax).fill(0x76);
   /** Follow-up calls, which are made first. */
   readonly #due: LoadCall[] = [];
   readonly #alive: bigint[] = [];
   #lastLease = 0n;
   refused = 0;
 
-  constructor(random: SeededRandom) {
+  constructor(random: SeededRandom, hasMixedSizes = false) {
     this.#random = random;
+    this.#hasMixedSizes = hasMixedSizes;
+  }
+
+  #nextValue(): Uint8Array {
+    if (!this.#hasMixedSizes) return this.#bytes.subarray(0, valueBytes);
+    let dice = this.#random.intBelow(100);
+    for (const { share, bytesMax } of mixedSizes) {
+      if (dice < share) return this.#bytes.subarray(0, this.#random.intBelow(bytesMax));
+      dice -= share;
+    }
+    throw new Error("the shares of the sizes do not add up to 100");
   }
 
   /** A lease to renew, if there is one. */
@@ -78,7 +98,7 @@ export class Workload {
   }
 
   put(key: Uint8Array): LoadCall {
-    return this.#call(KVService.put, { key, value: this.#value });
+    return this.#call(KVService.put, { key, value: this.#nextValue() });
   }
 
   #callOf(kind: string): LoadCall {
@@ -126,10 +146,10 @@ export class Workload {
         },
       ],
       success: [
-        { requestPut: { key, value: this.#value } },
+        { requestPut: { key, value: this.#nextValue() } },
         { requestRange: { key: this.#key() } },
       ],
-      failure: [{ requestPut: { key: this.#key(), value: this.#value } }],
+      failure: [{ requestPut: { key: this.#key(), value: this.#nextValue() } }],
     });
   }
 
@@ -146,7 +166,7 @@ export class Workload {
   }
 
   #attach(lease: bigint, isShort: boolean): LoadCall {
-    const request = { key: this.#key(), value: this.#value, lease };
+    const request = { key: this.#key(), value: this.#nextValue(), lease };
     const method = KVService.put;
     const message = grpcFrame(method.request.encode(request));
     const ended = (isAnswered: boolean): void => {

@@ -1,0 +1,57 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Clock } from "../../base/contracts/clock.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import type { Timers } from "../../base/contracts/timers.ts";
+import type { Backend } from "../../core/backend/index.ts";
+import { diskSpace } from "../../platform/disk-space.ts";
+import type { MemberState } from "../bootstrap/index.ts";
+import { FileWatch } from "../jobs/index.ts";
+import type { MetricRegistry } from "../observe/index.ts";
+import { fetchDefragmentation, type PeerClient } from "../peers/index.ts";
+import type { Member } from "../replica/index.ts";
+import type { BackendStorage } from "./backend-storage.ts";
+import type { Engines } from "./engines.ts";
+
+interface Parts {
+  readonly backend: Backend;
+  readonly state: MemberState;
+  readonly client: PeerClient;
+  readonly paths: { readonly member: string };
+  readonly engines: Engines;
+  readonly member: Member;
+  readonly storage: BackendStorage;
+  readonly metrics: MetricRegistry;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** The job that bounds the store's file, and the metrics of the store's background work. */
+export function buildFileWatch(parts: Parts): FileWatch {
+  const { backend, state, client, paths, engines, member, storage, metrics } = parts;
+  const { clock, timers, logger } = parts;
+  const { memberId } = state.identity;
+  const others = () => state.membership.members().filter(({ id }) => id !== memberId);
+  const watch = new FileWatch({
+    backend,
+    quotaBytes: () => engines.quota.bytes,
+    diskFreeBytes: () => {
+      const { limitBytes, usedBytes } = diskSpace(paths.member);
+      return limitBytes - usedBytes;
+    },
+    defragment: () => storage.defragment(),
+    askPeers: () =>
+      Promise.all(others().map(({ peerUrls }) => fetchDefragmentation(client, peerUrls))),
+    rank: () => others().filter(({ id }) => id < memberId).length,
+    raiseAlarm: () => member.noSpace.raise(),
+    clock,
+    timers,
+    logger,
+  });
+  metrics.collect("etcdx_store_file_bound_bytes", () => watch.boundBytes);
+  metrics.collect("etcdx_compaction_backlog_rows", () => engines.store.compactionBacklog);
+  metrics.collect("etcdx_index_backlog_bytes", () => backend.indexBacklogBytes);
+  metrics.collect("etcdx_quota_waiting_writes", () => member.quotaGate.waitingWrites);
+  return watch;
+}

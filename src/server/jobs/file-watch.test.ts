@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { DEFRAGMENT_RETRY_MS, FILE_CHECK_MS } from "../../core/backend/index.ts";
+import { FileWatch, type FileWatchOptions, type PeerDefragmentation } from "./file-watch.ts";
+
+const MIB = 2 ** 20;
+const turn = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
+
+/** A member with 100 MiB in use: it defragments above 223 MiB, and its bound is 264 MiB. */
+function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
+  const state = {
+    fileMib,
+    freeMib: 10_000,
+    nowMs: 0,
+    peers: [] as PeerDefragmentation[],
+    fails: false,
+    attempts: 0,
+    alarms: 0,
+  };
+  const watch = new FileWatch({
+    backend: {
+      get fileUsage() {
+        return { fileBytes: state.fileMib * MIB, highestUsedBytes: 100 * MIB };
+      },
+    },
+    quotaBytes: () => 500 * MIB,
+    diskFreeBytes: () => state.freeMib * MIB,
+    defragment: async () => {
+      state.attempts++;
+      if (state.fails) throw new Error("no space left for the copy");
+      state.fileMib = 100;
+    },
+    askPeers: async () => state.peers,
+    rank: () => 0,
+    raiseAlarm: () => state.alarms++,
+    clock: { monotonicMs: () => state.nowMs },
+    timers: { every: () => () => {} },
+    logger: silentLogger,
+    ...options,
+  });
+  const check = (change: Partial<typeof state> = {}): Promise<void> => {
+    Object.assign(state, { nowMs: state.nowMs + FILE_CHECK_MS }, change);
+    return watch.check();
+  };
+  return { state, watch, check };
+}
+
+test.each<[number, PeerDefragmentation[], number]>([
+  [223, [], 223],
+  [224, [], 100],
+  [224, ["idle", "idle"], 100],
+  [300, ["idle", "busy"], 300],
+  [264, ["idle", "unreachable"], 264],
+  [265, ["idle", "unreachable"], 100],
+])("a file of %d MiB with peers %j ends with %d MiB", async (fileMib, peers, after) => {
+  const { state, watch, check } = member();
+  await check({ fileMib, peers });
+  await check();
+  expect([state.fileMib, state.alarms, watch.boundBytes]).toEqual([after, 0, 264 * MIB]);
+});
+
+test.each([
+  [700, 700],
+  [1000, 100],
+])("a file that has %d MiB at the start ends with %d MiB", async (fileMib, after) => {
+  const { state, check } = member({}, fileMib);
+  await check();
+  expect(state.fileMib).toBe(after);
+});
+
+test.each([
+  ["the disk is almost full", { freeMib: 255 }],
+  ["the file exceeds twice the quota", { fileMib: 1065 }],
+])("without a defragmentation, NOSPACE is raised when %s", async (_name, change) => {
+  const { state, watch, check } = member();
+  await check({ fileMib: 1064, freeMib: 256, fails: true });
+  await check();
+  expect([state.attempts, state.alarms, watch.isFull]).toEqual([1, 0, false]);
+  await check(change);
+  expect([state.attempts, state.alarms, watch.isFull]).toEqual([1, 1, true]);
+  await check({ nowMs: state.nowMs + DEFRAGMENT_RETRY_MS, fails: false });
+  await check();
+  expect([state.fileMib, watch.isFull]).toEqual([100, false]);
+});
+
+test.each([1, 2, 3, 4, 5])("five members defragment one at a time (seed %d)", async (seed) => {
+  const random = new SeededRandom(seed);
+  const delay = async (): Promise<void> => {
+    for (let left = random.intBelow(4); left > 0; left--) await turn();
+  };
+  let running = 0;
+  let runningMax = 0;
+  const members: ReturnType<typeof member>[] = [0, 1, 2, 3, 4].map((rank) => {
+    const own = member({
+      rank: () => rank,
+      askPeers: () =>
+        Promise.all(
+          members
+            .filter((other) => other !== own)
+            .map(async ({ watch }) => {
+              await delay();
+              return watch.isBusy ? "busy" : "idle";
+            }),
+        ),
+      defragment: async () => {
+        runningMax = Math.max(runningMax, ++running);
+        for (let step = 0; step < 10; step++) await delay();
+        running--;
+        own.state.fileMib = 100;
+      },
+    });
+    own.state.fileMib = 300;
+    return own;
+  });
+  for (let round = 0; round < 100; round++) {
+    for (const { check } of members) void check();
+    for (let step = 0; step < 5; step++) await turn();
+  }
+  expect([runningMax, ...members.map(({ state }) => state.fileMib)]).toEqual([
+    1, 100, 100, 100, 100, 100,
+  ]);
+});

@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { median, ratioMax, type Verdict } from "./report.ts";
+import type { StoreSizes } from "./server-stats.ts";
+import type { SoakResult, SoakSample } from "./soak.ts";
+
+/** What the file may grow by in any case: a few commits. */
+const fileSlackMib = 16;
+/** The same for the backlog, which most samples see as 0: the rows of two compactions. */
+const backlogSlackRows = 20_000;
+
+/** Whether file, memory and backlog are level: the last quarter of a run is compared with the second. */
+export function judgeSpace({
+  samples,
+  requests,
+  refused,
+  pageProblems,
+}: SoakResult): Omit<Verdict, "ratio"> {
+  const quarter = (number: number): SoakSample[] =>
+    samples.slice(
+      Math.floor(((number - 1) * samples.length) / 4),
+      Math.ceil((number * samples.length) / 4),
+    );
+  const stores = (some: readonly SoakSample[]): StoreSizes[] =>
+    some.flatMap(({ store }) => store ?? []);
+  const highest = (some: readonly SoakSample[], field: keyof StoreSizes): number =>
+    Math.max(...stores(some).map((store) => store[field]));
+  const level = (
+    name: string,
+    of: (some: SoakSample[]) => number,
+    slack: number,
+  ): [string, boolean] => {
+    const [before, after] = [of(quarter(2)), of(quarter(4))];
+    const limit = ratioMax * before + slack;
+    const [from, to, most] = [before, after, limit].map((value) => value.toFixed(0));
+    return [
+      `${name}: ${from} in the second quarter, ${to} in the last, limit ${most}`,
+      after <= limit,
+    ];
+  };
+  const [fileMib, usedMib] = [highest(samples, "fileMib"), highest(samples, "usedMib")];
+  const checks: [string, boolean][] = [
+    [`${requests} requests, ${refused} refused`, refused === 0],
+    [
+      `largest file ${fileMib.toFixed(0)} MiB, highest use ${usedMib.toFixed(0)} MiB, limit twice that plus 64`,
+      stores(samples).length > 0 && fileMib <= 2 * usedMib + 64,
+    ],
+    level("largest file in MiB", (some) => highest(some, "fileMib"), fileSlackMib),
+    level(
+      "median anonymous memory in MiB",
+      (some) => median(some.map((each) => each.anonymousMib)),
+      0,
+    ),
+    level("largest backlog in rows", (some) => highest(some, "backlogRows"), backlogSlackRows),
+    [`pages: ${pageProblems.join("; ") || "each is used or free"}`, pageProblems.length === 0],
+  ];
+  return {
+    lines: checks.map(([line, holds]) => `${holds ? "ok" : "FAILED"}: ${line}`),
+    isPassed: checks.every(([, holds]) => holds),
+  };
+}
