@@ -58,6 +58,13 @@ groups:
         annotations:
           summary: "The disk or the main thread of {{ $labels.instance }} is stalled"
           runbook_url: docs/alerts.md#etcdmemberstalled
+      # A member stops when it finds corruption, and reports it after its repair.
+      - alert: EtcdCorruptionDetected
+        expr: time() - etcdx_corruption_detected_seconds < 86400
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.member }} was repaired after corruption in {{ $labels.file }}; check its disk"
+          runbook_url: docs/alerts.md#etcdcorruptiondetected
       - alert: EtcdEventLoopDelay
         expr: etcdx_event_loop_delay_seconds{quantile="1"} > 0.5
         for: 5m

@@ -33,6 +33,7 @@ export const FAILPOINTS = [
   "beforeCommit",
   "afterCommit",
   "xIndexBetweenTxns",
+  "xBeforeChecksums",
   // Compaction and defragmentation.
   "compactBeforeCommitScheduledCompact",
   "compactAfterCommitScheduledCompact",

@@ -4,7 +4,7 @@
 // bytes.
 
 import { invariant } from "../base/invariant.ts";
-import { openLmdbView } from "../core/backend/index.ts";
+import { type SharedState, sharedView } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import { readRevisions, writeDatabase } from "../core/etcd-db/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
@@ -23,8 +23,6 @@ export type ExportForm = "database" | "pages";
 
 export interface ExportJob {
   readonly form: ExportForm;
-  /** The store's directory. */
-  readonly store: string;
   /** The temporary file. */
   readonly path: string;
   readonly chunkBytes: number;
@@ -47,11 +45,11 @@ interface Exported {
   close(): void;
 }
 
-function exportDatabase(store: string, file: TemporaryFile): Exported {
-  const view = openLmdbView(store);
+function exportDatabase(store: SharedState, file: TemporaryFile): Exported {
+  const view = sharedView(store);
   const { sizeBytes } = writeDatabase(file, (writer) => exportRows(view, writer));
   const snapshot = snapshotOf(view);
-  view.close();
+  releaseStore();
   return { sizeBytes, snapshot, read: (target) => file.read(target), close: () => {} };
 }
 
@@ -103,11 +101,12 @@ async function encryptedChunks(
 let exported: Exported | undefined;
 let chunks: Chunks | undefined;
 
-async function start({ form, store, path, chunkBytes, recipients = [] }: ExportJob) {
-  const disk = new NodeDisk();
-  const file = new TemporaryFile(disk, path);
+async function start({ form, path, chunkBytes, recipients = [] }: ExportJob, store: SharedState) {
+  const file = new TemporaryFile(new NodeDisk(), path);
   exported =
-    form === "pages" ? new PageSnapshotExport(disk, store, file) : exportDatabase(store, file);
+    form === "pages"
+      ? new PageSnapshotExport(store, releaseStore, file)
+      : exportDatabase(store, file);
   const { sizeBytes, snapshot } = exported;
   const revision = form === "pages" ? 0 : readRevisions(new BoltReader(file.source)).current;
   const plain = plainChunks(exported, chunkBytes);
@@ -129,8 +128,17 @@ function close(): void {
   chunks = undefined;
 }
 
+/** The pinned state is not read any more. */
+function releaseStore(): void {
+  parent.notify("releaseStore");
+}
+
+export interface ExportParent {
+  releaseStore(): void;
+}
+
 const calls = { start, next, close };
 export type ExportCalls = typeof calls;
 
 yieldToOtherThreads();
-serveParentThread(calls);
+const parent = serveParentThread<ExportParent>(calls);

@@ -11,6 +11,8 @@ import {
   createLmdbStore,
   ETCD_TABLES,
   type EtcdTable,
+  etcdValue,
+  type LmdbFile,
   LmdbLoad,
   lmdbFormat,
 } from "../core/backend/index.ts";
@@ -57,12 +59,57 @@ export interface ImportDependencies {
  * Builds a store with its key index from the rows in etcd's buckets, durable when this resolves.
  * The directory must be empty and is unusable until then. Returns the number of rows.
  */
-export async function importRows(
+export function importRows(
   disk: Disk,
   directory: string,
   reader: BoltReader,
   options: ImportOptions,
   dependencies: ImportDependencies,
+): Promise<number> {
+  return buildStore(disk, directory, options.boundary, dependencies, async (store, pace) => {
+    for (const table of ETCD_TABLES) {
+      if (table === "key") continue;
+      if (!options.withMembership && MEMBERSHIP_TABLES.has(table)) continue;
+      const edit = options.edits?.get(table);
+      if (edit === undefined) await copyTable(reader, store, table, pace);
+      else putEdited(reader, store, table, edit);
+    }
+    await takeRevisions(reader, store, options, pace);
+  });
+}
+
+/** The same from etcd's tables in another store. Its derived tables are not read. */
+export function importStoreRows(
+  disk: Disk,
+  directory: string,
+  source: LmdbFile,
+  dependencies: ImportDependencies,
+): Promise<number> {
+  const numberAt = (key: Uint8Array): number => {
+    const row = source.get("meta", key);
+    return row === undefined ? 0 : Number(Buffer.from(row).readBigUInt64BE());
+  };
+  const consistentIndex = numberAt(META_KEYS.consistentIndex);
+  const boundary = { consistentIndex, term: numberAt(META_KEYS.term) };
+  return buildStore(disk, directory, boundary, dependencies, async (store, pace) => {
+    const importer = new KeyRowImporter(store);
+    for (const table of ETCD_TABLES) {
+      source.each(table, (key, row) => {
+        if (table === "key") importer.add(key, etcdValue(table, row));
+        else if (!isBoundary(table, key)) store.put(table, key, row);
+        pace.rows++;
+        return undefined;
+      });
+    }
+  });
+}
+
+async function buildStore(
+  disk: Disk,
+  directory: string,
+  boundary: Boundary,
+  dependencies: ImportDependencies,
+  fill: (store: ImportStore, pace: Pace) => Promise<void>,
 ): Promise<number> {
   await createLmdbStore(directory);
   const file = disk.open(`${directory}/${lmdbFormat.DATA_FILE}`, "write");
@@ -72,15 +119,8 @@ export async function importRows(
   const pace = new Pace(dependencies, ahead);
   const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, SEGMENT_BYTES));
   try {
-    for (const table of ETCD_TABLES) {
-      if (table === "key") continue;
-      if (!options.withMembership && MEMBERSHIP_TABLES.has(table)) continue;
-      const edit = options.edits?.get(table);
-      if (edit === undefined) await copyTable(reader, store, table, pace);
-      else putEdited(reader, store, table, edit);
-    }
-    await takeRevisions(reader, store, options, pace);
-    await store.finish(options.boundary, () => (pace.isDueForIndex ? pace.pause() : undefined));
+    await fill(store, pace);
+    await store.finish(boundary, () => (pace.isDueForIndex ? pace.pause() : undefined));
     await ahead.settle();
   } finally {
     file.close();

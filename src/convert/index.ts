@@ -6,6 +6,7 @@
 // - `importRows` builds a store from a database. Revisions are written to its file as they come;
 //   the unordered rows of the key index are sorted separately, in runs, and follow in key order.
 //   For a large database a separate thread sorts, see `Sorter`.
+// - `rebuildDerivedTables` imports the rows of a store of ours in the same way.
 // - `exportRows` writes a database from one committed state of a store.
 // - `StoreExport` does that while the member runs, or reads a page snapshot of the store: a separate
 //   thread returns the bytes on request, those of a slow reader from a temporary file, so that it
@@ -13,6 +14,12 @@
 //
 // Not here: when to do so, and a member's other files (`server`, `offline`).
 
+export {
+  checkDerivedTables,
+  rebuildDerivedTables,
+  verifyPages,
+  verifyStore,
+} from "./derived-tables.ts";
 export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportChunk, ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows } from "./import-rows.ts";

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
-import { type Backend, openLmdbBackend } from "../core/backend/index.ts";
+import { type Backend, openLmdbBackend, type SharedState } from "../core/backend/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { StoreExport } from "./index.ts";
 import { PageSnapshotExport } from "./page-snapshot-export.ts";
@@ -21,12 +21,12 @@ async function rewrite(backend: Backend, round: number): Promise<void> {
   await backend.commit();
 }
 
-async function storeOf(): Promise<{ backend: Backend; store: string; path: string }> {
+async function storeOf(): Promise<{ backend: Backend; path: string }> {
   const directory = tempDir();
   const store = join(directory, "store");
   const backend = await openLmdbBackend(store);
   await rewrite(backend, 0);
-  return { backend, store, path: join(directory, "tmp-export") };
+  return { backend, path: join(directory, "tmp-export") };
 }
 
 /** The page snapshot, read in pieces with other work in between. */
@@ -43,18 +43,26 @@ async function pageSnapshotOf(exported: PageSnapshotExport): Promise<Buffer> {
 }
 
 test("a slow reader gets the same page snapshot from a copy", async () => {
-  const { backend, store, path } = await storeOf();
-  const quick = new PageSnapshotExport(disk, store, new TemporaryFile(disk, path));
-  const slow = new PageSnapshotExport(disk, store, new TemporaryFile(disk, path), 0);
+  const { backend, path } = await storeOf();
+  const exported = (readingMsMax?: number): PageSnapshotExport => {
+    const { shared, close } = backend.pin();
+    return new PageSnapshotExport(
+      shared as SharedState,
+      close,
+      new TemporaryFile(disk, path),
+      readingMsMax,
+    );
+  };
+  const [quick, slow] = [exported(), exported(0)];
   const [one, other] = await Promise.all([pageSnapshotOf(quick), pageSnapshotOf(slow)]);
   expect(one.equals(other)).toBe(true);
   await backend.close();
 });
 
 test("after a page snapshot that nobody reads to its end, the store uses its free pages again", async () => {
-  const { backend, store, path } = await storeOf();
-  const order = { form: "pages", store, path, chunkBytes: 100_000 } as const;
-  const { export: started } = await StoreExport.start(order);
+  const { backend, path } = await storeOf();
+  const order = { form: "pages", path, chunkBytes: 100_000 } as const;
+  const { export: started } = await StoreExport.start(backend, order);
   await started.next();
   started.close();
   await expect(

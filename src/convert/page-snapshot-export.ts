@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
-import type { Disk, DiskFile } from "../base/contracts/disk.ts";
-import { lmdbFormat, openLmdbView, PageSnapshot, type PinnedView } from "../core/backend/index.ts";
+import { asError } from "../base/error-text.ts";
+import { PageSnapshot, type SharedState } from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { snapshotOf } from "./exported-snapshot.ts";
 import type { TemporaryFile } from "./temporary-file.ts";
@@ -18,9 +17,7 @@ const PIECE_BYTES = 1 << 20;
 export class PageSnapshotExport {
   readonly sizeBytes: number;
   readonly snapshot: Snapshot;
-  readonly #source: DiskFile;
-  /** It has to be closed, since the end of its thread would not do that. */
-  readonly #view: PinnedView;
+  readonly #release: () => void;
   readonly #pageSnapshot: PageSnapshot;
   readonly #copy: TemporaryFile;
   readonly #timer: NodeJS.Timeout;
@@ -31,20 +28,27 @@ export class PageSnapshotExport {
   #readBytes = 0;
   #isCopying = false;
   #isClosed = false;
+  /** Why the copy has ended early; the next `read` throws it. */
+  #failure: Error | undefined;
 
-  constructor(disk: Disk, store: string, copy: TemporaryFile, readingMsMax = READING_MS_MAX) {
+  /** `release` is called when the store is not read any more. */
+  constructor(
+    store: SharedState,
+    release: () => void,
+    copy: TemporaryFile,
+    readingMsMax = READING_MS_MAX,
+  ) {
     this.#copy = copy;
-    // First the file: a defragmentation may replace it, and the old one does not change any more.
-    this.#source = disk.open(join(store, lmdbFormat.DATA_FILE), "read");
-    this.#view = openLmdbView(store);
+    this.#release = release;
     this.#timer = setTimeout(this.#copyOn, readingMsMax);
-    this.#pageSnapshot = this.#orClose(() => new PageSnapshot(this.#source));
+    this.#pageSnapshot = this.#orClose(() => new PageSnapshot(store));
     this.snapshot = this.#orClose(() => snapshotOf(this.#pageSnapshot));
     this.sizeBytes = this.#pageSnapshot.sizeBytes;
     this.#left = this.sizeBytes;
   }
 
   read(target: Uint8Array): void {
+    if (this.#failure !== undefined) throw this.#failure;
     if (!this.#isCopying) return this.#readStore(target);
     while (this.#copiedBytes - this.#readBytes < target.length) this.#copyPiece();
     this.#copy.read(target);
@@ -54,7 +58,11 @@ export class PageSnapshotExport {
   readonly #copyOn = (): void => {
     if (this.#isClosed) return;
     this.#isCopying = true;
-    this.#copyPiece();
+    try {
+      this.#copyPiece();
+    } catch (error) {
+      this.#failure = asError(error);
+    }
     setImmediate(this.#copyOn);
   };
 
@@ -84,7 +92,6 @@ export class PageSnapshotExport {
     if (this.#isClosed) return;
     this.#isClosed = true;
     clearTimeout(this.#timer);
-    this.#source.close();
-    this.#view.close();
+    this.#release();
   }
 }

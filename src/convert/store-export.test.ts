@@ -21,7 +21,7 @@ afterEach(async () => {
   rmSync(directory, { recursive: true, force: true });
 });
 
-async function storeOf(count: number): Promise<{ store: string; path: string }> {
+async function storeOf(count: number): Promise<{ store: Backend; path: string }> {
   directory = mkdtempSync(join(tmpdir(), "store-export-"));
   const store = join(directory, "store");
   backend = await openLmdbBackend(store);
@@ -29,14 +29,13 @@ async function storeOf(count: number): Promise<{ store: string; path: string }> 
     backend.put("auth", Buffer.from(String(at).padStart(6, "0")), Buffer.alloc(1000, at));
   }
   await backend.commit();
-  return { store, path: join(directory, "tmp-export") };
+  return { store: backend, path: join(directory, "tmp-export") };
 }
 
 test("a slow reader gets one whole state, whatever is written meanwhile", async () => {
   const { store, path } = await storeOf(rows);
-  const { export: started, sizeBytes } = await StoreExport.start({
+  const { export: started, sizeBytes } = await StoreExport.start(store, {
     form: "database",
-    store,
     path,
     chunkBytes,
   });
@@ -78,11 +77,10 @@ test("an export that cannot begin, or that is closed, says so", async () => {
   const { store, path } = await storeOf(rows);
   const missing = join(directory, "missing", "tmp-export");
   await expect(
-    StoreExport.start({ form: "database", store, path: missing, chunkBytes }),
+    StoreExport.start(store, { form: "database", path: missing, chunkBytes }),
   ).rejects.toThrow("ENOENT");
-  const { export: started } = await StoreExport.start({
+  const { export: started } = await StoreExport.start(store, {
     form: "database",
-    store,
     path,
     chunkBytes,
   });

@@ -2,13 +2,16 @@
 
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
+import { type Backend, type PinnedView, storeDamageIn } from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { transferring } from "../platform/call-channel.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
-import type { ExportCalls, ExportChunk, ExportJob } from "./export-thread.ts";
+import type { ExportCalls, ExportChunk, ExportJob, ExportParent } from "./export-thread.ts";
 
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
+
+type ExportedStore = Pick<Backend, "pin" | "reportDamage">;
 
 export interface StartedExport {
   readonly export: StoreExport;
@@ -27,25 +30,34 @@ export interface StartedExport {
 export class StoreExport {
   readonly #thread = new WorkerThread<ExportCalls>(threadUrl("export-thread", import.meta.url), {
     name: "store export",
+    handlers: { releaseStore: () => this.#releaseStore() } satisfies ExportParent,
   });
+  readonly #store: ExportedStore;
+  /** Open for as long as the thread may read it. */
+  #view: PinnedView | undefined;
   /** The chunks requested in advance. */
   readonly #ahead: Promise<ExportChunk>[] = [];
   /** The last returned chunk: it is free when another one is requested. */
   #given: Uint8Array<ArrayBuffer> | undefined;
 
-  private constructor() {}
+  private constructor(store: ExportedStore, view: PinnedView) {
+    this.#store = store;
+    this.#view = view;
+  }
 
   /**
    * Starts exporting the committed state. Returns the size of the database in bytes once it is
    * written; from then on the store is no longer needed. Rejects if that fails.
    */
-  static async start(job: ExportJob): Promise<StartedExport> {
-    const started = new StoreExport();
+  static async start(store: ExportedStore, job: ExportJob): Promise<StartedExport> {
+    const view = store.pin();
+    invariant(view.shared !== undefined, "only a store in a file is exported");
+    const started = new StoreExport(store, view);
     try {
-      return { export: started, ...(await started.#thread.call("start", job)) };
+      return { export: started, ...(await started.#thread.call("start", job, view.shared)) };
     } catch (error) {
       started.close();
-      throw error;
+      return started.#rethrow(error);
     }
   }
 
@@ -55,7 +67,7 @@ export class StoreExport {
     while (this.#ahead.length < AHEAD_MAX) this.#request();
     const first = this.#ahead.shift();
     invariant(first !== undefined, "chunks are asked for ahead");
-    const chunk = await first;
+    const chunk = await first.catch((error: unknown) => this.#rethrow(error));
     if (chunk.kind === "chunk") this.#given = chunk.bytes;
     return chunk;
   }
@@ -68,11 +80,23 @@ export class StoreExport {
     this.#ahead.push(chunk);
   }
 
+  #rethrow(error: unknown): never {
+    const damage = storeDamageIn(error);
+    if (damage !== undefined) this.#store.reportDamage(damage);
+    throw error;
+  }
+
+  #releaseStore(): void {
+    this.#view?.close();
+    this.#view = undefined;
+  }
+
   /** Frees everything; later requests reject. */
   close(): void {
     this.#thread
       .call("close")
       .finally(() => this.#thread.stop())
+      .finally(() => this.#releaseStore())
       // A thread that has failed holds nothing.
       .catch(() => {});
   }

@@ -6,8 +6,12 @@
 
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
-import { lmdbFormat } from "../core/backend/index.ts";
+import { rebuildDerivedTables } from "../convert/index.ts";
+import { lmdbFormat, StoreDamageError } from "../core/backend/index.ts";
+import { systemClock } from "../platform/system-clock.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
+import { OfflineError } from "./errors.ts";
+import { REMEDY_RESTORE } from "./finding.ts";
 import {
   type MemberRequest,
   openStore,
@@ -41,6 +45,32 @@ export async function defragmentMember(
       ? defragmentDatabase(disk, member, hooks, build)
       : defragmentStore(disk, member, hooks),
   );
+}
+
+/** Defragments our store by copying only its rows, which also repairs its derived tables. */
+export async function rebuildMemberIndex(
+  disk: Disk,
+  request: MemberRequest,
+  hooks: Pick<DefragmentHooks, "begun" | "done">,
+): Promise<void> {
+  await withStoppedMember(disk, request, async ({ kind, path, paths }) => {
+    if (kind === "go") {
+      throw new OfflineError(
+        `${path} is a database of etcd, which stores no index; omit --rebuild-index`,
+      );
+    }
+    const size = (): number => disk.stat(paths.storeFile)?.size ?? 0;
+    const before = size();
+    hooks.begun(path, before);
+    try {
+      await rebuildDerivedTables(disk, paths.store, systemClock);
+    } catch (cause) {
+      if (!(cause instanceof StoreDamageError)) throw cause;
+      const text = `the rows of ${paths.storeFile} are corrupt: ${cause.message}; ${REMEDY_RESTORE}`;
+      throw new OfflineError(text, { cause });
+    }
+    hooks.done(path, before, size());
+  });
 }
 
 async function defragmentDatabase(

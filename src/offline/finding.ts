@@ -65,3 +65,9 @@ export const REMEDY_RESTORE =
 export const REMEDY_RESCUE =
   `${REMEDY_RESTORE}, or start a new cluster from this store with \`snapshot restore <store> ` +
   "--skip-hash-check`";
+
+/** The remedy for damage in our store. */
+export function remedyFor({ isDerived }: { readonly isDerived: boolean }): string {
+  if (!isDerived) return REMEDY_RESTORE;
+  return "run `util defrag --rebuild-index`, which rebuilds it from the rows, and check the disk";
+}

@@ -15,11 +15,11 @@ import {
   fullText,
   isBelow,
   isSame,
-  LmdbFile,
   OLDEST,
   openLmdbBackend,
   parseStored,
   planMigration,
+  readStore,
   type StorageVersion,
   shortText,
   storedForm,
@@ -170,7 +170,7 @@ function databaseMeta(disk: Disk, { paths }: StoppedMember): MetaRows {
 function storeMeta(disk: Disk, { paths }: StoppedMember): MetaRows {
   requireSoundStore(disk, paths.storeFile);
   const file = disk.open(paths.storeFile, "read");
-  const lmdb = new LmdbFile(file);
+  const lmdb = readStore(file);
   return {
     get: (key) => {
       const row = lmdb.get("meta", key);

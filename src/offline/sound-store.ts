@@ -4,7 +4,7 @@
 // all pages are checked before a tool opens a store.
 
 import type { Disk } from "../base/contracts/disk.ts";
-import { LmdbCorruptionError, LmdbFile } from "../core/backend/index.ts";
+import { LmdbCorruptionError, readStore } from "../core/backend/index.ts";
 import { OfflineError } from "./errors.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 import { type ReportProgress, throttleProgress } from "./progress.ts";
@@ -26,7 +26,7 @@ export function requireSoundStore(
   const metered = new MeteredDisk(disk, [{ path, times: 1 }], throttleProgress(report));
   const file = metered.open(path, "read");
   try {
-    new LmdbFile(file).check((problem) => {
+    readStore(file).check((problem) => {
       throw damaged(path, problem);
     });
   } catch (cause) {

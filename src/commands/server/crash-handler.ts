@@ -22,11 +22,16 @@ export function installCrashHandler(target: EscapeTarget, logger: Logger): { rel
   const end = (error: unknown): void => {
     const { stack: stacktrace = undefined, cause = undefined } =
       error instanceof Error ? error : {};
-    logger.log("fatal", CALLER, "server failed: unhandled error", {
-      error: errorText(error),
-      cause: cause === undefined ? undefined : errorText(cause),
-      stacktrace,
-    });
+    // Corruption ends the read that has found it in this way, after the member has reported it.
+    if (error instanceof Error && "report" in error && typeof error.report === "string") {
+      logger.log("fatal", CALLER, "server failed", { error: error.report });
+    } else {
+      logger.log("fatal", CALLER, "server failed: unhandled error", {
+        error: errorText(error),
+        cause: cause === undefined ? undefined : errorText(cause),
+        stacktrace,
+      });
+    }
     target.exit(EXIT_CODE);
   };
   target.on("uncaughtException", end);

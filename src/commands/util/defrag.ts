@@ -4,12 +4,16 @@ import { formatGoDuration, nanosecondsToMs } from "../../base/go-duration.ts";
 import { siBytes } from "../../base/si-bytes.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
-import { textFlag } from "../../cli/flags/flag.ts";
+import { boolFlag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { logToConsole } from "../../cli/util/console-log.ts";
 import { longWork } from "../../cli/util/long-work.ts";
 import { requireFlags } from "../../cli/util/required-flags.ts";
-import { type DefragmentHooks, defragmentMember } from "../../offline/defragment.ts";
+import {
+  type DefragmentHooks,
+  defragmentMember,
+  rebuildMemberIndex,
+} from "../../offline/defragment.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 export const defrag = command({
@@ -24,6 +28,7 @@ Use etcdctl defrag for a running member.`,
   synopsis: "defrag",
   flags: {
     "data-dir": textFlag("data directory of the stopped member (required)"),
+    "rebuild-index": boolFlag("rebuild the key index and the keys of leases from the rows"),
   },
   run,
 });
@@ -35,9 +40,10 @@ async function run(call: Call): Promise<number> {
   requireFlags(call, "data-dir");
   const dataDir = values.text("data-dir");
   const request = { dataDir, lockWaitMs: nanosecondsToMs(values.bigint("timeout")) };
+  const defragment = values.bool("rebuild-index") ? rebuildMemberIndex : defragmentMember;
   try {
     await longWork(call, { isOfEtcd: true }, (hooks, clear) =>
-      defragmentMember(new NodeDisk(), request, { ...hooks, ...logged(call, clear) }),
+      defragment(new NodeDisk(), request, { ...hooks, ...logged(call, clear) }),
     );
   } catch (cause) {
     if (!(cause instanceof CommandFailure)) throw cause;

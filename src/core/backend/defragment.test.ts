@@ -10,8 +10,10 @@ import {
   type Backend,
   DefragmentError,
   openLmdbBackend,
-  openLmdbView,
   openMemoryBackend,
+  type PinnedView,
+  type SharedState,
+  sharedView,
 } from "./index.ts";
 import { defragmentFaults, writeDefragmentEntry } from "./testing/defragment-entry.ts";
 import { killDefragmentations } from "./testing/defragment-kills.ts";
@@ -116,16 +118,17 @@ describe("a defragmentation", () => {
     await backend.close();
   });
 
-  it("leaves views of other threads, opened by the store's name, before, amid and after", async () => {
+  it("leaves views of other threads, pinned before, amid and after", async () => {
     const backend = await openLmdbBackend(store);
     await writeEntries(backend, 1, 3000);
     const rows = rowsOf(backend);
-    const before = openLmdbView(store);
+    const shared = (view: PinnedView) => ({ ...view, ...sharedView(view.shared as SharedState) });
+    const before = shared(backend.pin());
     const running = backend.defragment();
     while (!existsSync(`${store}.compacting`)) await nextTurn();
-    const amid = openLmdbView(store);
+    const amid = shared(backend.pin());
     await running;
-    const after = openLmdbView(store);
+    const after = shared(backend.pin());
     await writeEntries(backend, 3001, 6000);
     for (const view of [before, amid, after]) {
       expect(rowsOf({ scan: view.scan.bind(view) })).toEqual(rows);

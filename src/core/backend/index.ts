@@ -20,6 +20,9 @@
  * `COMMIT_INTERVAL_MS`; at `BUFFER_BYTES_MAX` (`isFull`) it must stop applying until a commit has
  * resolved, except for small entries while `hasReserve` is true.
  *
+ * Every page that is read from the file is verified against its checksum (ADR 46). Corruption is a
+ * `StoreDamageError`, after which all reads and commits fail; see `Backend.onDamage`.
+ *
  * Two implementations pass the same tests: `openLmdbBackend`, whose writes run in a separate thread
  * so that the main thread only copies bytes, and `openMemoryBackend`, whose `MemoryDisk` keeps what
  * survives a crash. Failures are `BackendError`s; after one, the backend takes no more commits and
@@ -39,21 +42,24 @@ export {
   type PinnedView,
   type RowStore,
   type RowVisitor,
+  type SharedState,
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
 export { fileBoundBytes, inheritedUseBytes, isFileFull, needsDefragment } from "./file-bound.ts";
 export * from "./limits.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
+export { compactingDirectory, placeCopy } from "./lmdb-compaction.ts";
 export { LmdbFile } from "./lmdb-file.ts";
 export * as lmdbFormat from "./lmdb-format.ts";
 export { LmdbLoad } from "./lmdb-load.ts";
-export { markStore, readStore } from "./lmdb-mark.ts";
+export { markStore } from "./lmdb-mark.ts";
 export { LmdbCorruptionError } from "./lmdb-page.ts";
 export { PAGE_FORMAT, PageSnapshot } from "./lmdb-page-snapshot.ts";
 export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
+export { readStore, storedState } from "./lmdb-stored-state.ts";
 export type { LmdbTree } from "./lmdb-tree.ts";
-export { type CommittedView, openLmdbView } from "./lmdb-view.ts";
+export { type CommittedView, readOnlyBackend, sharedView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
 export { SliceTimer } from "./slice-timer.ts";
 export { boundaryRows, indexRevisionOf, indexRevisionRow } from "./state-rows.ts";
@@ -75,6 +81,7 @@ export {
   unsupportedVersion,
   wholeText,
 } from "./storage-version.ts";
+export { FREE_LIST, StoreDamageError, storeDamageIn } from "./store-damage.ts";
 export {
   ETCD_TABLES,
   type EtcdTable,

@@ -131,6 +131,14 @@ export const DISK_RESERVE_BYTES = 256 * MIB;
 /** A defragmentation leaves this much of the disk free: room for the next segment of the WAL. */
 export const DEFRAGMENT_SPARE_BYTES = 80 * MIB;
 
+/** Verified pages that the main thread keeps for lookups: 16 MiB. */
+export const CACHED_PAGES = 4096;
+/** The same for the writer thread, which reads a page before and after it is replaced. */
+export const CACHED_PAGES_OF_WRITER = 1024;
+/** Commits wait for a step of the scrubber, which ends after this time or this many pages. */
+export const SCRUB_STEP_MS = 10;
+export const SCRUB_STEP_PAGES = 1024;
+
 invariant(COMMIT_BYTES_MIN <= BUSY_COMMIT_BYTES, "commits are small only on a slow disk");
 invariant(COMMIT_BYTES <= BUFFER_BYTES_MAX * BUFFER_RESERVE_SHARE, "the reserve holds a commit");
 invariant(INDEX_BYTES <= BUFFER_BYTES_MAX * INDEX_BUFFER_SHARE, "a flush begins within its share");

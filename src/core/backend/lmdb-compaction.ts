@@ -18,7 +18,8 @@
 //   - after a power failure it may find either, until the directory is synced. No commit is
 //     accepted before that, so both have everything that was acknowledged. If that sync fails, it
 //     is unknown which of the two a later start will find, and the store accepts no more commits.
-// The lock file is renamed after the data file. It is irrelevant while no process has the store
+// The checksums are renamed after the data file; after a crash in between, the next start does that.
+// The lock file is renamed last. It is irrelevant while no process has the store
 // open, so a crash between the two renames does no harm. All threads identify their environment by
 // the inode of the data file, so views of the old one stay valid until they are closed; then the
 // writer thread closes it, since freeing a large file takes time.
@@ -26,21 +27,22 @@
 // The copy must not take the space that the log needs: it does not start if there is too little
 // space, and stops if space runs out.
 
-import { closeSync, fsyncSync, openSync, renameSync, rmSync } from "node:fs";
+import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { invariant } from "../../base/invariant.ts";
-import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
 import { spaceLeft } from "./lmdb-space.ts";
+import { syncPath } from "./lmdb-sync.ts";
 import { OperationLog } from "./operation-log.ts";
 import type { SortedOperations } from "./sorted-operations.ts";
 import { TABLES } from "./tables.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
 const STEP_BYTES = 2 * 1024 * 1024;
-const FILES = ["data.mdb", "lock.mdb"] as const;
+const FILES = [DATA_FILE, CHECKSUM_FILE, "lock.mdb"] as const;
 
 /** The directory of a store's copy. */
 export function compactingDirectory(store: string): string {
@@ -49,7 +51,23 @@ export function compactingDirectory(store: string): string {
 
 /** Removes the rest of a copy after a crash. */
 export function removeLeftovers(store: string): void {
-  rmSync(compactingDirectory(store), { recursive: true, force: true });
+  const copy = compactingDirectory(store);
+  const checksums = join(copy, CHECKSUM_FILE);
+  if (existsSync(checksums) && !existsSync(join(copy, DATA_FILE)) && existsSync(store)) {
+    renameSync(checksums, join(store, CHECKSUM_FILE));
+  }
+  rmSync(copy, { recursive: true, force: true });
+}
+
+/** Replaces a store's files by those of its complete copy. `placed` is called once that cannot be undone. */
+export function placeCopy(store: string, placed: () => void = () => {}): void {
+  for (const file of FILES) {
+    failpoint("xDefragBetweenRenames", () => file !== DATA_FILE);
+    renameSync(join(compactingDirectory(store), file), join(store, file));
+    placed();
+  }
+  syncPath(store);
+  removeLeftovers(store);
 }
 
 export class StoreCopy {
@@ -69,7 +87,9 @@ export class StoreCopy {
     this.#store = store;
     this.#spareBytes = spareBytes;
     removeLeftovers(store);
-    this.#checkSpace(source.sizeInUseBytes());
+    const { sizeInUseBytes } = source.hold();
+    source.refresh();
+    this.#checkSpace(sizeInUseBytes);
     this.environment = new LmdbEnvironment(compactingDirectory(store));
   }
 
@@ -110,20 +130,13 @@ export class StoreCopy {
   /** Puts the completed copy in the place of the store. */
   place(): void {
     invariant(this.isComplete, "a copy takes the store's place when it is complete");
-    const from = compactingDirectory(this.#store);
+    const { keeper } = this.environment;
+    keeper.saveIn(compactingDirectory(this.#store)).rewrite();
     failpoint("defragBeforeRename");
-    for (const file of FILES) {
-      failpoint("xDefragBetweenRenames", () => this.#isPlaced);
-      renameSync(join(from, file), join(this.#store, file));
+    placeCopy(this.#store, () => {
       this.#isPlaced = true;
-    }
-    const directory = openSync(this.#store, syncOpenFlags());
-    try {
-      fsyncSync(directory);
-    } finally {
-      closeSync(directory);
-    }
-    removeLeftovers(this.#store);
+    });
+    keeper.saveIn(this.#store);
   }
 
   /** Stops and removes the copy. */
@@ -137,15 +150,17 @@ export class StoreCopy {
     const table = this.#table;
     const from =
       this.#last === undefined ? EMPTY_BYTES : Buffer.concat([this.#last, Uint8Array.of(0)]);
-    const isEnd = this.#source.scan(table, from, undefined, (keys, start, end, values, at, to) => {
-      const key = Uint8Array.prototype.slice.call(keys, start, end);
-      const operation = log.beginPut(table, key, to - at);
-      const valueStart = log.valueStart(operation);
-      log.buffer(operation).set(values.subarray(at, to), valueStart);
-      log.finishPut(valueStart + to - at);
-      this.#last = key;
-      return log.bytes < wanted;
-    });
+    const isEnd = this.#source
+      .hold()
+      .scan(table, from, undefined, (keys, start, end, values, at, to) => {
+        const key = Uint8Array.prototype.slice.call(keys, start, end);
+        const operation = log.beginPut(table, key, to - at);
+        const valueStart = log.valueStart(operation);
+        log.buffer(operation).set(values.subarray(at, to), valueStart);
+        log.finishPut(valueStart + to - at);
+        this.#last = key;
+        return log.bytes < wanted;
+      });
     if (!isEnd) return;
     this.#table++;
     this.#last = undefined;

@@ -4,31 +4,22 @@
 // writes a new file in many steps, and a file left between the first two would never be synced
 // again, see lmdb-meta.ts.
 
-import { closeSync, fsyncSync, mkdirSync, openSync, renameSync, rmSync, statSync } from "node:fs";
+import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import type { DirectoryOps } from "./backend.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
-import { DATA_FILE } from "./lmdb-format.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
 import { requireSpace } from "./lmdb-space.ts";
+import { syncPath } from "./lmdb-sync.ts";
 
 /** The real disk, as used by LMDB. */
 export const NODE_DIRECTORY_OPS: DirectoryOps = {
   makeDirectory: (path, mode) => void mkdirSync(path, { recursive: true, mode }),
   removeTree: (path) => rmSync(path, { recursive: true, force: true }),
   rename: renameSync,
-  syncDirectory: sync,
+  syncDirectory: syncPath,
 };
-
-function sync(path: string): void {
-  const descriptor = openSync(path, syncOpenFlags());
-  try {
-    fsyncSync(descriptor);
-  } finally {
-    closeSync(descriptor);
-  }
-}
 
 /** The directory in which a store is created. */
 function stagingDirectory(store: string): string {
@@ -49,8 +40,9 @@ export async function ensureStore(directory: string, directoryOps: DirectoryOps)
   directoryOps.makeDirectory(staging, DIRECTORY_MODE);
   try {
     await new LmdbEnvironment(staging).close();
-    sync(join(staging, DATA_FILE));
+    syncPath(join(staging, DATA_FILE));
     directoryOps.makeDirectory(directory, DIRECTORY_MODE);
+    directoryOps.removeTree(join(directory, CHECKSUM_FILE));
     directoryOps.rename(join(staging, DATA_FILE), join(directory, DATA_FILE));
     directoryOps.syncDirectory(directory);
   } finally {

@@ -7,6 +7,7 @@ import { accountForPages, type PageAccount } from "./lmdb-free-list.ts";
 import { chooseMeta, type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
 import { usedPages } from "./lmdb-used-pages.ts";
+import { describeTable, FREE_LIST, TABLE_LIST } from "./store-damage.ts";
 
 /** Pages cached for lookups: 16 MB. */
 const CACHED_PAGES = 4096;
@@ -106,20 +107,21 @@ export class LmdbFile {
    * Reads every page of every tree and checks that each page belongs to one tree, that keys ascend,
    * and that the counts agree. Reports one line per tree, since damage ends the walk through it.
    */
-  check(report: (problem: string) => void): void {
+  check(report: (problem: string, table: string) => void): void {
     const used = new Uint8Array(Math.ceil(this.#source.pages / 8));
     const trees: (readonly [string, Tree])[] = [
-      ["the free list", this.#meta.free],
-      ["the list of tables", this.#meta.main],
-      ...[...this.#tables].map(([name, tree]) => [`table ${name}`, tree] as const),
+      [FREE_LIST, this.#meta.free],
+      [TABLE_LIST, this.#meta.main],
+      ...this.#tables,
     ];
-    for (const [name, tree] of trees) {
+    for (const [table, tree] of trees) {
+      const name = describeTable(table);
       try {
         const rows = this.#walk(tree, used, () => undefined);
-        if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`);
+        if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`, table);
       } catch (error) {
         if (!(error instanceof LmdbCorruptionError)) throw error;
-        report(`${name}: ${error.message}`);
+        report(`${name}: ${error.message}`, table);
       }
     }
   }

@@ -13,6 +13,10 @@
 
 /** The file's name in a store's directory. */
 export const DATA_FILE = "data.mdb";
+/** Our own file next to it, see lmdb-checksum-file.ts. */
+export const CHECKSUM_FILE = "checksums";
+
+export const PAGE_BYTES = 4096;
 
 export const LMDB_MAGIC = 0xbeefc0de;
 export const LMDB_VERSION = 2;
@@ -28,6 +32,7 @@ export const PAGE_RUN = 20;
 export const KIND_BRANCH = 0x01;
 export const KIND_LEAF = 0x02;
 export const KIND_OVERFLOW = 0x04;
+export const KIND_META = 0x08;
 /** Page kinds that occur in a tree, without flags that are only set in memory. */
 export const KIND_MASK = 0xff;
 
@@ -65,6 +70,8 @@ export const META_MAIN_TABLE = 96;
 export const META_LAST_PAGE = 144;
 export const META_TRANSACTION = 152;
 export const META_BYTES = 168;
+/** The part of a meta that describes a state: both trees, the last page and the transaction. */
+export const STATE_BYTES = META_TRANSACTION + 8 - META_FREE_TABLE;
 /** Meta flag: the transaction was not yet known to be on disk. */
 export const META_NOT_FLUSHED = 0x1000;
 

@@ -1,23 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, openSync, readFileSync, renameSync, writeFileSync, writeSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { KEY_BYTES_MAX } from "./backend.ts";
+import { type CountedPiece, KEY_BYTES_MAX } from "./backend.ts";
 import type { BaseView } from "./base-store.ts";
 import { READ_SLICE_MS } from "./limits.ts";
-import { LmdbEnvironment, PAGE_BYTES } from "./lmdb.ts";
+import { LmdbEnvironment } from "./lmdb.ts";
 import {
   DATA_FILE,
   LMDB_HEADER_BYTES,
   NODE_HEADER_BYTES,
+  PAGE_BYTES,
   PAGE_KIND,
   PAGE_LOWER,
 } from "./lmdb-format.ts";
-import { openWithFile } from "./lmdb-leaves.ts";
 import { LmdbCorruptionError } from "./lmdb-page.ts";
 import { OperationLog } from "./operation-log.ts";
 import { SliceTimer } from "./slice-timer.ts";
@@ -60,6 +60,13 @@ function rowsOf(view: Pick<BaseView, "scan">, from: Uint8Array = START, to?: Uin
   return rows;
 }
 
+/** As in a store of an earlier release, where only the structure shows damage. */
+function forgetChecksums(environment: LmdbEnvironment): void {
+  environment.checksums.isComplete = false;
+  for (let page = 0; page < environment.hold().meta.pages; page++)
+    environment.checksums.set(page, 0);
+}
+
 const numbered = (count: number, value: string) =>
   Array.from({ length: count }, (_, at) => [`key ${1000 + at}`, value] as const);
 
@@ -87,9 +94,9 @@ test.each([8, KEY_BYTES_MAX])("ranges agree with a sorted list (keys of %i bytes
       const keys = sorted.filter((key) => key >= low && (high === undefined || key < high));
       const range = { from: bytesOf(low), to: high === undefined ? undefined : bytesOf(high) };
       const rows = keys.map((key) => `${key}=${model.get(key)}`);
-      expect(rowsOf(environment, range.from, range.to).join() === rows.join()).toBe(true);
+      expect(rowsOf(environment.hold(), range.from, range.to).join() === rows.join()).toBe(true);
       for (const isBackwards of [false, true]) {
-        const { count, next } = environment.count(TABLE, { ...range, isBackwards }, limit);
+        const { count, next } = environment.hold().count(TABLE, { ...range, isBackwards }, limit);
         expect(count).toBe(Math.min(limit, keys.length));
         expect(textOf(next)).toBe((isBackwards ? keys.toReversed() : keys)[limit]);
       }
@@ -101,10 +108,10 @@ test("a visitor may scan and look up while its own scan continues", () => {
   const environment = opened();
   write(environment, numbered(400, "v".repeat(100)));
   const seen: number[] = [];
-  environment.scan(TABLE, START, undefined, (keys, start, end) => {
+  environment.hold().scan(TABLE, START, undefined, (keys, start, end) => {
     const key = keys.slice(start, end);
-    expect(environment.get(TABLE, key)).toHaveLength(100);
-    seen.push(rowsOf(environment, START, key).length);
+    expect(environment.hold().get(TABLE, key)).toHaveLength(100);
+    seen.push(rowsOf(environment.hold(), START, key).length);
     return true;
   });
   expect(seen).toEqual(Array.from({ length: 400 }, (_, at) => at));
@@ -113,27 +120,12 @@ test("a visitor may scan and look up while its own scan continues", () => {
 test("a pinned state stays readable while commits reuse free pages", () => {
   const environment = opened();
   write(environment, numbered(500, "first".repeat(40)));
-  const before = rowsOf(environment);
+  const before = rowsOf(environment.hold());
   const view = environment.pin();
   for (let commit = 0; commit < 10; commit++) write(environment, numbered(500, `${commit}`));
   expect(rowsOf(view)).toEqual(before);
   view.close();
-  expect(rowsOf(environment)).toEqual(numbered(500, "9").map((row) => row.join("=")));
-});
-
-test("a file that is replaced while its environment is opened is opened again", () => {
-  const [file, copy] = [join(tempDir(), "file"), join(tempDir(), "copy")];
-  writeFileSync(file, "old");
-  writeFileSync(copy, "new");
-  const close = vi.fn(async () => {});
-  const [{ text }, descriptor] = openWithFile(file, () => {
-    const text = readFileSync(file, "utf8");
-    if (text === "old") renameSync(copy, file);
-    return { text, close };
-  });
-  onTestFinished(() => closeSync(descriptor));
-  expect([text, readFileSync(descriptor, "utf8")]).toEqual(["new", "new"]);
-  expect(close).toHaveBeenCalledOnce();
+  expect(rowsOf(environment.hold())).toEqual(numbered(500, "9").map((row) => row.join("=")));
 });
 
 test.each([
@@ -145,19 +137,21 @@ test.each([
   const directory = tempDir();
   const environment = opened(directory);
   write(environment, numbered(200, "v".repeat(100)));
+  forgetChecksums(environment);
   const file = join(directory, DATA_FILE);
   const page = Math.floor(readFileSync(file).indexOf("key 1100v") / PAGE_BYTES);
   const descriptor = openSync(file, "r+");
   writeSync(descriptor, Buffer.of(0xfe, 0xfe), 0, 2, page * PAGE_BYTES + offset);
   closeSync(descriptor);
-  expect(() => rowsOf(environment)).toThrow(LmdbCorruptionError);
-  expect(() => rowsOf(environment)).toThrow(`page ${page}: ${problem}`);
+  expect(() => rowsOf(environment.hold())).toThrow(LmdbCorruptionError);
+  expect(() => rowsOf(environment.hold())).toThrow(`page ${page}: ${problem}`);
 });
 
 test("any flipped bit in the structure of a page is an error, or leaves the number of rows unchanged", () => {
   const directory = tempDir();
   const environment = opened(directory);
   write(environment, [...numbered(100, "v".repeat(100)), ["key 1050 large", "w".repeat(9000)]]);
+  forgetChecksums(environment);
   const file = join(directory, DATA_FILE);
   const bytes = readFileSync(file);
   const node = bytes.indexOf("key 1050 large") - NODE_HEADER_BYTES;
@@ -172,7 +166,7 @@ test("any flipped bit in the structure of a page is an error, or leaves the numb
     for (let bit = 0; bit < 8; bit++) {
       writeSync(descriptor, Buffer.of(bytes.readUInt8(offset) ^ (1 << bit)), 0, 1, offset);
       try {
-        expect(rowsOf(environment)).toHaveLength(101);
+        expect(rowsOf(environment.hold())).toHaveLength(101);
       } catch (error) {
         if (!(error instanceof LmdbCorruptionError)) throw error;
         errors++;
@@ -191,7 +185,9 @@ test("a count ends at a leaf when its time is over, and can be continued", () =>
   const counts: number[] = [];
   for (let from: Uint8Array | undefined = START; from !== undefined; ) {
     timer.start();
-    const piece = environment.count(TABLE, { from, to: undefined }, 10_000, timer);
+    const piece: CountedPiece = environment
+      .hold()
+      .count(TABLE, { from, to: undefined }, 10_000, timer);
     counts.push(piece.count);
     from = piece.next;
   }
@@ -201,8 +197,8 @@ test("a count ends at a leaf when its time is over, and can be continued", () =>
 
 test("a closed store can be closed again, and is not read", async () => {
   const environment = opened();
-  environment.get(TABLE, bytesOf("key"));
+  environment.hold().get(TABLE, bytesOf("key"));
   await environment.close();
   await environment.close();
-  expect(() => rowsOf(environment)).toThrow("closed database");
+  expect(() => rowsOf(environment.hold())).toThrow("a closed store is not read");
 });

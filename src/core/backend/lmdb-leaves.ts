@@ -1,23 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads ranges of the live store from its file, a page at a time. The `lmdb` package makes one native
-// call for each row, which costs about as much as reading a page with fifteen.
+// Reads the live store from its file, a page at a time, and never through LMDB's map: each page is
+// verified before it is used, and a damaged one cannot crash the process.
 //
 // Invariants:
 // - The caller holds a read transaction, and passes a root page from it. LMDB neither changes nor
 //   reuses a page of that state until the transaction ends, and has written it to the file before.
-// - The descriptor is of the file that LMDB has opened, see `openWithFile`.
-// - Nothing is kept from one walk to the next, so there is nothing to invalidate.
-// - A page that LMDB cannot have written throws an `LmdbCorruptionError`.
+// - The descriptor is of the file that LMDB has opened.
+// - A cached page is used only while the page has the same version. Walks cache nothing.
+// - A page that fails a check throws an `LmdbCorruptionError`.
 
-import { closeSync, fstatSync, openSync, readSync, statSync } from "node:fs";
+import { fstatSync, readSync } from "node:fs";
 import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
-import { invariant } from "../../base/invariant.ts";
-import { BackendError } from "./backend.ts";
+import type { PageChecksums } from "./lmdb-checksums.ts";
+import { PAGE_BYTES } from "./lmdb-format.ts";
 import type { TreeShape } from "./lmdb-meta.ts";
-import { type PageSource, TreePage } from "./lmdb-page.ts";
+import { type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
 
-const OPEN_ATTEMPTS_MAX = 3;
 /** The size of the file is not known without a system call. No page of a real one has this number. */
 const PAGES_MAX = 2 ** 40;
 
@@ -36,21 +35,77 @@ interface Walk {
   readonly visit: LeafVisitor;
 }
 
+export function descriptorBytes(descriptor: number): StoreBytes {
+  const readInto: StoreBytes["readInto"] = (target, position) =>
+    readSync(descriptor, target, 0, target.length, position);
+  return {
+    readInto,
+    read: (position, length) => {
+      const bytes = new Uint8Array(length);
+      return bytes.subarray(0, readInto(bytes, position));
+    },
+    size: () => fstatSync(descriptor).size,
+  };
+}
+
+export function livePages(file: PageSource["file"]): PageSource {
+  return { file, pageBytes: PAGE_BYTES, pages: PAGES_MAX, isLittle: IS_LITTLE_ENDIAN };
+}
+
 export class LeafReader {
-  /** Undefined after `close`: the number may belong to another file then. */
-  #descriptor: number | undefined;
   readonly #source: PageSource;
+  readonly #checksums: Pick<PageChecksums, "versionOf">;
   /** Pages that no walk uses. A visitor may start another walk. */
   readonly #spare: TreePage[] = [];
+  /** A page's number determines its slot, and it evicts whatever is there. */
+  readonly #cache: (TreePage | undefined)[];
+  /** By slot; NaN if its page is invalid. */
+  readonly #versions: Float64Array;
+  /** Has the memory for the values that `get` reads from overflow pages. */
+  readonly #lender: TreePage;
 
-  /** Takes over the descriptor of the store's file. */
-  constructor(descriptor: number, pageBytes: number) {
-    this.#descriptor = descriptor;
-    const file: PageSource["file"] = {
-      readInto: (target, position) => readSync(descriptor, target, 0, target.length, position),
-      size: () => fstatSync(descriptor).size,
-    };
-    this.#source = { file, pageBytes, pages: PAGES_MAX, isLittle: IS_LITTLE_ENDIAN };
+  /** `file` verifies what it reads. */
+  constructor(file: PageSource["file"], checksums: PageChecksums, cachedPages: number) {
+    this.#source = livePages(file);
+    this.#checksums = checksums;
+    this.#cache = new Array(cachedPages).fill(undefined);
+    this.#versions = new Float64Array(cachedPages).fill(Number.NaN);
+    this.#lender = new TreePage(this.#source);
+  }
+
+  /** A key's value, which is valid until the next call of `get`, `leafOf` or `page`. */
+  get(tree: TreeShape, key: Uint8Array): Uint8Array | undefined {
+    const leaf = this.leafOf(tree, key);
+    const at = leaf?.find(key) ?? -1;
+    return at < 0 ? undefined : leaf?.borrowValue(at, this.#lender);
+  }
+
+  /** The leaf that has the key or would get it, valid as long; undefined in an empty tree. */
+  leafOf({ root, depth }: TreeShape, key: Uint8Array): TreePage | undefined {
+    if (root === undefined) return undefined;
+    let page = this.page(root, depth);
+    for (let height = depth - 1; height > 0; height--) {
+      page = this.page(page.child(page.find(key)), height);
+    }
+    return page;
+  }
+
+  /** A page through the cache, valid as long. */
+  page(number: number, height: number): TreePage {
+    const slot = number % this.#cache.length;
+    const version = this.#checksums.versionOf(number);
+    const page = this.#cache[slot] ?? new TreePage(this.#source);
+    const isCached = page.number === number && this.#versions[slot] === version;
+    if (isCached && page.isLeaf === (height === 1)) return page;
+    this.#versions[slot] = Number.NaN;
+    this.#cache[slot] = page.load(number, height);
+    this.#versions[slot] = version;
+    return page;
+  }
+
+  /** From now on each page is read from the file again. */
+  clearCache(): void {
+    this.#versions.fill(Number.NaN);
   }
 
   /** Visits the leaves with keys of the range, in its order; false if the visitor ended the walk. */
@@ -60,11 +115,6 @@ export class LeafReader {
     return this.#descend(root, depth, from, to, { isBackwards, visit });
   }
 
-  close(): void {
-    if (this.#descriptor !== undefined) closeSync(this.#descriptor);
-    this.#descriptor = undefined;
-  }
-
   #descend(
     number: number,
     height: number,
@@ -72,7 +122,6 @@ export class LeafReader {
     to: Uint8Array | undefined,
     walk: Walk,
   ): boolean {
-    invariant(this.#descriptor !== undefined, "a closed store is not read");
     const page = this.#spare.pop() ?? new TreePage(this.#source);
     try {
       page.load(number, height);
@@ -93,25 +142,4 @@ export class LeafReader {
       this.#spare.push(page);
     }
   }
-}
-
-/** Opens an environment and a descriptor of its file, which a defragmentation may replace meanwhile. */
-export function openWithFile<Environment extends { close(): Promise<void> }>(
-  file: string,
-  open: () => Environment,
-): [Environment, number] {
-  for (let attempt = 0; attempt < OPEN_ATTEMPTS_MAX; attempt++) {
-    const before = statSync(file, { bigint: true, throwIfNoEntry: false })?.ino;
-    const environment = open();
-    let isSame = false;
-    try {
-      const descriptor = openSync(file, "r");
-      isSame = before === undefined || before === fstatSync(descriptor, { bigint: true }).ino;
-      if (isSame) return [environment, descriptor];
-      closeSync(descriptor);
-    } finally {
-      if (!isSame) void environment.close();
-    }
-  }
-  throw new BackendError(`${file} was replaced each time it was opened`);
 }

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { dirname } from "node:path";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
 import { BackendError } from "./backend.ts";
+import { ChecksumWriter } from "./lmdb-checksum-file.ts";
+import { ChecksumStream } from "./lmdb-checksums.ts";
 import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_LEAF,
@@ -32,6 +35,8 @@ import {
   TABLE_ROOT,
   TABLE_ROWS,
 } from "./lmdb-format.ts";
+import { noteState } from "./lmdb-mark.ts";
+import { newestMeta } from "./lmdb-meta.ts";
 import { LmdbPages, LmdbTree, type TreeSummary } from "./lmdb-tree.ts";
 import type { Table } from "./tables.ts";
 
@@ -48,6 +53,7 @@ export class LmdbLoad {
   readonly #metaPlaces: readonly number[];
   readonly #catalogue: Uint8Array;
   readonly #cataloguePlace: number;
+  readonly #stream = new ChecksumStream();
   readonly #trees = new Map<Table, LmdbTree>();
 
   /** `file`: the store's `data.mdb`, opened for reading and writing. */
@@ -55,7 +61,7 @@ export class LmdbLoad {
     this.#file = file;
     const pageBytes = readMeta(file, 0).getUint32(META_PAGE_BYTES, IS_LITTLE);
     // The middle of page 0 has a second copy, for the state known to be on disk.
-    const places = [0, pageBytes / 2, pageBytes];
+    const places = [0, pageBytes, pageBytes / 2];
     const transactions = places.map((place) => transactionOf(readMeta(file, place)));
     const transaction = Math.max(...transactions);
     this.#metaPlaces = places.filter((_, at) => transactions[at] === transaction);
@@ -69,7 +75,14 @@ export class LmdbLoad {
     const kind = viewOf(this.#catalogue).getUint16(PAGE_KIND, IS_LITTLE) & KIND_MASK;
     invariant(kind === KIND_LEAF, "the list of tables is one page");
     const firstPage = 1 + number64(meta, META_LAST_PAGE);
-    this.#pages = new LmdbPages(file, { pageBytes, firstPage, transaction });
+    this.#stream.take(file.read(0, firstPage * pageBytes), 0);
+    const sink = { write: (bytes: Uint8Array, at: number) => this.#write(bytes, at) };
+    this.#pages = new LmdbPages(sink, { pageBytes, firstPage, transaction });
+  }
+
+  #write(pages: Uint8Array, position: number): void {
+    this.#file.write(pages, position);
+    this.#stream.take(pages, position);
   }
 
   /** The tree of an empty table. Several may be filled at the same time. */
@@ -84,21 +97,27 @@ export class LmdbLoad {
     return tree;
   }
 
-  /** Writes the remaining pages, durably. */
+  /** Writes the remaining pages and all checksums, durably. */
   finish(): void {
     for (const [table, tree] of this.#trees) {
       const summary = tree.finish();
       if (summary !== undefined) writeSummary(this.#tableOf(table), summary);
     }
     this.#pages.flush();
-    this.#file.write(this.#catalogue, this.#cataloguePlace);
+    this.#write(this.#catalogue, this.#cataloguePlace);
     for (const place of this.#metaPlaces) {
       const meta = readMeta(this.#file, place);
       meta.setBigUint64(META_LAST_PAGE, BigInt(this.#pages.nextPage - 1), IS_LITTLE);
       const bytes = new Uint8Array(meta.buffer, meta.byteOffset, META_BYTES);
       this.#file.write(bytes, place);
     }
+    const loaded = newestMeta(this.#file);
+    // The other meta would lead to the empty store.
+    noteState(this.#file, loaded);
     this.#file.datasyncNow();
+    const writer = new ChecksumWriter(dirname(this.#file.path), this.#stream.finish(loaded.state));
+    writer.rewrite();
+    writer.close();
   }
 
   /** The entry of a table in the list of tables. */

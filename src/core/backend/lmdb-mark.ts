@@ -7,13 +7,18 @@ import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 import {
   FIRST_TREE_PAGE,
+  KIND_META,
+  LMDB_MAGIC,
+  LMDB_VERSION,
   META_BYTES,
-  META_FLAGS,
+  META_FREE_TABLE,
+  META_MAGIC,
   META_MAP_BYTES,
-  META_NOT_FLUSHED,
   META_TRANSACTION,
+  META_VERSION,
+  PAGE_KIND,
 } from "./lmdb-format.ts";
-import { type Meta, unmarkedStates } from "./lmdb-meta.ts";
+import { chooseMeta, type Meta, unmarkedStates } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
 /**
@@ -30,7 +35,7 @@ export function markStore(disk: Disk, path: string): boolean {
   try {
     // First everything that the state refers to, since the mark says that it is on disk.
     file.datasyncNow();
-    noteState(file, file, chosen, () => file.datasyncNow());
+    noteState(file, chosen, () => file.datasyncNow());
   } finally {
     file.close();
   }
@@ -38,22 +43,29 @@ export function markStore(disk: Disk, path: string): boolean {
 }
 
 /** The meta pages of a store that has only this state, known to be on disk. */
-export function metaPages(file: StoreBytes, state: Meta): Uint8Array {
-  const pages = Uint8Array.from(file.read(0, FIRST_TREE_PAGE * state.pageBytes));
-  noteState(file, { write: (bytes, at) => pages.set(bytes, at) }, state);
+export function metaPages(state: Meta): Uint8Array {
+  const { pageBytes } = state;
+  const pages = new Uint8Array(FIRST_TREE_PAGE * pageBytes);
+  for (let number = 0; number < FIRST_TREE_PAGE; number++) {
+    const view = new DataView(pages.buffer, number * pageBytes);
+    view.setBigUint64(0, BigInt(number), IS_LITTLE);
+    view.setUint16(PAGE_KIND, KIND_META, IS_LITTLE);
+    view.setUint32(META_MAGIC, LMDB_MAGIC, IS_LITTLE);
+    view.setUint32(META_VERSION, LMDB_VERSION, IS_LITTLE);
+  }
+  noteState({ write: (bytes, at) => pages.set(bytes, at) }, state);
   return pages;
 }
 
 /** First records that a state is on disk, then makes it the only one. */
-function noteState(
-  from: StoreBytes,
+export function noteState(
   to: Pick<DiskFile, "write">,
   state: Meta,
   sync: () => void = () => {},
 ): void {
   const transaction = Math.max(state.transaction, 1);
   const { pageBytes } = state;
-  const meta = metaBytes(from, state);
+  const meta = metaBytes(state);
   note(to, meta, pageBytes / 2, transaction);
   sync();
   // The transaction's number determines its page.
@@ -63,13 +75,10 @@ function noteState(
   sync();
 }
 
-/**
- * The state that a member would start from, for a file opened for reading. Throws an `LmdbCorruptionError`
- * if it cannot be determined.
- */
-export function readStore(file: DiskFile): LmdbFile {
+/** The state that LMDB opens after `markStore`. Throws an `LmdbCorruptionError` if there is none. */
+export function markedState(file: StoreBytes): Meta {
   const states = unmarkedStates(file);
-  return states.length === 0 ? new LmdbFile(file) : new LmdbFile(file, newestWhole(file, states));
+  return states.length === 0 ? chooseMeta(file) : newestWhole(file, states);
 }
 
 function readingOnly<T>(disk: Disk, path: string, use: (file: DiskFile) => T): T {
@@ -81,7 +90,7 @@ function readingOnly<T>(disk: Disk, path: string, use: (file: DiskFile) => T): T
   }
 }
 
-function newestWhole(file: DiskFile, states: readonly Meta[]): Meta {
+function newestWhole(file: StoreBytes, states: readonly Meta[]): Meta {
   let first: LmdbCorruptionError | undefined;
   for (const state of states) {
     try {
@@ -98,11 +107,10 @@ function newestWhole(file: DiskFile, states: readonly Meta[]): Meta {
 }
 
 /** The fields after the file's own marks in a meta. */
-function metaBytes(file: StoreBytes, { offset }: Meta): Uint8Array {
-  const bytes = new Uint8Array(file.read(offset, META_BYTES)).subarray(META_MAP_BYTES);
-  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const at = META_FLAGS - META_MAP_BYTES;
-  view.setUint16(at, view.getUint16(at, IS_LITTLE) & ~META_NOT_FLUSHED, IS_LITTLE);
+function metaBytes({ state, pages, pageBytes }: Meta): Uint8Array {
+  const bytes = new Uint8Array(META_BYTES - META_MAP_BYTES);
+  new DataView(bytes.buffer).setBigUint64(0, BigInt(pages * pageBytes), IS_LITTLE);
+  bytes.set(state, META_FREE_TABLE - META_MAP_BYTES);
   return bytes;
 }
 

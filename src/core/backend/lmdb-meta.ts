@@ -8,6 +8,7 @@
 // transaction back from the first, so the last transaction's number becomes the maximum, and from
 // then on it assumes that every sync is done. `markStore` repairs such a file before it is opened.
 
+import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
 import {
   LMDB_MAGIC,
   LMDB_TABLE_BYTES,
@@ -23,7 +24,10 @@ import {
   META_TRANSACTION,
   META_VERSION,
   NO_PAGE,
+  STATE_BYTES,
+  TABLE_BRANCHES,
   TABLE_DEPTH,
+  TABLE_LEAVES,
   TABLE_OVERFLOWS,
   TABLE_ROOT,
   TABLE_ROWS,
@@ -43,6 +47,8 @@ export interface Tree extends TreeShape {
   readonly rows: number;
   /** Whether values lie on pages of their own. */
   readonly hasOverflows: boolean;
+  /** Of all kinds. */
+  readonly pages: number;
 }
 
 /** A state that the file holds, and the position of its meta in the file. */
@@ -56,13 +62,19 @@ export interface Meta {
   readonly isLittle: boolean;
   readonly free: Tree;
   readonly main: Tree;
+  /** What identifies the state, the same in a meta and in its mark; `STATE_BYTES` long. */
+  readonly state: Uint8Array;
 }
 
 /** The state that a member would start from. */
 export function chooseMeta(file: StoreBytes): Meta {
   const { committed, flushed } = readMetas(file);
   const [unmarked] = unmarkedStates(file);
-  const chosen = unmarked ?? moreReliable(moreReliable(...committed), flushed);
+  return requireRoots(file, unmarked ?? moreReliable(moreReliable(...committed), flushed));
+}
+
+/** Returns the meta, unless the file has lost its roots. */
+export function requireRoots(file: StoreBytes, chosen: Meta): Meta {
   const roots = [chosen.free.root ?? 0, chosen.main.root ?? 0];
   const last = Math.max(...roots);
   if ((last + 1) * chosen.pageBytes <= file.size()) return chosen;
@@ -88,12 +100,12 @@ export function unmarkedStates(file: StoreBytes): Meta[] {
   return states.toSorted((one, other) => other.transaction - one.transaction);
 }
 
-interface Metas {
+export interface Metas {
   readonly committed: readonly [Meta, Meta];
   readonly flushed: Meta | undefined;
 }
 
-function readMetas(file: StoreBytes): Metas {
+export function readMetas(file: StoreBytes): Metas {
   const first = readMeta(file, 0, true);
   if (first === undefined) throw new LmdbCorruptionError(0, "is not the start of a store of etcdx");
   const second = readMeta(file, first.pageBytes, true);
@@ -120,16 +132,33 @@ function readMeta(file: StoreBytes, offset: number, hasMagic: boolean): Meta | u
   if (hasMagic && view.getUint32(META_VERSION, isLittle) !== LMDB_VERSION) return undefined;
   const pageBytes = view.getUint32(META_PAGE_BYTES, isLittle);
   if (pageBytes < 512 || pageBytes > 65_536 || pageBytes % 512 !== 0) return undefined;
-  const pagesMax = Math.floor(file.size() / pageBytes);
+  const meta = parseMeta(bytes, isLittle);
+  return { ...meta, offset, pages: Math.min(meta.pages, Math.floor(file.size() / pageBytes)) };
+}
+
+/** The meta of a `Meta.state` of this machine. It has no position in the file. */
+export function metaOfState(state: Uint8Array): Meta {
+  const bytes = new Uint8Array(META_BYTES);
+  bytes.set(state, META_FREE_TABLE);
+  return parseMeta(bytes, IS_LITTLE_ENDIAN);
+}
+
+function parseMeta(bytes: Uint8Array, isLittle: boolean): Meta {
+  const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+  const flags = view.getUint16(META_FLAGS, isLittle);
+  const state = Uint8Array.from(bytes.subarray(META_FREE_TABLE, META_FREE_TABLE + STATE_BYTES));
+  const flagsAt = META_FLAGS - META_FREE_TABLE;
+  new DataView(state.buffer).setUint16(flagsAt, flags & ~META_NOT_FLUSHED, isLittle);
   return {
-    offset,
-    pageBytes,
-    pages: Math.min(Number(view.getBigUint64(META_LAST_PAGE, isLittle)) + 1, pagesMax),
+    offset: 0,
+    pageBytes: view.getUint32(META_PAGE_BYTES, isLittle),
+    pages: Number(view.getBigUint64(META_LAST_PAGE, isLittle)) + 1,
     transaction: Number(view.getBigInt64(META_TRANSACTION, isLittle)),
-    isFlushed: (view.getUint16(META_FLAGS, isLittle) & META_NOT_FLUSHED) === 0,
+    isFlushed: (flags & META_NOT_FLUSHED) === 0,
     isLittle,
     free: treeOf(bytes, META_FREE_TABLE, isLittle),
     main: treeOf(bytes, META_MAIN_TABLE, isLittle),
+    state,
   };
 }
 
@@ -141,12 +170,16 @@ function isLittleEndian(file: StoreBytes): boolean {
 /** The description of a table, as in a meta or a row of the list of tables. */
 export function treeOf(bytes: Uint8Array, at: number, isLittle: boolean): Tree {
   if (bytes.length < at + LMDB_TABLE_BYTES) {
-    return { root: undefined, rows: -1, depth: 0, hasOverflows: false };
+    return { root: undefined, rows: -1, depth: 0, hasOverflows: false, pages: 0 };
   }
   const view = new DataView(bytes.buffer, bytes.byteOffset + at, LMDB_TABLE_BYTES);
   const root = view.getBigUint64(TABLE_ROOT, isLittle);
   const rows = Number(view.getBigUint64(TABLE_ROWS, isLittle));
   const depth = view.getUint16(TABLE_DEPTH, isLittle);
   const hasOverflows = view.getBigUint64(TABLE_OVERFLOWS, isLittle) > 0n;
-  return { root: root === NO_PAGE ? undefined : Number(root), rows, depth, hasOverflows };
+  const pages = [TABLE_BRANCHES, TABLE_LEAVES, TABLE_OVERFLOWS].reduce(
+    (sum, field) => sum + Number(view.getBigUint64(field, isLittle)),
+    0,
+  );
+  return { root: root === NO_PAGE ? undefined : Number(root), rows, depth, hasOverflows, pages };
 }

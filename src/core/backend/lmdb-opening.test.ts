@@ -13,7 +13,7 @@ test("a store whose files cannot be opened is an error", async () => {
   for (const file of ["data.mdb", "lock.mdb"]) {
     const store = tempDir();
     mkdirSync(join(store, file));
-    const cause = `open the backend in ${store}: Is a directory`;
+    const cause = new RegExp(`^open the backend in ${store}: (Is a directory|EISDIR)`);
     await expect(openLmdbBackend(store)).rejects.toThrow(cause);
   }
 });

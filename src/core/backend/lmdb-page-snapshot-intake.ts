@@ -3,7 +3,10 @@
 import type { CreateDigest, Digest } from "../../base/contracts/digest.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { BackendError } from "./backend.ts";
-import { PAGE_BYTES } from "./lmdb.ts";
+import { encodeChecksums } from "./lmdb-checksum-file.ts";
+import { ChecksumStream } from "./lmdb-checksums.ts";
+import { PAGE_BYTES } from "./lmdb-format.ts";
+import { newestMeta } from "./lmdb-meta.ts";
 import { RUN_HEAD_BYTES } from "./lmdb-page-snapshot.ts";
 
 /** A page snapshot on its way is followed by its SHA-256. */
@@ -13,6 +16,7 @@ export const PAGE_SNAPSHOT_HASH_BYTES = 32;
 export class PageSnapshotIntake {
   readonly #file: DiskFile;
   readonly #digest: Digest;
+  readonly #stream = new ChecksumStream();
   /** The beginning of a run, or after the last one the hash. */
   #head = new Uint8Array(RUN_HEAD_BYTES);
   #headBytes = 0;
@@ -39,6 +43,7 @@ export class PageSnapshotIntake {
     const pages = bytes.subarray(0, this.#left);
     this.#file.write(pages, this.#position);
     this.#digest.update(pages);
+    this.#stream.take(pages, this.#position);
     this.#position += pages.length;
     this.#left -= pages.length;
     return pages.length;
@@ -72,5 +77,10 @@ export class PageSnapshotIntake {
     }
     if (Buffer.compare(this.#digest.finish(), this.#head) === 0) return;
     throw new BackendError("the page snapshot of the store was corrupted in transit");
+  }
+
+  /** The contents of the new store's checksum file. Call it after `finish`. */
+  checksumFile(): Uint8Array {
+    return encodeChecksums(this.#stream.finish(newestMeta(this.#file).state));
   }
 }

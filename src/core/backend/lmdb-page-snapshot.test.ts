@@ -1,18 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-import type { Backend } from "./backend.ts";
+import type { Backend, SharedState } from "./backend.ts";
 import { openLmdbBackend } from "./lmdb-backend.ts";
-import { LmdbFile } from "./lmdb-file.ts";
-import { DATA_FILE } from "./lmdb-format.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
 import { PageSnapshot } from "./lmdb-page-snapshot.ts";
 import { PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
-import { openLmdbView } from "./lmdb-view.ts";
+import { readStore } from "./lmdb-stored-state.ts";
 
 const disk = new NodeDisk();
 
@@ -61,7 +61,8 @@ function taken(bytes: Buffer, random: SeededRandom): string {
       at = end;
     }
     intake.finish();
-    new LmdbFile(file).check((problem) => expect(problem).toBeUndefined());
+    writeFileSync(join(directory, CHECKSUM_FILE), intake.checksumFile());
+    readStore(file).check((problem) => expect(problem).toBeUndefined());
   } finally {
     file.close();
   }
@@ -74,18 +75,17 @@ test("a page snapshot has one state without its free pages, whatever is written 
   const backend = await openLmdbBackend(directory);
   await change(backend, random, 1);
   const rows = rowsOf(backend);
-  const view = openLmdbView(directory);
-  const source = disk.open(join(directory, DATA_FILE), "read");
-  const pageSnapshot = new PageSnapshot(source);
+  const view = backend.pin();
+  const pageSnapshot = new PageSnapshot(view.shared as SharedState);
   await change(backend, random, 2);
   const bytes = sent(pageSnapshot);
-  source.close();
   view.close();
   expect(rowsOf(backend)).not.toEqual(rows);
   expect(bytes.length).toBeLessThan(backend.sizeBytes());
   await backend.close();
 
   const copy = await openLmdbBackend(taken(bytes, random));
+  expect(copy.hasAllChecksums).toBe(true);
   expect(rowsOf(copy)).toEqual(rows);
   await change(copy, random, 2);
   await copy.close();
@@ -96,12 +96,12 @@ test("a page snapshot that is cut, too long or changed on its way is refused", a
   const directory = tempDir();
   const backend = await openLmdbBackend(directory);
   await change(backend, random, 1);
+  const view = backend.pin();
+  const bytes = sent(new PageSnapshot(view.shared as SharedState));
+  view.close();
   await backend.close();
-  const source = disk.open(join(directory, DATA_FILE), "read");
-  const bytes = sent(new PageSnapshot(source));
-  source.close();
   const changed = Buffer.from(bytes);
-  changed.writeUInt8(changed.readUInt8(bytes.length >> 1) ^ 1, bytes.length >> 1);
+  changed.writeUInt8(changed.readUInt8(bytes.length - 100) ^ 1, bytes.length - 100);
   expect(() => taken(bytes.subarray(0, -1), random)).toThrow("is incomplete");
   expect(() => taken(bytes.subarray(0, bytes.length >> 1), random)).toThrow("is incomplete");
   expect(() => taken(Buffer.concat([bytes, bytes]), random)).toThrow("is too long");

@@ -8,46 +8,51 @@
 
 import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { PinnedView } from "./backend.ts";
-import { LAYOUT, PAGE_BYTES } from "./lmdb.ts";
+import type { PinnedView, SharedState } from "./backend.ts";
+import { LAYOUT } from "./lmdb.ts";
+import { PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { FIRST_TREE_PAGE, LMDB_VERSION } from "./lmdb-format.ts";
+import { FIRST_TREE_PAGE, LMDB_VERSION, PAGE_BYTES } from "./lmdb-format.ts";
+import { descriptorBytes } from "./lmdb-leaves.ts";
 import { metaPages } from "./lmdb-mark.ts";
-import { newestMeta } from "./lmdb-meta.ts";
+import { metaOfState } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type PageRun, type StoreBytes } from "./lmdb-page.ts";
 import { runsOf } from "./lmdb-used-pages.ts";
 
-/** A member that names the same form can use the page snapshot. */
+/**
+ * A member that names the same form can use the page snapshot. Releases without checksums name
+ * another, since they would send a damaged index without noticing.
+ */
 export const PAGE_FORMAT = [
   `lmdb=${LMDB_VERSION}`,
   `layout=${LAYOUT}`,
   `page=${PAGE_BYTES}`,
   IS_LITTLE_ENDIAN ? "little-endian" : "big-endian",
+  "verified",
 ].join(" ");
 
 export const RUN_HEAD_BYTES = 8;
-const METAS_BYTES = FIRST_TREE_PAGE * PAGE_BYTES;
+/** Pages are read and verified in chunks of this size. */
+const CHUNK_BYTES = 64 * PAGE_BYTES;
 
-/**
- * The newest state of a store's file as a page snapshot. Somebody must keep a view open until it is read.
- */
+/** A pinned state as a page snapshot. The view must stay open until it is read. */
 export class PageSnapshot {
   readonly sizeBytes: number;
   readonly #file: StoreBytes;
   readonly #store: LmdbFile;
   readonly #runs: Iterator<PageRun, undefined>;
-  /** The next bytes that are not pages of the file, then what is left of the run in it. */
+  readonly #chunk = new Uint8Array(CHUNK_BYTES);
+  /** The next bytes, then what is left of the run in the file. */
   #head: Uint8Array;
   #position = 0;
   #left = 0;
 
-  constructor(file: StoreBytes) {
-    this.#file = file;
-    const first = firstBytes(file);
-    const state = newestMeta(first);
-    this.#store = new LmdbFile(file, state);
+  constructor({ descriptor, checksums, state }: SharedState) {
+    const meta = metaOfState(state);
+    this.#file = verifiedFile(descriptorBytes(descriptor), new PageChecksums(checksums));
+    this.#store = new LmdbFile(this.#file, meta);
     const used = this.#store.usedPages();
-    const metas = metaPages(first, state);
+    const metas = metaPages(meta);
     this.#head = Buffer.concat([runHead({ first: 0, count: FIRST_TREE_PAGE }), metas]);
     this.#runs = withEnd(runsOf(used));
     let size = this.#head.length + RUN_HEAD_BYTES;
@@ -68,21 +73,20 @@ export class PageSnapshot {
         target.set(part, filled);
         this.#head = this.#head.subarray(part.length);
         filled += part.length;
-      } else if (this.#left > 0) {
-        const part = target.subarray(filled, filled + this.#left);
-        this.#readPages(part);
-        filled += part.length;
-      } else this.#beginRun();
+      } else if (this.#left > 0) this.#readPages();
+      else this.#beginRun();
     }
   }
 
-  #readPages(part: Uint8Array): void {
+  #readPages(): void {
+    const part = this.#chunk.subarray(0, this.#left);
     if (this.#file.readInto(part, this.#position) < part.length) {
       throw new LmdbCorruptionError(
         Math.floor(this.#position / PAGE_BYTES),
         "is beyond the end of the file",
       );
     }
+    this.#head = part;
     this.#position += part.length;
     this.#left -= part.length;
   }
@@ -100,22 +104,6 @@ function* withEnd(runs: Iterable<PageRun>): Generator<PageRun, undefined> {
   yield* runs;
   yield { first: 0, count: 0 };
   return undefined;
-}
-
-/**
- * The meta pages in memory: while they are looked at, the next commits overwrite them. Two equal
- * reads show that none was half written.
- */
-function firstBytes(file: StoreBytes): StoreBytes {
-  for (;;) {
-    const bytes = Uint8Array.from(file.read(0, METAS_BYTES));
-    if (Buffer.compare(bytes, file.read(0, METAS_BYTES)) !== 0) continue;
-    return {
-      read: (at, length) => bytes.subarray(at, at + length),
-      readInto: () => 0,
-      size: () => file.size(),
-    };
-  }
 }
 
 function runHead({ first, count }: PageRun): Uint8Array {

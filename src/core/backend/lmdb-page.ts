@@ -26,11 +26,12 @@ import {
   PAGE_RUN,
   PAGE_UPPER,
 } from "./lmdb-format.ts";
+import { StoreDamageError } from "./store-damage.ts";
 
 const TWO_32 = 2 ** 32;
 
 /** A page that LMDB cannot have written. */
-export class LmdbCorruptionError extends Error {
+export class LmdbCorruptionError extends StoreDamageError {
   override readonly name = "LmdbCorruptionError";
   readonly page: number;
   readonly problem: string;
@@ -239,24 +240,24 @@ export class TreePage {
     return value;
   }
 
-  /** The same without an allocation: it is valid only until the next call. */
-  borrowValue(at: number): Uint8Array {
+  /** The same without an allocation: it is valid only until the next call with this `lender`. */
+  borrowValue(at: number, lender: TreePage = this): Uint8Array {
     const run = this.overflow(at);
     if (run === undefined) return this.bytes.subarray(this.keyEnd, this.valueEnd);
     const { file, pageBytes } = this.#source;
     const end = HEADER_BYTES + this.#size;
     const length = Math.ceil(end / pageBytes) * pageBytes;
-    if (length > this.#run.length) {
+    if (length > lender.#run.length) {
       if (run.first * pageBytes + length > file.size()) throw beyondEnd(run.first);
-      this.#run = new Uint8Array(length);
+      lender.#run = new Uint8Array(length);
     }
-    const view = new DataView(this.#run.buffer);
-    readPages(this.#source, run.first, this.#run.subarray(0, length), view);
+    const view = new DataView(lender.#run.buffer);
+    readPages(this.#source, run.first, lender.#run.subarray(0, length), view);
     const kind = view.getUint16(PAGE_KIND, this.#isLittle) & KIND_MASK;
     if (kind !== KIND_OVERFLOW || view.getUint32(PAGE_RUN, this.#isLittle) !== run.count) {
       throw new LmdbCorruptionError(run.first, "does not have the expected value");
     }
-    return this.#run.subarray(HEADER_BYTES, end);
+    return lender.#run.subarray(HEADER_BYTES, end);
   }
 }
 

@@ -1,27 +1,64 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Reads of a store that this thread has not opened with LMDB.
 
-import type { Backend, PinnedView } from "./backend.ts";
+import type { DiskFile } from "../../base/contracts/disk.ts";
+import { type Backend, BackendError, type PinnedView, type SharedState } from "./backend.ts";
+import type { BaseStore } from "./base-store.ts";
 import { BorrowedValue, lendingRows } from "./borrowed-rows.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
+import { BufferedBackend } from "./buffered-backend.ts";
+import { CACHED_PAGES } from "./limits.ts";
+import { PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
+import { descriptorBytes, LeafReader } from "./lmdb-leaves.ts";
+import { type Meta, metaOfState } from "./lmdb-meta.ts";
+import type { StoreBytes } from "./lmdb-page.ts";
+import { LmdbState } from "./lmdb-state.ts";
+import { storedState } from "./lmdb-stored-state.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 
-export type CommittedView = PinnedView & Pick<Backend, "get">;
+export type CommittedView = Pick<PinnedView, "scan"> & Pick<Backend, "get">;
 
-/**
- * The committed state of the live store in a directory, for threads that do not write it. Rows of
- * the index tables may be older.
- */
-export function openLmdbView(directory: string): CommittedView {
-  const environment = new LmdbEnvironment(directory);
-  const view = environment.pin();
+/** A state that another thread has pinned. Rows of the index tables may be older than the others. */
+export function sharedView({ descriptor, checksums, state }: SharedState): CommittedView {
+  const file = descriptorBytes(descriptor);
+  const rows = verifiedState(file, new PageChecksums(checksums), metaOfState(state));
   const borrowed = new BorrowedValue();
   return {
-    get: (table, key) => borrowed.replace(view.get(TABLE_NUMBERS[table], key)),
+    get: (table, key) => borrowed.replace(rows.get(TABLE_NUMBERS[table], key)),
     scan: (table, from, to, visit) =>
-      void view.scan(TABLE_NUMBERS[table], from, to, lendingRows(visit)),
-    close: () => {
-      view.close();
-      void environment.close();
-    },
+      void rows.scan(TABLE_NUMBERS[table], from, to, lendingRows(visit)),
   };
+}
+
+/** A stopped store, valid while the file is open. Writes stay in memory, and commits fail. */
+export function readOnlyBackend(file: DiskFile): Backend {
+  const { meta, checksums = new PageChecksums() } = storedState(file);
+  const state = verifiedState(file, checksums, meta);
+  const refuse = (): never => {
+    throw new BackendError(`${file.path} is open only for reading`);
+  };
+  const base: BaseStore = {
+    get: (table, key) => state.get(table, key),
+    scan: (table, from, to, visit) => state.scan(table, from, to, visit),
+    count: (table, from, to) => state.count(table, { from, to }, Number.POSITIVE_INFINITY).count,
+    rows: (table) => state.tree(table).rows,
+    lastKey: (table) =>
+      state.count(table, { from: undefined, to: undefined, isBackwards: true }, 0).next,
+    write: refuse,
+    writeIndex: refuse,
+    pin: refuse,
+    compact: refuse,
+    sizeBytes: () => state.sizeBytes,
+    sizeInUseBytes: () => state.sizeInUseBytes,
+    close: async () => {},
+    discard: async () => {},
+  };
+  return new BufferedBackend(base);
+}
+
+function verifiedState(file: StoreBytes, checksums: PageChecksums, meta: Meta): LmdbState {
+  return new LmdbState(
+    new LeafReader(verifiedFile(file, checksums), checksums, CACHED_PAGES),
+    meta,
+  );
 }

@@ -6,13 +6,17 @@ import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import { BackendError, DefragmentError } from "./backend.ts";
 import type { IndexStep } from "./base-store.ts";
-import type { IndexProgress, WriterAnswer, WriterRequest } from "./lmdb-writer.ts";
+import type { ScrubProgress } from "./lmdb-scrub.ts";
+import type { IndexProgress, WriterAnswer, WriterData, WriterRequest } from "./lmdb-writer.ts";
 import type { OperationLog } from "./operation-log.ts";
 import { OperationPacker, type PackedOperations } from "./packed-operations.ts";
+import { StoreDamageError } from "./store-damage.ts";
+
+type AnswerOf<Kind> = Extract<WriterAnswer, { kind: Kind }>;
 
 interface Waiting {
   readonly expected: WriterAnswer["kind"];
-  readonly resolve: () => void;
+  readonly resolve: (answer: WriterAnswer) => void;
   readonly reject: (error: Error) => void;
 }
 
@@ -21,6 +25,7 @@ interface Waiting {
  * at most one copy.
  */
 export class WriterLink {
+  onDamage: (damage: StoreDamageError) => void = () => {};
   readonly #worker: Worker;
   readonly #packer = new OperationPacker();
   #waiting: Waiting | undefined;
@@ -29,12 +34,12 @@ export class WriterLink {
   /** Why the copy has ended, until the next step is requested. */
   #copyFailure: DefragmentError | undefined;
   #failure: Error | undefined;
-  #progress: IndexProgress | undefined;
-  #tookMs = 0;
+  /** The thread still runs after it, and has to be closed. */
+  #damage: StoreDamageError | undefined;
 
-  constructor(directory: string) {
+  constructor(workerData: WriterData) {
     const url = threadUrl("lmdb-writer", import.meta.url);
-    this.#worker = new Worker(url, { workerData: directory, name: "backend writer" });
+    this.#worker = new Worker(url, { workerData, name: "backend writer" });
     this.#worker.unref();
     this.#worker.on("message", (answer: WriterAnswer) => this.#answered(answer));
     this.#worker.on("error", (error) =>
@@ -45,8 +50,8 @@ export class WriterLink {
     this.#worker.on("exit", () => this.#fail(new BackendError("the writer thread has exited")));
   }
 
-  ready(): Promise<void> {
-    return this.#expect("ready");
+  async ready(): Promise<void> {
+    await this.#expect("ready");
   }
 
   /** Sends chunks from `first` on, as many as one copy should take; returns the next chunk. */
@@ -64,8 +69,7 @@ export class WriterLink {
   async write(): Promise<number> {
     const answered = this.#expect("written");
     this.#post({ kind: "write" });
-    await answered;
-    return this.#tookMs;
+    return (await answered).tookMs;
   }
 
   /** Writes the next transaction of the index operations that were sent. */
@@ -75,27 +79,34 @@ export class WriterLink {
   }: IndexStep): Promise<IndexProgress & { readonly tookMs: number }> {
     const answered = this.#expect("written");
     this.#post({ kind: "index", step: { pages, operationsMin } });
-    await answered;
-    invariant(this.#progress !== undefined, "a step of the index reports its progress");
-    return { ...this.#progress, tookMs: this.#tookMs };
+    const { index, tookMs } = await answered;
+    invariant(index !== undefined, "a step of the index reports its progress");
+    return { ...index, tookMs };
+  }
+
+  async scrub(): Promise<ScrubProgress> {
+    const answered = this.#expect("scrubbed");
+    this.#post({ kind: "scrub" });
+    return (await answered).progress;
   }
 
   /** Starts a copy without gaps; from now on writes go to both. */
-  copy(spareBytes: number): Promise<void> {
+  async copy(spareBytes: number): Promise<void> {
     this.#copyFailure = undefined;
     const answered = this.#expectOfCopy("copied");
     this.#post({ kind: "copy", spareBytes });
-    return answered;
+    await answered;
   }
 
   /**
    * Puts the copy in place. No writes may happen meanwhile. Rejects with a `DefragmentError` if
-   * nothing has changed; after any other error no more writes are possible.
+   * nothing has changed; after any other error no more writes are possible. Resolves with the memory
+   * of the copy's checksums.
    */
-  swap(): Promise<void> {
+  async swap(): Promise<SharedArrayBuffer> {
     const answered = this.#expectOfCopy("swapped");
     this.#post({ kind: "swap" });
-    return answered;
+    return (await answered).checksums;
   }
 
   /** The store that the oldest swap replaced is not read any more. */
@@ -116,19 +127,20 @@ export class WriterLink {
     this.#worker.postMessage(request, transfer);
   }
 
-  #expect(expected: WriterAnswer["kind"]): Promise<void> {
-    if (this.#failure !== undefined) return Promise.reject(this.#failure);
+  #expect<Kind extends WriterAnswer["kind"]>(expected: Kind): Promise<AnswerOf<Kind>> {
+    const failure = this.#failure ?? (expected === "closed" ? undefined : this.#damage);
+    if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
-      this.#waiting = { expected, resolve, reject };
+      this.#waiting = { expected, resolve: resolve as Waiting["resolve"], reject };
       this.#keepAlive();
     });
   }
 
-  #expectOfCopy(expected: "copied" | "swapped"): Promise<void> {
-    const failure = this.#failure ?? this.#copyFailure;
+  #expectOfCopy<Kind extends "copied" | "swapped">(expected: Kind): Promise<AnswerOf<Kind>> {
+    const failure = this.#failure ?? this.#damage ?? this.#copyFailure;
     if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
-      this.#copying = { expected, resolve, reject };
+      this.#copying = { expected, resolve: resolve as Waiting["resolve"], reject };
       this.#keepAlive();
     });
   }
@@ -143,7 +155,7 @@ export class WriterLink {
     switch (answer.kind) {
       case "copied":
       case "swapped":
-        this.#endCopyStep()?.resolve();
+        this.#endCopyStep()?.resolve(answer);
         break;
       case "copy-failed":
         this.#copyFailure = new DefragmentError(answer.message);
@@ -152,17 +164,22 @@ export class WriterLink {
       case "spare":
         this.#packer.takeBack(answer.memories);
         return;
+      case "damaged": {
+        const damage = new StoreDamageError(answer.message, answer.table);
+        this.onDamage(damage);
+        this.#endRequest()?.reject(damage);
+        this.#endCopyStep()?.reject(damage);
+        this.#damage ??= damage;
+        break;
+      }
       case "failed":
+        if (this.#damage !== undefined) break;
         if (this.#waiting === undefined) this.#fail(new BackendError(answer.message));
         else this.#endRequest()?.reject(new BackendError(answer.message));
         break;
       default: {
-        if (answer.kind === "written") {
-          this.#progress = answer.index;
-          this.#tookMs = answer.tookMs;
-        }
         const waiting = this.#endRequest();
-        if (answer.kind === waiting?.expected) waiting.resolve();
+        if (answer.kind === waiting?.expected) waiting.resolve(answer);
         else waiting?.reject(new BackendError(`unexpected ${answer.kind}`));
       }
     }

@@ -10,14 +10,22 @@ import { freeBytes } from "../../base/free-bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { IndexStep } from "./base-store.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
+import { PageChecksums } from "./lmdb-checksums.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
+import type { ScrubProgress } from "./lmdb-scrub.ts";
 import { type PackedOperations, spareOf } from "./packed-operations.ts";
 import { type RowPosition, SortedOperations } from "./sorted-operations.ts";
+import { StoreDamageError } from "./store-damage.ts";
 
 export interface IndexProgress {
   readonly written: number;
   /** The first row that is still to be written; undefined when all are. */
   readonly next: RowPosition | undefined;
+}
+
+export interface WriterData {
+  readonly store: string;
+  readonly checksums: SharedArrayBuffer;
 }
 
 export type WriterRequest =
@@ -26,6 +34,7 @@ export type WriterRequest =
   | { readonly kind: "write" }
   /** Writes the next operations on the index, in key order. */
   | { readonly kind: "index"; readonly step: IndexStep }
+  | { readonly kind: "scrub" }
   /** Answered by `copied` or `copy-failed`; requests sent meanwhile are answered first. */
   | { readonly kind: "copy"; readonly spareBytes: number }
   /** Puts the copy in place. */
@@ -42,7 +51,10 @@ export type WriterAnswer =
   | { readonly kind: "copied" }
   /** The copy has ended, and the store is unchanged. */
   | { readonly kind: "copy-failed"; readonly message: string }
-  | { readonly kind: "swapped" }
+  | { readonly kind: "swapped"; readonly checksums: SharedArrayBuffer }
+  | { readonly kind: "scrubbed"; readonly progress: ScrubProgress }
+  /** Not awaited; it comes before the answer that reports the failure. */
+  | { readonly kind: "damaged"; readonly message: string; readonly table: string | undefined }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly message: string };
 
@@ -57,10 +69,11 @@ class WriterThread {
   /** Stores that copies have replaced and that may still be read, oldest first. */
   readonly #replaced: LmdbEnvironment[] = [];
 
-  constructor(port: MessagePort, store: string) {
+  constructor(port: MessagePort, { store, checksums }: WriterData) {
     this.#port = port;
     this.#store = store;
-    this.#environment = new LmdbEnvironment(store);
+    this.#environment = new LmdbEnvironment(store, new PageChecksums(checksums));
+    this.#environment.keeper.saveIn(store);
   }
 
   serve(request: WriterRequest): void {
@@ -74,6 +87,8 @@ class WriterThread {
         return this.#write();
       case "index":
         return this.#writeIndex(request.step);
+      case "scrub":
+        return this.#scrub();
       case "copy":
         return this.#beginCopy(request.spareBytes);
       case "swap":
@@ -90,6 +105,24 @@ class WriterThread {
     this.#port.postMessage(message, transfer);
   }
 
+  #fail(error: unknown): void {
+    this.#reportDamage(error);
+    this.#answer({ kind: "failed", message: errorText(error) });
+  }
+
+  #reportDamage(error: unknown): void {
+    if (!(error instanceof StoreDamageError)) return;
+    this.#answer({ kind: "damaged", message: error.message, table: error.table });
+  }
+
+  #scrub(): void {
+    try {
+      this.#answer({ kind: "scrubbed", progress: this.#environment.keeper.scrub() });
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
   #write(): void {
     const { rows } = this.#packs;
     const beganMs = performance.now();
@@ -97,7 +130,7 @@ class WriterThread {
       this.#environment.write(rows);
       this.#answer({ kind: "written", tookMs: performance.now() - beganMs });
     } catch (error) {
-      this.#answer({ kind: "failed", message: errorText(error) });
+      this.#fail(error);
       return;
     }
     this.#follow((copy) => copy.follow(rows));
@@ -113,7 +146,7 @@ class WriterThread {
       to = Math.max(to, this.#environment.indexStepEnd(operations, from, pages));
       this.#environment.writeIndex(operations, from, to);
     } catch (error) {
-      this.#answer({ kind: "failed", message: errorText(error) });
+      this.#fail(error);
       return;
     }
     this.#flush.written = to;
@@ -166,6 +199,7 @@ class WriterThread {
   }
 
   #giveUp(error: unknown): void {
+    this.#reportDamage(error);
     const copy = this.#copy;
     this.#copy = undefined;
     const answer = (): void => this.#answer({ kind: "copy-failed", message: errorText(error) });
@@ -180,14 +214,14 @@ class WriterThread {
     try {
       copy.place();
     } catch (error) {
-      if (copy.isPlaced) this.#answer({ kind: "failed", message: errorText(error) });
+      if (copy.isPlaced) this.#fail(error);
       else this.#giveUp(error);
       return;
     }
     this.#copy = undefined;
     this.#replaced.push(this.#environment);
     this.#environment = copy.environment;
-    this.#answer({ kind: "swapped" });
+    this.#answer({ kind: "swapped", checksums: copy.environment.checksums.memory });
   }
 
   async #close(): Promise<void> {
@@ -207,7 +241,7 @@ class WriterThread {
 function start(): void {
   const port = parentPort;
   invariant(port !== null, "the writer runs in a thread of its own");
-  const thread = new WriterThread(port, String(workerData));
+  const thread = new WriterThread(port, workerData);
   port.on("message", (request: WriterRequest) => thread.serve(request));
   port.postMessage({ kind: "ready" } satisfies WriterAnswer);
 }

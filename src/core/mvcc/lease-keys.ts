@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import type { RowStore } from "../backend/index.ts";
@@ -100,6 +100,11 @@ export class LeaseKeys {
       if (row.startsWith(prefix)) keys.push(row.slice(LEASE_BYTES));
     }
     return keys;
+  }
+
+  has(lease: bigint, key: Uint8Array): boolean {
+    const listed = this.#table.get(rowKey(lease, key));
+    return listed !== undefined && equalBytes(listed, key);
   }
 
   /** Keys that have a lease. */

@@ -1,24 +1,37 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { RowStore } from "../backend/index.ts";
+import { type RowStore, StoreDamageError } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
-/** Rows of the table `key`, by revision. */
+export function missingRow(main: number, sub: number): StoreDamageError {
+  return new StoreDamageError(`revision ${main}_${sub} is missing`).inTable("key");
+}
+
+/** Rows of the table `key`, by revision. A missing row that no compaction can have removed is corruption. */
 export class Rows {
   readonly #backend: RowStore;
+  readonly #compactRevision: () => number;
   readonly #plainKey = new Uint8Array(REVISION_BYTES);
   readonly #tombstoneKey = new Uint8Array(TOMBSTONE_BYTES);
   readonly #previous = new RevisionRef();
   readonly #jump = new RevisionRef();
 
-  constructor(backend: RowStore) {
+  constructor(backend: RowStore, compactRevision = () => Number.POSITIVE_INFINITY) {
+    this.#compactRevision = compactRevision;
     this.#backend = backend;
   }
 
   /** A row in the store's memory, valid until the next call; undefined if it was compacted. */
   lent(main: number, sub: number, tombstone = false): Uint8Array | undefined {
     return this.#row(main, sub, tombstone);
+  }
+
+  /** The same for the row that a key had at a revision, which a compaction up to there keeps. */
+  lentAt(main: number, sub: number, revision: number): Uint8Array | undefined {
+    const row = this.#row(main, sub, false);
+    if (row === undefined && revision >= this.#compactRevision()) this.#reportMissing(main, sub);
+    return row;
   }
 
   /**
@@ -41,6 +54,14 @@ export class Rows {
   #row(main: number, sub: number, tombstone: boolean): Uint8Array | undefined {
     const key = tombstone ? this.#tombstoneKey : this.#plainKey;
     writeRevision(key, main, sub, tombstone);
-    return this.#backend.get("key", key);
+    const row = this.#backend.get("key", key);
+    if (row === undefined && main > this.#compactRevision()) this.#reportMissing(main, sub);
+    return row;
+  }
+
+  #reportMissing(main: number, sub: number): never {
+    const damage = missingRow(main, sub);
+    this.#backend.reportDamage?.(damage);
+    throw damage;
   }
 }

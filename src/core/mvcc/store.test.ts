@@ -123,6 +123,8 @@ class Pair {
         this.#hash();
     }
     this.#backend.setConsistentIndex(++this.#index, 1);
+    // No history, however it was interrupted, may look like corruption.
+    for (const check = this.#store.beginIndexCheck(); check.step(); );
     expect(this.#store.currentRevision).toBe(this.#twin.current);
     expect(this.#store.compactRevision).toBe(this.#twin.compacted);
   }

@@ -10,7 +10,7 @@ import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { checkSnapFiles } from "../wal/snapshots.ts";
 import { surveyWal, type WalSurvey } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
-import { IndexCheck } from "./check-index.ts";
+import { checkIndex } from "./check-index.ts";
 import { checkKeys, type KeysCheck } from "./check-keys.ts";
 import { checkMembers } from "./check-members.ts";
 import { checkPosition, type LogSide, type StorePosition } from "./check-position.ts";
@@ -91,14 +91,12 @@ async function checkStore(
 }
 
 function checkContent(store: StoreRows, findings: Findings): KeysCheck {
+  const before = findings.errors;
   const leases = checkRows(store, findings);
-  const { lmdb } = store;
-  if (lmdb === undefined) return checkKeys(store, findings, () => {});
-  const index = new IndexCheck(store, lmdb, findings);
-  const keys = checkKeys(store, findings, (place, pair, compactRevision) =>
-    index.row(place, pair, compactRevision),
-  );
-  index.index(keys.compactRevision, leases);
+  const keys = checkKeys(store, findings);
+  // Invalid rows would be reported a second time.
+  if (store.lmdb !== undefined && findings.errors === before)
+    checkIndex(store.lmdb, leases, findings);
   return keys;
 }
 

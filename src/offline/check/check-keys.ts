@@ -22,12 +22,8 @@ function rowRevision(key: Uint8Array): RowRevision | undefined {
   return readRevisionKey(key, 0, key.length, revision) ? revision : undefined;
 }
 
-/** Checks every row of the key space; `take` is called with the valid ones. */
-export function checkKeys(
-  store: StoreRows,
-  findings: Findings,
-  take: (revision: RowRevision, pair: KeyValue, compactRevision: number) => void,
-): KeysCheck {
+/** Checks every row of the key space. */
+export function checkKeys(store: StoreRows, findings: Findings): KeysCheck {
   const compactRevision = checkCompactions(store, findings);
   let rows = 0;
   let lastRevision = 0;
@@ -42,10 +38,9 @@ export function checkKeys(
     lastRevision = revision.main;
     const pair = pairOf(value);
     const problem = typeof pair === "string" ? pair : problemOf(revision, pair);
-    if (problem === undefined && typeof pair !== "string") take(revision, pair, compactRevision);
-    else {
+    if (problem !== undefined) {
       const name = `${revision.main}_${revision.sub}`;
-      findings.error(store.path, `revision ${name} ${problem ?? ""}`, REMEDY_RESTORE);
+      findings.error(store.path, `revision ${name} ${problem}`, REMEDY_RESTORE);
     }
     return undefined;
   });
@@ -53,7 +48,7 @@ export function checkKeys(
 }
 
 /** A row's pair, or the error if it is invalid. */
-export function pairOf(value: Uint8Array): KeyValue | string {
+function pairOf(value: Uint8Array): KeyValue | string {
   try {
     return KeyValue.decode(value);
   } catch (error) {

@@ -6,11 +6,13 @@ import {
   type EtcdTable,
   etcdValue,
   LmdbCorruptionError,
-  LmdbFile,
+  type LmdbFile,
+  readStore,
+  StoreDamageError,
 } from "../../core/backend/index.ts";
 import { BoltError, BoltReader, checkBolt } from "../../core/bolt/index.ts";
 import { diskCause, diskRemedy } from "../disk-problem.ts";
-import { type Findings, REMEDY_RESTORE } from "../finding.ts";
+import { type Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 
 /** The applied state of a member, in either program's store. */
 export interface StoreRows {
@@ -22,7 +24,7 @@ export interface StoreRows {
     visit: (key: Uint8Array, value: Uint8Array) => boolean | undefined,
   ) => void;
   /** The file of our own store, with its additional tables. */
-  readonly lmdb: LmdbFile | undefined;
+  readonly lmdb: { readonly file: DiskFile; readonly rows: LmdbFile } | undefined;
 }
 
 /** Whether to check every page before the store is used. */
@@ -67,10 +69,12 @@ async function useLmdb(
 ): Promise<void> {
   const { path } = file;
   try {
-    const lmdb = new LmdbFile(file);
+    const lmdb = readStore(file);
     const before = findings.errors;
     if (depth === "all-pages") {
-      lmdb.check((problem) => findings.error(path, problem, REMEDY_RESTORE));
+      lmdb.check((problem, table) => {
+        findings.error(path, problem, remedyFor(new StoreDamageError(problem, table)));
+      });
     }
     if (findings.errors > before) return;
     if (depth === "all-pages") checkFreePages(lmdb, path, findings);
@@ -83,7 +87,7 @@ async function useLmdb(
       each: (table, visit) => {
         lmdb.each(table, (key, row) => visit(key, etcdValue(table, row)));
       },
-      lmdb,
+      lmdb: { file, rows: lmdb },
     });
   } catch (error) {
     if (!(error instanceof LmdbCorruptionError)) throw error;

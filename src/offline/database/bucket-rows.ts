@@ -6,7 +6,7 @@ import {
   ETCD_TABLES,
   type EtcdTable,
   etcdValue,
-  type LmdbFile,
+  LmdbFile,
   lmdbFormat,
   WholeHash,
 } from "../../core/backend/index.ts";
@@ -65,7 +65,9 @@ function read<T>(
   ofDatabase: (reader: BoltReader) => T,
   ofStore: (store: LmdbFile) => T,
 ): Promise<T> {
-  return file.kind === "go" ? readDatabase(file, ofDatabase) : readOwnStore(file, ofStore);
+  if (file.kind === "go") return readDatabase(file, ofDatabase);
+  // These tools show what is in the file, also in free and damaged pages.
+  return readOwnStore(file, ofStore, (bytes) => new LmdbFile(bytes));
 }
 
 /** The names of the buckets, in byte order. */

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { systemText } from "../../base/system-error.ts";
-import { LmdbCorruptionError, LmdbFile } from "../../core/backend/index.ts";
+import { LmdbCorruptionError, type LmdbFile, readStore } from "../../core/backend/index.ts";
 import { BoltError, BoltReader } from "../../core/bolt/index.ts";
 import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
@@ -47,12 +47,16 @@ export function isEncryptedFile(file: DiskFile): boolean {
 }
 
 /** The same for the file of our own store, which a running member keeps open. */
-export function readOwnStore<T>(options: OpenDatabase, action: (store: LmdbFile) => T): Promise<T> {
+export function readOwnStore<T>(
+  options: OpenDatabase,
+  action: (store: LmdbFile) => T,
+  open = readStore,
+): Promise<T> {
   const member = resolve(options.path, "../../..");
   return readFile(
     options,
     () => findLockHolder(member),
-    (file) => action(new LmdbFile(file)),
+    (file) => action(open(file)),
   );
 }
 

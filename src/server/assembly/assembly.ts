@@ -4,10 +4,12 @@ import { diskSpace } from "../../platform/disk-space.ts";
 import { anonymousBytes } from "../../platform/memory.ts";
 import type { Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
+import type { Scrubber } from "../jobs/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildAuditor } from "./audit.ts";
 import { type BackupJobs, buildBackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
+import { watchStore } from "./corruption.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
@@ -21,6 +23,7 @@ export interface Assembly extends MemberBase {
   readonly endpoint: ClientEndpoint;
   readonly auditor: Auditor | undefined;
   readonly backups: BackupJobs | undefined;
+  readonly scrubber: Scrubber;
 }
 
 /** Builds a member from the inside out: engines and loop, links to the others, services. */
@@ -81,11 +84,19 @@ export function assemble(
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
   metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
   metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
+  const scrubber = watchStore(base);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
   cleanup.add(() => member.stop());
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
-  return { ...base, peers, endpoint, auditor, backups: buildBackupJobs({ ...base, peers }) };
+  return {
+    ...base,
+    peers,
+    endpoint,
+    auditor,
+    scrubber,
+    backups: buildBackupJobs({ ...base, peers }),
+  };
 }

@@ -123,7 +123,7 @@ export function buildBase(opened: Opened): MemberBase {
     hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     backupStatus: new BackupStatus(),
-    exportStore: timedExports(metrics, clock, storeExporter(paths, member)),
+    exportStore: timedExports(metrics, clock, storeExporter(paths, member, backend)),
     requestTimes: requests,
     maintenanceTimes: times,
     leaseExpired: leases.expired,

@@ -2,10 +2,33 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { CorruptionCheck, isContradicted, type PeerHash } from "../jobs/index.ts";
+import { lastCorruption } from "../bootstrap/index.ts";
+import { CorruptionCheck, isContradicted, type PeerHash, Scrubber } from "../jobs/index.ts";
 import { fetchHash } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
+import type { MemberBase } from "./base.ts";
+
+/** Stops the member when its store is corrupt, and exports the metrics. The result is not running yet. */
+export function watchStore(base: MemberBase): Scrubber {
+  const { config, backend, member, engines, metrics, disk, paths, clock, logger } = base;
+  backend.onDamage((damage) => member.fail(damage));
+  const scrubber = new Scrubber({
+    intervalMs: config.corruptionChecks.scrubMs,
+    backend,
+    store: engines.store,
+    work: member.background.register(() => 0),
+    clock,
+    logger,
+  });
+  const last = lastCorruption(disk, paths);
+  metrics.collectEach("etcdx_corruption_detected_seconds", (emit) => {
+    if (last !== undefined) emit(last.timeMs / 1000, config.name, last.file);
+  });
+  metrics.collect("etcdx_last_scrub_seconds", () => scrubber.finishedMs / 1000);
+  metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
+  return scrubber;
+}
 
 /** Compares the data of this member, while it leads, with that of the others. */
 export function corruptionCheck(assembly: Assembly): CorruptionCheck {

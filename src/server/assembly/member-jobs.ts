@@ -236,14 +236,24 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   assembly.backups?.startSchedule();
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
-  if (config.rejoin) cleanup.add(walScrub(assembly));
+  assembly.scrubber.run().catch(assembly.failed);
+  if (config.rejoin && config.corruptionChecks.scrubMs > 0) cleanup.add(walScrub(assembly));
 }
 
-function walScrub({ member, peers, state, failed, random, timers, logger }: Assembly): Cancel {
+function walScrub({
+  config,
+  member,
+  peers,
+  state,
+  failed,
+  random,
+  timers,
+  logger,
+}: Assembly): Cancel {
   const { membership, identity, wal } = state;
   const isReached = (id: bigint): boolean => peers.links.transport.activeSinceMs(id) !== undefined;
   return scrubWalPeriodically({
-    intervalMs: 86_400_000,
+    intervalMs: config.corruptionChecks.scrubMs,
     pass: () => wal.scrub(),
     canRejoin: () =>
       member.loop.status().leader !== 0n &&

@@ -15,6 +15,7 @@ import {
   type OpenedMember,
   openMember,
   prepareDataDir,
+  recordCorruption,
   removeMarker,
   resetCrashCount,
   storeDamage,
@@ -269,6 +270,7 @@ export class MemberRun {
   #recordDamage(error: unknown): Error | undefined {
     const damage = storeDamage(this.#paths, error);
     if (damage === undefined) return undefined;
+    recordCorruption(this.#platform.disk, this.#paths, damage);
     try {
       writeMarker(this.#platform.disk, this.#paths, "corrupt", damage.message);
     } catch (cause) {

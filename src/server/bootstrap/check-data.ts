@@ -27,8 +27,8 @@ export interface CheckDataOptions {
 
 export interface CheckedData {
   readonly log: OpenedLog;
-  /** The store is corrupt, and the WAL has every entry to rebuild it. */
-  readonly needsRebuild: boolean;
+  /** Set if the store is corrupt; the WAL then has every entry to rebuild it. */
+  readonly damage: DamagedStoreError | undefined;
 }
 
 /**
@@ -47,7 +47,7 @@ export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOption
     checkVersions(paths, stored, logger);
     const isAlone = forceNewCluster || (!mayRejoin && memberIdsIn(stored).length <= 1);
     const log = openLog(disk, paths, { start, consistentIndex, isAlone }, logger, wal);
-    return { log, needsRebuild };
+    return { log, damage: needsRebuild ? found : undefined };
   } catch (cause) {
     if (!(cause instanceof WalError) || cause.code === "unusable") throw cause;
     const remedy = consistentIndex > 0 ? `; ${rescue(paths.store)}` : "";
@@ -69,7 +69,7 @@ function examineStore(
     const isSuspect = report !== undefined || needsWholeCheck(crashes, storeBytes);
     if (!isSuspect) return checkStore(disk, paths);
     const begunMs = performance.now();
-    const stored = checkStore(disk, paths, "whole");
+    const stored = checkStore(disk, paths, report === undefined ? "pages" : "whole");
     const fields = { crashes, took: durationText(performance.now() - begunMs) };
     logger.log("info", CALLER, "checked the whole store after a failure; it is intact", fields);
     removeMarker(disk, paths, "corrupt");

@@ -82,7 +82,7 @@ test("other bytes, a lost end and damaged pages are told with file, page, cause 
   );
   const at = (branch ?? 0) * PAGE_BYTES;
   writeFileSync(path, Buffer.from(whole).fill(0, at, at + PAGE_BYTES));
-  expect(refusal(paths)).toBe(told(String(branch), "has the wrong page number"));
+  expect(refusal(paths)).toBe(told(String(branch), "does not match its checksum"));
 });
 
 test("a file that is a directory is told", () => {

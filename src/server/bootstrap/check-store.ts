@@ -6,16 +6,17 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { verifyPages, verifyStore } from "../../convert/index.ts";
 import {
   type Backend,
-  LmdbCorruptionError,
   type LmdbFile,
   openMemoryBackend,
   readStore,
+  storeDamageIn,
 } from "../../core/backend/index.ts";
 import { DamagedDataError, type DataPaths, storeError } from "./data-dir.ts";
 
-/** A store with pages that LMDB cannot have written. */
+/** A store that does not have the bytes that were written. */
 export class DamagedStoreError extends DamagedDataError {}
 
 /** A store's position in the WAL, its storage version and its members. */
@@ -23,12 +24,12 @@ export type StoredState = Pick<Backend, "get" | "forEach" | "boundary">;
 
 /**
  * Refuses a damaged store with a `DamagedStoreError`. Returns undefined for a missing or empty one,
- * which is to be created. A `whole` check reads every page.
+ * which is to be created. A check of all `pages` reads the file once; a `whole` one also compares the index with the rows.
  */
 export function checkStore(
   disk: Disk,
   paths: DataPaths,
-  extent: "branches" | "whole" = "branches",
+  extent: "branches" | "pages" | "whole" = "branches",
 ): StoredState | undefined {
   const { storeFile } = paths;
   try {
@@ -37,11 +38,8 @@ export function checkStore(
     try {
       const store = readStore(file);
       store.checkBranches();
-      if (extent === "whole") {
-        store.check((problem) => {
-          throw new LmdbCorruptionError(0, problem);
-        });
-      }
+      if (extent === "pages") verifyPages(file);
+      if (extent === "whole") verifyStore(file);
       return stateIn(store);
     } finally {
       file.close();
@@ -80,13 +78,14 @@ function stateIn(store: LmdbFile): StoredState {
 /** The error with file and remedy, if `error` or one of its causes proves that the store is corrupt. */
 export function storeDamage(paths: DataPaths, error: unknown): DamagedStoreError | undefined {
   if (error instanceof DamagedStoreError) return error;
-  if (!(error instanceof LmdbCorruptionError)) {
-    return error instanceof Error ? storeDamage(paths, error.cause) : undefined;
-  }
-  return new DamagedStoreError(
-    `the store ${paths.storeFile} is corrupt: ${error.message}; start the member with --rejoin to ` +
-      "replace its data from the other members, or, if there are none, restore a backup with " +
-      `etcdx util snapshot restore (for details, run etcdx util check --data-dir ${paths.data})`,
-    { cause: error },
-  );
+  const damage = storeDamageIn(error);
+  if (damage === undefined) return undefined;
+  const remedy = damage.isDerived
+    ? "start the member again: it rebuilds this table from the rows"
+    : "start the member with --rejoin to replace its data from the other members, or, if there " +
+      "are none, restore a backup with etcdx util snapshot restore";
+  damage.report =
+    `the store ${paths.storeFile} is corrupt: ${damage.message}; ${remedy} (for details, run ` +
+    `etcdx util check --data-dir ${paths.data})`;
+  return new DamagedStoreError(damage.report, { cause: damage });
 }

@@ -16,6 +16,7 @@
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
 export { storeDamage } from "./check-store.ts";
+export { lastCorruption, recordCorruption } from "./corruption-record.ts";
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";

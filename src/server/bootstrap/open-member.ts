@@ -13,7 +13,8 @@ import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
-import { checkStore, storeDamage } from "./check-store.ts";
+import { checkStore, DamagedStoreError, storeDamage } from "./check-store.ts";
+import { recordCorruption } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { DamagedDataError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -29,6 +30,7 @@ import {
   stateOf,
 } from "./member-state.ts";
 import { removeOrigin } from "./origin-file.ts";
+import { rebuildIfDerived } from "./rebuild-derived.ts";
 import { placeReceivedStore } from "./received-store.ts";
 import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
 import { recordRejoin } from "./rejoined-ids.ts";
@@ -91,18 +93,28 @@ export async function openMember(
       "the data is corrupt; looking for peers to replace it from",
       fields,
     );
+    recordCorruption(disk, paths, error);
     return start(true);
   });
 }
 
-function resume(
+async function resume(
   disk: Disk,
   paths: DataPaths,
   options: OpenMemberOptions,
   { mayRejoin }: Pick<CheckDataOptions, "mayRejoin">,
 ): Promise<OpenedMember> {
   if (!Wal.exists(disk, paths.wal)) return begin(disk, paths, options);
-  return reopen(disk, paths, { ...options, mayRejoin });
+  const reopening = { ...options, mayRejoin };
+  try {
+    return await reopen(disk, paths, reopening);
+  } catch (error) {
+    if (!(error instanceof DamagedStoreError)) throw error;
+    if (!(await rebuildIfDerived(disk, paths, reopening))) throw error;
+    recordCorruption(disk, paths, error);
+    forgetFailures(disk, paths);
+    return reopen(disk, paths, reopening);
+  }
 }
 
 async function beginPlanned(
@@ -162,10 +174,13 @@ async function reopen(
 ): Promise<OpenedMember> {
   const { logger } = options;
   const isAlone = options.forceNewCluster === true;
-  const { log, needsRebuild } = checkData(disk, paths, options);
+  const { log, damage } = checkData(disk, paths, options);
   try {
     const begun = await withFounding(log, options);
-    if (needsRebuild) setAside(disk, paths, logger);
+    if (damage !== undefined) {
+      recordCorruption(disk, paths, damage);
+      setAside(disk, paths, logger);
+    }
     return await withStore(disk, paths, logger, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {

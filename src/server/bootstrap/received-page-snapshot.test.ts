@@ -3,7 +3,7 @@
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { openLmdbBackend, PageSnapshot } from "../../core/backend/index.ts";
+import { openLmdbBackend, PageSnapshot, type SharedState } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
@@ -19,12 +19,12 @@ async function pageSnapshotOf(index: number): Promise<Buffer> {
   backend.put("auth", Buffer.from("a"), Buffer.from("b"));
   backend.setConsistentIndex(index, 1);
   await backend.commit();
-  await backend.close();
-  const file = disk.open(join(directory, "data.mdb"), "read");
-  const pageSnapshot = new PageSnapshot(file);
+  const view = backend.pin();
+  const pageSnapshot = new PageSnapshot(view.shared as SharedState);
   const bytes = Buffer.alloc(pageSnapshot.sizeBytes);
   pageSnapshot.read(bytes);
-  file.close();
+  view.close();
+  await backend.close();
   const digest = createSha256();
   digest.update(bytes);
   return Buffer.concat([bytes, digest.finish()]);
@@ -52,5 +52,6 @@ test("a page snapshot becomes a store, unless it is incomplete or of another ent
   const received = join(paths.snap, "store.received-0000000000000007");
   const backend = await openLmdbBackend(received);
   expect(Buffer.from(backend.getCopy("auth", Buffer.from("a")) ?? []).toString()).toBe("b");
+  expect(backend.hasAllChecksums).toBe(true);
   await backend.close();
 });

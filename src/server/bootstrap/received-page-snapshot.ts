@@ -23,8 +23,10 @@ export async function takePageSnapshot(
   disk.makeDirectory(directory, DIRECTORY_MODE);
   const file = disk.open(`${directory}/${lmdbFormat.DATA_FILE}`, "create", FILE_MODE);
   try {
-    const size = await writeAll(file, pageSnapshot);
+    const intake = new PageSnapshotIntake(file, createSha256);
+    const size = await writeAll(file, intake, pageSnapshot);
     check(file, index);
+    await writeChecksums(disk, directory, intake.checksumFile());
     await file.datasync();
     disk.syncDirectory(directory);
     return size;
@@ -33,8 +35,21 @@ export async function takePageSnapshot(
   }
 }
 
-async function writeAll(file: DiskFile, pageSnapshot: AsyncIterable<Uint8Array>): Promise<number> {
-  const intake = new PageSnapshotIntake(file, createSha256);
+async function writeChecksums(disk: Disk, directory: string, bytes: Uint8Array): Promise<void> {
+  const file = disk.open(`${directory}/${lmdbFormat.CHECKSUM_FILE}`, "create", FILE_MODE);
+  try {
+    file.write(bytes, 0);
+    await file.datasync();
+  } finally {
+    file.close();
+  }
+}
+
+async function writeAll(
+  file: DiskFile,
+  intake: PageSnapshotIntake,
+  pageSnapshot: AsyncIterable<Uint8Array>,
+): Promise<number> {
   let size = 0;
   let syncedSize = 0;
   let synced: Promise<void> | undefined;

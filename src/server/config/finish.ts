@@ -139,6 +139,7 @@ function readCorruptionChecks(settings: Settings, isGateOn: (gate: string) => bo
     currentMs: settings.durationMs("corrupt-check-time"),
     comparesCompactions: isGateOn(COMPACT_HASH_CHECK),
     compactionsMs: settings.durationMs("compact-hash-check-time"),
+    scrubMs: settings.durationMs("scrub-interval"),
   };
 }
 

@@ -131,6 +131,14 @@ export const otherFlags: readonly FlagRow[] = [
     "Interval at which the leader compares the data hashes of all members; 0 = disabled.",
   ),
   row(
+    "scrub-interval",
+    "duration",
+    "24h",
+    "features",
+    "Interval at which the member reads its whole store, and with --rejoin its WAL, to detect corruption; 0 = disabled.",
+    { isOwn: true },
+  ),
+  row(
     "compact-hash-check-time",
     "duration",
     "1m",

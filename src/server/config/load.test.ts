@@ -45,7 +45,13 @@ test("every option of the reference is in the table once, with its variable", ()
   const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
   const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
   const archive = ["archive", "archive-interval", "backup-recipients"];
-  const limits = ["space-monitor", "memory-limit", "rate-limits", "rate-limit-mode"];
+  const limits = [
+    "scrub-interval",
+    "space-monitor",
+    "memory-limit",
+    "rate-limits",
+    "rate-limit-mode",
+  ];
   for (const name of [...own, ...backups, ...archive, ...limits]) names.delete(name);
   for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
   names.delete("bootstrap-despite-backups");

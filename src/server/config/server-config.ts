@@ -87,6 +87,8 @@ export interface CorruptionChecks {
   readonly comparesCompactions: boolean;
   /** Interval between these checks; 0 for none. */
   readonly compactionsMs: number;
+  /** Interval between passes of the scrubber over this member's store; 0 for none. */
+  readonly scrubMs: number;
 }
 
 /** The settings of a server: checked, complete and frozen. */

@@ -25,6 +25,7 @@ export { LearnerPromoter } from "./learner-promoter.ts";
 export { LeaseExpiry } from "./lease-expiry.ts";
 export { MemoryRelease } from "./memory-release.ts";
 export { disarmRemovedMembers } from "./removed-member-alarms.ts";
+export { Scrubber } from "./scrubber.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";
 export { scrubWalPeriodically } from "./wal-scrub.ts";

@@ -35,6 +35,14 @@ export const runtimeMetrics = {
     "Writes that wait at the quota for a compaction to free space.",
   ),
   etcdx_store_file_bound_bytes: gauge("Size within which the member keeps the store's file."),
+  etcdx_corruption_detected_seconds: gauge(
+    "Unix time at which this member last found corruption in one of its files; absent if never.",
+    ["member", "file"],
+  ),
+  etcdx_last_scrub_seconds: gauge(
+    "Unix time at which the last scrub of the store ended; 0 if none has since the start.",
+  ),
+  etcdx_store_checksums_complete: gauge("1 if every page of the store has a checksum, else 0."),
   etcdx_disk_used_bytes: gauge("Bytes in use on the disk of the data directory."),
   etcdx_disk_limit_bytes: gauge("Usable bytes on the disk of the data directory."),
   etcdx_event_loop_delay_seconds: summary(

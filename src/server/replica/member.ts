@@ -123,7 +123,7 @@ export class Member {
     const { options, state, backend, engines, clock, timers, logger, observer, proposed } =
       dependencies;
     const { replica, store, leases, auth, requestIds } = engines;
-    const failed = (error: unknown): void => this.#fail(error);
+    const failed = (error: unknown): void => this.fail(error);
     this.loop = new ReplicaLoop(
       { replica, store, leases, auth, requestIds, clock, timers, logger, proposed },
       { ...options, ...state.identity },
@@ -216,7 +216,7 @@ export class Member {
       this.#dependencies.engines.replica.persisted(entries, responses);
     else {
       this.#held = [];
-      this.#replacing = this.#replaceState(append, snapshot).catch((error) => this.#fail(error));
+      this.#replacing = this.#replaceState(append, snapshot).catch((error) => this.fail(error));
     }
   }
 
@@ -276,7 +276,7 @@ export class Member {
         try {
           lostEntries(error.message);
         } finally {
-          this.#fail(error);
+          this.fail(error);
         }
       },
     });
@@ -379,7 +379,8 @@ export class Member {
     else await this.#store.close();
   }
 
-  #fail(error: unknown): void {
+  /** Stops applying and committing, and reports the error. Only the first call counts. */
+  fail(error: unknown): void {
     if (this.#isFailed) return;
     this.#isFailed = true;
     this.#isStopped = true;

@@ -60,6 +60,7 @@ function memberFields(member: MemberState, state: ClusterState) {
     fileBytes: status?.dbSize ?? null,
     alarms: state.alarmsOf(member.id),
     backupFailing: member.measured?.metrics.isBackupFailing ?? null,
+    corruptFile: member.measured?.metrics.corruptFile ?? null,
     error: member.problem || null,
   };
 }

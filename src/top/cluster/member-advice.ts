@@ -46,6 +46,11 @@ function adviceForRunning(member: MemberState, state: ClusterState): Advice | un
     const text = "Its quota is used up. Compact the history, and delete keys if necessary:";
     return { text, command: "etcdx ctl compaction --physical" };
   }
+  const corruptFile = member.measured?.metrics.corruptFile;
+  if (corruptFile !== undefined) {
+    const text = `It was repaired after corruption in ${escapeForTerminal(corruptFile)}. Check its disk:`;
+    return { text, command: "dmesg --level=err,warn" };
+  }
   if (countedBytes(member) >= QUOTA_SHORT * (quotaOf(member) ?? Number.POSITIVE_INFINITY)) {
     const text = "Its quota is nearly used up. The largest folders:";
     return { text, command: "etcdx ctl du /" };

@@ -18,6 +18,8 @@ export interface Metrics {
   readonly isBackupFailing?: boolean;
   /** Whether its WAL, store or apply makes no progress. */
   readonly isStalled?: boolean;
+  /** The file in which it has found corruption during the last day. It runs, so it was repaired. */
+  readonly corruptFile?: string | undefined;
   /** Whether the member is one of etcdx. */
   readonly isEtcdx: boolean;
   /** How far the member's clock is ahead of ours; undefined if its answer took too long to tell. */
@@ -29,10 +31,13 @@ export interface Metrics {
 }
 
 const PUTS = 'etcd_server_request_duration_seconds_bucket{success="true",type="Put",';
+const CORRUPTION = /^etcdx_corruption_detected_seconds\{.*\bfile="((?:[^"\\]|\\.)*)"/;
+/** As long as the alert lasts. */
+const CORRUPTION_SHOWN_MS = 86_400_000;
 const PEER = /^etcd_network_active_peers\{.*Remote="([0-9a-f]+)"/;
 
 /** Parses Prometheus' text format. */
-export function parseMetrics(text: string): Metrics {
+export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
   const lines = text.split("\n").filter((line) => /^etcdx?_/.test(line));
   const value = (name: string): number | undefined => {
     const line = lines.find((candidate) => candidate.startsWith(`${name} `));
@@ -51,6 +56,7 @@ export function parseMetrics(text: string): Metrics {
     lastBackupMs: (value("etcdx_last_backup_seconds") ?? 0) * 1000 || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
     isStalled: (value("etcdx_stall_seconds") ?? 0) > 0,
+    corruptFile: corruptFileIn(lines, nowMs),
     isEtcdx: /^etcdx_/m.test(text),
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),
@@ -60,6 +66,14 @@ export function parseMetrics(text: string): Metrics {
         ? undefined
         : new Set(peers.filter(({ isActive }) => isActive).map(({ id }) => id)),
   };
+}
+
+function corruptFileIn(lines: readonly string[], nowMs: number): string | undefined {
+  for (const line of lines) {
+    const file = CORRUPTION.exec(line)?.[1]?.replace(/\\(.)/g, "$1");
+    if (file !== undefined && nowMs - numberIn(line) * 1000 < CORRUPTION_SHOWN_MS) return file;
+  }
+  return undefined;
 }
 
 function numberIn(line: string): number {

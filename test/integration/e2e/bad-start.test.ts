@@ -238,7 +238,7 @@ describe("a start is refused with cause and fix when", () => {
     const dataDir = freshDataDir();
     const store = dirname(storeFile(dataDir));
     mkdirSync(store, { recursive: true });
-    await new LmdbEnvironment(store, 2).close();
+    await new LmdbEnvironment(store, undefined, 2).close();
     const before = readFileSync(storeFile(dataDir));
     expect(await refusalIn(dataDir)).toBe(
       `the store ${storeFile(dataDir)} is from a later version: its layout 2 is newer than layout 1 ` +

@@ -224,7 +224,9 @@ describe("rows that cannot be right", () => {
     await backend.commit();
     await backend.close();
     const problems = (await errors(directory)).join("\n");
-    expect(problems).toMatch(/revision \d+_\d+ is missing from the index/);
+    expect(problems).toMatch(
+      /table head: the entry of revision \d+_\d+ is not stored under its key/,
+    );
   });
 });
 

@@ -31,6 +31,11 @@ async function run(program: string, words: readonly string[], cwd: string): Prom
   await promisify(execFile)(program, words, { cwd, env, timeout: TIMEOUT_MS });
 }
 
+function runScript(file: string): Promise<void> {
+  const scripts = [join(HERE, "common.sh"), join(HERE, file)];
+  return run("bash", ["-c", '. "$1"; . "$2"', "-", ...scripts], tempDir());
+}
+
 test("every release has its scripts", () => {
   expect(new Set(filesOf(".sh").map(dirname))).toEqual(
     new Set(["b85ac51", "090c88b", "9ad1287e", "e7590667"]),
@@ -47,6 +52,13 @@ test.each(filesOf(".mjs"))("the program %s works", async (file) => {
 
 test
   .runIf(orLeftOut(isThorough, "THOROUGH=1 runs the scripts of earlier releases"))
-  .each(filesOf(".sh"))("the script %s works", (file) =>
-  run("bash", ["-c", '. "$1"; . "$2"', "-", join(HERE, "common.sh"), join(HERE, file)], tempDir()),
+  .each(filesOf(".sh"))("the script %s works", runScript);
+
+test.runIf(
+  orLeftOut(
+    "PREVIOUS_RELEASE" in process.env,
+    "PREVIOUS_RELEASE=DIR names a built checkout of the last release",
+  ),
+)("the last release and this one share a data directory and a cluster", () =>
+  runScript("both-releases.sh"),
 );

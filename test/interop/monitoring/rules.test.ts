@@ -69,6 +69,12 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["stalled store", { etcdx_stall_seconds: 6 }, "EtcdMemberStalled"],
   ["stalled disk", { etcdx_log_write_seconds: 6 }, "EtcdMemberStalled"],
   ["blocked thread", { etcdx_member_silent_seconds: 6 }, "EtcdMemberStalled"],
+  [
+    "corruption",
+    { 'etcdx_corruption_detected_seconds member="a"': NOW - 60 },
+    "EtcdCorruptionDetected",
+  ],
+  ["old corruption", { 'etcdx_corruption_detected_seconds member="a"': NOW - 2 * DAY }],
   ["pauses", { 'etcdx_event_loop_delay_seconds quantile="1"': 0.6 }, "EtcdEventLoopDelay"],
   ["quota", { etcd_mvcc_db_total_size_in_use_in_bytes: 81 }, "EtcdQuotaNearlyFull"],
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],

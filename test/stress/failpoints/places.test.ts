@@ -103,6 +103,7 @@ const ends = sampleOf(
   [
     ["xIndexBetweenTxns", "1*off->panic"],
     ["xDefragBetweenRenames", "panic"],
+    ["xBeforeChecksums", "3*off->panic"],
     ["xSnapAfterFile", "3*off->panic"],
     ["xRingBeforeRelease", "99*off->panic"],
     ["xSnapBeforeFile", "3*off->panic"],

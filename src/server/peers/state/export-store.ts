@@ -2,6 +2,7 @@
 
 import { join } from "node:path";
 import { type ExportForm, StoreExport } from "../../../convert/index.ts";
+import type { Backend } from "../../../core/backend/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";
@@ -17,18 +18,21 @@ const TEMPORARY_PREFIX = "tmp-export";
 export function storeExporter(
   paths: DataPaths,
   member: Member,
+  backend: Backend,
 ): (
   form?: ExportForm,
   recipients?: readonly string[],
 ) => Promise<StateStream & { readonly revision: number }> {
   let exports = 0;
-  return async (form = "database", recipients = []) => {
+  return async (wanted = "database", recipients = []) => {
     exports++;
     const path = join(paths.snap, `${TEMPORARY_PREFIX}-${exports}`);
     await member.commitStore();
+    // The receiver of a database builds its own index; this one may not have been checked yet.
+    const form = backend.hasAllChecksums ? wanted : "database";
     const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
-    const job = { form, store: paths.store, path, chunkBytes, recipients };
-    const started = await StoreExport.start(job);
+    const job = { form, path, chunkBytes, recipients };
+    const started = await StoreExport.start(backend, job);
     return {
       isPageSnapshot: form === "pages",
       sizeBytes: started.sizeBytes,

@@ -1,0 +1,210 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The writer thread's part of the checksums (ADR 46). LMDB copies each page that it changes, so the
+// pages that a transaction has written and those that it has replaced are the difference between two
+// states. The replaced ones are still in the file, and are verified, since their copies are about to
+// get checksums.
+
+import { compareSlices } from "../../base/binary-string.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import { BackendError } from "./backend.ts";
+import { CACHED_PAGES_OF_WRITER } from "./limits.ts";
+import { ChecksumWriter } from "./lmdb-checksum-file.ts";
+import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
+import { LeafReader, livePages } from "./lmdb-leaves.ts";
+import { metaOfState, newestMeta, type TreeShape } from "./lmdb-meta.ts";
+import { LmdbCorruptionError, type PageRun, type StoreBytes, TreePage } from "./lmdb-page.ts";
+import { PageScrub, readRun, type ScrubProgress } from "./lmdb-scrub.ts";
+import { ALL_KEYS, LmdbState } from "./lmdb-state.ts";
+import { FREE_LIST, TABLE_LIST, withTable } from "./store-damage.ts";
+import { TABLES } from "./tables.ts";
+
+const NO_TREE: TreeShape = { root: undefined, depth: 0 };
+
+/** Keys whose leaf this transaction has verified; without `last`, up to the end of the table. */
+interface VerifiedKeys {
+  readonly table: number;
+  readonly first: Uint8Array;
+  readonly last: Uint8Array | undefined;
+}
+
+/** The pages at one height of a tree, or its overflow pages, that may differ between two states. */
+type Level = PageRun[];
+
+export class ChecksumKeeper {
+  readonly #file: StoreBytes;
+  readonly #verified: StoreBytes;
+  readonly #checksums: PageChecksums;
+  readonly #old: LeafReader;
+  readonly #new: LeafReader;
+  readonly #newPage: TreePage;
+  readonly #scrub: PageScrub;
+  #state: LmdbState;
+  /** Undefined while the store is a copy that a crash would discard. */
+  #saved: { readonly directory: string; readonly writer: ChecksumWriter } | undefined;
+  #verifiedKeys: VerifiedKeys | undefined;
+  /** By page, for `#withoutCommon`; all 0 outside of it. */
+  #marks = new Uint8Array(0);
+  #isSaving = false;
+
+  constructor(file: StoreBytes, checksums: PageChecksums) {
+    this.#file = file;
+    this.#verified = verifiedFile(file, checksums);
+    this.#checksums = checksums;
+    this.#old = new LeafReader(this.#verified, checksums, CACHED_PAGES_OF_WRITER);
+    this.#new = new LeafReader(file, checksums, 0);
+    this.#newPage = new TreePage(livePages(file));
+    this.#scrub = new PageScrub(file, checksums);
+    this.#state = new LmdbState(this.#old, metaOfState(checksums.state));
+  }
+
+  /** From now on the checksums are saved in this directory, the one of the data file. */
+  saveIn(directory: string): ChecksumWriter {
+    this.close();
+    this.#saved = { directory, writer: new ChecksumWriter(directory, this.#checksums) };
+    return this.#saved.writer;
+  }
+
+  /** Verifies what LMDB reads in every transaction, and returns the number of the next. */
+  begin(): number {
+    const { meta } = this.#state;
+    // Another transaction could overwrite the last state that has durable checksums.
+    if (this.#isSaving) throw new BackendError("the checksums of the last commit were not saved");
+    if (!equalBytes(newestMeta(this.#file).state, meta.state)) {
+      throw new LmdbCorruptionError(meta.transaction % 2, "is not the meta of the last commit");
+    }
+    this.#old.clearCache();
+    this.#verifiedKeys = undefined;
+    this.#verifyTree(TABLE_LIST, meta.main);
+    this.#verifyTree(FREE_LIST, meta.free);
+    return meta.transaction + 1;
+  }
+
+  /** Verifies the pages that lead to a key before LMDB follows them, which damage could crash. */
+  verifyPath(table: number, key: Uint8Array): void {
+    const known = this.#verifiedKeys;
+    if (known?.table === table && compare(key, known.first) >= 0) {
+      if (known.last === undefined || compare(key, known.last) <= 0) return;
+    }
+    try {
+      const tree = this.#state.tree(table);
+      const leaf = this.#old.leafOf(tree, key);
+      if (leaf === undefined) return;
+      const [first, last] = [leaf.key(0).slice(), leaf.key(leaf.count - 1).slice()];
+      const isLast = compare(key, last) > 0 && leaf.number === this.#lastLeaf(tree);
+      this.#verifiedKeys = { table, first, last: isLast ? undefined : last };
+    } catch (error) {
+      throw withTable(error, TABLES[table] as string);
+    }
+  }
+
+  /** Call it after the commit. Returns when the checksums of the new state are durable. */
+  end(): void {
+    const before = this.#state;
+    const meta = metaOfState(newestMeta(this.#file).state);
+    if (equalBytes(meta.state, before.meta.state)) return;
+    this.#isSaving = true;
+    const after = new LmdbState(this.#new, meta);
+    if (this.#marks.length < meta.pages) this.#marks = new Uint8Array(2 * meta.pages);
+    const written: PageRun[] = [];
+    this.#compare(TABLE_LIST, before.meta.main, meta.main, written);
+    this.#compare(FREE_LIST, before.meta.free, meta.free, written);
+    for (const [name, tree] of after.trees) {
+      this.#compare(name, before.trees.get(name) ?? NO_TREE, tree, written);
+    }
+    this.#checksums.state.set(meta.state);
+    this.#saved?.writer.append(written);
+    this.#state = after;
+    this.#isSaving = false;
+  }
+
+  /** The next step of a pass over all pages, which computes the checksums that are missing. */
+  scrub(): ScrubProgress {
+    if (this.#saved === undefined || this.#isSaving) throw new BackendError("the store has failed");
+    const { directory, writer } = this.#saved;
+    const { pages, isDone } = this.#scrub.step(directory, this.#state);
+    if (isDone) {
+      this.#checksums.isComplete = true;
+      // This also repairs the file, which is not read while the member runs.
+      writer.rewrite();
+    }
+    return { pages, isDone };
+  }
+
+  close(): void {
+    this.#saved?.writer.close();
+  }
+
+  #lastLeaf({ root = 0, depth }: TreeShape): number {
+    let number = root;
+    for (let height = depth; height > 1; height--) {
+      const page = this.#old.page(number, height);
+      number = page.child(page.count - 1);
+    }
+    return number;
+  }
+
+  #verifyTree(name: string, tree: TreeShape): void {
+    try {
+      this.#old.walk(tree, ALL_KEYS, (leaf) => {
+        for (const run of below(leaf, [])) readRun(this.#verified, run);
+        return true;
+      });
+    } catch (error) {
+      throw withTable(error, name);
+    }
+  }
+
+  /** Verifies the replaced pages of a tree, and computes the checksums of the written ones. */
+  #compare(name: string, before: TreeShape, after: TreeShape, written: PageRun[]): void {
+    if (before.root === after.root) return;
+    let [old, added]: [Level, Level] = [[], []];
+    try {
+      // A page stays at its height, and the parent of a replaced page is replaced too.
+      for (let height = Math.max(before.depth, after.depth); height > 0; height--) {
+        if (before.depth === height) old.push({ first: before.root as number, count: 1 });
+        if (after.depth === height) added.push({ first: after.root as number, count: 1 });
+        const [replaced, changed] = this.#withoutCommon(old, added);
+        [old, added] = [[], []];
+        for (const { first } of replaced) below(this.#old.page(first, height), old);
+        for (const run of changed) {
+          below(this.#newPage.load(run.first, height), added);
+          this.#checksums.compute(run.first, this.#newPage.bytes);
+          written.push(run);
+        }
+      }
+      const [freed, values] = this.#withoutCommon(old, added);
+      // Of a freed value, LMDB has read only the header.
+      for (const { first } of freed) readRun(this.#verified, { first, count: 1 });
+      for (const run of values) {
+        readRun(this.#file, run, (first, pages) => this.#checksums.compute(first, pages));
+        written.push(run);
+      }
+    } catch (error) {
+      throw withTable(error, name);
+    }
+  }
+
+  #withoutCommon(old: Level, added: Level): [Level, Level] {
+    const marks = this.#marks;
+    for (const { first } of old) marks[first] = 1;
+    const changed = added.filter(({ first }) => marks[first] !== 1);
+    for (const { first } of added) marks[first] = 0;
+    const replaced = old.filter(({ first }) => marks[first] !== 0);
+    for (const { first } of replaced) marks[first] = 0;
+    return [replaced, changed];
+  }
+}
+
+/** Adds the children of a branch, or the overflow pages of a leaf. */
+function below(page: TreePage, level: Level): Level {
+  for (let at = 0; at < page.count; at++) {
+    const run = page.isLeaf ? page.overflow(at) : { first: page.child(at), count: 1 };
+    if (run !== undefined) level.push(run);
+  }
+  return level;
+}
+
+function compare(a: Uint8Array, b: Uint8Array): number {
+  return compareSlices(a, 0, a.length, b, 0, b.length);
+}

@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { open } from "lmdb";
+import { describe, expect, test } from "vitest";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import type { Backend, SharedState } from "./backend.ts";
+import { openLmdbBackend } from "./lmdb-backend.ts";
+import {
+  CHECKSUM_FILE,
+  DATA_FILE,
+  META_MAIN_TABLE,
+  META_TRANSACTION,
+  PAGE_BYTES,
+  TABLE_ROOT,
+} from "./lmdb-format.ts";
+import { PageSnapshot } from "./lmdb-page-snapshot.ts";
+import { readStore, storedState } from "./lmdb-stored-state.ts";
+import { readOnlyBackend } from "./lmdb-view.ts";
+import { StoreDamageError } from "./store-damage.ts";
+
+const disk = new NodeDisk();
+const START = new Uint8Array(0);
+const COMMIT_THEN_FLUSH: number = 0x10002;
+const keyOf = (number: number): Buffer => Buffer.from(`key ${1000 + number}`);
+
+async function fill(backend: Backend, value: string, count = 300): Promise<void> {
+  for (let at = 0; at < count; at++) {
+    backend.put("auth", keyOf(at), Buffer.from(value.repeat(at % 100 === 7 ? 2000 : 20)));
+  }
+  await backend.commit();
+}
+
+async function using<T>(store: string, use: (backend: Backend) => T | Promise<T>): Promise<T> {
+  const backend = await openLmdbBackend(store);
+  try {
+    return await use(backend);
+  } finally {
+    await backend.close();
+  }
+}
+
+async function filled(...values: string[]): Promise<string> {
+  const store = join(tempDir(), "store");
+  await using(store, async (backend) => {
+    for (const value of values) await fill(backend, value);
+  });
+  return store;
+}
+
+function rowsOf(backend: Backend): string[] {
+  const rows: string[] = [];
+  backend.forEach("auth", (key, value) => rows.push(Buffer.concat([key, value]).toString()));
+  return rows;
+}
+
+function withFile<T>(store: string, use: (file: ReturnType<NodeDisk["open"]>) => T): T {
+  const file = disk.open(join(store, DATA_FILE), "write");
+  try {
+    return use(file);
+  } finally {
+    file.close();
+  }
+}
+
+function problemsOf(store: string): string[] {
+  const problems: string[] = [];
+  try {
+    withFile(store, (file) => readStore(file).check((problem) => problems.push(problem)));
+  } catch (error) {
+    if (!(error instanceof StoreDamageError)) throw error;
+    problems.push(error.message);
+  }
+  return problems;
+}
+
+function flip(path: string, position: number): void {
+  const file = disk.open(path, "write");
+  file.write(Uint8Array.of((file.read(position, 1)[0] as number) ^ 1), position);
+  file.close();
+}
+
+/** Flips a bit of the value after this key. */
+function flipValue(store: string, number: number, value: string): void {
+  const path = join(store, DATA_FILE);
+  const row = Buffer.concat([keyOf(number), Buffer.from(value)]);
+  flip(path, readFileSync(path).indexOf(row) + row.length);
+}
+
+async function scrubAll(backend: Backend): Promise<void> {
+  while (!(await backend.scrub()).isDone);
+}
+
+const hasChecksums = (store: string): boolean =>
+  withFile(store, (file) => storedState(file).checksums?.isComplete === true);
+
+/** Commits as a release without checksums does. */
+async function foreignCommits(store: string, count: number): Promise<void> {
+  const root = open({ path: store, noSubdir: false, maxDbs: 32, safeRestore: true } as never);
+  const rows = root.openDB({ name: "auth", encoding: "binary", keyEncoding: "binary" });
+  for (let at = 0; at < count; at++) {
+    root.transactionSync(() => rows.putSync(keyOf(at), Buffer.from("foreign")), COMMIT_THEN_FLUSH);
+  }
+  await root.close();
+}
+
+test("every page in use has its checksum, after any transaction and a defragmentation", async () => {
+  const random = new SeededRandom(1);
+  const store = tempDir();
+  await using(store, async (backend) => {
+    for (let round = 0; round < 24; round++) {
+      // The tree grows by two levels, and then shrinks to nothing.
+      const deletes = round < 12 ? 10 : 95;
+      for (let row = 0; row < 250; row++) {
+        const number = round < 22 ? random.intBelow(500) : row + 250 * (round - 22);
+        const key = Buffer.from(String(number).padEnd(400));
+        const size = random.intBelow(random.chance(3) ? 20_000 : 300);
+        if (round >= 22 || random.chance(deletes)) backend.delete("auth", key);
+        else backend.put("auth", key, Buffer.alloc(size, round));
+      }
+      await Promise.all([round === 9 ? backend.defragment() : undefined, backend.commit()]);
+      expect([hasChecksums(store), problemsOf(store)]).toEqual([true, []]);
+    }
+    expect(rowsOf(backend)).toEqual([]);
+  });
+});
+
+test("no damage of a page in use passes the check or changes what is read", async () => {
+  const random = new SeededRandom(2);
+  const store = await filled("first", "again", "third", "other");
+  const path = join(store, DATA_FILE);
+  const earlier = readFileSync(path);
+  const rows = await using(store, async (backend) => {
+    for (const value of ["fifth", "sixth", "final"]) await fill(backend, value);
+    return rowsOf(backend);
+  });
+  const intact = readFileSync(path);
+  const used = withFile(store, (file) => readStore(file).usedPages());
+  const pageOf = (bytes: Buffer, page: number): Buffer =>
+    Buffer.from(bytes.subarray(page * PAGE_BYTES, (page + 1) * PAGE_BYTES));
+  let stalePages = 0;
+  for (let page = used.indexOf(1); page >= 0; page = used.indexOf(1, page + 1)) {
+    const right = pageOf(intact, page);
+    const flipped = Buffer.from(right);
+    const at = random.intBelow(random.chance(50) ? 40 : PAGE_BYTES);
+    flipped[at] = (flipped[at] as number) ^ (1 << random.intBelow(8));
+    const stale = pageOf(earlier, page);
+    const isStale = stale.length > 0 && !stale.equals(right);
+    if (isStale) stalePages++;
+    for (const wrong of [flipped, isStale ? stale : Buffer.alloc(PAGE_BYTES)]) {
+      withFile(store, (file) => file.write(wrong, page * PAGE_BYTES));
+      expect(problemsOf(store).join()).toContain(`page ${page}: does not match its checksum`);
+      try {
+        expect(withFile(store, (file) => rowsOf(readOnlyBackend(file)))).toEqual(rows);
+      } catch (error) {
+        if (!(error instanceof StoreDamageError)) throw error;
+      }
+    }
+    withFile(store, (file) => file.write(right, page * PAGE_BYTES));
+  }
+  expect(stalePages).toBeGreaterThan(10);
+});
+
+describe("damage while the store is open", () => {
+  const removeRange = (backend: Backend, store: string): Promise<unknown> => {
+    const bytes = readFileSync(join(store, DATA_FILE));
+    const pageOf = (at: number): number => Math.floor(bytes.indexOf(`${keyOf(at)}f`) / PAGE_BYTES);
+    // No key is in the damaged leaf, but the one before it takes rows from there when it empties.
+    for (let at = 0; pageOf(at) !== pageOf(150); at++) backend.delete("auth", keyOf(at));
+    return backend.commit();
+  };
+  const readSnapshot = (backend: Backend): void => {
+    const view = backend.pin();
+    try {
+      const snapshot = new PageSnapshot(view.shared as SharedState);
+      snapshot.read(new Uint8Array(snapshot.sizeBytes));
+    } catch (error) {
+      backend.reportDamage(error as StoreDamageError);
+      throw error;
+    } finally {
+      view.close();
+    }
+  };
+  test.each<[string, (backend: Backend, store: string) => unknown]>([
+    ["a lookup", (backend) => backend.get("auth", keyOf(150))],
+    ["a scan", rowsOf],
+    ["a count", (backend) => backend.count("auth", START, undefined)],
+    ["a commit", (backend) => fill(backend, "later")],
+    ["a commit that deletes", removeRange],
+    ["a defragmentation", (backend) => backend.defragment()],
+    ["a page snapshot", readSnapshot],
+    ["the scrubber", scrubAll],
+  ])("is found by %s, reported once, and never gets a checksum", async (_name, action) => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      const reported: StoreDamageError[] = [];
+      backend.onDamage((damage) => reported.push(damage));
+      flipValue(store, 150, "first");
+      await expect(async () => action(backend, store)).rejects.toThrow(
+        "does not match its checksum",
+      );
+      expect(() => backend.get("meta", keyOf(1))).toThrow(StoreDamageError);
+      backend.put("lease", keyOf(1), keyOf(1));
+      await expect(backend.commit()).rejects.toThrow(StoreDamageError);
+      expect(reported.map(({ isDerived }) => isDerived)).toEqual([false]);
+    });
+    expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: .* its checksum$/)]);
+  });
+});
+
+describe("a start", () => {
+  test("discards a commit whose checksums were not saved", async () => {
+    const store = await filled("first", "again");
+    const saved = readFileSync(join(store, CHECKSUM_FILE));
+    const rows = await using(store, async (backend) => {
+      const before = rowsOf(backend);
+      await fill(backend, "third");
+      return before;
+    });
+    writeFileSync(join(store, CHECKSUM_FILE), saved);
+    flipValue(store, 150, "third");
+    expect(withFile(store, (file) => rowsOf(readOnlyBackend(file)))).toEqual(rows);
+    await using(store, async (backend) => {
+      expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([true, rows]);
+      await fill(backend, "other");
+    });
+    expect([hasChecksums(store), problemsOf(store)]).toEqual([true, []]);
+  });
+
+  test.each([1, 2])(
+    "keeps %i commits of an earlier release, and computes new checksums",
+    async (count) => {
+      const store = await filled("first");
+      await foreignCommits(store, count);
+      await using(store, async (backend) => {
+        expect(backend.hasAllChecksums).toBe(false);
+        expect(rowsOf(backend)[count - 1]).toContain("foreign");
+        await backend.scrub();
+        await fill(backend, "later", 20);
+        await scrubAll(backend);
+      });
+      expect([hasChecksums(store), problemsOf(store)]).toEqual([true, []]);
+    },
+  );
+
+  test("keeps all commits whichever part of the checksum file is damaged", async () => {
+    const store = await filled("first", "again", "third");
+    const path = join(store, CHECKSUM_FILE);
+    const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
+    const intact = readFileSync(path);
+    const end = intact.findLastIndex((byte) => byte !== 0);
+    const positions = [0, 4, 8, end, ...[0, 1, 2, 3, 4, 5, 6].map((at) => end - 100 * at - 1)];
+    for (const position of positions) {
+      for (const damage of [
+        () => flip(path, position),
+        () => writeFileSync(path, intact.subarray(0, position)),
+      ]) {
+        writeFileSync(path, intact);
+        damage();
+        expect([hasChecksums(store), problemsOf(store)]).toEqual([false, []]);
+      }
+    }
+    await using(store, async (backend) => {
+      expect(rowsOf(backend)).toEqual(rows);
+      await scrubAll(backend);
+    });
+    expect(hasChecksums(store)).toBe(true);
+  });
+
+  test.each([0, PAGE_BYTES / 2, PAGE_BYTES])("repairs the meta at offset %i", async (offset) => {
+    const store = await filled("first", "again");
+    const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
+    for (const field of [META_MAIN_TABLE + TABLE_ROOT, META_TRANSACTION]) {
+      const copy = join(tempDir(), "copy");
+      cpSync(store, copy, { recursive: true });
+      flip(join(copy, DATA_FILE), offset + field);
+      await using(copy, async (backend) => {
+        expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([true, rows]);
+        await fill(backend, "third", 5);
+      });
+    }
+  });
+
+  test("rejects a stale page 0, but accepts an older copy of the whole file", async () => {
+    const store = await filled("first");
+    const older = readFileSync(join(store, DATA_FILE));
+    await using(store, async (backend) => {
+      for (const value of ["again", "third", "other", "fifth"]) await fill(backend, value);
+    });
+    withFile(store, (file) => {
+      // With an odd number, page 1 still has the state.
+      const isOdd = storedState(file).meta.transaction % 2 === 1;
+      file.write(older.subarray(0, PAGE_BYTES), 0);
+      if (isOdd) expect(rowsOf(readOnlyBackend(file))[0]).toContain("fifth");
+      else expect(() => storedState(file)).toThrow("page 0: is older than the file checksums");
+    });
+    writeFileSync(join(store, DATA_FILE), older);
+    expect((await using(store, rowsOf))[0]).toContain("first");
+  });
+
+  test("finishes a defragmentation that has renamed only the data file", async () => {
+    const store = await filled("first");
+    const copy = `${store}.compacting`;
+    const stale = readFileSync(join(store, CHECKSUM_FILE));
+    await using(store, (backend) => backend.defragment());
+    mkdirSync(copy);
+    renameSync(join(store, CHECKSUM_FILE), join(copy, CHECKSUM_FILE));
+    writeFileSync(join(store, CHECKSUM_FILE), stale);
+    expect(await using(store, (backend) => backend.hasAllChecksums)).toBe(true);
+  });
+});
+
+test("a pass that computes checksums reaches all pages, whatever is written between its steps", async () => {
+  const random = new SeededRandom(3);
+  const store = tempDir();
+  const put = (backend: Backend, number: number): void =>
+    backend.put("auth", keyOf(number), Buffer.alloc(random.chance(20) ? 30_000 : 900));
+  await using(store, async (backend) => {
+    for (let at = 0; at < 2000; at++) put(backend, at);
+    await backend.commit();
+  });
+  rmSync(join(store, CHECKSUM_FILE));
+  await using(store, async (backend) => {
+    let steps = 1;
+    for (; !(await backend.scrub()).isDone; steps++) {
+      for (let row = 0; row < 40; row++) put(backend, random.intBelow(2500));
+      for (let row = 0; row < 200; row++) backend.delete("auth", keyOf(random.intBelow(2500)));
+      await backend.commit();
+    }
+    expect(steps).toBeGreaterThan(2);
+  });
+  expect([hasChecksums(store), problemsOf(store)]).toEqual([true, []]);
+});

@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Reads all pages of the store, in steps between transactions. The position is a key, so a pass
+// reaches every page that is in use from its beginning to its end; all others were written, and got
+// their checksums, meanwhile.
+
+import fs from "node:fs";
+import { join } from "node:path";
+import { errorCode } from "../../base/system-error.ts";
+import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "./limits.ts";
+import type { PageChecksums } from "./lmdb-checksums.ts";
+import { DATA_FILE, PAGE_BYTES } from "./lmdb-format.ts";
+import { LeafReader } from "./lmdb-leaves.ts";
+import type { TreeShape } from "./lmdb-meta.ts";
+import { LmdbCorruptionError, type PageRun, type PageSource } from "./lmdb-page.ts";
+import type { LmdbState } from "./lmdb-state.ts";
+import { FREE_LIST, TABLE_LIST, withTable } from "./store-damage.ts";
+
+const CHUNK_BYTES = 64 * PAGE_BYTES;
+/** V8 takes a resizable buffer from the system in whole pages, so it is aligned as O_DIRECT needs it. */
+const aligned = (): Uint8Array =>
+  new Uint8Array(new ArrayBuffer(CHUNK_BYTES, { maxByteLength: CHUNK_BYTES }), 0, CHUNK_BYTES);
+
+export interface ScrubProgress {
+  /** The pages that this step has read. */
+  readonly pages: number;
+  /** Whether it has ended a pass. The next step begins another. */
+  readonly isDone: boolean;
+}
+
+let chunk: Uint8Array | undefined;
+
+/** Reads consecutive pages, a chunk at a time. */
+export function readRun(
+  file: PageSource["file"],
+  { first, count }: PageRun,
+  use?: (first: number, pages: Uint8Array) => void,
+): void {
+  chunk ??= new Uint8Array(CHUNK_BYTES);
+  for (let page = first; page < first + count; page += CHUNK_BYTES / PAGE_BYTES) {
+    const pages = chunk.subarray(0, (first + count - page) * PAGE_BYTES);
+    if (file.readInto(pages, page * PAGE_BYTES) < pages.length) {
+      throw new LmdbCorruptionError(page, "is beyond the end of the file");
+    }
+    use?.(page, pages);
+  }
+}
+
+export class PageScrub {
+  readonly #cached: PageSource["file"];
+  readonly #checksums: PageChecksums;
+  readonly #file: PageSource["file"];
+  readonly #reader: LeafReader;
+  #tree = 0;
+  #from: Uint8Array | undefined;
+  #pages = 0;
+  /** During a step: a descriptor that reads from the disk, since the page cache hides damage there. */
+  #direct: number | undefined;
+  #canReadDirectly = fs.constants.O_DIRECT !== undefined;
+  #aligned: Uint8Array | undefined;
+
+  constructor(file: PageSource["file"], checksums: PageChecksums) {
+    this.#cached = file;
+    this.#checksums = checksums;
+    this.#file = { size: () => file.size(), readInto: (target, at) => this.#read(target, at) };
+    this.#reader = new LeafReader(this.#file, checksums, 0);
+  }
+
+  /** `directory` has the store's file. Throws a `StoreDamageError`. */
+  step(directory: string, { meta, trees }: LmdbState): ScrubProgress {
+    const all = [[FREE_LIST, meta.free] as const, [TABLE_LIST, meta.main] as const, ...trees];
+    const endMs = performance.now() + SCRUB_STEP_MS;
+    this.#pages = 0;
+    // Missing checksums are computed from the cache: that is far quicker, and the next pass compares.
+    if (this.#checksums.isComplete) this.#openDirectly(join(directory, DATA_FILE));
+    try {
+      for (const [name, tree] of all.slice(this.#tree)) {
+        // The keys of the free list do not sort like their bytes, so it has no position.
+        const mayEnd = (): boolean =>
+          name !== FREE_LIST && (this.#pages >= SCRUB_STEP_PAGES || performance.now() >= endMs);
+        if (!this.#walk(name, tree, mayEnd)) return { pages: this.#pages, isDone: false };
+        this.#tree++;
+        this.#from = undefined;
+      }
+    } finally {
+      if (this.#direct !== undefined) fs.closeSync(this.#direct);
+      this.#direct = undefined;
+    }
+    this.#tree = 0;
+    return { pages: this.#pages, isDone: true };
+  }
+
+  /** False if the step has ended before the tree. */
+  #walk(name: string, tree: TreeShape, mayEnd: () => boolean): boolean {
+    let hasAdvanced = false;
+    try {
+      return this.#reader.walk(tree, { from: this.#from, to: undefined }, (leaf, first, end) => {
+        for (let at = first; at < end; at++) {
+          const run = leaf.overflow(at);
+          if (hasAdvanced && (at === first || run !== undefined) && mayEnd()) {
+            this.#from = leaf.key(at).slice();
+            return false;
+          }
+          if (run !== undefined) readRun(this.#file, run);
+          hasAdvanced = true;
+        }
+        return true;
+      });
+    } catch (error) {
+      throw withTable(error, name);
+    }
+  }
+
+  #read(target: Uint8Array, position: number): number {
+    const length = this.#readDirectly(target, position) ?? this.#cached.readInto(target, position);
+    if (length < target.length) return length;
+    const checksums = this.#checksums;
+    const first = position / PAGE_BYTES;
+    checksums.verify(first, target);
+    for (let at = 0, page = first; at < length; at += PAGE_BYTES, page++) {
+      if (checksums.checksumOf(page) !== 0) continue;
+      checksums.compute(page, target.subarray(at, at + PAGE_BYTES));
+    }
+    this.#pages += length / PAGE_BYTES;
+    return length;
+  }
+
+  #openDirectly(path: string): void {
+    if (!this.#canReadDirectly) return;
+    const flags = fs.constants.O_RDONLY | fs.constants.O_DIRECT;
+    this.#direct = this.#unlessUnsupported(() => fs.openSync(path, flags));
+  }
+
+  #readDirectly(target: Uint8Array, position: number): number | undefined {
+    const descriptor = this.#direct;
+    if (descriptor === undefined || !this.#canReadDirectly) return undefined;
+    this.#aligned ??= aligned();
+    const memory = this.#aligned;
+    return this.#unlessUnsupported(() => {
+      const length = fs.readSync(descriptor, memory, 0, target.length, position);
+      target.set(memory.subarray(0, length));
+      return length;
+    });
+  }
+
+  #unlessUnsupported<T>(action: () => T): T | undefined {
+    try {
+      return action();
+    } catch (error) {
+      if (errorCode(error) !== "EINVAL") throw error;
+      this.#canReadDirectly = false;
+      return undefined;
+    }
+  }
+}

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { invariant } from "../../base/invariant.ts";
+import type { CountedPiece, RowVisitor } from "./backend.ts";
+import { PAGE_BYTES } from "./lmdb-format.ts";
+import type { KeyRange, LeafReader } from "./lmdb-leaves.ts";
+import { type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
+import type { SliceTimer } from "./slice-timer.ts";
+import { StoreDamageError, TABLE_LIST } from "./store-damage.ts";
+import { TABLES } from "./tables.ts";
+
+/** The pages that every store has: two metas and the list of tables. */
+const OWN_PAGES = 3;
+const NO_ROWS: Tree = { root: undefined, depth: 0, rows: 0, hasOverflows: false, pages: 0 };
+export const ALL_KEYS: KeyRange = { from: undefined, to: undefined };
+
+const decoder = new TextDecoder();
+
+/** One committed state of the store, with its tables by number. Its pages must not be reused meanwhile. */
+export class LmdbState {
+  readonly meta: Meta;
+  /** All tables by name, also those that are not in `TABLES`. */
+  readonly trees = new Map<string, Tree>();
+  readonly #tables: readonly Tree[];
+  readonly #pages: LeafReader;
+  readonly #onDamage: (damage: StoreDamageError) => void;
+
+  /** `onDamage` is called before a read throws. */
+  constructor(
+    pages: LeafReader,
+    meta: Meta,
+    onDamage: (damage: StoreDamageError) => void = () => {},
+  ) {
+    this.meta = meta;
+    this.#pages = pages;
+    this.#onDamage = onDamage;
+    try {
+      pages.walk(meta.main, ALL_KEYS, (leaf) => {
+        for (let at = 0; at < leaf.count; at++) {
+          // The package terminates names with a zero byte.
+          const name = decoder.decode(leaf.key(at).subarray(0, -1));
+          this.trees.set(name, treeOf(leaf.borrowValue(at), 0, meta.isLittle));
+        }
+        return true;
+      });
+    } catch (error) {
+      throw this.#failure(error, TABLE_LIST);
+    }
+    this.#tables = TABLES.map((name) => this.trees.get(name) ?? NO_ROWS);
+  }
+
+  /** The value is valid until the next `get`. */
+  get(table: number, key: Uint8Array): Uint8Array | undefined {
+    try {
+      return this.#pages.get(this.tree(table), key);
+    } catch (error) {
+      throw this.#failure(error, TABLES[table]);
+    }
+  }
+
+  /** The visitor may read. */
+  scan(table: number, from: Uint8Array, to: Uint8Array | undefined, visit: RowVisitor): boolean {
+    try {
+      return this.#pages.walk(this.tree(table), { from, to }, (leaf, first, end) => {
+        const { bytes } = leaf;
+        for (let at = first; at < end; at++) {
+          leaf.select(at);
+          const { keyStart, keyEnd } = leaf;
+          if (leaf.isOverflowValue) {
+            const value = leaf.borrowValue(at);
+            if (!visit(bytes, keyStart, keyEnd, value, 0, value.length)) return false;
+          } else if (!visit(bytes, keyStart, keyEnd, bytes, keyEnd, leaf.valueEnd)) return false;
+        }
+        return true;
+      });
+    } catch (error) {
+      throw this.#failure(error, TABLES[table]);
+    }
+  }
+
+  /** Counts the keys of a range, in its direction, and stops after `keysMax` or by the timer. */
+  count(table: number, range: KeyRange, keysMax: number, timer?: SliceTimer): CountedPiece {
+    let count = 0;
+    let next: Uint8Array | undefined;
+    try {
+      this.#pages.walk(this.tree(table), range, (leaf, first, end) => {
+        const left = timer?.isOver() ? 0 : keysMax - count;
+        count += Math.min(left, end - first);
+        if (left >= end - first) return true;
+        next = leaf.key(range.isBackwards ? end - 1 - left : first + left).slice();
+        return false;
+      });
+    } catch (error) {
+      throw this.#failure(error, TABLES[table]);
+    }
+    return { count, next };
+  }
+
+  tree(table: number): Tree {
+    return this.#tables[table] as Tree;
+  }
+
+  get sizeBytes(): number {
+    return this.meta.pages * PAGE_BYTES;
+  }
+
+  get sizeInUseBytes(): number {
+    return this.#tables.reduce((sum, { pages }) => sum + pages, OWN_PAGES) * PAGE_BYTES;
+  }
+
+  #failure(error: unknown, table: string | undefined): unknown {
+    invariant(table !== undefined, "a table's number is valid");
+    if (error instanceof StoreDamageError) this.#onDamage(error.inTable(table));
+    return error;
+  }
+}

@@ -1,0 +1,113 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Decides which state of a stopped store counts, and whether its checksum file belongs to it (ADR 46).
+
+import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { equalBytes } from "../../base/bytes.ts";
+import type { DiskFile } from "../../base/contracts/disk.ts";
+import { readChecksums } from "./lmdb-checksum-file.ts";
+import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
+import { LmdbFile } from "./lmdb-file.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
+import { descriptorBytes } from "./lmdb-leaves.ts";
+import { markedState, noteState } from "./lmdb-mark.ts";
+import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./lmdb-meta.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+
+/**
+ * Its one row has the number of the last transaction of a release that writes checksums. An earlier
+ * release leaves the row unchanged, and its defragmentation drops the table, so that none of its
+ * states can be mistaken for ours.
+ */
+export const WRITER_TABLE = "checksummed";
+export const WRITER_KEY = Uint8Array.of(0);
+
+export function writerRow(transaction: number): Uint8Array {
+  return new Uint8Array(Float64Array.of(transaction).buffer);
+}
+
+export interface StoredState {
+  readonly meta: Meta;
+  /** Undefined if the store has none that belong to this state. */
+  readonly checksums: PageChecksums | undefined;
+}
+
+type StoreFile = StoreBytes & Pick<DiskFile, "path">;
+
+/** The state that a member would start from. Throws an `LmdbCorruptionError` if there is none. */
+export function storedState(file: StoreFile): StoredState {
+  return checkedState(file) ?? { meta: markedState(file), checksums: undefined };
+}
+
+/** The rows of that state. Each page is verified when it is read, if it has a checksum. */
+export function readStore(file: StoreFile): LmdbFile {
+  const { meta, checksums } = storedState(file);
+  return new LmdbFile(checksums === undefined ? file : verifiedFile(file, checksums), meta);
+}
+
+/**
+ * Call it before LMDB opens a store. Returns its checksums, if it has any, and makes their state the
+ * one that LMDB opens. That discards a transaction that was never acknowledged, and repairs one
+ * damaged copy of the meta.
+ */
+export function returnToChecksums(directory: string): PageChecksums | undefined {
+  const path = join(directory, DATA_FILE);
+  const descriptor = openSync(path, "r+");
+  try {
+    const file = { ...descriptorBytes(descriptor), path };
+    const checked = checkedState(file);
+    if (checked === undefined) return undefined;
+    const { state } = checked.meta;
+    const used = [newestMeta(file), readMetas(file).flushed];
+    if (!used.every((meta) => meta !== undefined && equalBytes(meta.state, state))) {
+      const write = (bytes: Uint8Array, at: number): void => {
+        writeSync(descriptor, bytes, 0, bytes.length, at);
+      };
+      noteState({ write }, checked.meta, () => fdatasyncSync(descriptor));
+    }
+    return checked.checksums;
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+function checkedState(file: StoreFile): StoredState | undefined {
+  const checksums = readChecksums(dirname(file.path));
+  if (checksums === undefined) return undefined;
+  const { committed, flushed } = readMetas(file);
+  const meta = [flushed, ...committed].find(
+    (each) => each && equalBytes(each.state, checksums.state),
+  );
+  if (meta === undefined) rejectStaleMetas(file, metaOfState(checksums.state));
+  if (meta === undefined || hasForeignCommit(file, meta)) return undefined;
+  return { meta: requireRoots(file, meta), checksums };
+}
+
+/** Whether an earlier release has made exactly one commit after this state. */
+function hasForeignCommit(file: StoreBytes, checked: Meta): boolean {
+  const newest = newestMeta(file);
+  if (newest.transaction !== checked.transaction + 1) return false;
+  // A commit always moves the list of tables; this is a copy with a damaged number.
+  if (newest.main.root === checked.main.root) return false;
+  try {
+    const row = new LmdbFile(file, newest).get(WRITER_TABLE, WRITER_KEY);
+    return row === undefined || !equalBytes(row, writerRow(newest.transaction));
+  } catch (error) {
+    if (error instanceof LmdbCorruptionError) return false;
+    throw error;
+  }
+}
+
+/**
+ * A data file that is older than its checksums may be a copy that was put back. But if its metas do
+ * not follow each other, a write of page 0 was lost, and later commits have overwritten its state.
+ */
+function rejectStaleMetas(file: StoreBytes, checked: Meta): void {
+  const { committed, flushed } = readMetas(file);
+  const newest = newestMeta(file);
+  if (newest.transaction >= checked.transaction || newest.main.rows !== checked.main.rows) return;
+  const isFlushed = newest.isFlushed || flushed?.transaction === newest.transaction;
+  if (isFlushed && Math.abs(committed[0].transaction - committed[1].transaction) === 1) return;
+  throw new LmdbCorruptionError(0, `is older than the file ${CHECKSUM_FILE} next to it`);
+}

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { errorCode } from "../../base/system-error.ts";
+import { BackendError } from "./backend.ts";
+import { ETCD_TABLES } from "./tables.ts";
+
+/** An error keeps its `code` on the way from another thread, but not its class. */
+const CODE = "ERR_STORE_CORRUPT";
+
+/** The names of LMDB's own trees, where a table's name is expected. */
+export const FREE_LIST = "the free list";
+export const TABLE_LIST = "the list of tables";
+
+const IRREPLACEABLE: ReadonlySet<string> = new Set([...ETCD_TABLES, TABLE_LIST]);
+
+/** Proof that the store does not have the bytes that were written. I/O errors are no such proof. */
+export class StoreDamageError extends BackendError {
+  override readonly name: string = "StoreDamageError";
+  readonly code = CODE;
+  /** The damaged table, if it is known. */
+  table: string | undefined;
+  /** The message with file and remedy, once the member has reported it. */
+  report: string | undefined;
+
+  constructor(message: string, table?: string) {
+    super(message);
+    this.table = table;
+  }
+
+  /** Whether the damaged table can be rebuilt from etcd's tables. */
+  get isDerived(): boolean {
+    return this.table !== undefined && !IRREPLACEABLE.has(this.table);
+  }
+
+  /** Names the table, unless a nested read has named another. */
+  inTable(table: string): this {
+    if (this.table !== undefined) return this;
+    this.table = table;
+    this.message = `${describeTable(table)}: ${this.message}`;
+    return this;
+  }
+}
+
+export function describeTable(table: string): string {
+  return table === FREE_LIST || table === TABLE_LIST ? table : `table ${table}`;
+}
+
+/** The damage that an error or one of its causes reports. */
+export function storeDamageIn(error: unknown): StoreDamageError | undefined {
+  if (error instanceof StoreDamageError) return error;
+  if (!(error instanceof Error)) return undefined;
+  if (errorCode(error) === CODE) return new StoreDamageError(error.message);
+  return storeDamageIn(error.cause);
+}
+
+/** For a `catch` around a read of a table: returns the error, with the table if it reports damage. */
+export function withTable(error: unknown, table: string): unknown {
+  return error instanceof StoreDamageError ? error.inTable(table) : error;
+}

@@ -1,0 +1,58 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Disk } from "../../base/contracts/disk.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { durationText } from "../../base/duration-text.ts";
+import { errorText } from "../../base/error-text.ts";
+import { rebuildDerivedTables, verifyStore } from "../../convert/index.ts";
+import { type StoreDamageError, storeDamageIn } from "../../core/backend/index.ts";
+import { IndexMismatchError } from "../../core/mvcc/index.ts";
+import { systemClock } from "../../platform/system-clock.ts";
+import { DataDirError, type DataPaths } from "./data-dir.ts";
+
+const CALLER = "bootstrap/rebuild-derived.ts";
+
+/**
+ * Rebuilds the derived tables of a stopped store if nothing else in it is damaged, and returns whether
+ * it has. If intact pages disagree, the rows may be the wrong ones, so peers are preferred.
+ */
+export async function rebuildIfDerived(
+  disk: Disk,
+  paths: DataPaths,
+  { mayRejoin, logger }: { readonly mayRejoin: boolean; readonly logger: Logger },
+): Promise<boolean> {
+  const damage = damageOf(disk, paths);
+  if (damage?.isDerived !== true) return false;
+  if (mayRejoin && damage instanceof IndexMismatchError) return false;
+  const fields = { path: paths.storeFile, error: damage.message };
+  logger.log("warn", CALLER, "a derived table is corrupt; rebuilding it from the rows", fields);
+  const begunMs = performance.now();
+  try {
+    await rebuildDerivedTables(disk, paths.store, systemClock);
+  } catch (cause) {
+    if (storeDamageIn(cause) !== undefined) return false;
+    throw new DataDirError(
+      `the index in ${paths.storeFile} is corrupt, and rebuilding it failed: ${errorText(cause)}; ` +
+        "check that the disk has space for a second copy of the store, and start the member again",
+      { cause },
+    );
+  }
+  const took = durationText(performance.now() - begunMs);
+  logger.log("info", CALLER, "rebuilt the derived tables", { path: paths.storeFile, took });
+  return true;
+}
+
+function damageOf(disk: Disk, { storeFile }: DataPaths): StoreDamageError | undefined {
+  if ((disk.stat(storeFile)?.size ?? 0) === 0) return undefined;
+  const file = disk.open(storeFile, "read");
+  try {
+    verifyStore(file);
+    return undefined;
+  } catch (error) {
+    const damage = storeDamageIn(error);
+    if (damage === undefined) throw error;
+    return damage;
+  } finally {
+    file.close();
+  }
+}
