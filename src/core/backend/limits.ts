@@ -94,6 +94,8 @@ export const COMPACTION_STEP_ROWS = 200;
 export const COMPACTION_QUEUE_ROWS_MAX = 524_288;
 /** Writers may add as many rows as a compaction removes, or this many, before its pressure is 1. */
 export const COMPACTION_LAG_ROWS_MIN = 50_000;
+/** So many written bytes count as a further row. */
+export const COMPACTION_LAG_ROW_BYTES = KIB;
 /** Between these shares of the quota in use, its pressure rises from 0 to 1 too. */
 export const COMPACTION_QUOTA_SHARES = { from: 0.5, to: 0.9 } as const;
 

@@ -267,8 +267,9 @@ test("the pressure grows with the rows written since a compaction, and with the 
   bench.compact();
   const done = new Promise<void>((resolve) => bench.work.whenDone(resolve));
   expect(bench.work.pressure).toBe(0);
-  counters.puts += COMPACTION_LAG_ROWS_MIN / 4;
-  expect(bench.work.pressure).toBe(0.25);
+  counters.puts += COMPACTION_LAG_ROWS_MIN / 8;
+  counters.putBytes += (1024 * COMPACTION_LAG_ROWS_MIN) / 8;
+  expect(bench.work.pressure).toBeCloseTo(0.25);
   bench.put(KEY);
   bench.compact();
   bench.work.wake();

@@ -6,6 +6,7 @@ import { type Space, shareOf } from "../../base/space.ts";
 import {
   type BackgroundScheduler,
   type BackgroundWork,
+  COMPACTION_LAG_ROW_BYTES,
   COMPACTION_LAG_ROWS_MIN,
   COMPACTION_QUOTA_SHARES,
   COMPACTION_STEP_ROWS,
@@ -106,8 +107,8 @@ export class CompactionWork {
   }
 
   get #writtenRows(): number {
-    const { puts, deletes } = this.#dependencies.store.counters;
-    return puts + deletes;
+    const { puts, deletes, putBytes } = this.#dependencies.store.counters;
+    return puts + deletes + putBytes / COMPACTION_LAG_ROW_BYTES;
   }
 
   #noteRequest(): void {

@@ -2,7 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { LmdbFile } from "../../../src/core/backend/index.ts";
+import { FILE_BOUND, LmdbFile } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 
@@ -26,6 +26,8 @@ export function memoryOf(server: ServerProcess): Memory {
 export interface StoreSizes {
   readonly fileMib: number;
   readonly usedMib: number;
+  /** What the file has beyond the highest use so far, which the server sees at every commit. */
+  readonly excessMib: number;
   readonly backlogRows: number;
 }
 
@@ -38,8 +40,12 @@ export async function metricsOf(
   const value = (name: string): number =>
     Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
   const delayMs = value('etcdx_event_loop_delay_seconds{quantile="0.99"}') * 1000;
+  const fileMib = value("etcd_mvcc_db_total_size_in_bytes") / 2 ** 20;
+  const highestBytes =
+    (value("etcdx_store_file_bound_bytes") - FILE_BOUND.bytes) / FILE_BOUND.factor;
   const store = {
-    fileMib: value("etcd_mvcc_db_total_size_in_bytes") / 2 ** 20,
+    fileMib,
+    excessMib: Math.max(fileMib - highestBytes / 2 ** 20, 0),
     usedMib: value("etcd_mvcc_db_total_size_in_use_in_bytes") / 2 ** 20,
     backlogRows: value("etcdx_compaction_backlog_rows"),
   };

@@ -4,14 +4,15 @@ import { expect, test } from "vitest";
 import type { SoakSample } from "./soak.ts";
 import { judgeSpace } from "./space-report.ts";
 
-const level = { fileMib: 100, usedMib: 80, backlogRows: 0, anonymousMib: 100 };
+const level = { fileMib: 100, usedMib: 80, excessMib: 10, backlogRows: 0, anonymousMib: 100 };
 
 test.each([
   ["nothing", {}, [], []],
-  ["the file", { fileMib: 140 }, [], ["largest file in MiB"]],
-  ["the file, far", { fileMib: 230 }, [], ["largest file 230 MiB", "largest file in MiB"]],
+  ["the use", { usedMib: 115 }, [], ["median use in MiB"]],
+  ["the file", { fileMib: 120, excessMib: 30 }, [], ["file beyond the highest use in MiB"]],
+  ["the file beyond its bound", { fileMib: 230 }, [], ["largest file 230 MiB"]],
   ["memory", { anonymousMib: 125 }, [], ["median anonymous memory in MiB"]],
-  ["the backlog", { backlogRows: 30_000 }, [], ["largest backlog in rows"]],
+  ["the backlog", { backlogRows: 30_000 }, [], ["median backlog in rows"]],
   ["nothing, but a page is lost", {}, ["1 leaked"], ["pages"]],
 ])("a run in which %s grows", (_name, change, pageProblems, failed) => {
   const samples = Array.from({ length: 8 }, (_, seconds): SoakSample => {

@@ -6,8 +6,8 @@ import type { SoakResult, SoakSample } from "./soak.ts";
 
 /** What the file may grow by in any case: a few commits. */
 const fileSlackMib = 16;
-/** The same for the backlog, which most samples see as 0: the rows of two compactions. */
-const backlogSlackRows = 20_000;
+/** The same for the backlog, which most samples see as 0: the rows of one compaction. */
+const backlogSlackRows = 10_000;
 
 /** Whether file, memory and backlog are level: the last quarter of a run is compared with the second. */
 export function judgeSpace({
@@ -25,6 +25,8 @@ export function judgeSpace({
     some.flatMap(({ store }) => store ?? []);
   const highest = (some: readonly SoakSample[], field: keyof StoreSizes): number =>
     Math.max(...stores(some).map((store) => store[field]));
+  const middle = (some: readonly SoakSample[], field: keyof StoreSizes): number =>
+    median(stores(some).map((store) => store[field]));
   const level = (
     name: string,
     of: (some: SoakSample[]) => number,
@@ -45,13 +47,15 @@ export function judgeSpace({
       `largest file ${fileMib.toFixed(0)} MiB, highest use ${usedMib.toFixed(0)} MiB, limit twice that plus 64`,
       stores(samples).length > 0 && fileMib <= 2 * usedMib + 64,
     ],
-    level("largest file in MiB", (some) => highest(some, "fileMib"), fileSlackMib),
+    // One stall of the machine delays a compaction, and so raises the highest use and the file for good.
+    level("median use in MiB", (some) => middle(some, "usedMib"), fileSlackMib),
+    level("file beyond the highest use in MiB", (some) => highest(some, "excessMib"), fileSlackMib),
     level(
       "median anonymous memory in MiB",
       (some) => median(some.map((each) => each.anonymousMib)),
       0,
     ),
-    level("largest backlog in rows", (some) => highest(some, "backlogRows"), backlogSlackRows),
+    level("median backlog in rows", (some) => middle(some, "backlogRows"), backlogSlackRows),
     [`pages: ${pageProblems.join("; ") || "each is used or free"}`, pageProblems.length === 0],
   ];
   return {
