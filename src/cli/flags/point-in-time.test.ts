@@ -2,12 +2,14 @@
 
 import { expect, onTestFinished, test, vi } from "vitest";
 import { localTime } from "../../base/local-time.ts";
-import { pointInTime } from "./point-in-time.ts";
+import { endInTime, pointInTime } from "./point-in-time.ts";
 
 const NOW_MS = new Date(2027, 0, 31, 12, 0, 30).getTime();
 
 test.each([
   ["10m", NOW_MS - 600_000],
+  ["30d", NOW_MS - 30 * 86_400_000],
+  ["1d12h", NOW_MS - 36 * 3_600_000],
   ["1h30m", NOW_MS - 5_400_000],
   ["2027-01-31T11:59:08", NOW_MS - 82_000],
   ["2027-01-31", new Date(2027, 0, 31).getTime()],
@@ -29,7 +31,7 @@ test.each([
 
 test.each([
   "",
-  "1d",
+  "1w",
   "-10m",
   "10",
   "yesterday",
@@ -61,4 +63,9 @@ test("an abbreviation of several zones must name the local zone", () => {
   expect(read("America/Chicago")).toBe(Date.UTC(2027, 0, 1, 16));
   expect(read("Asia/Shanghai")).toBe(Date.UTC(2027, 0, 1, 2));
   expect(() => read("Europe/Berlin")).toThrow("is no time");
+});
+
+test("a day at the end of a range includes that day", () => {
+  expect(endInTime("until", "2027-01-31")).toBe(new Date(2027, 1, 1).getTime() - 1);
+  expect(endInTime("until", "2027-01-31T10:00Z")).toBe(Date.UTC(2027, 0, 31, 10));
 });

@@ -16,7 +16,7 @@ const HOUR_MS = 3_600_000;
  * @throws {CommandFailure} for anything else, since other forms mean different days to different people
  */
 export function pointInTime(flag: string, text: string, nowMs = Date.now()): number {
-  const ago = parseGoDuration(text);
+  const ago = parseGoDuration(text.replace(/^(\d+)d/, (_, days) => `${Number(days) * 24}h`));
   if (ago.ok && ago.value >= 0n) return Math.round(nowMs - nanosecondsToMs(ago.value));
   const written = dateOutputToRfc3339(text) ?? text;
   const [, date, hours = "00", minutes = "00", seconds = "00", fraction = "", zone = ""] =
@@ -43,6 +43,13 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
     );
   }
   return unixMs;
+}
+
+/** The same for the end of a range: a day without a time includes that day. */
+export function endInTime(flag: string, text: string): number {
+  const unixMs = pointInTime(flag, text);
+  if (!/^\d{4}-\d\d-\d\d$/.test(text)) return unixMs;
+  return new Date(unixMs).setHours(23, 59, 59, 999);
 }
 
 function hasTime(text: string): boolean {

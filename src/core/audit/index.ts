@@ -5,7 +5,7 @@
  * ADR 40 has the invariants.
  */
 
-export { rotatedName, rotatedNumbers } from "./file-names.ts";
+export { lastNumberName, rotatedName, rotatedNumber, rotatedNumbers } from "./file-names.ts";
 export {
   type AuditRecord,
   escapeInvisible,

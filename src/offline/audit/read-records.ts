@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { createReadStream, readdirSync, realpathSync, statSync } from "node:fs";
+import { createReadStream, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { pipeline, Readable } from "node:stream";
 import { createGunzip } from "node:zlib";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { encodingOf } from "../../base/text-encoding.ts";
-import { type AuditRecord, parseRecord, rotatedNumbers } from "../../core/audit/index.ts";
+import {
+  type AuditRecord,
+  lastNumberName,
+  parseRecord,
+  rotatedNumber,
+  rotatedNumbers,
+} from "../../core/audit/index.ts";
 
 /** No record is nearly as long; the rest of a longer line is not kept. */
 const LINE_LENGTH_MAX = 1024 * 1024;
@@ -18,6 +24,10 @@ export interface Reading {
   /** Sees each member's records in their order. */
   readonly matches: (record: AuditRecord) => boolean;
   readonly warn: (text: string) => void;
+  /** A member's oldest record. `isWhole`: no rotated file seems to be missing before it. */
+  readonly begins: (path: string, record: AuditRecord, isWhole: boolean) => void;
+  /** Rotated files are missing between that time and this record. */
+  readonly lacks: (what: string, fromMs: number, record: AuditRecord) => void;
 }
 
 /** Each file after its rotated files. No file is listed twice, however the paths overlap. */
@@ -78,10 +88,37 @@ async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonl
   yield [rest];
 }
 
+/** Reports what is missing before a file's first record. */
+function checkStart(
+  path: string,
+  record: AuditRecord,
+  previous: { readonly path: string; readonly unixMs: number } | undefined,
+  { begins, lacks }: Reading,
+): void {
+  if (previous === undefined) {
+    const isWhole = record.op === "audit.start" && (rotatedNumber(path) ?? 1) === 1;
+    begins(path, record, isWhole);
+    return;
+  }
+  const [before = 0, own = lastRotated(path) + 1] = [previous.path, path].map(rotatedNumber);
+  if (own > before + 1)
+    lacks(`files between ${previous.path} and ${path}`, previous.unixMs, record);
+}
+
+/** 0 if the member's note was not copied with the files. */
+function lastRotated(path: string): number {
+  try {
+    return Number(readFileSync(join(dirname(path), lastNumberName(basename(path))), "utf8")) || 0;
+  } catch {
+    return 0;
+  }
+}
+
 async function* matchesOf(
   series: readonly string[],
   reading: Reading,
 ): AsyncGenerator<AuditRecord> {
+  let previous: { readonly path: string; readonly unixMs: number } | undefined;
   for (const path of series) {
     let [number, records, skipped, firstSkipped] = [0, 0, 0, 0];
     let isForeign = false;
@@ -93,7 +130,8 @@ async function* matchesOf(
         if (line === "") continue;
         const record = parseRecord(line);
         if (record !== undefined) {
-          records++;
+          if (records++ === 0) checkStart(path, record, previous, reading);
+          previous = { path, unixMs: record.unixMs };
           if (reading.matches(record)) yield record;
           continue;
         }

@@ -29,7 +29,8 @@ function isMatch({ unixMs, op, keys, fields }: AuditRecord, filter: AuditFilter)
   return (
     sinceMs <= unixMs &&
     unixMs <= untilMs &&
-    (filter.keys === undefined || (keys !== undefined && overlap(keys, filter.keys))) &&
+    // A snapshot reads every key.
+    (filter.keys === undefined || (keys ? overlap(keys, filter.keys) : op === "snapshot")) &&
     (user === undefined || user === (fields["user"] ?? fields["certificate"] ?? "")) &&
     (address === undefined ||
       from === address ||
@@ -48,6 +49,7 @@ export function searchAudit(
 ): AsyncGenerator<AuditRecord> {
   /** The time of each member's last record, unless that was its stop. */
   const running = new Map<unknown, number>();
+  const unread = new Set<unknown>();
   const gap = (fromMs: number, { unixMs, fields }: AuditRecord, what: string): void => {
     if (unixMs < (filter.sinceMs ?? unixMs) || fromMs > (filter.untilMs ?? fromMs)) return;
     const [from, to] = [fromMs, unixMs].map((ms) => new Date(ms).toISOString());
@@ -61,11 +63,39 @@ export function searchAudit(
     } else if (record.op === "audit.start" && lastMs !== undefined && lastMs <= record.unixMs) {
       gap(lastMs, record, "did not close its log: records may be missing");
     }
+    if (record.op === "audit.start" && missesReads(record, filter) && !unread.has(member)) {
+      unread.add(member);
+      const since = new Date(record.unixMs).toISOString();
+      warn(
+        escapeForTerminal(
+          `member ${member} did not record all such reads after its start at ${since}; see --audit-log-read-prefixes`,
+        ),
+      );
+    }
     if (record.op === "audit.stop") running.delete(member);
     else running.set(member, record.unixMs);
     return isMatch(record, filter);
   };
-  return readRecords(paths, { matches, warn });
+  const begins = (path: string, { unixMs }: AuditRecord, isWhole: boolean): void => {
+    if ((filter.sinceMs ?? (isWhole ? unixMs : 0)) >= unixMs) return;
+    const why = isWhole ? "" : ": earlier files were deleted, or are not next to it";
+    warn(`the records of ${path} begin only at ${new Date(unixMs).toISOString()}${why}`);
+  };
+  const lacks = (what: string, fromMs: number, record: AuditRecord): void =>
+    gap(fromMs, record, `lacks the ${what}, with the records`);
+  return readRecords(paths, { matches, warn, begins, lacks });
+}
+
+/** Whether the search is for reads that a member was not configured to record. */
+function missesReads(
+  { unixMs, fields }: AuditRecord,
+  { ops, keys, untilMs }: AuditFilter,
+): boolean {
+  const prefixes = fields["read_prefixes"];
+  const isForReads = ops?.some((op) => op === "get" || op === "watch") === true;
+  if (!isForReads || !Array.isArray(prefixes) || unixMs > (untilMs ?? unixMs)) return false;
+  const key = decodeBytes(keys?.key ?? new Uint8Array());
+  return !prefixes.some((prefix) => key.startsWith(String(prefix)));
 }
 
 const BARE = /^[!#-[\]-~]+$/;
@@ -80,7 +110,9 @@ export function auditText({ unixMs, op, keys, fields }: AuditRecord): string {
   if (keys?.rangeEnd?.length) words.push(`range_end=${keyWord(keys.rangeEnd)}`);
   for (const [name, value] of Object.entries(fields)) {
     if (/^(time|op|member|(key|range_end)(_base64)?)$/.test(name)) continue;
-    words.push(`${word(name)}=${word(String(value))}`);
+    words.push(
+      `${word(name)}=${word(typeof value === "object" ? JSON.stringify(value) : String(value))}`,
+    );
   }
   return [...words, `member=${word(String(fields["member"]))}`].join(" ");
 }

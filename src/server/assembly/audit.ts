@@ -11,7 +11,14 @@ export function buildAuditor(base: MemberBase, { access }: Logins): Auditor | un
   const file = base.auditWriter;
   if (config === undefined || file === undefined) return undefined;
   const { memberId, store } = member.loop;
-  const log = new AuditLog({ file, memberId, clock, timers, logger });
+  const log = new AuditLog({
+    file,
+    memberId,
+    readPrefixes: config.readPrefixes,
+    clock,
+    timers,
+    logger,
+  });
   cleanup.add(() => log.close());
   const isUser = (name: string): boolean =>
     engines.auth.passwordOf(name) !== "authFailed" && engines.auth.isEnabled;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { closeSync, openSync, statSync } from "node:fs";
-import { type FileHandle, open, readdir, rename, rm } from "node:fs/promises";
+import { type FileHandle, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { syncOpenFlags } from "../../base/sync-open-flags.ts";
 import { systemErrorText } from "../../base/system-error.ts";
-import { rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
+import { lastNumberName, rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
 import type { AuditConfig } from "../config/index.ts";
 
 const NEWLINE = Buffer.from("\n");
@@ -67,12 +67,17 @@ export class AuditFile {
   async #rotate(): Promise<void> {
     const { path, filesMax } = this.#config;
     const rotated = rotatedNumbers(basename(path), await readdir(dirname(path)));
-    await rename(path, rotatedName(path, (rotated.at(-1)?.number ?? 0) + 1));
+    const note = join(dirname(path), lastNumberName(basename(path)));
+    const noted = Number(await readFile(note, "utf8").catch(() => "")) || 0;
+    const number = Math.max(rotated.at(-1)?.number ?? 0, noted) + 1;
+    await rename(path, rotatedName(path, number));
     for (const { name } of rotated.slice(0, Math.max(rotated.length + 1 - filesMax, 0))) {
       await rm(join(dirname(path), name), { force: true }).catch((error: unknown) =>
         this.#undeleted(systemErrorText(error)),
       );
     }
+    // A full disk must not prevent the rotation that frees it.
+    await writeFile(note, `${number}\n`, { mode: FILE_MODE }).catch(() => {});
   }
 }
 

@@ -21,6 +21,7 @@ function rig() {
   };
   const log = new AuditLog({
     file: { append },
+    readPrefixes: [],
     memberId: 1n,
     clock: { unixMs: Date.now, monotonicMs: Date.now },
     timers: { after, every: after, soon: (run) => after(0, run) },

@@ -4,7 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { systemErrorText } from "../../base/system-error.ts";
-import { idField } from "../../core/audit/index.ts";
+import { escapeInvisible, idField } from "../../core/audit/index.ts";
 
 const CALLER = "audit/audit-log.ts";
 /** Lines that are not durable yet; further ones are dropped. */
@@ -23,6 +23,8 @@ const FAILING_STOP_MS = 1000;
 export interface AuditLogOptions {
   readonly file: { append(lines: Uint8Array): Promise<void> };
   readonly memberId: bigint;
+  /** Recorded, so that a search can tell "not read" from "not recorded". */
+  readonly readPrefixes: readonly string[];
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -50,7 +52,8 @@ export class AuditLog {
   constructor(options: AuditLogOptions) {
     this.#options = options;
     this.#member = idField("member", options.memberId);
-    this.#append(',"op":"audit.start"');
+    const prefixes = escapeInvisible(JSON.stringify(options.readPrefixes));
+    this.#append(`,"op":"audit.start","read_prefixes":${prefixes}`);
   }
 
   /** Whether the last write has failed, or the current one has stalled. */

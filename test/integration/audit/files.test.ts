@@ -54,7 +54,13 @@ test("--audit-log-max-size rotates, and --audit-log-max-files deletes the oldest
   const flags = ["--audit-log-max-size=1MiB", "--audit-log-max-files=2"];
   await (await startMember(`--audit-log=${file}`, ...flags)).stop();
   const names = readdirSync(dirname(file)).sort();
-  expect(names).toEqual(["audit.log", "audit.log.000010", "audit.log.000011", "audit.log.1"]);
+  expect(names).toEqual([
+    ".audit.log.rotated",
+    "audit.log",
+    "audit.log.000010",
+    "audit.log.000011",
+    "audit.log.1",
+  ]);
   expect(linesOf(file)).toMatchObject([{ op: "audit.start" }, { op: "audit.stop" }]);
 });
 

@@ -61,7 +61,7 @@ const lines: readonly string[] = [
   "history nothing",
   "diff",
   "diff --from-rev 3 --since 10m",
-  "diff --since 1d",
+  "diff --since 1w",
   "diff --from-rev 3",
   "diff /app --from-rev 3 --to-rev 6 --values",
   "diff /app --from-rev 9 -w yaml",

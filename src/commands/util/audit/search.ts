@@ -4,7 +4,7 @@ import { encodeText } from "../../../base/byte-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { int64Flag, listFlag, textFlag } from "../../../cli/flags/flag.ts";
-import { pointInTime } from "../../../cli/flags/point-in-time.ts";
+import { endInTime, pointInTime } from "../../../cli/flags/point-in-time.ts";
 import { prefixRange } from "../../../cli/key-range.ts";
 import { findingsFormat } from "../../../cli/util/findings.ts";
 import {
@@ -42,8 +42,8 @@ gzip. If several filters are set, a record must match all of them.`,
     op: listFlag("show these operations or groups, comma-separated, such as put,delete,user", []),
     result: listFlag("show these results, comma-separated: ok, denied, failed or unknown", []),
     rev: int64Flag("show records with this revision"),
-    since: textFlag("show records from this time on, such as 2027-01-31T23:59 or 10m"),
-    until: textFlag("show records up to this time"),
+    since: textFlag("show records from this time on, such as 2027-01-31T23:59, 10m or 30d"),
+    until: textFlag("show records up to this time, or to the end of this day"),
   },
   run,
 });
@@ -88,7 +88,7 @@ function filterOf({ values }: Call): AuditFilter {
     throw badArguments("--key and --prefix cannot be used together");
   }
   const sinceMs = given("since", (text) => pointInTime("since", text));
-  const untilMs = given("until", (text) => pointInTime("until", text));
+  const untilMs = given("until", (text) => endInTime("until", text));
   if (sinceMs !== undefined && untilMs !== undefined && sinceMs > untilMs) {
     throw badArguments("--since is later than --until");
   }
