@@ -173,6 +173,7 @@ async function buildMain(): Promise<Metafile> {
       elsewhere(/\/yaml-text\.ts$/, "./yaml-text.js"),
       elsewhere(/\/spinner\.ts$/, "./spinner.js"),
       elsewhere(/\/fitted-table\.ts$/, "./fitted-table.js"),
+      elsewhere(/\/platform\/s3\.ts$/, "./s3.js"),
       lazyCommands,
     ],
   });
@@ -215,6 +216,7 @@ async function buildModules(): Promise<Metafile> {
       "yaml-text": "src/cli/print/yaml-text.ts",
       spinner: "src/cli/terminal/spinner.ts",
       "fitted-table": "src/cli/print/fitted-table.ts",
+      s3: "src/platform/s3.ts",
       // Their parents look for them in their own folder, so chunks must be in the same one.
       ...threads,
       ...(hasFailpoints && { "gofail-thread": "test/stress/failpoints/gofail-thread.ts" }),
@@ -253,6 +255,8 @@ function licences(metafiles: readonly Metafile[]): string {
 function licenceFile(folder: string, name: string): string {
   const file = readdirSync(join(root, folder)).find((entry) => /^licen[cs]e/i.test(entry));
   if (file !== undefined) return join(root, folder, file);
+  // All packages of AWS's SDK come from one repository.
+  if (name.startsWith("@aws-sdk/")) return join(root, "node_modules/@aws-sdk/client-s3/LICENSE");
   const own = join(import.meta.dirname, "licences", `${name.replace("/", "-")}.txt`);
   if (existsSync(own)) return own;
   throw new Error(`${folder} is bundled and has no licence file: put its text into ${own}`);

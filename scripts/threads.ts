@@ -14,6 +14,8 @@ export const threads: Readonly<Record<string, string>> = {
   "build-thread": "src/offline/build/build-thread.ts",
   /** Owns the backup directory. */
   "backup-process": "src/server/backups/backup-process.ts",
+  /** Copies the backup directory to a bucket. */
+  "bucket-process": "src/server/backups/bucket-process.ts",
   /** Writes the audit log. */
   "audit-process": "src/server/audit/audit-process.ts",
   /** Writes a file of the server log. */

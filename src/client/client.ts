@@ -24,6 +24,7 @@ import {
   SILENCE_TIMEOUT_DEFAULT_MS,
 } from "./options.ts";
 import { proxiesFor } from "./proxy.ts";
+import { withinRateLimits } from "./rate-limit-wait.ts";
 
 const ROUND_PAUSE_MS = 25;
 const ROUND_PAUSE_JITTER = 0.1;
@@ -108,7 +109,11 @@ export class Client {
     request: NoInfer<Request>,
     options: CallOptions = {},
   ): Promise<Response> {
-    return this.#waiting(() => this.#callUntilDone(method, request, options));
+    if (this.#options.waitsForRateLimits !== true)
+      return this.#waiting(() => this.#callUntilDone(method, request, options));
+    return this.#waiting(() =>
+      withinRateLimits(options, (extended) => this.#callUntilDone(method, request, extended)),
+    );
   }
 
   /** Notifies the observer of waiting calls. */

@@ -44,6 +44,7 @@ export type {
 } from "./options.ts";
 export { SEND_BYTES_MAX_DEFAULT } from "./options.ts";
 export { rangePieces, rangeStream } from "./range-stream.ts";
+export { withinRateLimits } from "./rate-limit-wait.ts";
 export { requestSecurity } from "./request-security.ts";
 export {
   type ClientUse,

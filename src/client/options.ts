@@ -59,6 +59,8 @@ export interface ClientOptions {
    * Called when a call begins, or the wait for a connection; returns a function to call at its end.
    */
   readonly onWait?: () => () => void;
+  /** Whether a call that a rate limit rejects is repeated, with a later deadline. */
+  readonly waitsForRateLimits?: boolean;
   /** Called for every failed attempt. */
   readonly onAttemptFailure?: (failure: AttemptFailure) => void;
 }

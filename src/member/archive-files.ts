@@ -1,45 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
-import type { Segment } from "../core/archive/index.ts";
+import { HISTORY_PATTERN, type Segment } from "../core/archive/index.ts";
 
-const NAME =
-  /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d\.\d{3}Z)-([0-9a-f]+)-([0-9a-f]+)-(\d+)-(\d+)-(\d+)-([0-9a-f]+)\.seg(?:\.age)?$/;
+/** A subdirectory, so that listing the backups stays fast. */
+export const ARCHIVE_NAME = "archive";
+
+const NAME = new RegExp(
+  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d\.\d{3}Z)-(${HISTORY_PATTERN})-([0-9a-f]+)-(\d+)-(\d+)-(\d+)-([0-9a-f]+)\.seg(?:\.age)?$`,
+);
 
 export interface SegmentFile extends Segment {
   readonly path: string;
 }
 
-/** A subdirectory, so that listing the backups stays fast. */
 export function archiveDirectory(backupDirectory: string): string {
-  return join(backupDirectory, "archive");
+  return join(backupDirectory, ARCHIVE_NAME);
 }
 
 /** Without the suffix of an encrypted file, so that a decrypted copy has the same name. */
 export function archiveSegmentName(segment: Segment): string {
-  const { unixMs, clusterId, memberId, firstIndex, lastIndex, revision, fingerprint } = segment;
-  const time = new Date(unixMs).toISOString().replaceAll(":", "");
-  const ids = `${clusterId.toString(16)}-${memberId.toString(16)}`;
-  return `etcd-${time}-${ids}-${firstIndex}-${lastIndex}-${revision}-${fingerprint.toString(16)}.seg`;
+  const { unixMs, history, memberId, firstIndex, lastIndex, revision, fingerprint } = segment;
+  const ids = `${history}-${memberId.toString(16)}`;
+  return `${segmentNamesFrom(unixMs)}-${ids}-${firstIndex}-${lastIndex}-${revision}-${fingerprint.toString(16)}.seg`;
+}
+
+/** Sorts after the names of all earlier segments, and before the others. */
+export function segmentNamesFrom(unixMs: number): string {
+  return `etcd-${new Date(unixMs).toISOString().replaceAll(":", "")}`;
 }
 
 /** The segments in these directories, by their first index. */
 export function listArchive(disk: Disk, ...directories: readonly string[]): SegmentFile[] {
   return directories
-    .flatMap((directory) => disk.list(directory).flatMap((name) => parse(directory, name) ?? []))
+    .flatMap((directory) =>
+      disk.list(directory).flatMap((name) => segmentAt(join(directory, name)) ?? []),
+    )
     .sort((a, b) => a.firstIndex - b.firstIndex);
 }
 
-function parse(directory: string, name: string): SegmentFile | undefined {
-  const [, day, hours, minutes, seconds, cluster, member, first, last, revision, fingerprint] =
-    NAME.exec(name) ?? [];
+/** Undefined unless the path or URL ends in the name of a segment. */
+export function segmentAt(path: string): SegmentFile | undefined {
+  const [, day, hours, minutes, seconds, history = "", member, first, last, revision, fingerprint] =
+    NAME.exec(basename(path)) ?? [];
   const unixMs = Date.parse(`${day}${hours}:${minutes}:${seconds}`);
   if (fingerprint === undefined || Number.isNaN(unixMs)) return undefined;
   return {
-    path: join(directory, name),
+    path,
     unixMs,
-    clusterId: BigInt(`0x${cluster}`),
+    history,
     memberId: BigInt(`0x${member}`),
     firstIndex: Number(first),
     lastIndex: Number(last),

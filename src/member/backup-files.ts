@@ -1,13 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const NAME =
-  /^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z(?:\.db|-([0-9a-f]+)-(\d+)-(\d+)-(\d+)\.db(?:\.age)?)$/;
+import { HISTORY_PATTERN, type HistoryId } from "../core/archive/index.ts";
+
+const NAME = new RegExp(
+  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z(?:\.db|-(${HISTORY_PATTERN})-(\d+)-(\d+)-(\d+)\.db(?:\.age)?)$`,
+);
 
 export const ENCRYPTED_SUFFIX = ".age";
 
-/** What the name of an encrypted backup says, so that it can be chosen without a key. */
+/** What the name of an encrypted or uploaded backup says, so that it can be chosen without reading it. */
 export interface BackupPosition {
-  readonly clusterId: bigint;
+  readonly history: HistoryId;
   readonly term: number;
   readonly index: number;
   readonly revision: number;
@@ -19,18 +22,18 @@ export function backupName(unixMs: number): string {
   return `etcd-${time}Z.db`;
 }
 
-export function encryptedBackupName(unixMs: number, position: BackupPosition): string {
-  const { clusterId, term, index, revision } = position;
-  const suffix = `-${clusterId.toString(16)}-${term}-${index}-${revision}.db${ENCRYPTED_SUFFIX}`;
-  return backupName(unixMs).replace(/\.db$/, suffix);
+/** Without the suffix of an encrypted file. */
+export function backupNameWith(position: BackupPosition, unixMs: number): string {
+  const { history, term, index, revision } = position;
+  return backupName(unixMs).replace(/\.db$/, `-${history}-${term}-${index}-${revision}.db`);
 }
 
-/** Undefined unless this is the name of an encrypted backup, or of its decrypted copy. */
+/** Undefined for a name of `backupName`, and for other files. */
 export function positionInName(name: string): BackupPosition | undefined {
-  const [cluster, ...numbers] = NAME.exec(name)?.slice(5) ?? [];
-  if (cluster === undefined) return undefined;
+  const [history, ...numbers] = NAME.exec(name)?.slice(5) ?? [];
+  if (history === undefined) return undefined;
   const [term = 0, index = 0, revision = 0] = numbers.map(Number);
-  return { clusterId: BigInt(`0x${cluster}`), term, index, revision };
+  return { history, term, index, revision };
 }
 
 export function isEncrypted(path: string): boolean {

@@ -7,10 +7,17 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
+import { isHistoryId, supersededHistory } from "../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
-import { readRevisions, readTrailer } from "../core/etcd-db/index.ts";
-import type { BackupFile, BackupRecord } from "../core/recovery/index.ts";
-import { backupsAmong, backupTime, isEncrypted } from "./backup-files.ts";
+import { readAppliedEntry, readRevisions, readTrailer } from "../core/etcd-db/index.ts";
+import type { BackupFile, BackupRecord, RecordedBackup } from "../core/recovery/index.ts";
+import {
+  backupNameWith,
+  backupsAmong,
+  backupTime,
+  isEncrypted,
+  positionInName,
+} from "./backup-files.ts";
 
 const FORMAT = 1;
 
@@ -66,8 +73,12 @@ export function writeRecord(
 function decodeRecord(text: string): BackupRecord | undefined {
   const row = JSON.parse(text);
   if (row.format !== FORMAT || !Number.isSafeInteger(row.revision)) return undefined;
+  const clusterId = BigInt(`0x${row.clusterId}`);
+  const named = isHistoryId(row.history) ? row.history : clusterId.toString(16);
+  const supersededMs = Number.isSafeInteger(row.supersededMs) ? row.supersededMs : 0;
   return {
-    clusterId: BigInt(`0x${row.clusterId}`),
+    clusterId,
+    history: row.isSuperseded === true ? supersededHistory(clusterId, supersededMs) : named,
     memberId: BigInt(`0x${row.memberId}`),
     revision: row.revision,
     bytes: Number(row.bytes),
@@ -75,7 +86,7 @@ function decodeRecord(text: string): BackupRecord | undefined {
     isUploadPending: row.isUploadPending === true,
     isSuperseded: row.isSuperseded === true,
     ...(Number.isSafeInteger(row.index) && { index: row.index }),
-    ...(Number.isSafeInteger(row.supersededMs) && { supersededMs: row.supersededMs }),
+    ...(Number.isSafeInteger(row.term) && { term: row.term }),
   };
 }
 
@@ -88,4 +99,24 @@ export function storedHash(file: ByteSource): string {
 /** Reads only a few pages. Throws if the file is no database. */
 export function snapshotRevision(file: ByteSource): number {
   return readRevisions(new BoltReader(file)).current;
+}
+
+/** Reads only a few pages. Throws if the file is no database. */
+export function databasePosition(reader: BoltReader) {
+  return { ...readAppliedEntry(reader), revision: readRevisions(reader).current };
+}
+
+/** The name of a backup outside its directory, where no record says its history and position. */
+export function uploadName(disk: Disk, directory: string, backup: RecordedBackup): string {
+  const { name, unixMs, record } = backup;
+  const { history, term, index, revision } = record;
+  if (positionInName(name) !== undefined) return name;
+  if (term !== undefined && index !== undefined)
+    return backupNameWith({ history, term, index, revision }, unixMs);
+  const file = disk.open(join(directory, name), "read");
+  try {
+    return backupNameWith({ history, ...databasePosition(new BoltReader(file)) }, unixMs);
+  } finally {
+    file.close();
+  }
 }

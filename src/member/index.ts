@@ -4,27 +4,33 @@
 // server uses them to found members, the offline program to restore them.
 
 export {
+  ARCHIVE_NAME,
   archiveDirectory,
   archiveSegmentName,
   listArchive,
   type SegmentFile,
+  segmentAt,
+  segmentNamesFrom,
 } from "./archive-files.ts";
 export {
+  type BackupPosition,
   backupName,
+  backupNameWith,
   backupsAmong,
   backupTime,
   ENCRYPTED_SUFFIX,
-  encryptedBackupName,
   isEncrypted,
   positionInName,
 } from "./backup-files.ts";
 export {
+  databasePosition,
   listBackups,
   readRecord,
   recordPath,
   recordsDirectory,
   snapshotRevision,
   storedHash,
+  uploadName,
   writeRecord,
 } from "./backup-records.ts";
 export { type DataPaths, dataPaths } from "./data-paths.ts";

@@ -2,6 +2,7 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import type { ByteSource } from "../core/bolt/index.ts";
 import type { BackupRecord } from "../core/recovery/index.ts";
 import {
   backupsAmong,
@@ -24,6 +25,15 @@ export interface BackupInfo {
   readonly bytes: number;
   readonly sha256: string;
   readonly record: BackupRecord | undefined;
+}
+
+/** The files in a backup directory or a bucket. */
+export interface Listing {
+  readonly backups: readonly BackupInfo[];
+  /** The paths of all files next to the backups, and in their archive. */
+  readonly paths: readonly string[];
+  /** Reads a few pages of a backup. */
+  inspect<T>(backup: BackupInfo, read: (file: ByteSource) => T): Promise<T>;
 }
 
 export function describeBackup(disk: Disk, path: string): BackupInfo {
@@ -78,6 +88,7 @@ export function newestBackup(
   all: readonly BackupInfo[],
   directory: string,
   untilMs: number,
+  advice: string,
 ): string {
   const chosen = all.find(({ unixMs = 0 }) => unixMs <= untilMs);
   if (chosen === undefined) {
@@ -91,7 +102,7 @@ export function newestBackup(
   if (further === undefined || Number.isFinite(untilMs)) return chosen.path;
   throw new OfflineError(
     `the newest backup, ${chosen.path}, has revision ${revision}, but ${further.path} has revision ` +
-      `${further.revision}: name the file to restore, or set --at; see etcdx util snapshot list ${directory}`,
+      `${further.revision}: ${advice}; see etcdx util snapshot list ${directory}`,
   );
 }
 

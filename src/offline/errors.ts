@@ -4,3 +4,6 @@
 export class OfflineError extends Error {
   override readonly name = "OfflineError";
 }
+
+/** A bucket could not be read, which says nothing about its files. */
+export class BucketFailure extends OfflineError {}

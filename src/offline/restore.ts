@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { dirname, join, relative, resolve, sep } from "node:path";
+import { isBucketUrl } from "../base/bucket-url.ts";
 import type { Disk } from "../base/contracts/disk.ts";
 import { goQuote } from "../base/go-quote.ts";
 import {
@@ -11,7 +12,7 @@ import {
 } from "../cluster-urls/index.ts";
 import { type DataPaths, dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
-import type { Target } from "./archive/target.ts";
+import type { ArchiveSource } from "./archive/choose-history.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
@@ -24,8 +25,7 @@ import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 
-/** More than a cluster writes between a backup and its end. */
-export const REVISIONS_AHEAD = 1_000_000_000;
+export { bumpAbove, REVISIONS_AHEAD } from "../core/archive/index.ts";
 
 const CLUSTER_PREFIX = "error setting up initial cluster: ";
 
@@ -48,8 +48,8 @@ export interface RestoreRequest {
   readonly salt?: string | undefined;
   /** A stopped member, to be restored with its whole log; `snapshot` is then its directory. */
   readonly member?: DataPaths;
-  /** The point to which the archive is replayed; `snapshot` is then a backup directory. */
-  readonly target?: Target | undefined;
+  /** The archive to replay; `snapshot` is then its location. */
+  readonly archive?: Omit<ArchiveSource, "identities"> | undefined;
   /** Private keys of age, for encrypted files. */
   readonly identities?: readonly string[];
   /**
@@ -134,7 +134,7 @@ export async function restoreSnapshot(
   hooks: BuildHooks,
   build: typeof buildInWorker = buildInWorker,
 ): Promise<void> {
-  const snapshot = resolve(request.snapshot);
+  const snapshot = isBucketUrl(request.snapshot) ? request.snapshot : resolve(request.snapshot);
   const [data, wal] = [resolve(request.dataDir), resolve(request.walDir)];
   const spelling: Spelling = [
     [snapshot, request.snapshot],
@@ -199,13 +199,14 @@ async function buildHashed(
 
 /** What kind of source a request names. A missing or unreadable file fails before anything is created. */
 async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
-  const { member, target, identities = [], skipsHashCheck } = request;
+  const { member, archive, identities = [], skipsHashCheck } = request;
   const plain = { snapshot, isStore: false, member, skipsHashCheck };
   if (member !== undefined) return plain;
   // The build checks the hash of the snapshot that it has chosen or decrypted.
   const converted = { ...plain, skipsHashCheck: true };
-  if (target !== undefined)
-    return { ...converted, archive: { directory: request.snapshot, target, identities } };
+  if (archive !== undefined) return { ...converted, archive: { ...archive, identities } };
+  const copied = { ...converted, decryption: { identities, checksHash: !skipsHashCheck } };
+  if (isBucketUrl(snapshot)) return copied;
   const store = storeAt(disk, snapshot);
   if (store !== undefined) {
     await refuseUsed(store);
@@ -216,8 +217,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   const file = disk.open(snapshot, "read");
   try {
     rejectCompressed(file, request.snapshot);
-    if (!isEncryptedFile(file)) return plain;
-    return { ...converted, decryption: { identities, checksHash: !skipsHashCheck } };
+    return isEncryptedFile(file) ? copied : plain;
   } finally {
     file.close();
   }

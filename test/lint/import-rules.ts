@@ -68,6 +68,7 @@ export const importRules: readonly ImportRule[] = [
     "offline",
     "server/bootstrap",
     "convert",
+    "member",
     "core",
     "platform",
     "api",

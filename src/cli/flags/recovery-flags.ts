@@ -1,10 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { badArguments } from "../failures/exit-code.ts";
-import { textFlag } from "./flag.ts";
+import { type FlagValues, textFlag } from "./flag.ts";
 import { pointInTime } from "./point-in-time.ts";
 
-export const identityFlag = textFlag("file with a private key of age, for encrypted backups");
+export const identityFlag = textFlag(
+  "file or pipe with a private key of age, for encrypted backups; - for standard input",
+);
+
+export const historyFlag = textFlag(
+  "with --from, the history to use if there are several; snapshot list shows them",
+);
+
+/** The value of `--history`; empty if it is not set. */
+export function wantedHistory(values: FlagValues): string {
+  const history = values.ownText("history");
+  if (history !== "" && values.ownText("from") === "") throw badArguments("--history needs --from");
+  // An unset shell variable must not select another history.
+  if (history === "" && values.changed("history")) throw badArguments("--history needs an ID");
+  return history;
+}
 
 /** The value of `--to`: a revision, a time, or `latest`. */
 export function recoveryTarget(text: string) {

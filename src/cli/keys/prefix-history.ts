@@ -9,8 +9,9 @@ import { join } from "node:path";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
+import { type ArchiveSource, historyOfCluster } from "../../offline/archive/choose-history.ts";
 import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
-import { type ArchiveSource, pointText, type Target } from "../../offline/archive/target.ts";
+import { pointText, type Target } from "../../offline/archive/target.ts";
 import { runInWorker } from "../../offline/build/build-in-worker.ts";
 import type { ArchivedChanges } from "../../offline/build/replay-archive.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -18,7 +19,7 @@ import type { Call } from "../command.ts";
 import type { Session } from "../connect.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 import type { KeyRange } from "../key-range.ts";
-import { offlineNow } from "../util/database.ts";
+import { offline, offlineNow } from "../util/database.ts";
 import { longWork } from "../util/long-work.ts";
 import { compactedMeanwhile, oldestRevision, watchPast } from "./past.ts";
 import { RevisionTimes } from "./revision-times.ts";
@@ -26,7 +27,7 @@ import { endOf } from "./snapshot-source.ts";
 
 const DELETE = 1;
 
-type Directory = Omit<ArchiveSource, "target">;
+type Archive = Omit<ArchiveSource, "target">;
 
 /** The cluster, and the revisions of its own history. */
 interface Live {
@@ -45,7 +46,13 @@ export interface HistoryQuery {
   /** 0 for the first change after the target. */
   readonly untilRevision: number;
   /** Undefined to use only the cluster's history. */
-  readonly archive: Directory | undefined;
+  readonly archive:
+    | {
+        readonly location: string;
+        readonly history: string;
+        readonly identities: readonly string[];
+      }
+    | undefined;
 }
 
 export interface PrefixHistory extends KeyChanges {
@@ -65,20 +72,20 @@ export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory>
     const advice = "set --from to a backup directory with an archive";
     return liveHistory(query, live, advice);
   }
-  const { bases } = offlineNow(() => readCatalog(new NodeDisk(), archive.directory));
-  const own = bases.filter((base) => base.clusterId === 0n || base.clusterId === clusterId);
-  if (own.length === 0 && bases[0]) throw otherCluster(bases[0].path, bases[0].clusterId, live);
-  const isArchived = own.some(({ window }) =>
-    target.kind === "time" ? window.unixMs > target.unixMs : window.revision >= target.revision,
+  const { location, history, identities } = archive;
+  const all = await offline(readCatalog(new NodeDisk(), location));
+  const catalog = offlineNow(() => historyOfCluster(all, clusterId, history));
+  const isArchived = catalog.bases.some(({ window }) =>
+    target.kind === "time" ? window.unixMs >= target.unixMs : window.revision >= target.revision,
   );
   // The archive has the more precise times.
   if (isArchived && (target.kind === "time" || target.revision < oldest))
-    return archivedHistory(query, archive, live);
-  const ends = own.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
-  const extent = ends[0] ? `ends at ${pointText(ends[0])}` : "has no backup yet";
-  const advice =
-    `${archive.directory} ${extent}: try again after the next segment (--archive-interval), ` +
-    "or with another member's directory";
+    return archivedHistory(query, { catalog, identities }, live);
+  const [end] = catalog.bases.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
+  const extent = end ? `ends at ${pointText(end)}` : "has no backup yet";
+  const advice = catalog.segments.some((each) => each.history === catalog.history)
+    ? `${location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory`
+    : `${location} ${extent}, and has no segments: try again after the next one if the members have --archive, else load the keys from a backup`;
   return liveHistory(query, live, advice);
 }
 
@@ -107,11 +114,9 @@ async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
   return { ...changes, targetRevision, warning: undefined };
 }
 
-async function archivedHistory(query: HistoryQuery, archive: Directory, live: Live) {
+async function archivedHistory(query: HistoryQuery, archive: Archive, live: Live) {
   const { oldest } = live;
   const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
-  if (target.clusterId !== 0n && target.clusterId !== live.clusterId)
-    throw otherCluster(`${pointText(target)} in ${archive.directory}`, target.clusterId, live);
   const history = { ...changes, targetRevision: target.revision, warning: undefined };
   if (problem === undefined) {
     await addLiveChanges(query, history, lastRevision);
@@ -124,16 +129,9 @@ async function archivedHistory(query: HistoryQuery, archive: Directory, live: Li
   return { ...history, warning: `${unknown}; a key that was deleted again in them is restored` };
 }
 
-function otherCluster(what: string, clusterId: bigint, live: Live): CommandFailure {
-  return failure(
-    `${what} is of cluster ${clusterId.toString(16)}, but this is cluster ` +
-      `${live.clusterId.toString(16)}; check --endpoints and --from`,
-  );
-}
-
 async function fromArchive(
   { call, range, target, untilRevision }: HistoryQuery,
-  archive: Directory,
+  archive: Archive,
   liveRevision: number,
 ): Promise<ArchivedChanges> {
   const wanted = { key: range.key, end: endOf(range.key, range.rangeEnd), untilRevision };

@@ -4,15 +4,14 @@ import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { RpcError } from "../../client/index.ts";
+import { RpcError, withinRateLimits } from "../../client/index.ts";
 import { readIdentities } from "../../offline/archive/identities.ts";
 import type { KeyChange } from "../../offline/archive/key-changes.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { recoveryTarget } from "../flags/recovery-flags.ts";
-import { prefixRange } from "../key-range.ts";
+import { recoveryTarget, wantedHistory } from "../flags/recovery-flags.ts";
+import { behind, prefixRange } from "../key-range.ts";
 import { leaseHex } from "../print/lease-hex.ts";
 import { offlineNow } from "../util/database.ts";
 import { clusterSource, readingOptions } from "./cluster-source.ts";
@@ -41,7 +40,8 @@ interface Step {
 export async function undoPrefix(call: Call, prefix: string): Promise<number> {
   const { values, terminal } = call;
   const wanted = { ...wantedBy(call), range: prefixRange(prefix) };
-  const session = await openSession(call);
+  const opened = await openSession(call);
+  const session = { ...opened, options: { ...opened.options, waitsForRateLimits: true } };
   const records = await Records.open(call, session.format);
   const isDryRun = values.bool("dry-run");
   const options = () => ({ deadlineMs: commandDeadline(values) });
@@ -52,6 +52,11 @@ export async function undoPrefix(call: Call, prefix: string): Promise<number> {
     const steps = await plan(query, history);
     const writes = steps.filter(isWrite);
     preview(records, history, steps);
+    const doubt = wanted.target.kind === "time" && otherWrites(history, wanted.untilRevision);
+    if (doubt) {
+      records.flush();
+      terminal.error(`Warning: ${doubt}\n`);
+    }
     // Repeated later, `--to 10m` could take a good write, or this run's, for the mistake.
     if (wanted.target.kind === "time" && writes.length > 0)
       records.tell([`To repeat this, use --to ${history.targetRevision} instead of the time.\n`]);
@@ -91,8 +96,9 @@ function wantedBy({ values }: Call): Pick<HistoryQuery, "target" | "untilRevisio
     throw badArguments("--until must be after --to");
   const identity = values.text("identity");
   if (identity !== "" && directory === "") throw badArguments("--identity needs --from");
-  const identities = offlineNow(() => readIdentities(new NodeDisk(), identity));
-  return { target, untilRevision, archive: directory ? { directory, identities } : undefined };
+  const identities = offlineNow(() => readIdentities(identity));
+  const archive = { location: directory, history: wantedHistory(values), identities };
+  return { target, untilRevision, archive: directory ? archive : undefined };
 }
 
 /** What to do with each key that differs from the target, in key order. */
@@ -118,14 +124,19 @@ async function plan(query: HistoryQuery, history: PrefixHistory): Promise<Step[]
   };
   const patienceMs = commandDeadline(call.values) - Date.now();
   const source = await clusterSource({ client, range, revision: 0, patienceMs });
-  for await (const now of eachPair(source, range)) {
-    const name = binaryString(now.key);
-    const change = unseen.get(name);
-    unseen.delete(name);
-    if (change !== undefined) await add(name, change, now);
-    else if (now.modRevision > history.targetRevision)
-      await add(name, { existed: false, before: undefined, revision: 0, isDeleted: false }, now);
-  }
+  let rest = range;
+  // The client does not repeat streams by itself.
+  await withinRateLimits({}, async () => {
+    for await (const now of eachPair(source, rest)) {
+      rest = { ...range, key: behind(now.key) };
+      const name = binaryString(now.key);
+      const change = unseen.get(name);
+      unseen.delete(name);
+      if (change !== undefined) await add(name, change, now);
+      else if (now.modRevision > history.targetRevision)
+        await add(name, { existed: false, before: undefined, revision: 0, isDeleted: false }, now);
+    }
+  });
   for (const [name, change] of unseen) await add(name, change);
   return steps.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
@@ -181,6 +192,26 @@ function preview(records: Records, history: PrefixHistory, steps: readonly Step[
     records.tell([
       "Keys that end in their lease's ID are locks; --include-locks undoes them too.\n",
     ]);
+}
+
+/** A time rarely falls right before the mistake: in a busy prefix, an ordinary write comes first. */
+function otherWrites(history: PrefixHistory, givenUntil: number): string | undefined {
+  const counts = new Map<number, number>();
+  for (const { revision } of history.keys.values())
+    counts.set(revision, (counts.get(revision) ?? 0) + 1);
+  const { untilRevision } = history;
+  const isReverted = ([revision]: [number, number]): boolean => revision <= untilRevision;
+  const others = [...counts].filter((change) =>
+    givenUntil === 0 ? !isReverted(change) : isReverted(change),
+  );
+  const [revision, keys] = others.sort((a, b) => b[1] - a[1] || a[0] - b[0])[0] ?? [];
+  if (revision === undefined || (givenUntil !== 0 && others.length === 1)) return undefined;
+  const reverted =
+    givenUntil === 0
+      ? `only the first write after that time, revision ${untilRevision}, which may not be the mistake. The largest later write is kept:`
+      : `${others.length} writes after that time, which may not all be mistakes. The largest is`;
+  const size = keys === 1 ? "1 key" : `${keys} keys`;
+  return `this reverts ${reverted} revision ${revision}, with ${size}; to revert only that, use --to ${revision - 1}`;
 }
 
 function confirm({ values, terminal }: Call, count: number): void {

@@ -1,26 +1,69 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// What `--from`, `--at`, `--to` and `--history` select.
 
-import { type BackupInfo, backupsIn, newestBackup } from "../../offline/backups.ts";
+import { mkdtempSync, rmSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { basename, join } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
+import { readCatalog } from "../../offline/archive/catalog.ts";
+import { type ChosenHistory, chooseHistory } from "../../offline/archive/choose-history.ts";
+import { storedBytes, writeCopy } from "../../offline/archive/stored-bytes.ts";
+import type { Target } from "../../offline/archive/target.ts";
+import { newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
-import { offlineNow } from "./database.ts";
+import { wantedHistory } from "../flags/recovery-flags.ts";
+import { offline, offlineNow } from "./database.ts";
+
+const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export interface ChosenBackup {
-  readonly path: string;
-  /** All in its directory. */
-  readonly among: readonly BackupInfo[];
+  readonly catalog: ChosenHistory;
+  /** Undefined with a target: the replay chooses its backup. */
+  readonly path: string | undefined;
 }
 
-/** The regular backup that `--from` and `--at` mean; undefined without them. */
-export function chosenBackup(values: FlagValues): ChosenBackup | undefined {
-  const [directory, at] = [values.ownText("from"), values.ownText("at")];
-  if (directory === "") {
+/** Undefined without `--from`. */
+export async function chosenBackup(
+  values: FlagValues,
+  target?: Target,
+): Promise<ChosenBackup | undefined> {
+  const [location, at] = [values.ownText("from"), values.ownText("at")];
+  const wanted = wantedHistory(values);
+  if (location === "") {
     if (at === "") return undefined;
     throw badArguments("--at needs --from with a directory");
   }
-  const untilMs = at === "" ? Number.POSITIVE_INFINITY : pointInTime("at", at);
-  const among = offlineNow(() => backupsIn(new NodeDisk(), directory));
-  return { path: offlineNow(() => newestBackup(among, directory, untilMs)), among };
+  const unixMs = at === "" ? Number.POSITIVE_INFINITY : pointInTime("at", at);
+  const point: Target = target ?? (at === "" ? { kind: "latest" } : { kind: "time", unixMs });
+  const all = await offline(readCatalog(new NodeDisk(), location));
+  return offlineNow(() => {
+    const catalog = chooseHistory(all, point, wanted);
+    const advice = "name the file to restore, or set --at";
+    const path = target ? undefined : newestBackup(catalog.backups, location, unixMs, advice);
+    return { catalog, path };
+  });
+}
+
+/** Passes the path of a snapshot; one in a bucket is downloaded for the duration of the work. */
+export async function withLocalSnapshot<T>(path: string, work: (path: string) => Promise<T>) {
+  if (!isBucketUrl(path)) return work(path);
+  const [disk, directory] = [new NodeDisk(), mkdtempSync(join(tmpdir(), "etcdx-snapshot-"))];
+  const remove = (): void => rmSync(directory, { recursive: true, force: true });
+  const interrupt = (signal: NodeJS.Signals): void => {
+    remove();
+    process.kill(process.pid, signal);
+  };
+  for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
+  try {
+    const copy = join(directory, basename(path));
+    await offline(writeCopy(disk, copy, storedBytes(disk, path)));
+    return await work(copy);
+  } finally {
+    for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
+    remove();
+  }
 }

@@ -8,6 +8,7 @@ import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
 import { pointInTime } from "../../cli/flags/point-in-time.ts";
+import { historyFlag } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { eachPair, type KeySource } from "../../cli/keys/key-source.ts";
@@ -48,9 +49,10 @@ export const diff = command({
     "to-rev": int64Flag("revision to compare to, 0 for the latest"),
     snapshot: snapshotFlag,
     from: textFlag(
-      "directory of regular backups: read from the newest instead of a named snapshot",
+      "directory or s3:// URL of regular backups: read from the newest instead of a named snapshot",
     ),
     at: backupTimeFlag,
+    history: historyFlag,
     values: boolFlag("show old and new values"),
     decode: decodeFlag,
   },
@@ -84,12 +86,19 @@ async function run(call: Call): Promise<number> {
   const marks = isInteractive(call) ? colouredMarks(call.environment) : MARKS;
   const showsValues = values.bool("values");
   const present = { range, revision: values.counter("to-rev"), snapshot: "" };
-  try {
-    await withKeys(call, session, old, (before) =>
+  const compare = (snapshot: string) =>
+    withKeys(call, session, { ...old, snapshot }, (before) =>
       withKeys(call, session, present, (after) =>
         tellAll(records, { before, after, range, showsValues, spell, marks }),
       ),
     );
+  try {
+    if (values.text("from") === "") await compare(old.snapshot);
+    else
+      await (await import("../../cli/util/chosen-backup.ts")).withLocalSnapshot(
+        old.snapshot,
+        compare,
+      );
   } finally {
     records.flush();
   }
@@ -104,7 +113,8 @@ async function startingPoint(
   const since = values.text("since");
   const snapshot = values.text("snapshot");
   const revision = values.counter("from-rev");
-  const isBackup = values.text("from") !== "" || values.text("at") !== "";
+  const isBackup =
+    values.text("from") !== "" || values.text("at") !== "" || values.changed("history");
   // The revision may be one of the snapshot.
   const ways = [since !== "", isBackup, snapshot !== "" || revision !== 0];
   if (ways.filter(Boolean).length !== 1) {
@@ -126,7 +136,7 @@ async function startingPoint(
   }
   if (!isBackup) return { revision, snapshot };
   const { chosenBackup } = await import("../../cli/util/chosen-backup.ts");
-  return { revision, snapshot: chosenBackup(values)?.path ?? "" };
+  return { revision, snapshot: (await chosenBackup(values))?.path ?? "" };
 }
 
 interface Comparison {

@@ -8,7 +8,7 @@ import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
-import { identityFlag } from "../../cli/flags/recovery-flags.ts";
+import { historyFlag, identityFlag } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { Records } from "../../cli/keys/records.ts";
 import {
@@ -47,7 +47,10 @@ export const undo = command({
       "with --prefix, the last good revision or time, such as 4711, 10m or 2027-01-31T23:59",
     ),
     until: textFlag("with --prefix, the last revision to revert, or latest"),
-    from: textFlag("with --prefix, a backup directory with an archive, for compacted history"),
+    from: textFlag(
+      "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
+    ),
+    history: historyFlag,
     identity: identityFlag,
     yes: boolFlag("with --prefix, write without asking"),
   },
@@ -64,7 +67,9 @@ async function run(call: Call): Promise<number> {
     const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
     return undoPrefix(call, word);
   }
-  const stray = ["to", "until", "from", "identity", "yes"].find((name) => values.changed(name));
+  const stray = ["to", "until", "from", "history", "identity", "yes"].find((name) =>
+    values.changed(name),
+  );
   if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);
   const revision = values.counter("rev");
   if (revision < 0)

@@ -111,12 +111,14 @@ test("tells what this machine would refuse", async () => {
     "--key-file=/nowhere/key.pem",
     "--initial-cluster=other=http://localhost:2380",
     "--log-outputs=/nowhere/etcd.log",
+    "--audit-log=/nowhere/audit.log",
     "--auth-token=jwt,sign-method=RS256,pub-key=/nowhere/key.pub",
   ]);
   expect(answer.code).toBe(1);
   expect(answer.problems).toEqual([
     expect.stringContaining("v2 http proxy has already been deprecated"),
     "cannot write to /nowhere, which --log-outputs needs: no such file or directory",
+    "cannot write to /nowhere, which --audit-log needs: no such file or directory",
     "open /nowhere/key.pem: no such file or directory",
     expect.stringContaining("/nowhere/key.pub"),
     expect.stringMatching(

@@ -2,6 +2,7 @@
 //
 // A chain is a backup and the segments that continue it without a gap. Only file names are used here.
 
+import type { HistoryId } from "./history-id.ts";
 import type { Segment } from "./segment.ts";
 
 /** The state after an entry. */
@@ -12,10 +13,9 @@ export interface Position {
 
 /** A backup as the start of a chain. */
 export interface Base extends Position {
-  readonly clusterId: bigint;
+  /** Undefined for a backup without a record that no segments continue. */
+  readonly history: HistoryId | undefined;
   readonly unixMs: number;
-  /** When a later history with the same cluster ID was detected. */
-  readonly supersededMs?: number | undefined;
 }
 
 /** The end of what a backup and the archive can restore. */
@@ -41,13 +41,12 @@ function canReachEnd({ index, revision }: Position, segment: Segment): boolean {
 
 /** `segments` are ordered by their first index. */
 export function windowOf(base: Base, segments: readonly Segment[]): Window {
-  const { clusterId, supersededMs = Number.POSITIVE_INFINITY } = base;
   let end: Window = { index: base.index, revision: base.revision, unixMs: base.unixMs };
   let reached = base.index;
   for (const segment of segments) {
     if (segment.firstIndex > reached + 1) break;
     const { lastIndex: index, revision, unixMs } = segment;
-    if (segment.clusterId !== clusterId || unixMs > supersededMs || index <= reached) continue;
+    if (segment.history !== base.history || index <= reached) continue;
     if (!canReachEnd(end, segment)) continue;
     reached = index;
     if (revision !== 0) end = { index, revision, unixMs };
@@ -64,16 +63,13 @@ export function chainStart(last: Segment, segments: readonly Segment[]): number 
   );
 }
 
-/** The segments of a cluster that none of its kept backups needs; none if it has no backups. */
+/** The segments of a history that none of its kept backups needs; none if it has no backups. */
 export function expiredSegments<S extends Segment>(
   segments: readonly S[],
-  kept: readonly Base[],
+  kept: readonly Pick<Base, "index" | "unixMs">[],
 ): S[] {
   // A backup that is being saved needs the newest, whatever their index is after a restore.
   const newestMs = kept.reduce((latest, { unixMs }) => Math.max(latest, unixMs), 0);
-  const isNeededBy = (segment: S, base: Base): boolean =>
-    segment.lastIndex >= base.index && segment.unixMs <= (base.supersededMs ?? segment.unixMs);
-  return segments.filter(
-    (segment) => segment.unixMs < newestMs && !kept.some((base) => isNeededBy(segment, base)),
-  );
+  const firstIndex = kept.reduce((first, { index }) => Math.min(first, index), Infinity);
+  return segments.filter(({ unixMs, lastIndex }) => unixMs < newestMs && lastIndex < firstIndex);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The archive of committed entries: the format of its segments, which of them continue a backup, and
-// which are no longer needed. ADR 39 has the invariants.
+// The archive of committed entries: the format of its segments, which of them continue a backup,
+// which are no longer needed, and which history a restore means. ADR 39 and 48 have the invariants.
 //
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).
@@ -17,9 +17,30 @@ export {
   windowOf,
 } from "./chains.ts";
 export {
+  bumpAbove,
+  type HistorySpan,
+  historiesFor,
+  historySpans,
+  REVISIONS_AHEAD,
+  type Target,
+} from "./histories.ts";
+export {
+  clusterOf,
+  EMPTY_GENERATION,
+  HISTORY_PATTERN,
+  type HistoryId,
+  highestHistory,
+  historyId,
+  isHistoryId,
+  nextHistory,
+  supersededHistory,
+  withSuperseded,
+} from "./history-id.ts";
+export {
   decodeSegment,
   encodeSegment,
   fingerprintOf,
+  requestIdOf,
   type Segment,
   type SegmentBody,
   SegmentError,

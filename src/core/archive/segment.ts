@@ -14,6 +14,7 @@ import {
   encodeEntry,
   entrySize,
 } from "../raft/index.ts";
+import type { HistoryId } from "./history-id.ts";
 import type { TimeMark } from "./time-marks.ts";
 
 const FORMAT = "etcdx archive 1";
@@ -22,7 +23,7 @@ const HASH_BYTES = 32;
 /** What the name of a segment says. Time, revision and fingerprint are those of its last entry. */
 export interface Segment {
   readonly unixMs: number;
-  readonly clusterId: bigint;
+  readonly history: HistoryId;
   readonly memberId: bigint;
   readonly firstIndex: number;
   readonly lastIndex: number;
@@ -44,12 +45,18 @@ export class SegmentError extends Error {
 }
 
 /** Tells apart entries of two histories at one index, without revealing their contents. Never 0. */
-export function fingerprintOf({ type, term, data }: Entry): number {
+export function fingerprintOf(entry: Entry): number {
   const writer = new WireWriter();
-  writer.number64(term);
-  if (type === EntryType.confChange) writer.bigint64(decodeConfChange(data).id);
-  else if (type === EntryType.normal && data.length > 0) writer.bigint64(decodeRequest(data).id);
+  writer.number64(entry.term);
+  const id = requestIdOf(entry);
+  if (id !== undefined) writer.bigint64(id);
   return crc32c(writer.view()) || 1;
+}
+
+/** 0 for the entries of a bootstrap or a forced cluster; undefined for a leader's empty entry. */
+export function requestIdOf({ type, data }: Entry): bigint | undefined {
+  if (type === EntryType.confChange) return decodeConfChange(data).id;
+  return type === EntryType.normal && data.length > 0 ? decodeRequest(data).id : undefined;
 }
 
 export function encodeSegment(name: string, body: SegmentBody, digest: CreateDigest): Uint8Array {

@@ -14,18 +14,18 @@ const CLOCK_SKEW_MS_MAX = 60_000;
 export interface BackupRecord {
   readonly clusterId: bigint;
   readonly memberId: bigint;
+  readonly history: string;
   readonly revision: number;
   /** The last Raft entry that it includes. */
   readonly index?: number;
+  readonly term?: number;
   readonly bytes: number;
   /** The hash at the end of the file, or of the whole file if it is encrypted, in hex. */
   readonly sha256: string;
   /** Whether `--backup-command` has yet to succeed for it. */
   readonly isUploadPending: boolean;
-  /** Whether it belongs to an earlier history with the same cluster ID. */
+  /** Set by 0.2.0 for an earlier history with the same cluster ID. */
   readonly isSuperseded: boolean;
-  /** When that was detected. */
-  readonly supersededMs?: number;
 }
 
 export interface BackupFile {
@@ -37,21 +37,12 @@ export interface BackupFile {
 
 export type RecordedBackup = BackupFile & { readonly record: BackupRecord };
 
-/** The backups of the running cluster, oldest first. Revisions order them even if a clock was wrong. */
-export function ownBackups(files: readonly BackupFile[], clusterId: bigint): RecordedBackup[] {
-  const isOwn = (file: BackupFile): file is RecordedBackup =>
-    file.record?.clusterId === clusterId && !file.record.isSuperseded;
+/** The backups of a history, oldest first. Revisions order them even if a clock was wrong. */
+export function ownBackups(files: readonly BackupFile[], history: string): RecordedBackup[] {
+  const isOwn = (file: BackupFile): file is RecordedBackup => file.record?.history === history;
   return files
     .filter(isOwn)
     .sort((a, b) => a.record.revision - b.record.revision || a.unixMs - b.unixMs);
-}
-
-/** Those of a cluster's backups that a revision which went back reveals as an earlier history. */
-export function supersededBackups(
-  own: readonly RecordedBackup[],
-  revision: number,
-): readonly RecordedBackup[] {
-  return own.some(({ record }) => record.revision > revision) ? own : [];
 }
 
 /** Free space that backups leave on a volume that also has the store or the WAL. */
@@ -71,27 +62,24 @@ export function expiredBackups(
 }
 
 /**
- * The backups to delete so that `neededBytes` more fit; `spareBytes` is the free space beyond the
- * reserve. The newest always stays. If even that is not enough, only the reserve is restored.
+ * The backups that a bucket no longer keeps. Several members may upload one each per interval, so
+ * it keeps as long a time as a directory does.
  */
-export function backupsToEvict(
-  own: readonly RecordedBackup[],
-  spareBytes: number,
-  neededBytes: number,
-): { readonly evicted: readonly RecordedBackup[]; readonly fits: boolean } {
-  const candidates = own
+export function expiredUploads<B extends { readonly unixMs: number }>(
+  oldestFirst: readonly B[],
+  keep: number,
+  intervalMs: number,
+): B[] {
+  const untilMs = (oldestFirst.at(-1)?.unixMs ?? 0) - keep * intervalMs;
+  const surplus = oldestFirst.slice(0, Math.max(oldestFirst.length - keep, 0));
+  return surplus.filter(({ unixMs }) => unixMs <= untilMs);
+}
+
+/** The backups that may be deleted for space, in order: uploaded ones first, and never the newest. */
+export function evictionOrder(own: readonly RecordedBackup[]): RecordedBackup[] {
+  return own
     .slice(0, -1)
     .sort((a, b) => Number(a.record.isUploadPending) - Number(b.record.isUploadPending));
-  const fits =
-    candidates.reduce((sum, { record }) => sum + record.bytes, spareBytes) >= neededBytes;
-  const evicted: RecordedBackup[] = [];
-  let spare = spareBytes;
-  for (const backup of candidates) {
-    if (spare >= (fits ? neededBytes : 0)) break;
-    evicted.push(backup);
-    spare += backup.record.bytes;
-  }
-  return { evicted, fits };
 }
 
 /** The latest of these backup times that is not in the future; 0 if there is none. */

@@ -13,13 +13,13 @@ export {
   type BackupMember,
   type BackupRecord,
   backupDelayMs,
-  backupsToEvict,
+  evictionOrder,
   expiredBackups,
+  expiredUploads,
   latestBackupMs,
   ownBackups,
   type RecordedBackup,
   reserveBytes,
-  supersededBackups,
 } from "./backups.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";

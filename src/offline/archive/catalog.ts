@@ -1,19 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a backup directory can restore. Needs no key, and reads no segment.
+// What a backup directory or a bucket can restore. Needs no key, and reads no segment.
 
 import { basename, resolve } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
-import { type Base, continues, type Window, windowOf } from "../../core/archive/index.ts";
-import { BoltReader } from "../../core/bolt/index.ts";
-import { readAppliedEntry, readRevisions } from "../../core/etcd-db/index.ts";
+import {
+  type Base,
+  continues,
+  type HistoryId,
+  type HistorySpan,
+  historySpans,
+  type Position,
+  type Window,
+  windowOf,
+  withSuperseded,
+} from "../../core/archive/index.ts";
+import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   archiveDirectory,
-  listArchive,
+  databasePosition,
   positionInName,
   type SegmentFile,
+  segmentAt,
 } from "../../member/index.ts";
-import { type BackupInfo, backupsIn } from "../backups.ts";
+import { type BackupInfo, backupsIn, type Listing } from "../backups.ts";
+
+/** The names of backups have whole seconds. */
+const NAME_PRECISION_MS = 1000;
 
 export interface ChainBase extends Base {
   readonly path: string;
@@ -21,50 +35,96 @@ export interface ChainBase extends Base {
   readonly window: Window;
 }
 
+/** Plain data, to pass between threads. */
 export interface Catalog {
+  /** A directory or a bucket's URL, as the user wrote it. */
+  readonly location: string;
+  /** The newest first. */
   readonly backups: readonly BackupInfo[];
   /** The readable backups, the newest first. */
   readonly bases: readonly ChainBase[];
-  /** Of all clusters, by their first index. */
+  /** Of all histories, by their first index. */
   readonly segments: readonly SegmentFile[];
+  readonly histories: readonly HistorySpan[];
+  /** Of all files, whatever their history is. */
+  readonly highestRevision: number;
+  /** Files that look like segments, but have another name. */
+  readonly ignored: readonly string[];
 }
 
-/** Segments may also be next to the backups, as after a download from a bucket. */
-export function readCatalog(
-  disk: Disk,
-  directory: string,
-  backups: readonly BackupInfo[] = backupsIn(disk, directory),
-): Catalog {
-  const path = resolve(directory);
-  const segments = listArchive(disk, path, archiveDirectory(path));
-  const bases = backups.flatMap((backup) => {
-    if (backup.revision === undefined) return [];
+/** Segments may also be next to the backups, as after `--backup-command`. */
+export async function readCatalog(disk: Disk, location: string): Promise<Catalog> {
+  const listing = isBucketUrl(location)
+    ? await (await import("./bucket-listing.ts")).bucketListing(location)
+    : directoryListing(disk, location);
+  const { backups, paths } = listing;
+  const segments = withSuperseded(
+    paths.flatMap((path) => segmentAt(path) ?? []).sort((a, b) => a.firstIndex - b.firstIndex),
+    backups.flatMap(({ record }) => record?.history ?? []),
+  );
+  const bases: ChainBase[] = [];
+  for (const backup of backups.filter(({ revision }) => revision !== undefined)) {
     const { path, unixMs = 0, record } = backup;
-    const position = positionInName(basename(path)) ?? positionInFile(disk, backup, segments);
-    const base = { ...position, path, unixMs, supersededMs: record?.supersededMs };
-    return [{ ...base, window: windowOf(base, segments) }];
-  });
-  return { backups, bases, segments };
-}
-
-/** A snapshot has no cluster ID. Without a record, it is that of the segments of its members. */
-function positionInFile(disk: Disk, { path, record }: BackupInfo, segments: Catalog["segments"]) {
-  const file = disk.open(resolve(path), "read");
-  try {
-    const reader = new BoltReader(file);
-    const position = databasePosition(reader);
-    if (record !== undefined) return { ...position, clusterId: record.clusterId };
-    const members = reader.bucket("members");
-    const isOfMember = ({ memberId }: SegmentFile): boolean =>
-      members?.get(Buffer.from(memberId.toString(16))) !== undefined;
-    const following = segments.filter((each) => continues(position, each) && isOfMember(each));
-    const [clusterId = 0n, other] = new Set(following.map((each) => each.clusterId));
-    return { ...position, clusterId: other === undefined ? clusterId : 0n };
-  } finally {
-    file.close();
+    const position =
+      positionInName(basename(path)) ??
+      (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
+    const base = { ...position, history: record?.history ?? position.history, path, unixMs };
+    bases.push({ ...base, window: windowOf(base, segments) });
   }
+  const assigned = bases.flatMap(({ history, ...rest }) => (history ? { ...rest, history } : []));
+  const histories = historySpans([...assigned, ...segments]);
+  const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
+  const revisions = [
+    ...histories.map((span) => span.highestRevision),
+    ...bases.map((base) => base.revision),
+  ];
+  const highestRevision = revisions.reduce((a, b) => Math.max(a, b), 0);
+  return { location, backups, bases, segments, histories, highestRevision, ignored };
 }
 
-export function databasePosition(reader: BoltReader) {
-  return { ...readAppliedEntry(reader), revision: readRevisions(reader).current };
+function directoryListing(disk: Disk, directory: string): Listing {
+  const backups = backupsIn(disk, directory);
+  const folders = [resolve(directory), archiveDirectory(resolve(directory))];
+  return {
+    backups,
+    paths: folders.flatMap((folder) => disk.list(folder).map((name) => resolve(folder, name))),
+    inspect: async ({ path }, read) => {
+      const file = disk.open(resolve(path), "read");
+      try {
+        return read(file);
+      } finally {
+        file.close();
+      }
+    },
+  };
+}
+
+function positionInFile(file: ByteSource, backup: BackupInfo, segments: Catalog["segments"]) {
+  const reader = new BoltReader(file);
+  const position = databasePosition(reader);
+  if (backup.record !== undefined) return { ...position, history: backup.record.history };
+  const members = reader.bucket("members");
+  const isMember = (id: bigint): boolean =>
+    members?.get(Buffer.from(id.toString(16))) !== undefined;
+  return { ...position, history: historyOf(position, backup.unixMs ?? 0, isMember, segments) };
+}
+
+/** A snapshot does not name its history. It is that of its members' segments, if only one fits. */
+function historyOf(
+  position: Position,
+  unixMs: number,
+  isMember: (id: bigint) => boolean,
+  segments: Catalog["segments"],
+): HistoryId | undefined {
+  const fits = (each: SegmentFile): boolean =>
+    continues(position, each) ||
+    (each.lastIndex === position.index && each.revision === position.revision);
+  const fitting = segments.filter((each) => fits(each) && isMember(each.memberId));
+  const candidates = new Set(fitting.map(({ history }) => history));
+  if (candidates.size < 2) return [...candidates][0];
+  const [running, other] = historySpans(segments).filter(
+    ({ history, firstMs, lastMs }) =>
+      candidates.has(history) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
+  );
+  return other === undefined ? running?.history : undefined;
 }

@@ -1,22 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { basename } from "node:path";
-import { type Disk, DiskError } from "../../base/contracts/disk.ts";
+import { equalBytes } from "../../base/bytes.ts";
+import type { Disk } from "../../base/contracts/disk.ts";
 import {
-  decodeSegment,
   fingerprintOf,
   hasNext,
   type Position,
   type SegmentBody,
-  SegmentError,
   type TimeMark,
 } from "../../core/archive/index.ts";
 import type { Entry } from "../../core/raft/index.ts";
-import { ENCRYPTED_SUFFIX, type SegmentFile } from "../../member/index.ts";
-import { createSha256 } from "../../platform/sha256.ts";
+import type { SegmentFile } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
-import { plainBytes } from "./decryption.ts";
+import type { ChosenHistory } from "./choose-history.ts";
+import { SegmentCache } from "./segment-cache.ts";
+import { pointText } from "./target.ts";
+
+const OTHER_HISTORY = "is of another history of this cluster ID";
 
 /** The last entry that was applied. */
 export interface Applied extends Position {
@@ -26,47 +27,48 @@ export interface Applied extends Position {
   readonly unixMs: number;
 }
 
+interface Entries {
+  readonly kind: "entries";
+  readonly file: SegmentFile;
+  readonly entries: readonly Entry[];
+  readonly marks: readonly TimeMark[];
+}
+
 export type ChainPart =
-  | {
-      readonly kind: "entries";
-      readonly file: SegmentFile;
-      readonly entries: readonly Entry[];
-      readonly marks: readonly TimeMark[];
-    }
+  | Entries
   /** The next entry is later than the time. */
   | { readonly kind: "later" }
   | { readonly kind: "end" | "broken"; readonly reason: string };
 
 /** Finds the entries that continue a backup, in the segments of whichever member has them. */
 export class ChainReader {
-  readonly #disk: Disk;
-  readonly #identities: readonly string[];
   readonly #base: ChainBase;
   readonly #all: Catalog["segments"];
-  readonly #own: Catalog["segments"];
+  readonly #branch: number | undefined;
+  readonly #cache: SegmentCache;
+  #own: Catalog["segments"];
+  /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
+  #isInBranch = false;
 
-  constructor(disk: Disk, { segments }: Catalog, base: ChainBase, identities: readonly string[]) {
-    this.#disk = disk;
-    this.#identities = identities;
+  constructor(disk: Disk, catalog: ChosenHistory, base: ChainBase, identities: readonly string[]) {
     this.#base = base;
-    this.#all = segments;
-    const { clusterId, supersededMs = Number.POSITIVE_INFINITY } = base;
-    this.#own = segments.filter(
-      (each) => each.clusterId === clusterId && each.unixMs <= supersededMs,
+    this.#all = catalog.segments;
+    this.#branch = catalog.branch;
+    this.#own = catalog.segments.filter(
+      ({ history, lastIndex }) => history === base.history && lastIndex >= base.index,
     );
+    this.#cache = new SegmentCache(disk, this.#own, identities);
   }
 
-  /** What the segments say about the backup's last entry; `appliedMs` if one of them has it. */
+  /** What the segments say about the backup's last entry; it was applied by `appliedMs`, if known. */
   async start(): Promise<Applied & { readonly appliedMs: number | undefined }> {
     const start = { ...this.#base, fingerprint: 0 };
     const { index, path } = start;
-    let found: { file: SegmentFile; fingerprint: number; appliedMs: number | undefined }[] = [];
-    for (const file of this.#own) {
-      if (file.firstIndex > index + 1 || file.lastIndex < index) continue;
+    let found: { file: SegmentFile; fingerprint: number; appliedMs: number }[] = [];
+    for (const file of this.#own.filter(({ firstIndex }) => firstIndex <= index + 1)) {
       const body = await this.#read(file, start);
       if (typeof body === "string") continue;
-      const mark = body.marks.find((each) => each.index >= index);
-      const appliedMs = file.firstIndex <= index ? (mark ?? file).unixMs : undefined;
+      const { unixMs: appliedMs } = body.marks.find((each) => each.index >= index) ?? file;
       found.push({ file, fingerprint: fingerprintIn(body, file, index), appliedMs });
     }
     const histories = (): number[] => [...new Set(found.flatMap((each) => each.fingerprint || []))];
@@ -80,41 +82,120 @@ export class ChainReader {
           `wrong one away: ${found.map(({ file }) => file.path).join(", ")}`,
       );
     }
-    const times = found.flatMap(({ appliedMs }) => appliedMs ?? []);
-    return { ...start, fingerprint, appliedMs: times.length > 0 ? Math.min(...times) : undefined };
+    const earliest = (among: typeof found): number | undefined =>
+      among.map(({ appliedMs }) => appliedMs).sort((a, b) => a - b)[0];
+    const unixMs = earliest(found.filter(({ file }) => file.firstIndex <= index)) ?? start.unixMs;
+    return { ...start, fingerprint, unixMs, appliedMs: earliest(found) };
   }
 
   /** The next entries that some member had applied by `untilMs`. */
   async next(at: Applied, untilMs: number): Promise<ChainPart> {
+    this.#cache.dropBefore(at.index);
     let problem: string | undefined;
-    let isLater = false;
+    const later: { file: SegmentFile; marks: readonly TimeMark[] }[] = [];
     const following = this.#own.filter((file) => hasNext(at.index, file));
     for (const file of following.sort((a, b) => b.lastIndex - a.lastIndex)) {
       const body = await this.#read(file, at);
       if (typeof body === "string") {
-        problem ??= body;
+        if (!this.#isInBranch || !body.endsWith(OTHER_HISTORY)) problem ??= body;
         continue;
       }
       const marks = body.marks.filter(({ index }) => index > at.index);
       const lastIndex = lastIndexBy(untilMs, marks, file) ?? at.index;
       const entries = body.entries.filter(({ index }) => index > at.index && index <= lastIndex);
-      if (entries.length > 0) return { kind: "entries", file, entries, marks };
-      isLater = true;
+      if (entries.length === 0) later.push({ file, marks });
+      else
+        return (
+          (await this.#untilFork({ kind: "entries", file, entries, marks })) ??
+          this.next(at, untilMs)
+        );
     }
-    if (isLater) return { kind: "later" };
-    if (problem !== undefined) return { kind: "broken", reason: problem };
-    return this.lacking(at);
+    for (const { file, marks } of later) {
+      const repeated = await this.#markAfterStepBack(file, marks, untilMs);
+      if (repeated === undefined) continue;
+      const reason = `a member's clock went back, and showed that time also after ${pointText(repeated)}: use a revision`;
+      return { kind: "broken", reason };
+    }
+    const endsThen = ({ lastIndex, unixMs }: SegmentFile) =>
+      lastIndex === at.index && unixMs >= untilMs;
+    if (later.length > 0 || at.unixMs >= untilMs || this.#own.some(endsThen))
+      return { kind: "later" };
+    return problem === undefined ? this.lacking(at) : { kind: "broken", reason: problem };
   }
 
-  /** Why no segment of the cluster has the entry after this one. */
+  /** The last of a member's marks that is by `untilMs`, although the first of `marks` is later. */
+  async #markAfterStepBack(file: SegmentFile, marks: readonly TimeMark[], untilMs: number) {
+    const lateMs = (marks[0] ?? file).unixMs;
+    const earlier = this.#own.filter(
+      (each) =>
+        each.memberId === file.memberId && each.firstIndex > file.lastIndex && each.unixMs < lateMs,
+    );
+    const around = [
+      earlier.findLast((each) => each.unixMs <= untilMs),
+      earlier.find((each) => each.unixMs > untilMs),
+    ];
+    const all = [...marks];
+    for (const each of around) {
+      const body = each && (await this.#cache.read(each));
+      if (typeof body === "object") all.push(...body.marks);
+    }
+    return all.findLast(({ unixMs }) => unixMs <= untilMs);
+  }
+
+  /** The entries on which all segments agree; undefined if a branch was entered instead. */
+  async #untilFork(part: Entries): Promise<ChainPart | undefined> {
+    let { entries } = part;
+    const first = entries[0]?.index ?? 0;
+    for (const rival of this.#isInBranch ? [] : this.#own) {
+      if (rival.firstIndex > (entries.at(-1)?.index ?? 0)) break;
+      // An earlier history had ended before the backup was saved.
+      if (rival === part.file || rival.lastIndex < first || rival.unixMs < this.#base.unixMs)
+        continue;
+      const body = await this.#cache.read(rival);
+      if (typeof body === "string") continue;
+      const theirs = ({ index }: Entry): Entry | undefined =>
+        body.entries[index - rival.firstIndex];
+      const ours = entries.find((entry) => !isSameEntry(entry, theirs(entry) ?? entry));
+      if (ours === undefined) continue;
+      if (ours.index > first) entries = entries.slice(0, ours.index - first);
+      else return this.#enterBranch(part, rival, ours, theirs(ours) ?? ours);
+    }
+    return { ...part, entries };
+  }
+
+  async #enterBranch(part: Entries, rival: SegmentFile, ours: Entry, theirs: Entry) {
+    const branches = [
+      { file: part.file, fingerprint: fingerprintOf(ours) },
+      { file: rival, fingerprint: fingerprintOf(theirs) },
+    ];
+    const [unwanted, other] = branches.filter(({ fingerprint }) => fingerprint !== this.#branch);
+    if (unwanted === undefined || other !== undefined) {
+      const lines = branches.map(
+        ({ file, fingerprint }) =>
+          `\n  --history ${file.history}/${fingerprint.toString(16)}  (${file.path})`,
+      );
+      throw new OfflineError(
+        `the history has two branches from entry ${ours.index} on; select one:${lines.join("")}`,
+      );
+    }
+    for (const file of this.#own.filter((each) => hasNext(ours.index - 1, each))) {
+      const body = await this.#cache.read(file);
+      if (typeof body === "object" && fingerprintIn(body, file, ours.index) !== this.#branch)
+        this.#own = this.#own.filter((each) => each !== file);
+    }
+    this.#isInBranch = true;
+    return undefined;
+  }
+
+  /** Why no segment of the history has the entry after this one. */
   lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "broken"; reason: string } {
     const isAhead = ({ lastIndex, unixMs }: SegmentFile): boolean =>
       lastIndex > at.index && unixMs >= at.unixMs;
     const resumed = this.#own.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
     const foreign = this.#all.find(
-      (each) => each.clusterId !== this.#base.clusterId && hasNext(at.index, each),
+      (each) => each.history !== this.#base.history && hasNext(at.index, each),
     );
-    const other = foreign === undefined ? "" : ` (${foreign.path} is of another cluster)`;
+    const other = foreign === undefined ? "" : ` (${foreign.path} is of another history)`;
     if (resumed === undefined)
       return { kind: "end", reason: `the archive ends at entry ${at.index}${other}` };
     const gap = `entries ${at.index + 1} to ${resumed.firstIndex - 1}`;
@@ -123,21 +204,14 @@ export class ChainReader {
 
   /** The contents of a segment, or why it cannot continue this position. */
   async #read(file: SegmentFile, at: Applied): Promise<SegmentBody | string> {
-    const { path } = file;
-    try {
-      const chunks: Uint8Array[] = [];
-      for await (const chunk of plainBytes(this.#disk, path, this.#identities)) chunks.push(chunk);
-      const name = basename(path, ENCRYPTED_SUFFIX);
-      const body = decodeSegment(name, Buffer.concat(chunks), createSha256);
-      return isOfHistory(body, file, at)
-        ? body
-        : `${path} is of another history of this cluster ID`;
-    } catch (error) {
-      if (error instanceof SegmentError) return `${path} is corrupt: ${error.message}`;
-      if (error instanceof OfflineError || error instanceof DiskError) return error.message;
-      throw error;
-    }
+    const body = await this.#cache.read(file);
+    if (typeof body === "string" || isOfHistory(body, file, at)) return body;
+    return `${file.path} ${OTHER_HISTORY}`;
   }
+}
+
+function isSameEntry(one: Entry, other: Entry): boolean {
+  return one.term === other.term && equalBytes(one.data, other.data);
 }
 
 /** Stops at the first later mark, so that a clock that was set back lets no later entry in. */
@@ -160,6 +234,6 @@ function isOfHistory(body: SegmentBody, file: SegmentFile, at: Applied): boolean
     const [entries, revisions] = [index - at.index, revision - at.revision];
     return revisions >= Math.min(entries, 0) && revisions <= Math.max(entries, 0);
   };
-  const isSameEntry = term === at.term && fingerprint === (at.fingerprint || fingerprint);
-  return isSameEntry && body.marks.every(isReachable);
+  const isLinked = term === at.term && fingerprint === (at.fingerprint || fingerprint);
+  return isLinked && body.marks.every(isReachable);
 }

@@ -6,7 +6,8 @@ import { newestBackup } from "../backups.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
-import { type ArchiveSource, pointText, type Target, targetText } from "./target.ts";
+import type { ArchiveSource } from "./choose-history.ts";
+import { pointText, type Target, targetText } from "./target.ts";
 
 /** Unless a segment says when, a backup may have writes until this long after the time in its name. */
 const BACKUP_START_MS_MAX = 60_000;
@@ -18,16 +19,14 @@ export interface Chain {
 }
 
 /** The newest backup before the target. Throws if it is known that the archive does not reach it. */
-export async function chooseChain(
-  disk: Disk,
-  catalog: Catalog,
-  { directory, target, identities }: ArchiveSource,
-): Promise<Chain> {
+export async function chooseChain(disk: Disk, source: ArchiveSource): Promise<Chain> {
+  const { catalog, target, identities } = source;
   const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
   const newest = newestBackup(
     catalog.backups,
-    directory,
+    catalog.location,
     target.kind === "latest" ? Infinity : Number.MAX_VALUE,
+    "set --to to a revision or a time",
   );
   const bases =
     target.kind === "latest"
@@ -37,14 +36,21 @@ export async function chooseChain(
         : basesFor(target.revision, catalog, readerOf);
   for (const base of bases) {
     const reader = readerOf(base);
-    const start = await reader.start();
-    const { appliedMs = base.unixMs + BACKUP_START_MS_MAX } = start;
-    if (target.kind !== "time" || appliedMs <= target.unixMs)
-      return { base, reader, start: { ...start, unixMs: start.appliedMs ?? base.unixMs } };
+    const { appliedMs = Infinity, ...start } = await reader.start();
+    const latestMs = Math.min(appliedMs, base.unixMs + BACKUP_START_MS_MAX);
+    if (target.kind !== "time" || latestMs <= target.unixMs || isOnlyAt(base, bases, target.unixMs))
+      return { base, reader, start };
   }
   if (target.kind === "latest" || catalog.bases.length === 0)
     throw new OfflineError(`${newest} is unreadable; move it away to use an earlier backup`);
   throw unreachable(catalog, target, "no backup is that old", undefined);
+}
+
+/** The time in a backup's name is printed as recoverable, also where no earlier chain reaches it. */
+function isOnlyAt(base: ChainBase, bases: readonly ChainBase[], unixMs: number): boolean {
+  return (
+    base.unixMs === unixMs && bases.every((each) => each === base || each.window.unixMs < unixMs)
+  );
 }
 
 function basesFor(
@@ -59,16 +65,6 @@ function basesFor(
     .filter(({ window }) => window.revision >= revision)
     .sort((a, b) => order(b) - order(a));
   const [first] = covering;
-  const isOtherHistory = ({ clusterId, supersededMs }: ChainBase): boolean =>
-    (clusterId !== 0n && first?.clusterId !== 0n && clusterId !== first?.clusterId) ||
-    supersededMs !== first?.supersededMs;
-  const other = covering.find(isOtherHistory);
-  if (other !== undefined) {
-    throw new OfflineError(
-      `two clusters had revision ${revision}, those of ${first?.path} and ${other.path}; ` +
-        "set --to to a time, or move the backups of the wrong one away",
-    );
-  }
   const [nearest] = earlier.toSorted((a, b) => b.window.revision - a.window.revision);
   if (first !== undefined || nearest === undefined) return covering;
   const { reason } = readerOf(nearest).lacking(nearest.window);
@@ -77,7 +73,7 @@ function basesFor(
 
 /** The error for a target that cannot be restored; `before` is the last point that can. */
 export function unreachable(
-  { bases }: Catalog,
+  { bases, histories }: Catalog,
   target: Target,
   reason: string,
   before: Window | undefined,
@@ -90,5 +86,6 @@ export function unreachable(
   const points = [before, after].flatMap((point) => (point ? [pointText(point)] : []));
   const nearest = `the nearest recoverable ${points.length > 1 ? "points are" : "point is"}`;
   const advice = points.length === 0 ? "" : `; ${nearest} ${points.join(" and ")}`;
-  return new OfflineError(`cannot restore to ${targetText(target)}: ${reason}${advice}`);
+  const others = histories.length > 1 ? "; snapshot list shows other histories for --history" : "";
+  return new OfflineError(`cannot restore to ${targetText(target)}: ${reason}${advice}${others}`);
 }

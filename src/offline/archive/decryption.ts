@@ -1,29 +1,31 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { resolve } from "node:path";
+import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
-import { FILE_MODE } from "../../base/file-modes.ts";
 import { decrypted, isWrongIdentity } from "../../platform/age.ts";
 import { isEncryptedFile } from "../database/database-file.ts";
-import { OfflineError } from "../errors.ts";
+import { BucketFailure, OfflineError } from "../errors.ts";
+import { storedBytes, writeCopy } from "./stored-bytes.ts";
 
-const CHUNK_BYTES = 1024 * 1024;
-
-/** The bytes of a file, decrypted if it is encrypted. */
+/** The bytes of a file or an object, decrypted if it is encrypted. */
 export async function* plainBytes(
   disk: Disk,
   path: string,
   identities: readonly string[],
 ): AsyncGenerator<Uint8Array> {
-  const file = disk.open(resolve(path), "read");
-  function* chunks(): Generator<Uint8Array> {
-    for (let at = 0; at < file.size(); at += CHUNK_BYTES) yield file.read(at, CHUNK_BYTES);
-  }
+  const stored = storedBytes(disk, path);
   try {
-    yield* isEncryptedFile(file) ? decrypted(chunks(), identities) : chunks();
+    const { value: first = new Uint8Array() } = await stored.next();
+    const chunks = (async function* () {
+      yield first;
+      yield* stored;
+    })();
+    const isEncrypted = isEncryptedFile({ read: (at, length) => first.subarray(at, at + length) });
+    yield* isEncrypted ? decrypted(chunks, identities) : chunks;
   } catch (cause) {
-    if (cause instanceof DiskError) throw cause;
+    if (cause instanceof DiskError || cause instanceof BucketFailure) throw cause;
     const problem = !isWrongIdentity(cause)
       ? `is corrupt: it cannot be decrypted (${errorText(cause)})`
       : identities.length === 0
@@ -31,30 +33,23 @@ export async function* plainBytes(
         : "is encrypted to other keys than those in --identity";
     throw new OfflineError(`${path} ${problem}`, { cause });
   } finally {
-    file.close();
+    await stored.return(undefined);
   }
 }
 
-/** The path of a snapshot in plain form: its own, or `copy`, which is then written. */
+/** The path of a snapshot as a plain file: its own, or `copy`, which is then written. */
 export async function plainSnapshot(
   disk: Disk,
   path: string,
   identities: readonly string[],
   copy: string,
 ): Promise<string> {
-  const source = disk.open(resolve(path), "read");
-  const isPlain = !isEncryptedFile(source);
-  source.close();
-  if (isPlain) return resolve(path);
-  const file = disk.open(copy, "create-exclusive", FILE_MODE);
-  try {
-    let at = 0;
-    for await (const chunk of plainBytes(disk, path, identities)) {
-      file.write(chunk, at);
-      at += chunk.length;
-    }
-    return copy;
-  } finally {
-    file.close();
+  if (!isBucketUrl(path)) {
+    const source = disk.open(resolve(path), "read");
+    const isPlain = !isEncryptedFile(source);
+    source.close();
+    if (isPlain) return resolve(path);
   }
+  await writeCopy(disk, copy, plainBytes(disk, path, identities));
+  return copy;
 }

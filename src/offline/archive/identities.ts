@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { resolve } from "node:path";
-import type { Disk } from "../../base/contracts/disk.ts";
+import { closeSync, openSync, readSync } from "node:fs";
+import { systemErrorText } from "../../base/system-error.ts";
 import { encodingOf } from "../../base/text-encoding.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
-import { describeFailure } from "../describe-failure.ts";
 import { OfflineError } from "../errors.ts";
 
 const FILE_BYTES_MAX = 1024 * 1024;
+const STDIN = ["-", "/dev/stdin"];
 
 /** The private keys in an identity file of age; none for an empty path. Errors never quote it. */
-export function readIdentities(disk: Disk, path: string): string[] {
+export function readIdentities(path: string): string[] {
   if (path === "") return [];
-  const lines = textOf(disk, path).split(/[\r\n]+/);
+  const lines = textOf(path).split(/[\r\n]+/);
   const keys = lines.map((line) => line.trim()).filter((line) => /^[^#]/.test(line));
   if (keys.length > 0 && keys.every((key) => ageKeyKind(key) === "private")) return keys;
   const isLocked = /^(age-encryption\.org|-----BEGIN AGE)/.test(keys[0] ?? "");
+  if (keys.length === 0)
+    throw new OfflineError(`${path} is not an identity file of age: it has no key`);
   const cause = isLocked
     ? "it is encrypted; decrypt it with age -d first"
     : keys.some((key) => ageKeyKind(key) === "public")
@@ -24,16 +26,21 @@ export function readIdentities(disk: Disk, path: string): string[] {
   throw new OfflineError(`${path} is not an identity file of age: ${cause}`);
 }
 
-function textOf(disk: Disk, path: string): string {
+/** Reads in sequence, since the file may be a pipe. */
+function textOf(path: string): string {
   try {
-    const file = disk.open(resolve(path), "read");
+    const bytes = Buffer.alloc(FILE_BYTES_MAX);
+    // A socket, as ssh may pass, cannot be opened by its path.
+    const file = STDIN.includes(path) ? 0 : openSync(path, "r");
+    let length = 0;
     try {
-      const bytes = file.read(0, FILE_BYTES_MAX);
-      return new TextDecoder(encodingOf(bytes)).decode(bytes);
+      for (let count = 1; count > 0 && length < bytes.length; length += count)
+        count = readSync(file, bytes, length, bytes.length - length, null);
     } finally {
-      file.close();
+      if (file !== 0) closeSync(file);
     }
+    return new TextDecoder(encodingOf(bytes.subarray(0, length))).decode(bytes.subarray(0, length));
   } catch (cause) {
-    throw describeFailure(cause, [[resolve(path), path]]);
+    throw new OfflineError(`cannot read --identity ${path}: ${systemErrorText(cause)}`, { cause });
   }
 }

@@ -7,18 +7,20 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { importRows } from "../../convert/index.ts";
-import { fingerprintOf } from "../../core/archive/index.ts";
+import { fingerprintOf, type HistoryId } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { StoredEvent } from "../../core/mvcc/index.ts";
+import { databasePosition } from "../../member/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
-import { type Catalog, type ChainBase, databasePosition, readCatalog } from "../archive/catalog.ts";
+import type { ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";
 import { type Chain, chooseChain, unreachable } from "../archive/choose-base.ts";
+import type { ArchiveSource } from "../archive/choose-history.ts";
 import { plainSnapshot } from "../archive/decryption.ts";
 import { addChange, type KeyChanges } from "../archive/key-changes.ts";
-import type { ArchiveSource, Target } from "../archive/target.ts";
+import type { Target } from "../archive/target.ts";
 import { checkHash } from "../check/check-hash.ts";
 import { OfflineError } from "../errors.ts";
 
@@ -29,7 +31,9 @@ const BUFFER_BYTES_MAX = 32 * 1024 * 1024;
 /** The state that a replay has reached. */
 export interface Replayed extends Applied {
   readonly backup: string;
-  readonly clusterId: bigint;
+  readonly history: HistoryId | undefined;
+  /** How many were applied to the backup. */
+  readonly entries: number;
 }
 
 export interface ChangesJob {
@@ -82,14 +86,14 @@ async function withReplay<T>(
   directory: string,
   work: (replay: Replay) => Promise<T>,
 ): Promise<T> {
-  const catalog: Catalog = readCatalog(disk, source.directory);
-  const chain = await chooseChain(disk, catalog, source);
+  const chain = await chooseChain(disk, source);
   await importBase(disk, chain.base, source.identities, directory);
   const backend = await openLmdbBackend(directory);
   try {
     const replay = new Replay(backend, chain);
     const problem = await replay.to(source.target);
-    if (problem !== undefined) throw unreachable(catalog, source.target, problem, replay.reached);
+    if (problem !== undefined)
+      throw unreachable(source.catalog, source.target, problem, replay.reached);
     const result = await work(replay);
     await backend.commit();
     return result;
@@ -151,8 +155,9 @@ class Replay {
 
   get reached(): Replayed {
     const { index, term, revision, fingerprint, unixMs } = this.#at;
-    const { path: backup, clusterId } = this.#chain.base;
-    return { index, term, revision, fingerprint, unixMs, backup, clusterId };
+    const { path: backup, history } = this.#chain.base;
+    const entries = index - this.#chain.base.index;
+    return { index, term, revision, fingerprint, unixMs, backup, history, entries };
   }
 
   /** Returns why the target was not reached, if it was not. */

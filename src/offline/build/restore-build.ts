@@ -32,7 +32,7 @@ import {
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import type { ArchiveSource } from "../archive/target.ts";
+import type { ArchiveSource } from "../archive/choose-history.ts";
 import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
 import type { Replayed } from "./replay-archive.ts";
@@ -49,7 +49,7 @@ export type DirectoryFormat = "etcdx" | "go";
 
 /** The complete input of a restore, for a thread. */
 export interface RestoreJob {
-  /** Absolute path of the snapshot. */
+  /** Absolute path or URL of the snapshot. */
   readonly snapshot: string;
   /** Whether the snapshot is the file of a store of our own instead of a database. */
   readonly isStore: boolean;
@@ -57,7 +57,7 @@ export interface RestoreJob {
   readonly member?: DataPaths | undefined;
   /** An archive, to be replayed instead of the snapshot. */
   readonly archive?: ArchiveSource | undefined;
-  /** Set if the snapshot is encrypted. */
+  /** Set if the snapshot is encrypted, or in a bucket. */
   readonly decryption?:
     | { readonly identities: readonly string[]; readonly checksHash: boolean }
     | undefined;

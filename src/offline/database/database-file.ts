@@ -42,7 +42,7 @@ export function readDatabase<T>(
   });
 }
 
-export function isEncryptedFile(file: DiskFile): boolean {
+export function isEncryptedFile(file: Pick<DiskFile, "read">): boolean {
   return AGE_MAGIC.equals(file.read(0, AGE_MAGIC.length));
 }
 

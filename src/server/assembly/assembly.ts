@@ -7,7 +7,7 @@ import { memberEndpoints } from "../http/index.ts";
 import type { Scrubber } from "../jobs/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildAuditor } from "./audit.ts";
-import { type BackupJobs, buildBackupJobs } from "./backups.ts";
+import { BackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { watchStore } from "./corruption.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
@@ -73,8 +73,8 @@ export function assemble(
   metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
-  metrics.collect("etcdx_backup_failures_total", () => backupStatus.failures);
-  metrics.collect("etcdx_archive_failing", () => Number(backupStatus.archive.isFailing));
+  metrics.collect("etcdx_backup_failures_total", () => backupStatus.allFailures);
+  metrics.collect("etcdx_archive_failing", () => Number(backupStatus.isArchiveFailing));
   metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
   metrics.collect("etcdx_archive_lag_seconds", () => {
     const nowMs = clock.unixMs();
@@ -91,12 +91,6 @@ export function assemble(
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
-  return {
-    ...base,
-    peers,
-    endpoint,
-    auditor,
-    scrubber,
-    backups: buildBackupJobs({ ...base, peers }),
-  };
+  const backups = config.backups && new BackupJobs({ ...base, peers }, config.backups);
+  return { ...base, peers, endpoint, auditor, scrubber, backups };
 }

@@ -1,54 +1,136 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { runInShell } from "../../platform/shell.ts";
-import { Archive, Backups, BackupVolume, pendingBackup, Uploads } from "../backups/index.ts";
+import {
+  Archive,
+  Backups,
+  BackupVolume,
+  BucketUploads,
+  commandUploads,
+  MemberHistory,
+  pendingBackup,
+  Uploads,
+} from "../backups/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { fetchLastBackup } from "../peers/index.ts";
+import { fetchHistory, fetchLastBackup } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
 
 type Parts = MemberBase & { readonly peers: Peers };
 
-export interface BackupJobs {
-  startArchive(): void;
-  /** Entries may have been applied. */
-  onTurn(): void;
-  startSchedule(): void;
-  stop(): Promise<void>;
-}
+/** The scheduled backups, the archive and their uploads; nothing runs until it is started. */
+export class BackupJobs {
+  readonly #parts: Parts;
+  readonly #config: BackupConfig;
+  readonly #volume: BackupVolume;
+  readonly #bucket: BucketUploads | undefined;
+  readonly #history: MemberHistory;
+  #archive: Archive | undefined;
+  #backups: Backups | undefined;
 
-/** The scheduled backups and the archive, if they are configured; nothing runs yet. */
-export function buildBackupJobs(parts: Parts): BackupJobs | undefined {
-  const { state, paths, storage, backupStatus: status, timers, logger } = parts;
-  const config = parts.config.backups;
-  if (config === undefined) return undefined;
-  const volume = new BackupVolume({
-    job: { config, identity: state.identity, paths },
-    storeBytes: () => storage.sizeInUseBytes(),
-    status,
-    timers,
-    logger,
-  });
-  let archive: Archive | undefined;
-  let backups: Backups | undefined;
-  return {
-    startArchive: () => {
-      archive = startArchive(parts, config, volume);
-    },
-    onTurn: () => archive?.onTurn(),
-    startSchedule: () => {
-      backups = buildBackups(parts, config, volume);
-      backups.start();
-    },
-    stop: async () => {
-      // Stopping the volume ends whatever the scheduled backups still wait for.
-      const stopVolume = async (): Promise<void> => {
-        await archive?.stop();
-        await volume.stop();
-      };
-      await Promise.all([backups?.stop(), stopVolume()]);
-    },
-  };
+  constructor(parts: Parts, config: BackupConfig) {
+    this.#parts = parts;
+    this.#config = config;
+    const { state, paths, storage, backend, backupStatus: status, clock, timers, logger } = parts;
+    const common = { status, clock, timers, logger };
+    const volume = new BackupVolume({
+      ...common,
+      job: { config, identity: state.identity, paths },
+      storeBytes: () => storage.sizeInUseBytes(),
+      history: () => parts.history.id,
+    });
+    const uploading = {
+      config,
+      history: () => this.#history,
+      otherMemberIds: () => otherMemberIds(parts),
+    };
+    const bucket =
+      config.bucket === "" ? undefined : new BucketUploads({ ...common, ...uploading });
+    this.#volume = volume;
+    this.#bucket = bucket;
+    this.#history = new MemberHistory({
+      ...common,
+      file: parts.history,
+      ofPeers: () => askPeers(parts, (urls) => fetchHistory(parts.client, urls, state.identity)),
+      applied: () => readLinearizably(parts),
+      ofDirectory: async () =>
+        (await volume.scan(clock.unixMs(), false)).flatMap(({ record }) =>
+          record === undefined || record.isSuperseded ? [] : record.history,
+        ),
+      directoryEnds: (history) => volume.logEnds(history),
+      bucketEnds: bucket && ((history) => bucket.logEnds(history)),
+      hasEnds: (ends, applied) => volume.hasEnds(ends, applied),
+      firstRequestTag: () => volume.firstRequestTag(backend.boundary.consistentIndex),
+      changed: () => this.#archive?.writeNow(),
+    });
+  }
+
+  startArchive(): void {
+    const { backend, engines, history, clock, timers, logger } = this.#parts;
+    const intervalMs = this.#config.archiveIntervalMs;
+    if (intervalMs === undefined) return;
+    // What was committed before this start belongs to the stored history, whatever follows.
+    const { commit } = this.#parts.state.storage.initialState().hardState;
+    const unchecked = history.id === undefined ? 0 : commit;
+    this.#archive = new Archive({
+      intervalMs,
+      send: (request) => this.#volume.archive(request),
+      appliedIndex: () => backend.boundary.consistentIndex,
+      revision: () => engines.store.currentRevision,
+      lastIndexAllowed: () => (this.#history.checked === undefined ? unchecked : Infinity),
+      historyChecked: () => this.#history.idle(),
+      responded: (hasNewSegments) => void this.#bucket?.checkSegments(hasNewSegments),
+      otherMemberIds: () => otherMemberIds(this.#parts),
+      status: this.#parts.backupStatus,
+      clock,
+      timers,
+      logger,
+    });
+  }
+
+  /** Entries may have been applied. */
+  onTurn(): void {
+    this.#archive?.onTurn();
+  }
+
+  /** The member must have published its name, which is the first request of a new log. */
+  startSchedule(): void {
+    const [parts, directory] = [this.#parts, this.#volume];
+    const { client, state, member, clock, timers, logger } = parts;
+    const { intervalMs, command, recipients } = this.#config;
+    const common = { directory, status: parts.backupStatus, intervalMs, clock, logger };
+    const pending = () => pendingBackup(directory, otherMemberIds(parts));
+    this.#backups = new Backups({
+      ...common,
+      memberId: state.identity.memberId,
+      history: this.#history,
+      others: () =>
+        askPeers(parts, async (urls, id) => {
+          const last = await fetchLastBackup(client, urls);
+          return last && { id, ...last };
+        }),
+      isCurrent: async () => (await readLinearizably(parts)) !== undefined,
+      timers,
+      uploads: [
+        ...(command === ""
+          ? []
+          : [new Uploads({ ...common, ...commandUploads(command), pending })]),
+        ...(this.#bucket === undefined ? [] : [this.#bucket.backups]),
+      ],
+      usesReserve: () => directory.usesReserve,
+      leader: () => member.loop.status().leader,
+      open: () => parts.exportStore("database", recipients),
+    });
+    this.#backups.start();
+  }
+
+  async stop(): Promise<void> {
+    // Stopping the processes ends whatever the scheduled backups still wait for.
+    const stopProcesses = async (): Promise<void> => {
+      await this.#archive?.stop();
+      await Promise.all([this.#volume.stop(), this.#bucket?.stop()]);
+    };
+    await Promise.all([this.#backups?.stop(), stopProcesses()]);
+  }
 }
 
 function otherMemberIds({ state }: Parts): bigint[] {
@@ -56,59 +138,23 @@ function otherMemberIds({ state }: Parts): bigint[] {
   return ids.filter((id) => id !== state.identity.memberId);
 }
 
-function buildBackups(parts: Parts, config: BackupConfig, directory: BackupVolume): Backups {
-  const { client, state, peers, member, engines, clock, timers, logger } = parts;
-  const { identity, membership } = state;
-  const { memberId } = identity;
-  const { intervalMs, command } = config;
-  const common = { directory, status: parts.backupStatus, intervalMs, clock, logger };
-  const uploads = new Uploads({
-    ...common,
-    pending: () => pendingBackup(directory, otherMemberIds(parts)),
-    run: (path, signal) => runInShell(command, { BACKUP: path }, signal),
-  });
-  const others = async () => {
-    const responses = membership.members().map(async ({ id }) => {
-      const urls = id === memberId ? [] : peers.links.transport.urlsOf(id);
-      const last = await fetchLastBackup(client, urls);
-      return last === undefined ? [] : [{ id, ...last }];
-    });
-    return (await Promise.all(responses)).flat();
-  };
-  const revision = (): Promise<number | undefined> =>
-    new Promise((resolve) => {
-      const serve = (): void => resolve(engines.store.currentRevision);
-      member.loop.read({ serve, unserved: () => resolve(undefined) });
-    });
-  return new Backups({
-    ...common,
-    memberId,
-    others,
-    revision,
-    timers,
-    uploads: command === "" ? undefined : uploads,
-    usesReserve: () => directory.usesReserve,
-    leader: () => member.loop.status().leader,
-    open: () => parts.exportStore("database", config.recipients),
-  });
+/** The responses of those other members that have one. */
+async function askPeers<T>(
+  parts: Parts,
+  ask: (urls: readonly string[], id: bigint) => Promise<T | undefined>,
+): Promise<T[]> {
+  const { transport } = parts.peers.links;
+  const responses = await Promise.all(
+    otherMemberIds(parts).map((id) => ask(transport.urlsOf(id), id)),
+  );
+  return responses.filter((response) => response !== undefined);
 }
 
-function startArchive(
-  parts: Parts,
-  config: BackupConfig,
-  volume: BackupVolume,
-): Archive | undefined {
-  const { backend, engines, clock, timers, logger } = parts;
-  if (config.archiveIntervalMs === undefined) return undefined;
-  return new Archive({
-    intervalMs: config.archiveIntervalMs,
-    send: (request) => volume.archive(request),
-    appliedIndex: () => backend.boundary.consistentIndex,
-    revision: () => engines.store.currentRevision,
-    otherMemberIds: () => otherMemberIds(parts),
-    status: parts.backupStatus,
-    clock,
-    timers,
-    logger,
+/** Undefined without a quorum. */
+function readLinearizably({ member, backend, engines }: Parts) {
+  return new Promise<{ index: number; revision: number } | undefined>((resolve) => {
+    const serve = (): void =>
+      resolve({ index: backend.boundary.consistentIndex, revision: engines.store.currentRevision });
+    member.loop.read({ serve, unserved: () => resolve(undefined) });
   });
 }

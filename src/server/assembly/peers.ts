@@ -79,6 +79,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     changes,
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
+    history: () => base.history.id,
     lastBackup: () =>
       backupStatus.isEnabled
         ? { lastMs: backupStatus.ownMs, isFailing: backupStatus.isFailing }

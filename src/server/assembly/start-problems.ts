@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { accessSync, constants, existsSync } from "node:fs";
-import { dirname } from "node:path";
+import { accessSync, constants, existsSync, statSync } from "node:fs";
+import { dirname, sep } from "node:path";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { systemErrorText } from "../../base/system-error.ts";
@@ -9,7 +9,7 @@ import { createHostLookup } from "../../platform/host-lookup.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { JwtTokenProvider } from "../auth/index.ts";
-import { checkKind, dataPaths } from "../bootstrap/index.ts";
+import { checkKind, type DataPaths, dataPaths } from "../bootstrap/index.ts";
 import { connectionLimit } from "../clients/index.ts";
 import type { MemberUrl, ServerConfig, TlsConfig } from "../config/index.ts";
 import { listen } from "../net/index.ts";
@@ -29,6 +29,7 @@ export async function startProblems(config: ServerConfig): Promise<string[]> {
     () => checkWritable(paths.data, "--data-dir"),
     () => checkWritable(paths.wal, "--wal-dir"),
     ...config.logging.outputs.map((output) => () => checkLogOutput(output)),
+    () => config.audit && checkAuditLog(config.audit.path, paths),
     ...certificateChecks(config),
     () => checkTokenKeys(config),
     ...addressesOf(config).map((url) => () => checkAddress(url)),
@@ -71,6 +72,17 @@ function checkLogOutput(output: string): void {
   }
   const isFile = ![JOURNAL, "stderr", "stdout", "/dev/null"].includes(output);
   if (isFile) accessible(existsSync(output) ? output : dirname(output), "--log-outputs");
+}
+
+function checkAuditLog(path: string, { member, wal }: DataPaths): void {
+  const found = statSync(path, { throwIfNoEntry: false });
+  // The process that writes the log has no standard streams.
+  if (found?.isFile() === false || /^\/dev\/(?:std|fd\/)|^\/proc\/self\//.test(path))
+    throw new Error(`cannot open --audit-log ${path}: it is not a regular file`);
+  if (found !== undefined) return accessible(path, "--audit-log");
+  const directory = dirname(path);
+  const isCreatedAtStart = [member, wal].some((each) => (each + sep).startsWith(directory + sep));
+  (isCreatedAtStart ? checkWritable : accessible)(directory, "--audit-log");
 }
 
 function checkTokenKeys({ authToken }: ServerConfig): void {

@@ -2,10 +2,9 @@
 
 import { errorText } from "../../base/error-text.ts";
 import type { TimeMark } from "../../core/archive/index.ts";
-import { runInShell } from "../../platform/shell.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { ArchiveWriter, type ArchiveWriterOptions } from "./archive-writer.ts";
-import { Uploads } from "./uploads.ts";
+import { commandUploads, Uploads } from "./uploads.ts";
 
 const CALLER = "backups/archive-service.ts";
 
@@ -20,13 +19,15 @@ export interface ArchiveRequest {
 export interface ArchiveResponse {
   readonly chainStart: number;
   readonly newGaps: number;
+  readonly newSegments: number;
+  readonly awaitsBackup: boolean;
   readonly isFailing: boolean;
   readonly waitingSinceMs: number | undefined;
 }
 
 type ArchiveServiceOptions = Omit<ArchiveWriterOptions, "encrypt">;
 
-/** The backup process's part of the archive: it writes, uploads and deletes segments. */
+/** The backup process's part of the archive: it writes segments, and runs the backup command for them. */
 export class ArchiveService {
   readonly #options: ArchiveServiceOptions;
   readonly #writer: ArchiveWriter;
@@ -47,7 +48,7 @@ export class ArchiveService {
     });
     this.#uploads = new Uploads({
       pending: () => this.#writer.pendingUpload((id) => !this.#otherMemberIds.includes(id)),
-      run: (path, signal) => runInShell(config.command, { BACKUP: path }, signal),
+      ...commandUploads(config.command),
       status: this.#uploadStatus,
       intervalMs: config.archiveIntervalMs ?? 0,
       clock: systemClock,
@@ -59,14 +60,16 @@ export class ArchiveService {
     const writer = this.#writer;
     this.#otherMemberIds = otherMemberIds;
     for (const mark of marks) writer.mark(mark);
-    const { gaps } = writer;
+    const { gaps, segments } = writer;
     await this.#write(kind);
     if (kind === "last") await this.#uploads.stop();
-    else if (this.#options.config.command !== "")
+    else if (this.#options.config.command !== "" && writer.hasResumed)
       this.#uploads.check().catch((error: unknown) => this.#failed(error));
     return {
       chainStart: writer.chainStart,
       newGaps: writer.gaps - gaps,
+      newSegments: writer.segments - segments,
+      awaitsBackup: writer.awaitsBackup,
       isFailing: this.#isFailing || this.#uploadStatus.isUploadFailing,
       waitingSinceMs: writer.waitingSinceMs,
     };
@@ -75,12 +78,7 @@ export class ArchiveService {
   async #write(kind: ArchiveRequest["kind"]): Promise<void> {
     try {
       if (kind === "marks" && (this.#isFailing || !this.#writer.isUrgent)) return;
-      // Deleting frees space for the write, but must not prevent it.
-      try {
-        this.#writer.prune();
-      } finally {
-        await this.#writer.write();
-      }
+      await this.#writer.write();
       if (this.#isFailing) this.#options.logger.log("info", CALLER, "the archive is written again");
       this.#isFailing = false;
     } catch (error) {

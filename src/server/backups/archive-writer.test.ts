@@ -7,9 +7,10 @@ import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { decodeSegment } from "../../core/archive/index.ts";
 import { listSegments, Wal } from "../../core/wal/index.ts";
-import { encryptedBackupName, listArchive, writeRecord } from "../../member/index.ts";
+import { backupNameWith, listArchive, listBackups, writeRecord } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { ArchiveWriter } from "./archive-writer.ts";
+import { Retention } from "./retention.ts";
 
 const [WAL, ARCHIVE] = ["/m/wal", "/backups/archive"];
 const upTo = (last: number, first = 1) =>
@@ -28,20 +29,34 @@ function walOf(count: number, term = 1, disk = new SimDisk()): SimDisk {
   return disk;
 }
 
-function writerOn(disk: SimDisk, spareBytes = () => 1e9) {
-  const config = { directory: "/backups", intervalMs: 1000, keep: 2, command: "upload" };
-  const writer = new ArchiveWriter({
+function writerOn(disk: SimDisk, spareBytes = () => 1e9, storeBytes = 0, history = () => "1") {
+  const config = {
+    directory: "/backups",
+    intervalMs: 1000,
+    keep: 2,
+    command: "upload",
+    bucket: "",
+  };
+  const files = {
     config: { ...config, archiveIntervalMs: 100, recipients: [] },
+    history,
+    disk,
+    logger: silentLogger,
+  };
+  const retention = new Retention({ ...files, spareBytes, storeBytes: () => storeBytes });
+  const writer = new ArchiveWriter({
+    ...files,
+    retention,
     identity: { clusterId: 1n, memberId: 2n },
     walDirectory: WAL,
     encrypt: () => expect.unreachable(),
-    ...{ disk, spareBytes, digest: createSha256, logger: silentLogger },
+    digest: createSha256,
   });
   const write = (index: number, unixMs = index): Promise<void> => {
     writer.mark({ index, revision: 1, unixMs });
     return writer.write();
   };
-  return { writer, write };
+  return { writer, write, retention };
 }
 
 /** Throws if a segment is corrupt. */
@@ -134,7 +149,7 @@ test("a full volume loses nothing until the WAL is purged; then a new chain star
   const { writer, write } = writerOn(disk, () => spareBytes);
   await write(1);
   spareBytes = 0;
-  await expect(write(3)).rejects.toThrow("lower --backup-keep");
+  await expect(write(3)).rejects.toThrow("lacks space");
   await expect(write(4)).rejects.toThrow();
   expect(writer.waitingSinceMs).toBe(3);
   spareBytes = 1e9;
@@ -159,25 +174,66 @@ test.each([5, 50])(
   },
 );
 
+test("a new history starts a new chain, and continues with the next entry", async () => {
+  const disk = walOf(30);
+  let history = "1";
+  const { writer, write } = writerOn(disk, undefined, 0, () => history);
+  for (const index of [1, 10]) await write(index);
+  history = "1.2.a";
+  await write(20);
+  expect([archived(disk), writer.gaps, writer.chainStart]).toEqual([upTo(20), 0, 11]);
+  expect(listArchive(disk, ARCHIVE).at(-1)?.history).toBe("1.2.a");
+});
+
+const BACKUP_BYTES = 5000;
+
+function placeBackup(disk: SimDisk, index: number): void {
+  const position = { history: "1", term: 1, index, revision: index };
+  const name = `${backupNameWith(position, 1000 * index)}.age`;
+  disk.placeFile(`/backups/${name}`, new Uint8Array(BACKUP_BYTES));
+  const file = { clusterId: 1n, memberId: 2n, bytes: BACKUP_BYTES, sha256: "" };
+  const state = { isUploadPending: false, isSuperseded: false };
+  writeRecord(disk, "/backups", name, { ...position, ...file, ...state }, 2n);
+}
+
+const backupIndexes = (disk: SimDisk) =>
+  listBackups(disk, "/backups").map((each) => each.record?.index);
+
 test("expired segments wait for their upload, unless the volume is full", async () => {
   const disk = walOf(30);
   let spareBytes = 1e9;
-  const { writer, write } = writerOn(disk, () => spareBytes);
+  const { retention, write } = writerOn(disk, () => spareBytes);
   for (const index of [1, 10, 20, 30]) await write(index);
-  const position = { clusterId: 1n, term: 1, index: 15, revision: 1 };
-  const name = encryptedBackupName(1000, position);
-  disk.placeFile(`/backups/${name}`, new Uint8Array(1));
-  const state = { isUploadPending: true, isSuperseded: false };
-  writeRecord(
-    disk,
-    "/backups",
-    name,
-    { ...position, ...state, memberId: 2n, bytes: 1, sha256: "" },
-    2n,
-  );
-  writer.prune();
+  placeBackup(disk, 15);
+  await retention.removeExpired();
   expect(archived(disk)).toEqual(upTo(30));
   spareBytes = 0;
-  writer.prune();
+  await retention.makeSpace(1);
   expect(archived(disk)).toEqual(upTo(30, 11));
+});
+
+test("for a new segment, the oldest backup goes with its segments, but never the newest", async () => {
+  const disk = walOf(60);
+  let spareBytes = 1e9;
+  const { writer, write } = writerOn(disk, () => spareBytes, BACKUP_BYTES);
+  for (const index of [1, 10, 20, 30]) await write(index);
+  for (const index of [5, 15, 25]) placeBackup(disk, index);
+  // Less than a backup is free, which is the steady state of a small volume.
+  spareBytes = 1000;
+  await write(35);
+  expect([backupIndexes(disk), archived(disk)]).toEqual([[25, 15, 5], upTo(35)]);
+  spareBytes = -500;
+  await write(40);
+  expect([backupIndexes(disk), archived(disk)]).toEqual([[25, 15], upTo(40, 11)]);
+  spareBytes = -2 * BACKUP_BYTES;
+  await expect(write(45)).rejects.toThrow("lacks space");
+  expect([backupIndexes(disk), archived(disk)]).toEqual([[25], upTo(40, 21)]);
+  // The last free space is for the next backup, after which these segments can go.
+  spareBytes = BACKUP_BYTES + 1;
+  await expect(write(45)).rejects.toThrow("lacks space");
+  expect(writer.awaitsBackup).toBe(true);
+  placeBackup(disk, 45);
+  spareBytes = 1;
+  await write(45);
+  expect([archived(disk), writer.awaitsBackup]).toEqual([upTo(45, 41), false]);
 });

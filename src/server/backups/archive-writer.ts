@@ -10,9 +10,10 @@ import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import {
   chainStart,
+  clusterOf,
   encodeSegment,
-  expiredSegments,
   fingerprintOf,
+  type HistoryId,
   type TimeMark,
   TimeMarks,
 } from "../../core/archive/index.ts";
@@ -21,14 +22,14 @@ import { WalTail } from "../../core/wal/index.ts";
 import {
   archiveDirectory,
   archiveSegmentName,
-  backupsAmong,
   ENCRYPTED_SUFFIX,
   type Identity,
   listArchive,
-  listBackups,
   type SegmentFile,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
+import { pendingDirectory } from "./own-files.ts";
+import type { Retention } from "./retention.ts";
 import type { PendingUpload } from "./uploads.ts";
 
 const CALLER = "backups/archive-writer.ts";
@@ -39,8 +40,8 @@ export interface ArchiveWriterOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
   readonly walDirectory: string;
-  /** Free space beyond what the store, the WAL and the next backup need; may be negative. */
-  readonly spareBytes: () => number;
+  readonly history: () => HistoryId;
+  readonly retention: Pick<Retention, "makeSpaceForSegment">;
   readonly encrypt: (bytes: Uint8Array) => AsyncIterable<Uint8Array>;
   readonly digest: CreateDigest;
   readonly disk: Disk;
@@ -52,9 +53,11 @@ export class ArchiveWriter {
   /** The first entry of the unbroken run of segments that is being continued; 0 before there is one. */
   chainStart = 0;
   gaps = 0;
+  segments = 0;
+  /** Whether the next segment fits only after another backup, which makes the earlier ones deletable. */
+  awaitsBackup = false;
   readonly #options: ArchiveWriterOptions;
   readonly #path: string;
-  /** Has an empty file for each segment that awaits its upload. */
   readonly #pendingPath: string;
   /** Has an empty file for each member's last segment that the backup command has moved away. */
   readonly #movedPath: string;
@@ -65,12 +68,13 @@ export class ArchiveWriter {
   #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
   /** Read from the WAL, but not yet in a segment. */
   #entries: readonly Entry[] = [];
-  #prunedFor = "";
+  /** Of `#last`. */
+  #history: HistoryId | undefined;
 
   constructor(options: ArchiveWriterOptions) {
     this.#options = options;
     this.#path = archiveDirectory(options.config.directory);
-    this.#pendingPath = join(this.#path, ".pending");
+    this.#pendingPath = pendingDirectory(options.config.directory);
     this.#movedPath = join(this.#path, ".moved");
     const member = options.identity.memberId.toString(16);
     this.#unfinishedPath = join(this.#path, `${member}.${randomUUID()}.unfinished`);
@@ -86,6 +90,11 @@ export class ArchiveWriter {
     return this.#marks.all.find(({ index }) => index > archived)?.unixMs;
   }
 
+  /** Until then, it is unknown which pending uploads a crash has left. */
+  get hasResumed(): boolean {
+    return this.#tail !== undefined;
+  }
+
   /** Whether the WAL grows so fast that waiting for the interval could lose entries to its purge. */
   get isUrgent(): boolean {
     return (this.#tail?.filesBehind ?? 0) > 1;
@@ -95,13 +104,20 @@ export class ArchiveWriter {
   async write(): Promise<void> {
     const { disk } = this.#options;
     makeDurableDirectory(disk, this.#pendingPath, DIRECTORY_MODE);
+    if (this.#marks.lastIndex === 0) return;
+    const history = this.#options.history();
+    if (history !== this.#history) {
+      this.#history = history;
+      this.#last = undefined;
+      this.chainStart = 0;
+    }
     this.#tail ??= this.#resume();
     for (;;) {
       if (this.#entries.length === 0)
         this.#entries = this.#tail.read(this.#marks.lastIndex, SEGMENT_BYTES_MAX);
       const [first, last] = [this.#entries[0], this.#entries.at(-1)];
       if (first === undefined || last === undefined) return;
-      await this.#writeSegment(first, last);
+      await this.#writeSegment(history, first, last);
       this.#entries = [];
       // The process also serves backups, and must notice that its member has exited.
       await setImmediate();
@@ -112,8 +128,9 @@ export class ArchiveWriter {
   #resume(): WalTail {
     const { disk, walDirectory } = this.#options;
     this.#removeUnfinished();
-    const own = this.#own(this.#path);
-    const written = [...this.#own(this.#movedPath), ...own];
+    const isOfHistory = ({ history }: SegmentFile): boolean => history === this.#history;
+    const own = this.#own(this.#path).filter(isOfHistory);
+    const written = [...this.#own(this.#movedPath).filter(isOfHistory), ...own];
     const last = written.sort((a, b) => a.unixMs - b.unixMs || a.lastIndex - b.lastIndex).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
@@ -144,12 +161,13 @@ export class ArchiveWriter {
     this.#options.logger.log("warn", CALLER, text, { "last-archived-index": lastIndex });
   }
 
-  async #writeSegment(first: Entry, last: Entry): Promise<void> {
+  async #writeSegment(history: HistoryId, first: Entry, last: Entry): Promise<void> {
     const { identity, digest } = this.#options;
     const all = this.#marks.all;
     const end = all.find(({ index }) => index >= last.index);
     const segment = {
-      ...identity,
+      history,
+      memberId: identity.memberId,
       unixMs: end?.unixMs ?? 0,
       firstIndex: first.index,
       lastIndex: last.index,
@@ -168,16 +186,18 @@ export class ArchiveWriter {
     if (!isLinked) this.chainStart = first.index;
     if (!isLinked && before !== undefined) this.#gap(before.lastIndex);
     this.#last = segment;
+    this.segments++;
     this.#marks.take(last.index);
   }
 
   async #store(plainName: string, bytes: Uint8Array): Promise<void> {
-    const { disk, config, spareBytes, encrypt } = this.#options;
-    const lacking = bytes.length - spareBytes();
-    if (lacking > 0) {
+    const { disk, config, retention, encrypt } = this.#options;
+    const space = await retention.makeSpaceForSegment(bytes.length);
+    this.awaitsBackup = space === "afterBackup";
+    if (space !== "fits") {
       throw new Error(
-        `${this.#path} lacks ${lacking} bytes, after the reserve for the store, the WAL and the ` +
-          "next backup: lower --backup-keep, or use a larger or separate volume",
+        `${this.#path} lacks space for ${bytes.length} bytes, after the reserve for the store, the ` +
+          "WAL and the next backup: delete files that are not needed, or use a larger or separate volume",
       );
     }
     const isPlain = config.recipients.length === 0;
@@ -203,14 +223,17 @@ export class ArchiveWriter {
     }
   }
 
-  #segments(path = this.#path): SegmentFile[] {
+  /** Of all histories of the cluster, whose uploads may have been outstanding. */
+  #listed(path: string): SegmentFile[] {
     const { disk, identity } = this.#options;
-    return listArchive(disk, path).filter(({ clusterId }) => clusterId === identity.clusterId);
+    return listArchive(disk, path).filter(
+      ({ history }) => clusterOf(history) === identity.clusterId,
+    );
   }
 
   #own(path: string): SegmentFile[] {
     const { identity } = this.#options;
-    return this.#segments(path).filter(({ memberId }) => memberId === identity.memberId);
+    return this.#listed(path).filter(({ memberId }) => memberId === identity.memberId);
   }
 
   /** Keeps the name, or a restart would not know where to continue. */
@@ -226,43 +249,19 @@ export class ArchiveWriter {
   /** The oldest segment that awaits its upload, among those of the given writers. */
   pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
     const { disk, identity } = this.#options;
-    for (const { path: marker, memberId, lastIndex } of this.#segments(this.#pendingPath)) {
+    for (const pending of this.#listed(this.#pendingPath)) {
+      const { path: marker, history, memberId, lastIndex } = pending;
       if (!isResponsibleFor(memberId)) continue;
       const path = join(this.#path, basename(marker));
-      const isOwn = memberId === identity.memberId;
+      const isOwn = memberId === identity.memberId && history === this.#history;
       const done = (): void => {
         if (isOwn && disk.stat(path) === undefined) this.#noteMoved(basename(path));
         disk.removeTree(marker);
       };
-      if (disk.stat(path) !== undefined) return { path, done };
+      if (disk.stat(path) !== undefined) return { path, name: basename(path), done };
       // A crash came before the rename, or after a command that moves the file.
       if (!isOwn || lastIndex <= (this.#last?.lastIndex ?? 0)) disk.removeTree(marker);
     }
     return undefined;
-  }
-
-  /** Deletes the segments that no backup needs; those that await their upload only for space. */
-  prune(): void {
-    const { disk, config, identity, spareBytes, logger } = this.#options;
-    const isFull = disk.stat(this.#path) !== undefined && spareBytes() < SEGMENT_BYTES_MAX;
-    const names = backupsAmong(disk.list(config.directory)).join();
-    if (names === this.#prunedFor && !isFull) return;
-    const kept = listBackups(disk, config.directory).flatMap(({ record, unixMs }) =>
-      record?.clusterId === identity.clusterId && record.index !== undefined
-        ? [{ ...record, index: record.index, unixMs }]
-        : [],
-    );
-    const pending = new Set(config.command === "" ? [] : disk.list(this.#pendingPath));
-    let notUploaded = 0;
-    for (const { path } of expiredSegments(this.#segments(), kept)) {
-      const isPending = pending.has(basename(path));
-      if (isPending && !isFull) continue;
-      if (isPending) notUploaded++;
-      disk.removeTree(path);
-      disk.removeTree(join(this.#pendingPath, basename(path)));
-    }
-    this.#prunedFor = names;
-    const text = "deleted archive segments before their upload to keep disk space free";
-    if (notUploaded > 0) logger.log("warn", CALLER, text, { segments: notUploaded });
   }
 }

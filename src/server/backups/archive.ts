@@ -21,6 +21,12 @@ export interface ArchiveOptions {
   readonly send: (request: ArchiveRequest) => Promise<ArchiveResponse>;
   readonly appliedIndex: () => number;
   readonly revision: () => number;
+  /** Later entries wait, because the history that they belong to is not known yet. */
+  readonly lastIndexAllowed: () => number;
+  /** Resolves when no check of the history is running. */
+  readonly historyChecked: () => Promise<void>;
+  /** Called after each response of the backup process. */
+  readonly responded: (hasNewSegments: boolean) => void;
   readonly otherMemberIds: () => readonly bigint[];
   readonly status: BackupStatus;
   readonly clock: Clock;
@@ -35,16 +41,13 @@ export class Archive {
   readonly #cancels: readonly Cancel[];
   #request: { readonly sinceMs: number; readonly done: Promise<void> } | undefined;
   #isDue = true;
+  #isStopping = false;
 
   constructor(options: ArchiveOptions) {
     this.#options = options;
     const { timers, intervalMs } = options;
-    const due = (): void => {
-      this.#isDue = true;
-      this.#check();
-    };
     this.#cancels = [
-      timers.every(intervalMs, due),
+      timers.every(intervalMs, () => this.writeNow()),
       timers.every(CHECK_MS_MAX, () => this.#check()),
     ];
     this.onTurn();
@@ -58,9 +61,16 @@ export class Archive {
     this.#marks.add({ index, revision: revision(), unixMs: Math.ceil(clock.unixMs()) });
   }
 
+  writeNow(): void {
+    this.#isDue = true;
+    this.#check();
+  }
+
   async stop(): Promise<void> {
     for (const cancel of this.#cancels) cancel();
+    this.#isStopping = true;
     const finish = async (): Promise<void> => {
+      await this.#options.historyChecked();
       await this.#request?.done;
       this.#send("last");
       await this.#request?.done;
@@ -75,6 +85,7 @@ export class Archive {
 
   #check(): void {
     const { status, intervalMs } = this.#options;
+    if (this.#isStopping) return;
     if (this.#request === undefined) {
       this.#send(this.#isDue ? "due" : "marks");
       this.#isDue = false;
@@ -82,12 +93,14 @@ export class Archive {
   }
 
   #send(kind: ArchiveRequest["kind"]): void {
-    const { status, clock, send, otherMemberIds } = this.#options;
-    const marks = this.#marks.take(Number.POSITIVE_INFINITY);
+    const { status, clock, send, otherMemberIds, lastIndexAllowed, responded } = this.#options;
+    const marks = this.#marks.take(lastIndexAllowed());
+    const heldSinceMs = this.#marks.all[0]?.unixMs;
     status.archive.waitingSinceMs ??= marks[0]?.unixMs;
     const done = send({ kind, marks, otherMemberIds: otherMemberIds() })
-      .then(({ newGaps, ...rest }) => {
-        status.archive = { ...rest, gaps: status.archive.gaps + newGaps };
+      .then(({ newGaps, newSegments, waitingSinceMs = heldSinceMs, ...rest }) => {
+        status.archive = { ...rest, waitingSinceMs, gaps: status.archive.gaps + newGaps };
+        responded(newSegments > 0);
       })
       .catch((error: unknown) => this.#lostProcess(error))
       .finally(() => {

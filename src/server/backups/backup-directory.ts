@@ -5,29 +5,24 @@ import type { Digest } from "../../base/contracts/digest.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
-import { errorText } from "../../base/error-text.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import {
-  type BackupFile,
-  type BackupRecord,
-  backupsToEvict,
-  expiredBackups,
-  ownBackups,
-  type RecordedBackup,
-  supersededBackups,
-} from "../../core/recovery/index.ts";
+import type { HistoryId } from "../../core/archive/index.ts";
+import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
 import {
   backupName,
+  backupNameWith,
   backupTime,
-  encryptedBackupName,
+  ENCRYPTED_SUFFIX,
   type Identity,
   listBackups,
   recordPath,
   recordsDirectory,
+  uploadName,
   writeRecord,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import type { BackupSource, BackupStore } from "./backup-store.ts";
+import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
+import type { Retention } from "./retention.ts";
 
 const CALLER = "backups/backup-directory.ts";
 const READ_BYTES = 256 * 1024;
@@ -44,6 +39,8 @@ const LEFTOVER_MS = 3_600_000;
 export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
+  readonly history: () => HistoryId;
+  readonly retention: Retention;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
   /** Called while a backup is read back. */
@@ -74,12 +71,6 @@ export class BackupDirectory implements BackupStore {
     return files;
   }
 
-  async reconcile(files: readonly BackupFile[], revision: number, nowMs: number) {
-    this.#markSuperseded(files, revision, nowMs);
-    await this.makeSpace(0);
-    return this.#own();
-  }
-
   /** Creates the directory if it is missing. */
   #list(): BackupFile[] {
     const { disk } = this.#options;
@@ -87,38 +78,27 @@ export class BackupDirectory implements BackupStore {
     return listBackups(disk, this.#path);
   }
 
-  #own(files: readonly BackupFile[] = this.#list()): RecordedBackup[] {
-    return ownBackups(files, this.#options.identity.clusterId);
-  }
-
-  #update({ name, record }: RecordedBackup, change: Partial<BackupRecord>): void {
+  /** Includes the cluster's earlier histories, whose uploads may have been outstanding. */
+  async pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined> {
     const { disk, identity } = this.#options;
-    // The backup command may have moved the file.
-    if (disk.stat(this.pathOf(name)) === undefined) disk.removeTree(recordPath(this.#path, name));
-    else writeRecord(disk, this.#path, name, { ...record, ...change }, identity.memberId);
-  }
-
-  async pendingUpload(otherMemberIds: readonly bigint[]): Promise<RecordedBackup | undefined> {
-    return this.#own().findLast(
-      ({ record }) => record.isUploadPending && !otherMemberIds.includes(record.memberId),
+    const backup = this.#list().find(
+      (file): file is RecordedBackup =>
+        file.record?.isUploadPending === true &&
+        file.record.clusterId === identity.clusterId &&
+        !file.record.isSuperseded &&
+        !otherMemberIds.includes(file.record.memberId),
     );
+    return backup && { ...backup, uploadName: uploadName(disk, this.#path, backup) };
   }
 
-  async markUploaded(backup: RecordedBackup): Promise<void> {
-    this.#update(backup, { isUploadPending: false });
-    const path = this.pathOf(backup.name);
-    this.#options.logger.log("info", CALLER, "backup command succeeded", { path });
-  }
-
-  #markSuperseded(files: readonly BackupFile[], revision: number, nowMs: number): void {
-    const superseded = supersededBackups(this.#own(files), revision);
-    // The newest goes last: it is the evidence, should this be interrupted.
-    for (const backup of superseded)
-      this.#update(backup, { isSuperseded: true, supersededMs: Math.ceil(nowMs) });
-    if (superseded.length === 0) return;
-    const text =
-      "the revision is below that of a backup; keeping all earlier backups until deleted";
-    this.#options.logger.log("warn", CALLER, text, { revision, backups: superseded.length });
+  async markUploaded({ name, record }: RecordedBackup): Promise<void> {
+    const { disk, identity, logger } = this.#options;
+    const path = this.pathOf(name);
+    const uploaded = { ...record, isUploadPending: false };
+    // The backup command may have moved the file.
+    if (disk.stat(path) === undefined) disk.removeTree(recordPath(this.#path, name));
+    else writeRecord(disk, this.#path, name, uploaded, identity.memberId);
+    logger.log("info", CALLER, "backup command succeeded", { path });
   }
 
   #removeLeftovers(nowMs: number, isAlone: boolean): void {
@@ -138,37 +118,12 @@ export class BackupDirectory implements BackupStore {
     }
   }
 
-  async makeSpace(bytes: number): Promise<boolean> {
-    const { spareBytes, logger } = this.#options;
-    const spare = spareBytes();
-    if (spare >= bytes) return true;
-    const { evicted, fits } = backupsToEvict(this.#own(), spare, bytes);
-    for (const backup of evicted) {
-      await this.#remove(backup);
-      const fields = {
-        path: this.pathOf(backup.name),
-        "was-uploaded": !backup.record.isUploadPending,
-      };
-      logger.log("warn", CALLER, "deleted a backup early to keep disk space free", fields);
-    }
-    return fits;
+  makeSpace(bytes: number): Promise<boolean> {
+    return this.#options.retention.makeSpace(bytes);
   }
 
-  async removeExpired(): Promise<string[]> {
-    const { keep, command } = this.#options.config;
-    const errors: string[] = [];
-    for (const backup of expiredBackups(this.#own(), keep, command !== ""))
-      await this.#remove(backup).catch((error: unknown) => errors.push(errorText(error)));
-    return errors;
-  }
-
-  async #remove({ name }: BackupFile): Promise<void> {
-    const { disk } = this.#options;
-    await disk.removeFileAsync(this.pathOf(name)).catch((error: unknown) => {
-      // Another member may have been faster.
-      if (disk.stat(this.pathOf(name)) !== undefined) throw error;
-    });
-    disk.removeTree(recordPath(this.#path, name));
+  removeExpired(): Promise<string[]> {
+    return this.#options.retention.removeExpired();
   }
 
   async save(
@@ -177,12 +132,10 @@ export class BackupDirectory implements BackupStore {
     signal: AbortSignal,
   ): Promise<RecordedBackup | undefined> {
     const { disk, identity, config } = this.#options;
-    const { revision } = source;
     const { index, term } = source.snapshot.metadata;
+    const position = { history: this.#options.history(), term, index, revision: source.revision };
     const isPlain = config.recipients.length === 0;
-    const name = isPlain
-      ? backupName(unixMs)
-      : encryptedBackupName(unixMs, { ...identity, term, index, revision });
+    const name = isPlain ? backupName(unixMs) : backupNameWith(position, unixMs) + ENCRYPTED_SUFFIX;
     const path = this.pathOf(name);
     const unfinished = this.pathOf(
       `${backupName(unixMs)}.${identity.memberId.toString(16)}.unfinished`,
@@ -197,8 +150,7 @@ export class BackupDirectory implements BackupStore {
       if (disk.stat(path) !== undefined) return undefined;
       const record = {
         ...identity,
-        revision,
-        index,
+        ...position,
         bytes: file.size(),
         sha256: Buffer.from(hash).toString("hex"),
         isUploadPending: config.command !== "",

@@ -2,7 +2,8 @@
 //
 // The process that owns the backup directory: backups and archive.
 
-import type { LogFields, Logger, LogLevel } from "../../base/contracts/logger.ts";
+import { invariant } from "../../base/invariant.ts";
+import type { HistoryId } from "../../core/archive/index.ts";
 import type { DataPaths, Identity } from "../../member/index.ts";
 import type { CallChannel } from "../../platform/call-channel.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -14,6 +15,10 @@ import { type ArchiveRequest, ArchiveService } from "./archive-service.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import { backupSpace } from "./backup-space.ts";
 import type { BackupChunk, BackupSource, BackupStore } from "./backup-store.ts";
+import { type Applied, firstRequestTag, hasEnds, type LogEnd, logEnds } from "./log-ends.ts";
+import { backupsOf, segmentsOf } from "./own-files.ts";
+import { type LoggingParent, parentLogger } from "./parent-logger.ts";
+import { Retention } from "./retention.ts";
 
 export interface BackupJob {
   readonly config: BackupConfig;
@@ -21,8 +26,7 @@ export interface BackupJob {
   readonly paths: DataPaths;
 }
 
-export interface BackupParent {
-  log(level: LogLevel, caller: string, message: string, fields: LogFields | undefined): void;
+export interface BackupParent extends LoggingParent {
   /** The member's directory that is on the same volume as the backups, if any. */
   sharesVolumeWith(path: string | undefined): void;
   /** Of the backup that is being saved. */
@@ -33,36 +37,37 @@ export interface BackupParent {
 export type BackupCalls = ReturnType<typeof backupCalls>;
 
 function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel<BackupParent>) {
-  const logger: Logger = {
-    enabled: () => true,
-    log: (level, caller, message, fields) => parent.notify("log", level, caller, message, fields),
-  };
+  const logger = parentLogger(parent);
   let storeBytes = 0;
+  let knownHistory: HistoryId | undefined;
   const spareBytes = (): number => {
     const space = backupSpace(config.directory, paths, storeBytes);
     parent.notify("sharesVolumeWith", space.sharedWith);
     return space.spareBytes;
   };
-  const common = { config, identity, logger, digest: createSha256, disk: new NodeDisk() };
+  const disk = new NodeDisk();
+  const history = (): HistoryId => {
+    invariant(knownHistory !== undefined, "files are written and deleted under a known history");
+    return knownHistory;
+  };
+  const base = { config, identity, history, spareBytes, logger, digest: createSha256, disk };
+  const common = { ...base, retention: new Retention({ ...base, storeBytes: () => storeBytes }) };
   const progress = (): void => parent.notify("progress");
-  const store: BackupStore = new BackupDirectory({
-    ...common,
-    spareBytes,
-    progress,
-    timers: systemTimers,
-  });
-  const archive = new ArchiveService({
-    ...common,
-    walDirectory: paths.wal,
-    spareBytes: () => spareBytes() - storeBytes,
-  });
+  const store: BackupStore = new BackupDirectory({ ...common, progress, timers: systemTimers });
+  const archive = new ArchiveService({ ...common, walDirectory: paths.wal });
   const stopping = new AbortController();
   return {
-    setStoreBytes: (bytes: number): void => {
-      storeBytes = bytes;
+    setState: (bytes: number, id: HistoryId | undefined): void => {
+      [storeBytes, knownHistory] = [bytes, id];
     },
+    logEnds: (id: HistoryId): LogEnd[] => {
+      const newest = backupsOf(disk, config.directory, id).at(-1);
+      const backup = newest && { ...newest.record, unixMs: newest.unixMs };
+      return logEnds(backup, segmentsOf(disk, config.directory, id));
+    },
+    hasEnds: (ends: readonly LogEnd[], applied: Applied) => hasEnds(disk, paths.wal, ends, applied),
+    firstRequestTag: (appliedIndex: number) => firstRequestTag(disk, paths.wal, appliedIndex),
     scan: store.scan.bind(store),
-    reconcile: store.reconcile.bind(store),
     makeSpace: store.makeSpace.bind(store),
     removeExpired: store.removeExpired.bind(store),
     pendingUpload: store.pendingUpload.bind(store),

@@ -16,12 +16,28 @@ export class BackupStatus {
     /** The first entry of the unbroken run of segments that is being continued; 0 for none. */
     chainStart: 0,
     gaps: 0,
+    /** Whether the next segment fits only after another backup. */
+    awaitsBackup: false,
     isFailing: false,
     /** When the oldest entry that is not archived was applied. */
     waitingSinceMs: undefined as number | undefined,
   };
 
+  readonly bucket = {
+    backups: { isUploadFailing: false, failures: 0 },
+    segments: { isUploadFailing: false, failures: 0 },
+  };
+
   get isFailing(): boolean {
-    return this.isSaveFailing || this.isUploadFailing || this.stalledOperations > 0;
+    const isUploadFailing = this.isUploadFailing || this.bucket.backups.isUploadFailing;
+    return this.isSaveFailing || isUploadFailing || this.stalledOperations > 0;
+  }
+
+  get allFailures(): number {
+    return this.failures + this.bucket.backups.failures;
+  }
+
+  get isArchiveFailing(): boolean {
+    return this.archive.isFailing || this.bucket.segments.isUploadFailing;
   }
 }

@@ -15,6 +15,11 @@ export interface BackupSource {
   close(): void;
 }
 
+export interface PendingBackup extends RecordedBackup {
+  /** A name with its history and position. */
+  readonly uploadName: string;
+}
+
 /**
  * Where backups are kept, which other members may share. Each operation is a whole step with plain
  * data as its result, so that it can run in another process or against a remote service.
@@ -22,16 +27,7 @@ export interface BackupSource {
 export interface BackupStore {
   /** Lists the backups, and deletes what crashes have left. `isAlone`: no other member can be writing. */
   scan(nowMs: number, isAlone: boolean): Promise<BackupFile[]>;
-  /**
-   * Protects the backups of an earlier history, frees space, and returns this cluster's backups.
-   * `revision` must have been read after `files`.
-   */
-  reconcile(
-    files: readonly BackupFile[],
-    revision: number,
-    nowMs: number,
-  ): Promise<RecordedBackup[]>;
-  /** Deletes old backups until this many bytes fit besides the reserve; false if they cannot. */
+  /** Deletes old backups and segments until this many bytes fit besides the reserve; false if they cannot. */
   makeSpace(bytes: number): Promise<boolean>;
   /** Writes and verifies a backup. Undefined if one of that second exists, which stays. */
   save(
@@ -39,10 +35,10 @@ export interface BackupStore {
     unixMs: number,
     signal: AbortSignal,
   ): Promise<RecordedBackup | undefined>;
-  /** Returns the errors for the backups that could not be deleted. */
+  /** Returns the errors for the files that could not be deleted. */
   removeExpired(): Promise<string[]>;
   /** The newest backup that awaits its upload, except those that the given members have written. */
-  pendingUpload(otherMemberIds: readonly bigint[]): Promise<RecordedBackup | undefined>;
+  pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined>;
   markUploaded(backup: RecordedBackup): Promise<void>;
   /** The location of a backup, for the log and `--backup-command`. Accesses nothing. */
   pathOf(name: string): string;

@@ -24,7 +24,7 @@ function hungVolume() {
   const fire = (): void => {
     for (const run of [...pending]) if (pending.delete(run)) run();
   };
-  const config = { directory, intervalMs: 1000, keep: 1, command: "", recipients: [] };
+  const config = { directory, intervalMs: 1000, keep: 1, command: "", bucket: "", recipients: [] };
   const status = new BackupStatus();
   const volume = new BackupVolume({
     job: {
@@ -33,6 +33,7 @@ function hungVolume() {
       paths: dataPaths(directory, undefined),
     },
     storeBytes: () => 0,
+    history: () => "1",
     status,
     timers: { after, every: after, soon: (run) => after(0, run) },
     logger: silentLogger,

@@ -5,7 +5,8 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
+import type { HistoryId } from "../../core/archive/index.ts";
+import type { RecordedBackup } from "../../core/recovery/index.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { ArchiveRequest, ArchiveResponse } from "./archive-service.ts";
@@ -13,6 +14,7 @@ import type { BackupCalls, BackupJob, BackupParent } from "./backup-process.ts";
 import { backupSpace } from "./backup-space.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
+import type { Applied, LogEnd } from "./log-ends.ts";
 
 const CALLER = "backups/backup-volume.ts";
 /** An operation without progress for the backup interval, within these limits, counts as failing. */
@@ -28,6 +30,7 @@ const IDLE_MS = 5000;
 export interface BackupVolumeOptions {
   readonly job: BackupJob;
   readonly storeBytes: () => number;
+  readonly history: () => HistoryId | undefined;
   readonly status: BackupStatus;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -53,7 +56,7 @@ export class BackupVolume implements BackupStore {
       nextChunk: () => {
         invariant(this.#source !== undefined, "chunks are requested during a save");
         handlers.progress();
-        this.#sendStoreBytes();
+        this.#sendState();
         return this.#source.next();
       },
       progress: () => {
@@ -83,8 +86,16 @@ export class BackupVolume implements BackupStore {
     return this.#call("scan", nowMs, isAlone);
   }
 
-  reconcile(files: readonly BackupFile[], revision: number, nowMs: number) {
-    return this.#call("reconcile", files, revision, nowMs);
+  logEnds(history: HistoryId) {
+    return this.#call("logEnds", history);
+  }
+
+  hasEnds(ends: readonly LogEnd[], applied: Applied) {
+    return this.#call("hasEnds", ends, applied);
+  }
+
+  firstRequestTag(appliedIndex: number) {
+    return this.#call("firstRequestTag", appliedIndex);
   }
 
   makeSpace(bytes: number) {
@@ -129,9 +140,10 @@ export class BackupVolume implements BackupStore {
     this.#worker.stop();
   }
 
-  #sendStoreBytes(): void {
+  #sendState(): void {
+    const { storeBytes, history } = this.#options;
     // The operation that follows fails for the same cause.
-    this.#worker.call("setStoreBytes", this.#options.storeBytes()).catch(() => {});
+    this.#worker.call("setState", storeBytes(), history()).catch(() => {});
   }
 
   /** A late operation is reported but not repeated: its result still counts when it arrives. */
@@ -139,7 +151,7 @@ export class BackupVolume implements BackupStore {
     name: Name,
     ...args: ArgumentsOf<BackupCalls[Name]>
   ): Promise<ResultOf<BackupCalls[Name]>> {
-    this.#sendStoreBytes();
+    this.#sendState();
     const result = this.#worker.call(name, ...args);
     let cancel = this.#startDeadlines(name);
     this.#running.set(result, () => {

@@ -6,13 +6,15 @@ import { expect, test, vi } from "vitest";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
+import { clusterOf } from "../../core/archive/index.ts";
 import { backupName } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import type { BackupSource } from "./backup-store.ts";
-import { BackupStatus, Backups, pendingBackup, Uploads } from "./index.ts";
+import { BackupStatus, Backups, commandUploads, pendingBackup, Uploads } from "./index.ts";
+import { Retention } from "./retention.ts";
 
 /** At revision 35. */
 const SNAPSHOT = readFileSync(
@@ -49,27 +51,24 @@ class Site {
       .sort();
   }
 
-  member({ clusterId = 1n, memberId = 1n, revision = 35, command = "" } = {}) {
+  member({ history = "1", memberId = 1n, command = "" } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
-    const directory = new BackupDirectory({
-      config: {
-        directory: path,
-        intervalMs: HOUR_MS,
-        keep: 2,
-        command,
-        archiveIntervalMs: undefined,
-        recipients: [],
-      },
-      identity: { clusterId, memberId },
+    const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
+    const files = {
+      config: { ...config, archiveIntervalMs: undefined, recipients: [] },
+      history: () => history,
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
+      disk: this.disk,
+      logger: silentLogger,
+    };
+    const directory = new BackupDirectory({
+      ...files,
+      identity: { clusterId: clusterOf(history), memberId },
+      retention: new Retention({ ...files, storeBytes: () => SNAPSHOT.length }),
       progress: () => {},
-      ...{
-        digest: createSha256,
-        disk: this.disk,
-        timers: systemTimers,
-        logger: silentLogger,
-      },
+      digest: createSha256,
+      timers: systemTimers,
     });
     const common = { directory, status, intervalMs: HOUR_MS, clock, logger: silentLogger };
     const member = {
@@ -89,7 +88,8 @@ class Site {
     const uploads = new Uploads({
       ...common,
       pending: () => pendingBackup(directory, []),
-      run: (...given) => member.run(...given),
+      ...commandUploads(command),
+      run: ({ path }, signal) => member.run(path, signal),
     });
     const backups: Backups = new Backups({
       ...{
@@ -100,9 +100,10 @@ class Site {
         leader: () => 9n,
         usesReserve: () => true,
       },
-      uploads: command === "" ? undefined : uploads,
+      uploads: command === "" ? [] : [uploads],
       others: async () => member.peers,
-      revision: async () => revision,
+      history: { check: async () => {}, checked: history },
+      isCurrent: async () => true,
     });
     return member;
   }
@@ -135,18 +136,26 @@ test("with an archive, each directory gets backups, and a gap gets one without w
 });
 
 test.each([
-  ["another cluster", { clusterId: 2n }],
-  ["an earlier history with the same cluster ID", { revision: 1 }],
+  ["another cluster", { history: "2" }],
+  ["an earlier history with the same cluster ID", { history: "1.2.a" }],
 ])("backups of %s are never deleted", async (_, successor) => {
   const site = new Site();
   await site.member().pass(2);
   const old = site.files;
   await site.member(successor).pass(1);
-  // By now its revision has passed the old one.
-  await site.member({ ...successor, revision: 35 }).pass(4);
+  await site.member(successor).pass(4);
   site.capacity = 0;
-  await site.member({ ...successor, revision: 35 }).pass(1);
+  await site.member(successor).pass(1);
   expect(site.files.slice(0, -1)).toEqual(old);
+});
+
+test("a history that runs again after another one saves a backup without waiting", async () => {
+  const site = new Site();
+  await site.member().pass(1);
+  await site.member({ history: "2" }).pass(1, 1000);
+  await site.member().pass(3, 1000);
+  await site.member().pass(3, 1000);
+  expect(site.files).toHaveLength(3);
 });
 
 test("files without a record, or that differ from theirs, are never deleted", async () => {

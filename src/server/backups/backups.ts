@@ -4,9 +4,16 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { type BackupMember, backupDelayMs, latestBackupMs } from "../../core/recovery/index.ts";
+import type { HistoryId } from "../../core/archive/index.ts";
+import {
+  type BackupMember,
+  backupDelayMs,
+  latestBackupMs,
+  ownBackups,
+} from "../../core/recovery/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
+import type { MemberHistory } from "./member-history.ts";
 import type { Uploads } from "./uploads.ts";
 
 const CALLER = "backups/backups.ts";
@@ -20,14 +27,15 @@ const NEW_CHAIN_PAUSE_SHARE = 0.1;
 export interface BackupsOptions {
   readonly intervalMs: number;
   readonly directory: BackupStore;
-  readonly uploads: Uploads | undefined;
+  readonly history: Pick<MemberHistory, "check" | "checked">;
+  readonly uploads: readonly Pick<Uploads, "added" | "check" | "stop">[];
   readonly status: BackupStatus;
   readonly memberId: bigint;
   readonly leader: () => bigint;
   /** The other members that make backups and respond, with the times of their last ones. */
   readonly others: () => Promise<readonly (BackupMember & { readonly lastMs: number })[]>;
-  /** The revision after a linearizable read; undefined without a quorum. */
-  readonly revision: () => Promise<number | undefined>;
+  /** Whether a linearizable read succeeds. Without one, this member may be behind. */
+  readonly isCurrent: () => Promise<boolean>;
   /** Whether backups use space that the store or the WAL needs. */
   readonly usesReserve: () => boolean;
   readonly open: () => Promise<BackupSource>;
@@ -43,7 +51,10 @@ export class Backups {
   readonly #abort = new AbortController();
   #cancel: Cancel = () => {};
   #running: Promise<void> | undefined;
-  #hasReadDirectory = false;
+  /** The history for which the directory was read. */
+  #history: HistoryId | undefined;
+  /** Whether the newest backup is of another history, so that this one would seem to have ended. */
+  #isOvertaken = false;
   #dueSinceMs: number | undefined;
   #pauseMs = 0;
   #retryAtMs = 0;
@@ -70,7 +81,7 @@ export class Backups {
   async stop(): Promise<void> {
     this.#abort.abort();
     this.#cancel();
-    await Promise.all([this.#running, this.#options.uploads?.stop()]);
+    await Promise.all([this.#running, ...this.#options.uploads.map((each) => each.stop())]);
   }
 
   /** Saves a backup if this member should; one check at a time. Never rejects. */
@@ -80,52 +91,65 @@ export class Backups {
       .finally(() => {
         this.#running = undefined;
         // A command that hangs must not hold up the next backup.
-        if (!this.#hasReadDirectory) return;
-        this.#options.uploads?.check().catch((error: unknown) => this.#failed(error));
+        if (this.#history === undefined) return;
+        for (const uploads of this.#options.uploads)
+          uploads.check().catch((error: unknown) => this.#failed(error));
       });
     return this.#running;
   }
 
   async #checkOnce(): Promise<void> {
-    const { directory, status, others, clock, intervalMs } = this.#options;
+    const { directory, history, status, others, clock, intervalMs } = this.#options;
     const peers = await others();
     const mayRetry = clock.monotonicMs() >= this.#retryAtMs;
-    if (mayRetry && !this.#hasReadDirectory) await this.#readDirectory(peers.length === 0);
+    // The archive waits for this too, so it does not pause after a failure.
+    await history.check().catch((error: unknown) => mayRetry && Promise.reject(error));
+    if (mayRetry && this.#history !== history.checked)
+      await this.#readDirectory(peers.length === 0);
     const times = [status.ownMs, status.latestMs, ...peers.map(({ lastMs }) => lastMs)];
     status.latestMs = latestBackupMs(times, clock.unixMs(), intervalMs);
-    if (!this.#hasReadDirectory || this.#abort.signal.aborted) return;
+    if (this.#history === undefined || this.#abort.signal.aborted) return;
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
     else if (mayRetry && this.#options.usesReserve()) await directory.makeSpace(0);
   }
 
-  /** Brings the directory up to date; false without a quorum, when this member may be behind. */
+  /** False without a quorum. */
   async #readDirectory(isAlone: boolean): Promise<boolean> {
-    const { directory, status, revision, clock, intervalMs } = this.#options;
+    const { directory, status, isCurrent, clock, intervalMs } = this.#options;
+    const history = this.#options.history.checked;
+    if (history === undefined) return false;
     const files = await directory.scan(clock.unixMs(), isAlone);
-    const current = await revision();
-    if (current === undefined) return false;
-    const own = await directory.reconcile(files, current, clock.unixMs());
+    if (!(await isCurrent())) return false;
+    await directory.makeSpace(0);
+    if (history !== this.#history) {
+      [status.ownMs, status.latestMs, this.#savedIndex, this.#newChainAtMs] = [0, 0, 0, 0];
+      this.#isOvertaken = true;
+    }
+    const newest = files.find(({ record }) => record !== undefined)?.record;
+    this.#isOvertaken &&= (newest?.history ?? history) !== history;
+    const own = ownBackups(files, history);
     this.#savedIndex = Math.max(this.#savedIndex, own.at(-1)?.record.index ?? 0);
     const times = own.map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
-    this.#hasReadDirectory = true;
+    this.#history = history;
     return true;
   }
 
-  /** Whether the archive continues no backup in the directory. */
+  /** Whether the history or its archive has no backup that it can continue. */
   get #needsNewChain(): boolean {
     const { status, clock } = this.#options;
-    return (
-      this.#savedIndex + 1 < status.archive.chainStart && clock.monotonicMs() >= this.#newChainAtMs
-    );
+    const { chainStart, awaitsBackup } = status.archive;
+    const isNeeded = this.#savedIndex + 1 < chainStart || awaitsBackup || this.#isOvertaken;
+    return isNeeded && clock.monotonicMs() >= this.#newChainAtMs;
   }
 
   /** An archive is useless without backups in its own directory, whatever other members save. */
   get #isNeeded(): boolean {
     const { status, clock, intervalMs } = this.#options;
-    const lastMs = status.archive.chainStart > 0 ? status.ownMs : status.latestMs;
+    const lastMs =
+      status.archive.chainStart > 0 ? status.ownMs : Math.max(status.ownMs, status.latestMs);
     return clock.unixMs() - lastMs >= intervalMs || this.#needsNewChain;
   }
 
@@ -145,7 +169,7 @@ export class Backups {
     const { directory, status, open, clock, intervalMs, logger } = this.#options;
     if (!(await this.#readDirectory(isAlone))) return;
     // In a shared directory, another member may have saved it.
-    if (status.archive.chainStart > 0 && !status.isSaveFailing && !this.#isNeeded) return;
+    if (!status.isSaveFailing && !this.#isNeeded) return;
     const startedMs = Math.floor(clock.unixMs() / 1000) * 1000;
     const source = await open();
     const saved = await directory
@@ -156,14 +180,16 @@ export class Backups {
     if (this.#needsNewChain && this.#savedIndex > 0)
       this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
     this.#savedIndex = source.snapshot.metadata.index;
+    this.#isOvertaken = false;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;
-    this.#options.uploads?.added();
+    for (const uploads of this.#options.uploads) uploads.added();
     const { bytes, revision } = saved.record;
     logger.log("info", CALLER, "made a backup", {
       path: directory.pathOf(saved.name),
       bytes,
       revision,
+      history: saved.record.history,
     });
     // Not a failure to save, which would be retried with another backup at every check.
     for (const error of await directory.removeExpired()) {

@@ -3,18 +3,21 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
+import { runInShell } from "../../platform/shell.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupStore } from "./backup-store.ts";
 
 const CALLER = "backups/uploads.ts";
-/** The pause after a failure doubles within these limits. */
+/** The pause after a failure doubles from this on. */
 const RETRY_MS_MIN = 1000;
-const RETRY_MS_MAX = 5 * 60_000;
-/** A command that runs for longer than the interval, and than this, is reported as failing. */
+const COMMAND_RETRY_MS_MAX = 5 * 60_000;
+/** An upload that runs for longer than the interval, and than this, is reported as failing. */
 const SLOW_MS_MIN = 10_000;
 
 export interface PendingUpload {
   readonly path: string;
+  /** A name with its history and position. */
+  readonly name: string;
   /** Records the success. */
   done(): void | Promise<void>;
 }
@@ -25,7 +28,21 @@ export async function pendingBackup(
   otherMemberIds: readonly bigint[],
 ): Promise<PendingUpload | undefined> {
   const backup = await store.pendingUpload(otherMemberIds);
-  return backup && { path: store.pathOf(backup.name), done: () => store.markUploaded(backup) };
+  if (backup === undefined) return undefined;
+  const done = (): Promise<void> => store.markUploaded(backup);
+  return { path: store.pathOf(backup.name), name: backup.uploadName, done };
+}
+
+/** Uploads by `--backup-command`. */
+export function commandUploads(
+  command: string,
+): Pick<UploadsOptions, "run" | "failureText" | "retryMsMax"> {
+  return {
+    run: ({ path, name }, signal) =>
+      runInShell(command, { BACKUP: path, BACKUP_NAME: name }, signal),
+    failureText: "backup command failed; will retry",
+    retryMsMax: COMMAND_RETRY_MS_MAX,
+  };
 }
 
 export interface UploadsOptions {
@@ -33,13 +50,16 @@ export interface UploadsOptions {
   readonly pending: () => PendingUpload | undefined | Promise<PendingUpload | undefined>;
   readonly status: Pick<BackupStatus, "isUploadFailing" | "failures">;
   readonly intervalMs: number;
-  /** Runs `--backup-command` for a file; rejects if it fails. */
-  readonly run: (path: string, signal: AbortSignal) => Promise<void>;
+  /** Rejects if the upload fails. */
+  readonly run: (upload: PendingUpload, signal: AbortSignal) => Promise<void>;
+  /** For the server log. */
+  readonly failureText: string;
+  readonly retryMsMax: number;
   readonly clock: Clock;
   readonly logger: Logger;
 }
 
-/** Runs the backup command for each file until it succeeds, one at a time. */
+/** Uploads each file until that succeeds, one at a time. */
 export class Uploads {
   readonly #options: UploadsOptions;
   readonly #abort = new AbortController();
@@ -91,8 +111,9 @@ export class Uploads {
       // A file may be added while the directory is being read.
       this.#mayHavePending = false;
       const upload = await pending();
+      if (upload === undefined && this.#mayHavePending) continue;
       if (upload === undefined) break;
-      await run(upload.path, signal);
+      await run(upload, signal);
       await upload.done();
       this.#pauseMs = 0;
       status.isUploadFailing = false;
@@ -102,12 +123,12 @@ export class Uploads {
 
   #failed(error: unknown): void {
     if (this.#abort.signal.aborted) return;
-    const { status, clock, logger } = this.#options;
+    const { status, clock, logger, failureText, retryMsMax } = this.#options;
     this.#mayHavePending = true;
     status.failures++;
     status.isUploadFailing = true;
-    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RETRY_MS_MIN), RETRY_MS_MAX);
+    this.#pauseMs = Math.min(Math.max(2 * this.#pauseMs, RETRY_MS_MIN), retryMsMax);
     this.#retryAtMs = clock.monotonicMs() + this.#pauseMs;
-    logger.log("error", CALLER, "backup command failed; will retry", { error: errorText(error) });
+    logger.log("error", CALLER, failureText, { error: errorText(error) });
   }
 }

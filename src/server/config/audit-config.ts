@@ -47,3 +47,8 @@ export function auditProblem(settings: Settings): string | undefined {
   if (audit.fileBytesMax >= FILE_BYTES_MIN) return undefined;
   return `--audit-log-max-size must be a size of 1MiB or more ${got("audit-log-max-size")}`;
 }
+
+/** The read prefixes that were probably meant as patterns. */
+export function wildcardPrefixes(settings: Settings): string[] {
+  return readAudit(settings)?.readPrefixes.filter((prefix) => prefix.includes("*")) ?? [];
+}

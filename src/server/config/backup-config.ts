@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { resolve } from "node:path";
+import { BUCKET_URL_ADVICE, parseBucketUrl } from "../../base/bucket-url.ts";
 import { ageKeyKind } from "../../platform/age-keys.ts";
 import type { Settings } from "./settings.ts";
 
@@ -12,6 +13,8 @@ export interface BackupConfig {
   readonly keep: number;
   /** Runs in a shell for each new file; empty for none. */
   readonly command: string;
+  /** The URL to which all files are uploaded; empty for none. */
+  readonly bucket: string;
   /** Undefined without `--archive`. */
   readonly archiveIntervalMs: number | undefined;
   /** Public keys of age to which all files are encrypted; empty for no encryption. */
@@ -27,6 +30,7 @@ export function readBackups(settings: Settings): BackupConfig | undefined {
     intervalMs: settings.durationMs("backup-interval"),
     keep: Number(settings.integer("backup-keep")) || Number.POSITIVE_INFINITY,
     command: settings.text("backup-command"),
+    bucket: settings.text("backup-to"),
     archiveIntervalMs: settings.bool("archive")
       ? settings.durationMs("archive-interval")
       : undefined,
@@ -41,9 +45,11 @@ export function backupProblem(settings: Settings): string | undefined {
   if (backups === undefined) {
     const flag = settings.bool("archive")
       ? "archive"
-      : ["backup-command", "backup-recipients"].find((name) => settings.isSet(name));
+      : ["backup-command", "backup-recipients", "backup-to"].find((name) => settings.isSet(name));
     return flag && `--${flag} needs --backup-dir`;
   }
+  if (settings.isSet("backup-to") && parseBucketUrl(backups.bucket) === undefined)
+    return `--backup-to is not the URL of a bucket: ${BUCKET_URL_ADVICE}`;
   if (backups.intervalMs < 1000) return "--backup-interval must be 1s or more";
   if ((backups.archiveIntervalMs ?? 100) < 100) return "--archive-interval must be 100ms or more";
   // An unset shell variable must not turn encryption off.
@@ -52,7 +58,7 @@ export function backupProblem(settings: Settings): string | undefined {
   const wrong = isEmpty ? 0 : backups.recipients.findIndex((text) => ageKeyKind(text) !== "public");
   if (wrong < 0) return undefined;
   return (
-    `--backup-recipients: value ${wrong + 1} is not a public X25519 key of age (age1...); ` +
+    `--backup-recipients: value ${wrong + 1} is not a public key of age (age1...); ` +
     "print one with age-keygen -y KEY_FILE"
   );
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { withoutCredentials } from "../../base/bucket-url.ts";
 import { formatGoDuration } from "../../base/go-duration.ts";
 import { InvariantError } from "../../base/invariant.ts";
 import { joinUrls } from "../../cluster-urls/index.ts";
@@ -135,5 +136,6 @@ function rowsOf({ settings, values, source, config }: Evaluated): ConfigRow[] {
 function valueText({ name }: FlagRow, value: FlagValue): string {
   const text =
     value.kind === "duration" ? formatGoDuration(value.nanoseconds) : formatFlagValue(value);
+  if (name === "backup-to") return withoutCredentials(text);
   return secrets.has(name) && text !== "" ? "(not shown)" : text;
 }

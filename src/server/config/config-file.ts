@@ -19,6 +19,8 @@ export interface ConfigFile {
   readonly keys: readonly string[];
   /** Dotted paths of unknown keys. */
   readonly unknown: readonly string[];
+  /** Dotted paths of known keys without a value. */
+  readonly blank: readonly string[];
   /** Keys that occur more than once in one section; the last one counts. */
   readonly repeated: readonly string[];
   /** Errors, in the order in which etcd finds them. */
@@ -98,7 +100,7 @@ export function openConfigFile(
     const text = systemErrorText(error);
     const step = text === "is a directory" ? "read" : "open";
     const refusals = [{ isUrl: false, error: `${step} ${path}: ${text}` }];
-    return { values: new Map(), keys: [], unknown: [], repeated: [], refusals };
+    return { values: new Map(), keys: [], unknown: [], blank: [], repeated: [], refusals };
   }
 }
 
@@ -117,15 +119,16 @@ function readConfigFile(text: string | Uint8Array, removed: readonly FlagRow[]):
     }
     readSection(yaml.root, "", reading);
   });
-  const { values, unknown } = reading;
+  const { values, unknown, blank } = reading;
   const keys = isObject(yaml.root) ? Object.keys(yaml.root) : [];
-  return { values, keys, unknown, repeated: yaml.repeated, refusals: reading.refusals };
+  return { values, keys, unknown, blank, repeated: yaml.repeated, refusals: reading.refusals };
 }
 
 /** The values and errors found so far. */
 class Reading {
   readonly values = new Map<string, FlagValue>();
   readonly unknown: string[] = [];
+  readonly blank: string[] = [];
   readonly #refusals: string[] = [];
   readonly #urls: UrlRefusal[] = [];
   /** Options of earlier versions that are accepted too. */
@@ -182,7 +185,7 @@ function readSection(object: JsonObject, path: string, reading: Reading): void {
     const full = (path === "" ? key : `${path}.${key}`).toLowerCase();
     const row = rowsByKey.get(full) ?? reading.removed.find(({ yaml }) => yaml === full);
     if (row === undefined && !sections.has(full)) reading.unknown.push(full);
-    else if (value === null) continue;
+    else if (value === null) reading.blank.push(full);
     else if (row === undefined) reading.attempt(() => readInner(full, value, reading));
     else reading.attempt(() => setValue(row, full, value, reading.values));
   }
@@ -210,6 +213,7 @@ function describe(value: Json): string {
 function setValue(row: FlagRow, path: string, value: Json, values: Map<string, FlagValue>): void {
   const list =
     listKeys.has(path) ||
+    (row.isOwn === true && row.type === "strings" && Array.isArray(value)) ||
     path.endsWith(".allowed-cn") ||
     path.endsWith(".allowed-hostname") ||
     path.endsWith(".endpoints");

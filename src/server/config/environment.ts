@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { withoutCredentials } from "../../base/bucket-url.ts";
 import {
   type Environment,
   type FlagVariable,
@@ -60,7 +61,8 @@ export function readEnvironment(
       continue;
     }
     values.set(row.name, parsed.value);
-    const fields = { "variable-name": row.env, "variable-value": text };
+    const shown = row.name === "backup-to" ? withoutCredentials(text) : text;
+    const fields = { "variable-name": row.env, "variable-value": shown };
     lines.push(line("info", "recognized and used environment variable", fields));
   }
   lines.push(...found.filter(({ state }) => state === "unknown" || state === "empty").map(warning));

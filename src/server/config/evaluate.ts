@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { blankSettings } from "./blank-settings.ts";
 import type { CommandLine } from "./command-line.ts";
 import { openConfigFile, type ReadFile } from "./config-file.ts";
 import type { ConfigLine } from "./config-line.ts";
 import { type Environment, readEnvironment } from "./environment.ts";
 import { finishConfig, type HostDetection } from "./finish.ts";
 import type { FlagRow } from "./flag-row.ts";
+import { flagTable } from "./flag-table.ts";
 import type { FlagValue } from "./flag-value.ts";
 import { keyWithHint } from "./hints.ts";
 import { removedFlagsOf, replaceRemoved } from "./removed-flags.ts";
@@ -18,6 +20,8 @@ export const WITHOUT_MEANING =
   "these options have no effect: they tune a part of etcd that etcdx does not have";
 const REMOVED_IGNORED = "all experimental variables and keys are ignored, because one is invalid";
 const REPEATED = "set more than once; only one of them takes effect";
+const BLANK =
+  "these options are blank, so their protection is off; remove them if that is intended";
 const DEPRECATIONS: Readonly<Record<string, string>> = {
   "max-snapshots": "--max-snapshots is deprecated in 3.6 and will be decommissioned in 3.8.",
   "v2-deprecation":
@@ -72,6 +76,8 @@ export interface Evaluated {
 
 interface Given extends Pick<Evaluated, "values" | "source"> {
   readonly lacksAdvertised: boolean;
+  /** The options whose key has no value, or whose variable is empty. */
+  readonly blank: readonly string[];
   /** Lines that follow once the settings are checked. */
   readonly notes: readonly ConfigLine[];
 }
@@ -143,6 +149,9 @@ function* evaluateWith(
     yield* told(lines.splice(0));
     yield { kind: "problem", error };
   }
+  const { problems, warned } = blankSettings(settings, given.blank);
+  for (const error of problems) yield { kind: "problem", error };
+  if (warned.length > 0) lines.push(note("warn", BLANK, { options: warned }));
   yield* told([...lines, ...given.notes]);
   yield { kind: "checked" };
   const options = settings.withoutMeaning();
@@ -193,6 +202,7 @@ function* readFlags(
     values,
     source: ({ name, env }) => (given.has(name) ? "flag" : env),
     lacksAdvertised: lacksAdvertised(new Settings(values)),
+    blank: flagTable.filter(({ env }) => environment[env] === "").map(({ name }) => name),
     notes: [
       ...(flags.length > 0 ? [note("warn", REPEATED, { flags })] : []),
       ...deprecations([...values.keys()]),
@@ -205,7 +215,11 @@ function* readConfigFile(
   readFile: ReadFile,
   removed: readonly FlagRow[],
 ): Generator<Finding, Given> {
-  const { values, keys, unknown, repeated, refusals } = openConfigFile(path, readFile, removed);
+  const { values, keys, unknown, blank, repeated, refusals } = openConfigFile(
+    path,
+    readFile,
+    removed,
+  );
   for (const { error, isUrl } of refusals) {
     yield { kind: "problem", error, ...(isUrl ? { ending: "badUrl" } : {}) };
   }
@@ -216,6 +230,7 @@ function* readConfigFile(
     values,
     source: () => path,
     lacksAdvertised: false,
+    blank,
     notes: [
       ...(unknown.length > 0
         ? [note("warn", unknownText, { keys: unknown.map(keyWithHint) })]

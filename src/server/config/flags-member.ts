@@ -97,6 +97,14 @@ export const memberFlags: readonly FlagRow[] = [
     { isOwn: true },
   ),
   row(
+    "backup-to",
+    "string",
+    "",
+    "member",
+    "Bucket to which backups and the archive are uploaded, as s3://BUCKET/PREFIX; configured by the AWS_ variables.",
+    { isOwn: true },
+  ),
+  row(
     "backup-recipients",
     "strings",
     "",

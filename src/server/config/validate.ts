@@ -7,7 +7,7 @@ import {
   joinUrls,
   type MemberUrl,
 } from "../../cluster-urls/index.ts";
-import { auditProblem } from "./audit-config.ts";
+import { auditProblem, wildcardPrefixes } from "./audit-config.ts";
 import { backupProblem } from "./backup-config.ts";
 import { clusterVersionMaxProblem } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
@@ -141,6 +141,11 @@ export function* settingsProblems(
   yield* found(memoryLimitProblem(settings));
   yield* found(rateLimitProblem(settings));
   yield* found(auditProblem(settings));
+  const prefixes = wildcardPrefixes(settings);
+  if (prefixes.length > 0)
+    warn("--audit-log-read-prefixes takes * literally unless it stands alone; remove it", {
+      prefixes,
+    });
   if (settings.text("name") === DEFAULT_NAME) {
     warn(
       "it isn't recommended to use default name, please set a value for --name. " +

@@ -42,6 +42,7 @@ export {
   fetchCluster,
   fetchDefragmentation,
   fetchHash,
+  fetchHistory,
   fetchLastBackup,
   fetchVersions,
   readsLinearizably,

@@ -25,6 +25,8 @@ import {
   DOWNGRADE_PATH,
   defragmentationRoute,
   downgradeRoute,
+  HISTORY_PATH,
+  historyRoute,
   type LastBackup,
   membersRoute,
   probingRoute,
@@ -52,6 +54,8 @@ export interface PeerPortOptions {
   /** Undefined if this member makes no backups. */
   readonly lastBackup: () => LastBackup | undefined;
   readonly isDefragmenting: () => boolean;
+  /** Of its backups; undefined while it is not known. */
+  readonly history: () => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -84,6 +88,7 @@ export class PeerPort {
       [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
       [BACKUP_PATH, backupRoute(options.lastBackup)],
       [DEFRAGMENTATION_PATH, defragmentationRoute(options.isDefragmenting)],
+      [HISTORY_PATH, historyRoute(options.history, () => membership.members())],
       [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),

@@ -3,14 +3,16 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { errorText } from "../../base/error-text.ts";
+import { clusterOf, type HistoryId, isHistoryId } from "../../core/archive/index.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import { remoteRejection } from "../tls/index.ts";
-import { CLUSTER_ID_HEADER, hexId, parseHexId } from "./headers.ts";
+import { CLUSTER_ID_HEADER, hexId, type PeerIdentity, parseHexId } from "./headers.ts";
 import {
   BACKUP_PATH,
   DEFRAGMENTATION_PATH,
   DOWNGRADE_PATH,
+  HISTORY_PATH,
   type LastBackup,
 } from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
@@ -148,6 +150,19 @@ export async function fetchDefragmentation(
     if (response?.status === 200) return response.body.toString() === "idle" ? "idle" : "busy";
   }
   return "unreachable";
+}
+
+/** Undefined unless the peer knows its history, and lists this member: a forced cluster does not. */
+export function fetchHistory(
+  client: PeerClient,
+  urls: readonly string[],
+  own: Pick<PeerIdentity, "clusterId" | "memberId">,
+): Promise<HistoryId | undefined> {
+  return ask(client, urls, { path: HISTORY_PATH, timeoutMs: SHORT_TIMEOUT_MS }, (body) => {
+    const [history, ...members] = body.split(" ");
+    const isOfCluster = isHistoryId(history) && clusterOf(history) === own.clusterId;
+    return isOfCluster && members.includes(hexId(own.memberId)) ? history : undefined;
+  });
 }
 
 /** Whether the cluster is being downgraded; undefined if the member does not know. */

@@ -88,15 +88,16 @@ test("what cannot be restored is an error that names the nearest point", async (
   const other = await fourSegments("--initial-cluster-token=other");
   const foreign = join(directory, "archive", basename(other.third));
   cpSync(other.third, foreign);
-  expect(await to("5")).toContain(`(${foreign} is of another cluster)${nearest(3)}`);
+  expect(await to("5")).toContain(`(${foreign} is of another history)${nearest(3)}`);
   renameSync(foreign, third);
   expect(await to("5")).toContain(`it was written as ${basename(foreign)}${nearest(3)}`);
   rmSync(third);
 
   const twin = await fourSegments();
-  expect(segmentsIn(twin.directory)[0]?.clusterId).toBe(segmentsIn(directory)[0]?.clusterId);
+  const clusterIn = (path: string) => segmentsIn(path)[0]?.history.split(".")[0];
+  expect(clusterIn(twin.directory)).toBe(clusterIn(directory));
   cpSync(twin.third, join(directory, "archive", basename(twin.third)));
-  expect(await to("5")).toContain(`is of another history of this cluster ID${nearest(3)}`);
+  expect(await to("5")).toContain(`is of another history)${nearest(3)}`);
 });
 
 test("uploaded files restore without records, and retention keeps every window", async () => {
@@ -148,9 +149,12 @@ test("an archive that cannot be written blocks no write, and catches up", async 
 
 test("a gap starts a new chain with a backup, and the error names both sides", async () => {
   const { directory, dataDir, archiving, third } = await fourSegments();
-  // Without its last segments, and with one whose entry the WAL does not have.
+  // Without its last segments, and with the note of a moved one whose entry the WAL does not have.
   for (const { path, revision } of segmentsIn(directory)) if (revision === 5) rmSync(path);
-  renameSync(third, third.replace(/-\w+\.seg$/, "-1.seg"));
+  const moved = basename(third)
+    .replace(/^etcd-\d+/, "etcd-2999")
+    .replace(/-\w+\.seg$/, "-1.seg");
+  cpSync(third, join(directory, "archive", ".moved", moved));
   const unarchived = await connected(`--data-dir=${dataDir}`);
   await unarchived.etcd.put("k", "6");
   await unarchived.stop();
@@ -223,8 +227,8 @@ test.each([
   [["--archive"], "--archive needs --backup-dir"],
   [["--backup-dir=b", "--archive-interval=1s"], "--archive-interval needs --archive"],
   [["--backup-dir=b", "--archive", "--archive-interval=0s"], "must be 100ms or more"],
-  [["--backup-dir=b", "--backup-recipients=age1typo"], "value 1 is not a public X25519 key"],
-  [["--backup-dir=b", "--backup-recipients="], "value 1 is not a public X25519 key"],
+  [["--backup-dir=b", "--backup-recipients=age1typo"], "value 1 is not a public key"],
+  [["--backup-dir=b", "--backup-recipients="], "value 1 is not a public key"],
 ])("%j is rejected", async (flags, text) => {
   await expect(startMember(...flags)).rejects.toThrow(text);
   expect(existsSync("b")).toBe(false);

@@ -163,7 +163,7 @@ test("--from uses the cluster's history for what is not archived yet, or says wh
   );
   await all(member, `compaction ${good + 1}`);
   expect((await member.ctl(...undo(copy).split(" "))).stderr).toMatch(
-    /has been compacted; .* ends at revision 1 .*: try again after the next segment/,
+    /has been compacted; .* ends at revision 1 .*: try again after the next one if the members have --archive/,
   );
 });
 

@@ -30,6 +30,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "backup-interval": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
   "backup-keep": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
   "backup-command": [`${ownFlags}/backups.test.ts`, "--backup-dir"],
+  "backup-to": ["test/integration/e2e/bucket.test.ts", "--backup-to"],
   "backup-recipients": ["test/integration/e2e/archive.test.ts", "--backup-recipients"],
   archive: ["test/integration/e2e/archive.test.ts", "--archive"],
   "archive-interval": ["test/integration/e2e/archive.test.ts", "--archive"],

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { isBucketUrl } from "../../../base/bucket-url.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { drawTable } from "../../../cli/print/table.ts";
 import { ageText, utcText } from "../../../cli/util/backup-text.ts";
-import { offlineNow } from "../../../cli/util/database.ts";
+import { offline } from "../../../cli/util/database.ts";
 import { reportFormat } from "../../../cli/util/report.ts";
-import { readCatalog } from "../../../offline/archive/catalog.ts";
+import { type Catalog, readCatalog } from "../../../offline/archive/catalog.ts";
 import { pointText } from "../../../offline/archive/target.ts";
 import type { BackupInfo } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
@@ -16,7 +17,7 @@ const TITLES = [
   "file",
   "saved",
   "age",
-  "cluster ID",
+  "history",
   "revision",
   "size",
   "sha256",
@@ -28,18 +29,23 @@ const HASH_DIGITS = 12;
 export const list = command({
   words: ["snapshot", "list"],
   isOwn: true,
-  summary: "Lists the backups in a directory with their cluster ID, revision and hash",
-  description: `Lists the backups that --backup-dir saved in a directory, the newest first.
+  summary: "Lists the backups in a directory or bucket with their history, revision and hash",
+  description: `Lists the backups that --backup-dir saved in a directory, or that were uploaded to an
+s3:// URL, the newest first. The table shows the history of each, which begins with its cluster ID.
 
 The state is ok, upload pending, superseded (an earlier history with the same cluster ID), no record
 (saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
 that the segments are intact.`,
-  examples: ["snapshot list /backups -w table"],
+  examples: ["snapshot list /backups -w table", "snapshot list s3://my-backups/etcd -w table"],
   synopsis: "list <directory>",
   args: {
-    directory: { name: "directory", required: true, description: "a member's --backup-dir" },
+    directory: {
+      name: "directory",
+      required: true,
+      description: "a member's --backup-dir or --backup-to",
+    },
   },
   run,
 });
@@ -51,8 +57,8 @@ async function run(call: Call): Promise<number> {
     throw badArguments("snapshot list requires exactly one argument");
   }
   const format = reportFormat(call);
-  const backups = offlineNow(() => listed(directory));
-  const [rows, objects] = [backups.map(cellsOf), backups.map(objectOf)];
+  const backups = listed(await offline(readCatalog(new NodeDisk(), directory)));
+  const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];
   if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
   else if (format === "table") terminal.out(drawTable({ titles: TITLES, rows }));
   else if (format === "json") terminal.out(`${JSON.stringify(objects)}\n`);
@@ -64,35 +70,34 @@ async function run(call: Call): Promise<number> {
 }
 
 interface Listed extends BackupInfo {
-  readonly clusterId: bigint | undefined;
+  readonly history: string | undefined;
   /** The end of its chain; undefined if the archive does not continue it. */
   readonly window: { readonly revision: number; readonly unixMs: number } | undefined;
 }
 
-function listed(directory: string): Listed[] {
-  const disk = new NodeDisk();
-  const { backups, bases } = readCatalog(disk, directory);
+function listed({ backups, bases }: Catalog): Listed[] {
   return backups.map((backup) => {
     const base = bases.find(({ path }) => path === backup.path);
     const window = base && base.window.index > base.index ? base.window : undefined;
-    return {
-      ...backup,
-      window,
-      clusterId: backup.record?.clusterId ?? (base?.clusterId || undefined),
-    };
+    return { ...backup, window, history: backup.record?.history ?? base?.history };
   });
 }
 
-function stateOf({ revision, record }: BackupInfo): string {
+function clusterText({ history }: Listed): string | undefined {
+  return history?.split(".")[0];
+}
+
+function stateOf({ path, revision, record, history }: Listed): string {
   if (revision === undefined) return "unreadable";
-  if (record === undefined) return "no record";
+  if (record === undefined) return isBucketUrl(path) && history !== undefined ? "ok" : "no record";
   if (record.isSuperseded) return "superseded";
   return record.isUploadPending ? "upload pending" : "ok";
 }
 
-function cellsOf(backup: Listed): string[] {
+/** Scripts read the simple format, so only the table shows the whole history ID. */
+function cellsOf(backup: Listed, format: string): string[] {
   const { path, unixMs = 0, window, revision, bytes, sha256 } = backup;
-  const cluster = backup.clusterId?.toString(16) ?? "-";
+  const cluster = (format === "table" ? backup.history : clusterText(backup)) ?? "-";
   const hash = sha256.slice(0, HASH_DIGITS) || "-";
   const when = [utcText(unixMs), ageText(unixMs)];
   return [
@@ -109,11 +114,12 @@ function cellsOf(backup: Listed): string[] {
 
 function objectOf(backup: Listed) {
   const { path, unixMs = 0, window, revision = null, bytes, sha256 } = backup;
-  const clusterId = backup.clusterId?.toString(16) ?? null;
+  const clusterId = clusterText(backup) ?? null;
   return {
     path,
     saved: utcText(unixMs),
     clusterId,
+    history: backup.history ?? null,
     revision,
     bytes,
     sha256,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
@@ -8,18 +7,16 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
-import { identityFlag, recoveryTarget } from "../../../cli/flags/recovery-flags.ts";
+import { historyFlag, identityFlag, recoveryTarget } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
-import { sourceText } from "../../../cli/util/backup-text.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
 import { type ConsoleFields, logRescued, logToConsole } from "../../../cli/util/console-log.ts";
 import { offline, offlineNow } from "../../../cli/util/database.ts";
 import { longWork } from "../../../cli/util/long-work.ts";
-import { readCatalog } from "../../../offline/archive/catalog.ts";
+import { bumpFor, replayedLines, sourceLines } from "../../../cli/util/restore-source.ts";
 import { readIdentities } from "../../../offline/archive/identities.ts";
-import { pointText } from "../../../offline/archive/target.ts";
-import { backupsNextTo, describeBackup } from "../../../offline/backups.ts";
+import type { Target } from "../../../offline/archive/target.ts";
 import type { RestoreNote } from "../../../offline/build/restore-build.ts";
 import {
   checkTargets,
@@ -48,6 +45,7 @@ of a snapshot, with --skip-hash-check.`,
     "snapshot restore backup.db --data-dir restored",
     "snapshot restore --from /backups --at 2027-01-31T23:59 --data-dir restored",
     "snapshot restore --from /backups --to 4711 --identity key.txt --data-dir restored",
+    "snapshot restore --from s3://my-backups/etcd --to latest --data-dir restored",
   ],
   synopsis: "restore <filename> --data-dir {output dir} [options]",
   args: {
@@ -75,15 +73,18 @@ of a snapshot, with --skip-hash-check.`,
     "mark-compacted": boolFlag("mark all revisions before the increased one as compacted"),
   },
   ownFlags: {
-    from: textFlag("directory of regular backups: restore the newest instead of a named file"),
+    from: textFlag(
+      "directory or s3:// URL of regular backups: restore the newest instead of a named file",
+    ),
     at: backupTimeFlag,
     to: textFlag(
       "with --from, replay the archive to a revision, a time such as 2027-01-31T23:59, or latest",
     ),
+    history: historyFlag,
     identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +
-        "compaction error; 0 disables",
+        "compaction error; 0 disables. With --from, the default grows to exceed all revisions there",
       BigInt(REVISIONS_AHEAD),
     ),
   },
@@ -102,7 +103,7 @@ function explainOnWindows(cause: unknown): never {
 async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const target = targetOf(values);
-  const backup = target === undefined ? chosenBackup(values) : undefined;
+  const backup = await chosenBackup(values, target);
   const request = restoreRequest(call, target, backup);
   const addressOf = createHostLookup({
     failed: (host, error) => {
@@ -124,17 +125,15 @@ async function run(call: Call): Promise<number> {
   offlineNow(() => checkTargets(disk, request));
   const isHelped = isPersonHelped(call.program, terminal);
   const fields = describeRestore(request, values);
-  const print = (text: string): void => (isHelped ? terminal.out(text) : terminal.error(text));
-  if (call.program.isExact !== true && request.target === undefined) {
-    printSource(disk, request, backup, print);
-    if (backup !== undefined) printArchiveHint(disk, values.ownText("from"), backup, print);
-  }
+  const print = (lines: readonly string[]): void => {
+    for (const line of lines) terminal[isHelped ? "out" : "error"](`${line}\n`);
+  };
+  if (call.program.isExact !== true) print(sourceLines(request, backup));
   if (!isHelped) logToConsole(terminal, `${CALLER}:306`, "restoring snapshot", fields);
   let revision = 0;
   const note = (about: RestoreNote): void => {
     if (about.kind === "reached") revision = about.revision;
-    if (about.kind === "replayed")
-      print(`Replayed ${about.backup} to ${pointText(about)}, entry ${about.index}\n`);
+    if (about.kind === "replayed") print(replayedLines(request, about));
     // The other steps are the same each time.
     if (!isHelped || about.kind === "rescued") logNote(terminal, about, request);
   };
@@ -144,47 +143,6 @@ async function run(call: Call): Promise<number> {
   if (isHelped) terminal.out(resultOf(request, revision, members.length));
   else logToConsole(terminal, `${CALLER}:334`, "restored snapshot", fields);
   return ExitCode.success;
-}
-
-/** Names the snapshot, and warns where the bump cannot protect clients. */
-function printSource(
-  disk: NodeDisk,
-  request: RestoreRequest,
-  chosen: ChosenBackup | undefined,
-  print: (text: string) => void,
-): void {
-  const { snapshot, bumpRevision, keepsHistory, format } = request;
-  if (!existsSync(snapshot)) return;
-  const backup = describeBackup(disk, snapshot);
-  print(`${sourceText(backup)}\n`);
-  if (bumpRevision === 0 || backup.revision === undefined) return;
-  const others = chosen?.among ?? backupsNextTo(disk, snapshot);
-  const highest = others.reduce((most, { revision = 0 }) => Math.max(most, revision), 0);
-  if (highest >= backup.revision + bumpRevision) {
-    const needed = Math.ceil((highest - backup.revision) / REVISIONS_AHEAD + 1) * REVISIONS_AHEAD;
-    print(
-      `Warning: a backup in that directory has revision ${highest}, so clients may have seen the ` +
-        `revisions that follow; restore every member with --bump-revision ${needed} instead\n`,
-    );
-  }
-  if (keepsHistory && format === "go") {
-    print(
-      "Warning: Go etcd reports the skipped revisions as compacted only with --mark-compacted\n",
-    );
-  }
-}
-
-function printArchiveHint(
-  disk: NodeDisk,
-  directory: string,
-  chosen: ChosenBackup,
-  print: (text: string) => void,
-): void {
-  const base = offlineNow(() => readCatalog(disk, directory, chosen.among)).bases.find(
-    ({ path }) => path === chosen.path,
-  );
-  if (base === undefined || base.window.revision === base.revision) return;
-  print(`The archive continues it to ${pointText(base.window)}, but is used only with --to\n`);
 }
 
 /** What there is now, and how it is started. */
@@ -238,20 +196,24 @@ function logNote(terminal: Terminal, note: RestoreNote, request: RestoreRequest)
 
 function restoreRequest(
   { values, positional, program }: Call,
-  target: RestoreRequest["target"],
+  target: Target | undefined,
   backup: ChosenBackup | undefined,
 ): RestoreRequest {
-  const chosen = target === undefined ? backup?.path : values.ownText("from");
+  const chosen = backup && (backup.path ?? backup.catalog.location);
   const [snapshot = chosen] = positional;
   if (snapshot === undefined || positional.length > (chosen === undefined ? 1 : 0)) {
     const text = "snapshot restore requires exactly one argument";
     throw badArguments(text);
   }
+  const archive = target && backup && { target, catalog: backup.catalog };
+  const options = revisionOptions(values, program.isExact === true);
+  // Members that restore a named file may have different files next to it, and need the same bump.
+  const isDefaultBump = options.bumpRevision > 0 && !values.changed("bump-revision");
   const name = values.text("name");
   return {
     snapshot,
-    target,
-    identities: offlineNow(() => readIdentities(new NodeDisk(), values.ownText("identity"))),
+    archive,
+    identities: offlineNow(() => readIdentities(values.ownText("identity"))),
     dataDir: values.text("data-dir") || `${name}.etcd`,
     walDir: values.text("wal-dir"),
     format: directoryFormat(values, program.isExact === true),
@@ -260,11 +222,12 @@ function restoreRequest(
     token: values.text("initial-cluster-token"),
     advertisePeerUrls: values.text("initial-advertise-peer-urls"),
     skipsHashCheck: values.bool("skip-hash-check"),
-    ...revisionOptions(values, program.isExact === true),
+    ...options,
+    ...(backup && isDefaultBump && { bumpRevision: bumpFor(backup, { archive }) }),
   };
 }
 
-function targetOf(values: FlagValues): RestoreRequest["target"] {
+function targetOf(values: FlagValues): Target | undefined {
   const to = values.ownText("to");
   // An unset shell variable must not restore another state.
   if (to === "" && values.changed("to"))

@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a restore says about its source, so that an incomplete result does not look complete.
+
+import { existsSync } from "node:fs";
+import { type ChosenHistory, historyText } from "../../offline/archive/choose-history.ts";
+import { pointText } from "../../offline/archive/target.ts";
+import { backupsNextTo, describeBackup } from "../../offline/backups.ts";
+import type { Replayed } from "../../offline/build/replay-archive.ts";
+import { bumpAbove, type RestoreRequest } from "../../offline/restore.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { sourceText } from "./backup-text.ts";
+import type { ChosenBackup } from "./chosen-backup.ts";
+
+/** The default bump: above every revision of the other histories, and of this one. */
+export function bumpFor({ catalog, path }: ChosenBackup, request: Pick<RestoreRequest, "archive">) {
+  const target = request.archive?.target;
+  const named = catalog.bases.find((base) => base.path === path)?.revision;
+  const span = catalog.histories.find(({ history }) => history === catalog.history);
+  const revision = named ?? (target?.kind === "revision" ? target.revision : span?.lowestRevision);
+  return bumpAbove(revision ?? catalog.bases[0]?.revision ?? 0, catalog.highestRevision);
+}
+
+/** Names the snapshot and its history. */
+export function sourceLines(request: RestoreRequest, chosen: ChosenBackup | undefined): string[] {
+  const { snapshot, archive } = request;
+  if (chosen === undefined) {
+    if (!existsSync(snapshot)) return [];
+    const disk = new NodeDisk();
+    const backup = describeBackup(disk, snapshot);
+    const highest = Math.max(
+      0,
+      ...backupsNextTo(disk, snapshot).map(({ revision = 0 }) => revision),
+    );
+    return [sourceText(backup), ...bumpWarnings(request, backup.revision, highest)];
+  }
+  const { catalog, path } = chosen;
+  if (archive !== undefined) return historyWarnings(catalog);
+  const backup = catalog.backups.find((each) => each.path === path);
+  const base = catalog.bases.find((each) => each.path === path);
+  const hint = base !== undefined && base.window.revision > base.revision;
+  return [
+    ...(backup ? [sourceText(backup)] : []),
+    ...(hint
+      ? [`The archive continues it to ${pointText(base.window)}, but is used only with --to`]
+      : []),
+    ...historyWarnings(catalog),
+    ...bumpWarnings(request, backup?.revision, catalog.highestRevision),
+  ];
+}
+
+export function replayedLines(request: RestoreRequest, replayed: Replayed): string[] {
+  const { backup, index, entries, history, revision } = replayed;
+  const catalog = request.archive?.catalog;
+  const [ignored] = catalog?.ignored ?? [];
+  const why = catalog?.segments.some((each) => each.history === history)
+    ? "no segment has an entry between the backup and the target"
+    : `${request.snapshot} and its subdirectory archive have no segment that continues the backup`;
+  return [
+    `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
+    `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of history ${history ?? "unknown"}`,
+    ...(entries === 0 ? [`Warning: the result is the backup alone: ${why}`] : []),
+    ...(ignored === undefined
+      ? []
+      : [
+          `Warning: ignored ${catalog?.ignored.length} renamed or compressed segments, such as ${ignored}`,
+        ]),
+    ...bumpWarnings(request, revision, catalog?.highestRevision ?? 0),
+  ];
+}
+
+function historyWarnings(catalog: ChosenHistory): string[] {
+  if (catalog.history === undefined || catalog.isNamed) return [];
+  const others = catalog.histories.filter(({ history }) => history !== catalog.history);
+  if (others.length === 0) return [];
+  return [
+    `Warning: using history ${catalog.history}; ${catalog.location} also has:`,
+    ...others.map((span) => `  --history ${historyText(catalog, span)}`),
+  ];
+}
+
+/** Where the bump cannot protect clients. */
+function bumpWarnings(request: RestoreRequest, revision: number | undefined, highest: number) {
+  const { bumpRevision, keepsHistory, format } = request;
+  if (bumpRevision === 0 || revision === undefined) return [];
+  const reused =
+    `Warning: a backup in that directory has revision ${highest}, so clients may have seen the ` +
+    `revisions that follow; restore every member with --bump-revision ${bumpAbove(revision, highest)} instead`;
+  const unmarked =
+    "Warning: Go etcd reports the skipped revisions as compacted only with --mark-compacted";
+  return [
+    ...(highest >= revision + bumpRevision ? [reused] : []),
+    ...(keepsHistory && format === "go" ? [unmarked] : []),
+  ];
+}

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import {
+  bumpAbove,
+  highestHistory,
+  historiesFor,
+  historySpans,
+  nextHistory,
+  supersededHistory,
+  type Target,
+  withSuperseded,
+} from "./index.ts";
+
+const BUMP = 1_000_000_000;
+const DAY = 86_400;
+
+/** A history, its first and last second, and its revisions then. */
+type Life = readonly [string, number, number, number, number];
+
+function meant(target: Target, ...lives: readonly Life[]): string[] {
+  const files = lives.flatMap(([history, first, last, lowest, highest]) => [
+    { history, unixMs: 1000 * first, revision: lowest },
+    { history, unixMs: 1000 * last, revision: highest },
+  ]);
+  return historiesFor(historySpans(files), target).map(({ history }) => history);
+}
+
+const OLD: Life = ["a.1.1", 0, 100, 1, 50];
+
+test.each<[string, Life, boolean]>([
+  ["a restore", ["b.2.1", 110, 200, BUMP + 30, BUMP + 40], true],
+  ["a restore by an earlier release", ["b", 110, 200, BUMP + 30, BUMP + 40], true],
+  ["a restore that was rolled back", ["b.2.1", 60, 70, BUMP + 30, BUMP + 40], false],
+  ["a trial restore next to the running cluster", ["b.2.1", 60, 200, BUMP + 30, BUMP + 40], false],
+  ["a forced cluster that lacks writes", ["a.2.7", 110, 200, 20, 30], false],
+  ["a forced cluster that has passed them", ["a.2.7", 110, 200, 20, 60], true],
+  ["an empty cluster", ["b.1.1", 110, 200, 1, 2], false],
+  ["an empty cluster with the same ID and a higher revision", ["a.1.2", 110, 200, 70, 90], false],
+  ["a cluster that began empty days ago", ["b.1.1", DAY, 3 * DAY, 70, 90], true],
+])("after %s, the latest state is unambiguous: %j, %s", (_, life, isReplaced) => {
+  expect(meant({ kind: "latest" }, OLD, life)).toEqual([...(isReplaced ? [] : [OLD[0]]), life[0]]);
+});
+
+test("a time means the history that ran then", () => {
+  const at = (second: number, life: Life) =>
+    meant({ kind: "time", unixMs: 1000 * second }, OLD, life);
+  const forced: Life = ["a.2.7", 110, 200, 20, 30];
+  expect([at(50, forced), at(150, forced), at(-1, forced)]).toEqual([["a.1.1"], ["a.2.7"], []]);
+  expect(at(80, ["b.2.1", 60, 70, BUMP, BUMP])).toHaveLength(2);
+});
+
+test("a revision means every history that had it, also where retention has deleted it", () => {
+  const at = (revision: number, life: Life) => meant({ kind: "revision", revision }, OLD, life);
+  const forced: Life = ["a.2.7", 110, 200, 20, 60];
+  expect([at(10, forced), at(55, forced)]).toEqual([["a.1.1"], ["a.2.7"]]);
+  expect(at(25, forced)).toHaveLength(2);
+  expect(at(25, ["b.1.1", 50, 200, 400, 500])).toHaveLength(2);
+  expect(at(25, ["b", 110, 200, BUMP + 30, BUMP + 40])).toEqual(["a.1.1"]);
+});
+
+test("each restore starts far above all earlier revisions", () => {
+  expect([bumpAbove(8, 10), bumpAbove(5, BUMP + 9), bumpAbove(8, BUMP + 6)]).toEqual([
+    BUMP,
+    2 * BUMP,
+    2 * BUMP,
+  ]);
+  expect(bumpAbove(BUMP + 5, BUMP + 9)).toBe(BUMP);
+});
+
+test("members converge on the same ID after a fork", () => {
+  const next = nextHistory("a.1.ff");
+  expect(next).toMatch(/^a\.2\.[0-9a-f]+$/);
+  expect(highestHistory(["a.1.ff", next, "a"])).toBe(nextHistory("a.1.ff"));
+  expect(highestHistory(["a.10.1", "a.9.1"])).toBe("a.10.1");
+});
+
+test("segments from before a detection by 0.2.0 belong to the superseded backups", () => {
+  const superseded = supersededHistory(10n, 50);
+  const segments = [40, 60].map((unixMs) => ({ history: "a", unixMs }));
+  expect(withSuperseded(segments, [superseded, "a"]).map(({ history }) => history)).toEqual([
+    superseded,
+    "a",
+  ]);
+});

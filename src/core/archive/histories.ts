@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Which history a restore means, judged by the names of the files.
+
+import { EMPTY_GENERATION, generationOf, type HistoryId } from "./history-id.ts";
+
+/** More than a cluster writes between a backup and its end. */
+export const REVISIONS_AHEAD = 1_000_000_000;
+/** A cluster that began empty and has outlived another one by this long was no accident. */
+const ACCEPTED_AFTER_MS = 24 * 3_600_000;
+
+/** The point to which an archive is replayed. */
+export type Target =
+  /** The state right after the entry that created this revision. */
+  | { readonly kind: "revision"; readonly revision: number }
+  | { readonly kind: "time"; readonly unixMs: number }
+  | { readonly kind: "latest" };
+
+/** What the files show of one history. */
+export interface HistorySpan {
+  readonly history: HistoryId;
+  readonly firstMs: number;
+  readonly lastMs: number;
+  /** Both are 0 if no file has a revision. */
+  readonly lowestRevision: number;
+  readonly highestRevision: number;
+}
+
+/** A backup or a segment. */
+interface HistoryFile {
+  readonly history: HistoryId;
+  readonly unixMs: number;
+  /** 0 if unknown. */
+  readonly revision: number;
+}
+
+/** In the order in which they began. */
+export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
+  const spans = new Map<HistoryId, HistorySpan>();
+  for (const { history, unixMs, revision } of files) {
+    const known = spans.get(history);
+    const lowest = known?.lowestRevision || revision;
+    spans.set(history, {
+      history,
+      firstMs: Math.min(known?.firstMs ?? unixMs, unixMs),
+      lastMs: Math.max(known?.lastMs ?? unixMs, unixMs),
+      lowestRevision: Math.min(lowest, revision || lowest),
+      highestRevision: Math.max(known?.highestRevision ?? 0, revision),
+    });
+  }
+  return [...spans.values()].sort((a, b) => a.firstMs - b.firstMs);
+}
+
+/** The histories that a target could mean. A restore needs exactly one. */
+export function historiesFor(spans: readonly HistorySpan[], target: Target): HistorySpan[] {
+  if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
+  const isLatest = target.kind === "latest";
+  const begun = spans.filter(({ firstMs }) => isLatest || firstMs <= target.unixMs);
+  const isReplaced = (old: HistorySpan, at: number): boolean =>
+    begun
+      .slice(at + 1)
+      .some(
+        (next) => replaces(next, old) && (!isLatest || next.highestRevision >= old.highestRevision),
+      );
+  return begun.filter((span, at) => !isReplaced(span, at));
+}
+
+/** Includes revisions whose files retention has deleted, unless another history may have made them. */
+function had({ history, lowestRevision, highestRevision }: HistorySpan, revision: number): boolean {
+  const isContinuation = generationOf(history) > EMPTY_GENERATION;
+  const first = isContinuation
+    ? lowestRevision
+    : lowestRevision - (lowestRevision % REVISIONS_AHEAD);
+  return first <= revision && revision <= highestRevision;
+}
+
+function replaces(next: HistorySpan, old: HistorySpan): boolean {
+  // The names of backups have whole seconds.
+  const hasEnded = Math.floor(old.lastMs / 1000) <= Math.floor(next.firstMs / 1000);
+  const generation = generationOf(next.history);
+  const beganWithState =
+    generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
+  const wasUnused = old.highestRevision === 1;
+  return hasEnded && (beganWithState || wasUnused || next.lastMs - old.lastMs > ACCEPTED_AFTER_MS);
+}
+
+/**
+ * The bump that takes a revision well above the highest one that clients may have seen. It is a
+ * multiple of the default, so that members which see slightly different files compute the same.
+ */
+export function bumpAbove(revision: number, highestRevision: number): number {
+  const steps = Math.round(Math.max(highestRevision - revision, 0) / REVISIONS_AHEAD);
+  return (steps + 1) * REVISIONS_AHEAD;
+}

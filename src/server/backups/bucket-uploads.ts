@@ -1,0 +1,106 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Clock } from "../../base/contracts/clock.ts";
+import type { Logger } from "../../base/contracts/logger.ts";
+import { settlesWithin, type Timers } from "../../base/contracts/timers.ts";
+import { threadUrl } from "../../base/thread-url.ts";
+import type { HistoryId } from "../../core/archive/index.ts";
+import { WorkerProcess } from "../../platform/worker-process.ts";
+import type { BackupConfig } from "../config/index.ts";
+import type { BackupStatus } from "./backup-status.ts";
+import type { BucketCalls } from "./bucket-process.ts";
+import type { LogEnd } from "./log-ends.ts";
+import type { MemberHistory } from "./member-history.ts";
+import type { LoggingParent } from "./parent-logger.ts";
+import { Uploads } from "./uploads.ts";
+
+/** Short, since writes are not safe from the loss of all hosts until the bucket has caught up. */
+const RETRY_MS_MAX = 15_000;
+/** Each request has its own limit. This one ends a process that waits for a hung backup volume. */
+const CALL_MS_MAX = 6 * 3_600_000;
+/** How long a stop waits for the upload of the last segment. */
+const STOP_MS_MAX = 5000;
+/** Without an archive, the process runs only around a backup. */
+const IDLE_MS = 5000;
+
+export interface BucketUploadsOptions {
+  readonly config: BackupConfig;
+  readonly history: () => Pick<MemberHistory, "checked" | "checkBucket">;
+  readonly otherMemberIds: () => readonly bigint[];
+  readonly status: BackupStatus;
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly logger: Logger;
+}
+
+/** The main thread's part of `--backup-to`: it tells the bucket process when to upload, and never waits. */
+export class BucketUploads {
+  readonly backups: Uploads;
+  readonly #segments: Uploads;
+  readonly #options: BucketUploadsOptions;
+  readonly #worker: WorkerProcess<BucketCalls>;
+
+  constructor(options: BucketUploadsOptions) {
+    this.#options = options;
+    const { config, status, logger } = options;
+    this.#worker = new WorkerProcess(threadUrl("bucket-process", import.meta.url), {
+      name: "bucket",
+      data: config,
+      handlers: { log: (...line) => logger.log(...line) } satisfies LoggingParent,
+      callMs: CALL_MS_MAX,
+      ...(config.archiveIntervalMs === undefined && { idleMs: IDLE_MS }),
+    });
+    const { backups, segments } = status.bucket;
+    this.backups = this.#uploads("nextBackup", backups, config.intervalMs);
+    this.#segments = this.#uploads("nextSegment", segments, config.archiveIntervalMs ?? 0);
+  }
+
+  logEnds(history: HistoryId): Promise<LogEnd[]> {
+    return this.#worker.call("logEnds", history);
+  }
+
+  /** To be called often, so that failures are retried and late uploads reported. Never rejects. */
+  checkSegments(hasNew: boolean): Promise<void> {
+    if (hasNew) this.#segments.added();
+    return this.#options.history().checked === undefined
+      ? Promise.resolve()
+      : this.#segments.check();
+  }
+
+  /** What is not uploaded by then follows after the next start. */
+  async stop(): Promise<void> {
+    const { config, status, timers } = this.#options;
+    if (config.archiveIntervalMs !== undefined && !status.bucket.segments.isUploadFailing)
+      await settlesWithin(timers, this.checkSegments(true), STOP_MS_MAX);
+    const stopped = [this.backups.stop(), this.#segments.stop()];
+    this.#worker.stop();
+    await Promise.all(stopped);
+  }
+
+  #uploads(
+    next: "nextBackup" | "nextSegment",
+    status: BackupStatus["bucket"]["backups"],
+    intervalMs: number,
+  ) {
+    const { history, otherMemberIds, clock, logger } = this.#options;
+    return new Uploads({
+      pending: async () => {
+        await history().checkBucket();
+        const { checked } = history();
+        if (checked === undefined) return undefined;
+        const file = await this.#worker.call(next, {
+          history: checked,
+          otherMemberIds: otherMemberIds(),
+        });
+        return file && { ...file, done: () => {} };
+      },
+      run: ({ path, name }) => this.#worker.call("upload", { path, name }),
+      failureText: "upload to the bucket failed; will retry",
+      retryMsMax: RETRY_MS_MAX,
+      status,
+      intervalMs,
+      clock,
+      logger,
+    });
+  }
+}

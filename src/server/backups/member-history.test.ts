@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { SimClock } from "../../../test/support/harness/sim-clock.ts";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { silentLogger } from "../../base/contracts/logger.ts";
+import { nextHistory } from "../../core/archive/index.ts";
+import { dataPaths } from "../../member/index.ts";
+import { systemTimers } from "../../platform/system-timers.ts";
+import { HistoryFile, type LogAtStart } from "./history-file.ts";
+import { MemberHistory, type MemberHistoryOptions } from "./member-history.ts";
+
+const paths = dataPaths("/data", undefined);
+
+/** A member's disk. A history's files end at the revision in `ends`, and the member has revision 10. */
+function site() {
+  const [disk, clock] = [new SimDisk(), new SimClock()];
+  disk.makeDirectory(paths.member, 0o700);
+  const ends = new Map<string, number>();
+  const start = (log: Partial<LogAtStart>, options: Partial<MemberHistoryOptions> = {}) =>
+    new MemberHistory({
+      file: new HistoryFile(disk, paths, {
+        clusterId: 10n,
+        term: 5,
+        revision: 1,
+        forcedTag: undefined,
+        ...log,
+      }),
+      ofPeers: async () => [],
+      ofDirectory: async () => ["b.5.5", "a.1.7"],
+      applied: async () => ({ index: 10, revision: 10 }),
+      directoryEnds: async (history) =>
+        ends.has(history) ? [{ revision: ends.get(history) ?? 0 }] : [],
+      bucketEnds: undefined,
+      hasEnds: async (all, { revision }) => all.every((end) => end.revision <= revision),
+      firstRequestTag: async () => 0xff,
+      changed: () => {},
+      clock,
+      timers: systemTimers,
+      logger: silentLogger,
+      ...options,
+    });
+  const checked = async (...given: Parameters<typeof start>) => {
+    const history = start(...given);
+    await history.check();
+    return history.checked;
+  };
+  return { clock, ends, start, checked };
+}
+
+test("a bootstrap, a restore and a forced cluster each start a history, which a restart keeps", async () => {
+  const { checked } = site();
+  expect(await checked({})).toBe("a");
+  expect([await checked({ term: 1 }), await checked({})]).toEqual(["a.1.ff", "a.1.ff"]);
+  expect(await checked({ term: 1, revision: 7 })).toBe("a.2.ff");
+  expect([await checked({ forcedTag: 3 }), await checked({})]).toEqual(["a.3.3", "a.3.3"]);
+});
+
+test("a member that has joined takes the ID of its peers, and waits only a while for one", async () => {
+  const { clock, start, checked } = site();
+  expect(await checked({ term: 0 }, { ofPeers: async () => ["a.1.5", "a.2.1"] })).toBe("a.2.1");
+  const history = start({ term: 0 });
+  await history.check();
+  expect(history.checked).toBeUndefined();
+  clock.advance(10_000);
+  await history.check();
+  expect(history.checked).toBe("a.1.7");
+});
+
+test("a disk that was rolled back twice continues neither of the abandoned histories", async () => {
+  const { ends, checked } = site();
+  ends.set("a", 11).set(nextHistory("a"), 12);
+  expect(await checked({}, { applied: async () => undefined })).toBeUndefined();
+  expect(await checked({})).toBe(nextHistory(nextHistory("a")));
+});
+
+test("an unreachable bucket delays nothing, and its evidence counts when it arrives", async () => {
+  let isReachable = false;
+  const bucketEnds = async (history: string) =>
+    isReachable ? [{ revision: history === "a" ? 11 : 0 }] : Promise.reject(new Error("down"));
+  const history = site().start({}, { bucketEnds });
+  await history.check();
+  expect(history.checked).toBe("a");
+  isReachable = true;
+  await history.checkBucket();
+  expect(history.checked).toBe(nextHistory("a"));
+});

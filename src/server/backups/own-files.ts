@@ -1,0 +1,31 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The files of one history in a backup directory, which other histories may share.
+
+import { join } from "node:path";
+import type { Disk } from "../../base/contracts/disk.ts";
+import { type HistoryId, withSuperseded } from "../../core/archive/index.ts";
+import { ownBackups, type RecordedBackup } from "../../core/recovery/index.ts";
+import {
+  archiveDirectory,
+  listArchive,
+  listBackups,
+  type SegmentFile,
+} from "../../member/index.ts";
+
+/** The oldest first. */
+export function backupsOf(disk: Disk, directory: string, history: HistoryId): RecordedBackup[] {
+  return ownBackups(listBackups(disk, directory), history);
+}
+
+/** By their first index. */
+export function segmentsOf(disk: Disk, directory: string, history: HistoryId): SegmentFile[] {
+  const histories = listBackups(disk, directory).flatMap(({ record }) => record?.history ?? []);
+  const segments = withSuperseded(listArchive(disk, archiveDirectory(directory)), histories);
+  return segments.filter((segment) => segment.history === history);
+}
+
+/** Has an empty file for each segment that awaits `--backup-command`. */
+export function pendingDirectory(directory: string): string {
+  return join(archiveDirectory(directory), ".pending");
+}
