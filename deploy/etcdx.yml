@@ -12,4 +12,7 @@ rejoin: true
 # keep space for the store, and all are lost with the disk. Upload them, or use another volume and add it
 # to ReadWritePaths= in the unit.
 backup-dir: /var/lib/etcdx/backups
-# backup-command: aws s3 cp "$BACKUP" s3://my-backups/
+# Recommended: the writes between backups, an upload of both, and a record of who changed what.
+# archive: true
+# backup-to: s3://my-backups/etcd
+# audit-log: /var/lib/etcdx/audit.log

@@ -17,17 +17,21 @@ import {
 import { type CaName, caFiles, newCa, openCa, readKey, validity } from "./authority.ts";
 import { CLIENT_FILE, clientFileText, jsonText } from "./client-file.ts";
 import { createDirectory, type Files, replaceFile } from "./files.ts";
-import { CONFIG_FILE, memberFiles, withMembers } from "./member-files.ts";
+import { CONFIG_FILE, memberFiles, type Placement, withMembers } from "./member-files.ts";
 import {
   checkMembers,
   checkName,
   clientUrl,
+  isLocal,
   type Member,
   memberText,
   parseMember,
 } from "./members.ts";
+import { checkProtection, type Protection } from "./protection.ts";
 
 const STATE_FILE = "cluster.json";
+/** For members that are added later. */
+const ENVIRONMENT_COPY = ".environment";
 const FORMAT = 1;
 export const ADMIN = "admin";
 const CLIENTS = "clients";
@@ -37,6 +41,8 @@ export interface Issue {
   /** The validity of new certificates. */
   readonly days: number;
 }
+
+type Settings = Pick<Placement, "protection" | "environment">;
 
 /** The certificate `STEM.pem` with the key `STEM.key`. */
 interface Credential extends Pick<CertificateRequest, "subject" | "usage" | "hosts"> {
@@ -74,18 +80,31 @@ function clientHolder(user: string): Holder {
 
 export class ClusterDirectory {
   readonly path: string;
+  readonly protection: Protection | undefined;
   readonly #id: string;
+  readonly #environment: string | undefined;
   #members: readonly Member[];
   readonly #cas = new Map<CaName, Issuer>();
 
-  private constructor(path: string, id: string, members: readonly Member[]) {
+  private constructor(
+    path: string,
+    id: string,
+    members: readonly Member[],
+    { protection, environment }: Settings,
+  ) {
     this.path = path;
+    this.protection = protection;
+    this.#environment = environment;
     this.#id = id;
     this.#members = members;
   }
 
-  static async create(path: string, members: readonly Member[], issue: Issue) {
+  static async create(path: string, members: readonly Member[], issue: Issue, settings: Settings) {
     checkMembers(members);
+    if (settings.environment !== undefined && members.some(isLocal))
+      throw new Error(
+        "--environment-file is for systemd: local members get the variables of your shell",
+      );
     if (existsSync(path) && !statSync(path).isDirectory()) {
       throw new Error(`${path} is not a directory: set --dir to a new directory`);
     }
@@ -95,7 +114,7 @@ export class ClusterDirectory {
         : "set --dir to a new directory, or delete what an interrupted etcdx init has left";
       throw new Error(`${path} is not empty: ${advice}`);
     }
-    const cluster = new ClusterDirectory(path, randomBytes(8).toString("hex"), members);
+    const cluster = new ClusterDirectory(path, randomBytes(8).toString("hex"), members, settings);
     const ca = {};
     for (const name of ["peer-ca", "client-ca"] as const) {
       const issuer = await newCa(name, cluster.#id, issue.nowMs);
@@ -108,6 +127,8 @@ export class ClusterDirectory {
     }
     for (const [name, files] of Object.entries(directories))
       createDirectory(join(path, name), files);
+    if (settings.environment !== undefined)
+      replaceFile(join(path, ENVIRONMENT_COPY), settings.environment);
     replaceFile(join(path, ".gitignore"), "# This directory contains private keys.\n*\n");
     cluster.#saveMembers(members);
     return cluster;
@@ -118,14 +139,18 @@ export class ClusterDirectory {
     if (!existsSync(file)) {
       throw new Error(`${file} does not exist: set --dir to the directory that etcdx init created`);
     }
-    const { format, id, members } = readJsonObject(file);
+    const { format, id, members, protection } = readJsonObject(file);
     try {
       if (format !== FORMAT) throw new Error("unknown format: use the etcdx that wrote it");
       if (typeof id !== "string" || !/^[\da-f]+$/.test(id)) throw new Error("invalid id");
       if (!Array.isArray(members) || members.length === 0) throw new Error("no members");
       const parsed = members.map((word) => parseMember(String(word)));
       checkMembers(parsed);
-      return new ClusterDirectory(path, id, parsed);
+      const variables = join(path, ENVIRONMENT_COPY);
+      return new ClusterDirectory(path, id, parsed, {
+        protection: protection === undefined ? undefined : checkProtection(Object(protection)),
+        environment: existsSync(variables) ? readTextFile(variables) : undefined,
+      });
     } catch (cause) {
       throw new Error(`${file}: ${errorText(cause)}`, { cause });
     }
@@ -152,6 +177,11 @@ export class ClusterDirectory {
     this.#saveMembers(members);
     for (const [path, text] of updates) replaceFile(path, text);
     if (files !== undefined) createDirectory(directory, files);
+  }
+
+  /** The cluster has started, so no member's files may create it again. */
+  finish(): void {
+    for (const [path, text] of this.#updatesFor(this.#members)) replaceFile(path, text);
   }
 
   /** Keeps the member's directory. */
@@ -214,7 +244,12 @@ export class ClusterDirectory {
   }
 
   #saveMembers(members: readonly Member[]): void {
-    const state = { format: FORMAT, id: this.#id, members: members.map(memberText) };
+    const state = {
+      format: FORMAT,
+      id: this.#id,
+      members: members.map(memberText),
+      protection: this.protection,
+    };
     replaceFile(join(this.path, STATE_FILE), jsonText(state));
     this.#members = members;
   }
@@ -237,7 +272,14 @@ export class ClusterDirectory {
     const certificates = await this.#certificatesOf(holder, issue, () => undefined);
     const [members, directory] = [this.#members, resolve(this.path, holder.path)];
     if (holder.member !== undefined) {
-      const placement = { clusterId: this.#id, members, directory, state };
+      const placement = {
+        clusterId: this.#id,
+        members,
+        directory,
+        state,
+        protection: this.protection,
+        environment: this.#environment,
+      };
       return { ...certificates, ...memberFiles(holder.member, placement) };
     }
     const paths = { cacert: "client-ca.pem", cert: "client.pem", key: "client.key" };

@@ -27,10 +27,43 @@ export const initHelp: readonly CommandHelp[] = [
     usage: ["init NAME=HOST... [--dir=etcdx-cluster] [--days=365]"],
     examples: [
       "etcdx init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3",
+      "etcdx init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3 --backup-to=s3://my-backups/etcd --environment-file=aws.env",
       "etcdx init n1=localhost:12379 n2=localhost:22379 n3=localhost:32379 --dir=try",
     ],
     args: { member },
-    flags: { dir, days },
+    flags: {
+      dir,
+      days,
+      "backup-to": manifestFlag(
+        "backup-to",
+        "url",
+        "bucket for backups and the archive, as s3://BUCKET/PREFIX",
+        undefined,
+      ),
+      "backup-recipients": manifestFlag(
+        "backup-recipients",
+        "keys",
+        "public keys of age that encrypt backups and the archive, comma-separated",
+        undefined,
+      ),
+      "environment-file": manifestFlag(
+        "environment-file",
+        "path",
+        "variables for the members' service, such as the bucket's endpoint and credentials",
+        undefined,
+      ),
+    },
+  },
+  {
+    id: "init:finish",
+    summary: "Records in the members' files that the cluster has started",
+    description:
+      "Once these files are installed, members that have lost their data wait for the others or for " +
+      "a restore, and never create an empty cluster.",
+    usage: ["init finish"],
+    examples: ["etcdx init finish"],
+    args: {},
+    flags: { dir },
   },
   {
     id: "init:add-member",

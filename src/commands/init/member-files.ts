@@ -12,6 +12,7 @@ import {
   type Member,
   metricsListenUrl,
 } from "./members.ts";
+import { ENVIRONMENT_FILE, type Protection, protectionText } from "./protection.ts";
 import { SYSTEMD_UNIT } from "./systemd-unit.ts";
 
 export const CONFIG_FILE = "etcdx.yml";
@@ -22,6 +23,9 @@ export interface Placement {
   /** The member's directory, absolute. A local member runs from there. */
   readonly directory: string;
   readonly state: "new" | "existing";
+  readonly protection: Protection | undefined;
+  /** The text of the service's variables, if there are any. */
+  readonly environment: string | undefined;
 }
 
 /** All files of a member except its certificates and keys. */
@@ -30,12 +34,14 @@ export function memberFiles(member: Member, placement: Placement): Files {
   if (isLocal(member)) return config;
   return {
     ...config,
+    ...(placement.environment !== undefined && { [ENVIRONMENT_FILE]: placement.environment }),
     "etcdx.service": SYSTEMD_UNIT,
     "install.sh": installScript(member, placement),
   };
 }
 
-function configText(member: Member, { members, directory, state }: Placement): string {
+function configText(member: Member, placement: Placement): string {
+  const { members, directory, state, protection } = placement;
   const quoted = JSON.stringify;
   const within = (installed: string) => (name: string) =>
     quoted(isLocal(member) ? join(directory, name) : `${installed}/${name}`);
@@ -65,8 +71,7 @@ rejoin: true
 # use another volume and add it to ReadWritePaths= in the unit.
 backup-dir: ${data("backups")}
 backup-interval: 1h
-# backup-command: aws s3 cp "$BACKUP" s3://my-backups/
-`;
+${protectionText(protection, data("audit.log"))}`;
 }
 
 /** A configuration for the running cluster of these members. Its other settings are unchanged. */
@@ -85,12 +90,15 @@ export function withMembers(config: string, members: readonly Member[]): string 
 function installScript({ name }: Member, { clusterId }: Placement): string {
   return `#!/bin/sh
 # Installs and starts the member ${name}. Run it as root on the member's machine.
-# When run again, it updates the certificates and the list of members, keeps all other settings
-# in /etc/etcdx.yml and the unit, and does not restart the member.
+# When run again, it updates the certificates, the variables and the list of members, keeps all other
+# settings in /etc/etcdx.yml and the unit, and does not restart the member.
+# With --no-start, it prepares the machine for a restore: the member is not started, and never creates
+# an empty cluster.
 set -eu
 cd "$(dirname "$0")"
 umask 027
 fail() { echo "Error: $*" >&2; exit 1; }
+case "$*" in "" | --no-start) ;; *) fail "usage: sh install.sh [--no-start]" ;; esac
 
 [ -x /opt/etcdx/bin/etcdx ] || fail "/opt/etcdx/bin/etcdx is missing: install the release tarball first"
 identity="${name} of cluster ${clusterId}"
@@ -111,6 +119,7 @@ chgrp etcdx /etc/etcdx
 put() { cat >"$1.part"; chgrp etcdx "$1.part"; sync "$1.part"; mv "$1.part" "$1"; }
 echo "$identity" | put /etc/etcdx/identity
 for file in *.key *.pem; do put "/etc/etcdx/$file" <"$file"; done
+[ ! -e ${ENVIRONMENT_FILE} ] || put /etc/etcdx/${ENVIRONMENT_FILE} <${ENVIRONMENT_FILE}
 
 config=/etc/etcdx.yml
 [ -e "$config" ] || config=etcdx.yml
@@ -125,14 +134,18 @@ configure() {
 }
 # A member of a cluster that has run must never bootstrap, even after the loss of its disk.
 state=new
-if [ -d /var/lib/etcdx/data/member/wal ] || grep -q '^initial-cluster-state:.*existing' etcdx.yml "$config"; then
+if [ "$*" = --no-start ] || [ -d /var/lib/etcdx/data/member/wal ] ||
+  grep -q '^initial-cluster-state:.*existing' etcdx.yml "$config"; then
   state=existing
 fi
 configure $state
 
 [ -e /etc/systemd/system/etcdx.service ] || install -D -m 644 etcdx.service /etc/systemd/system/etcdx.service
 systemctl daemon-reload
-if [ $state = new ] && [ "\${members#*,}" = "$members" ]; then
+if [ "$*" = --no-start ]; then
+  echo "${name} is installed, but not started. After the restore: systemctl enable --now --no-block etcdx"
+  exit
+elif [ $state = new ] && [ "\${members#*,}" = "$members" ]; then
   # A single member has no peer that could report the cluster, so it may bootstrap only this once.
   systemctl enable --now etcdx
   configure existing

@@ -3,6 +3,7 @@
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
@@ -78,6 +79,10 @@ test.each([
   ["n1=localhost n2=127.0.0.1:2381", "would share a port"],
   ["n1=localhost n2=10.0.0.2", "cannot reach each other"],
   ["n1=a --days=0", "--days must be"],
+  ["n1=a --backup-to=s3://id:secret@bucket", "is not the URL of a bucket"],
+  ["n1=a --backup-to=", "is not the URL of a bucket"],
+  ["n1=a --backup-recipients=", "needs public keys of age"],
+  ["n1=a --environment-file=/nonexistent", "/nonexistent"],
   ["n1=a --new-keys", "has no flag --new-keys"],
   ["add-membr n1=a", "did you mean add-member?"],
   ["renew", "cluster.json does not exist"],
@@ -151,6 +156,34 @@ test.each([
     "initial-cluster": "n1=https://a:2380",
     "initial-cluster-state": "existing",
   });
+});
+
+test("later members get the protection of the first ones, and none in a directory of 0.2.0", async () => {
+  const { dir, init, read } = workspace();
+  const recipient = await identityToRecipient(await generateX25519Identity());
+  const variables = join(tempDir(), "aws.env");
+  writeFileSync(variables, "AWS_REGION=test\n");
+  await init(
+    `n1=a n2=b --backup-to=s3://my-backups/a --backup-recipients=${recipient} --environment-file=${variables}`,
+  );
+  await init("finish");
+  expect(parse(read("n2/etcdx.yml"))["initial-cluster-state"]).toBe("existing");
+  await init("add-member n3=c");
+  for (const name of ["n1", "n3"]) {
+    expect(parse(read(`${name}/etcdx.yml`))).toMatchObject({
+      archive: true,
+      "audit-log": "/var/lib/etcdx/audit.log",
+      "backup-to": "s3://my-backups/a",
+      "backup-recipients": recipient,
+    });
+    expect(read(`${name}/environment`)).toBe("AWS_REGION=test\n");
+  }
+  writeFileSync(
+    join(dir, "cluster.json"),
+    JSON.stringify({ ...JSON.parse(read("cluster.json")), protection: undefined }),
+  );
+  await init("add-member n4=d");
+  expect(read("n4/etcdx.yml")).not.toMatch(/archive|audit-log|backup-to/);
 });
 
 test("the generated unit is the one in deploy", () => {

@@ -3,11 +3,13 @@
 import { parseArgs } from "node:util";
 import { errorText } from "../../base/error-text.ts";
 import { nearestWord } from "../../base/nearest-word.ts";
+import { readTextFile } from "../../cli/json-file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { CA_DAYS, validity } from "./authority.ts";
 import { ClusterDirectory } from "./cluster-directory.ts";
 import { DAYS_DEFAULT, DIRECTORY_DEFAULT, initHelp } from "./help.ts";
 import { parseMember } from "./members.ts";
+import { checkProtection } from "./protection.ts";
 import * as steps from "./steps.ts";
 
 const SUBCOMMANDS = initHelp.flatMap(({ id }) => id.split(":").slice(1));
@@ -36,6 +38,9 @@ function parse(words: readonly string[]) {
       dir: { type: "string" },
       days: { type: "string" },
       "new-keys": { type: "boolean" },
+      "backup-to": { type: "string" },
+      "backup-recipients": { type: "string" },
+      "environment-file": { type: "string" },
     },
   });
   const [first = ""] = positionals;
@@ -64,12 +69,22 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
     if (operands.length === 0) {
       throw new Error("name the members, as in etcdx init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
     }
-    const created = await ClusterDirectory.create(dir, operands.map(parseMember), issue);
+    const file = call["environment-file"];
+    const created = await ClusterDirectory.create(dir, operands.map(parseMember), issue, {
+      protection: checkProtection({
+        backupTo: call["backup-to"],
+        backupRecipients: call["backup-recipients"],
+      }),
+      environment: file === undefined ? undefined : readTextFile(file),
+    });
     return steps.createdText(created, expiry);
   }
   const [operand = ""] = operands;
-  if (subcommand !== "renew" && operands.length !== 1) {
-    throw new Error(`${call.command} takes one argument; see ${call.command} --help`);
+  const count = subcommand === "finish" ? 0 : 1;
+  if (subcommand !== "renew" && operands.length !== count) {
+    throw new Error(
+      `${call.command} takes ${count === 0 ? "no" : "one"} argument; see ${call.command} --help`,
+    );
   }
   const cluster = ClusterDirectory.open(dir);
   switch (subcommand) {
@@ -78,6 +93,9 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
       await cluster.addMember(member, issue);
       return steps.addedMemberText(cluster, member);
     }
+    case "finish":
+      cluster.finish();
+      return "The members' files now have initial-cluster-state: existing.\n";
     case "remove-member":
       return steps.removedMemberText(cluster, cluster.removeMember(operand));
     case "add-client":

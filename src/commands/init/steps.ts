@@ -97,6 +97,10 @@ export function createdText(cluster: ClusterDirectory, expiry: string): string {
     start(cluster, members),
     untilHealthy(cluster),
     [
+      "Keep the members from creating an empty cluster if they lose all their data. They keep running",
+      [`etcdx init finish --dir=${pathIn(cluster)}`, ...install(cluster, members)],
+    ],
+    [
       "Enable RBAC. Until then, every client certificate has full access",
       ["user add root --no-password", "user grant-role root root", "auth enable"].map(
         (words) => `${ctl} ${words}`,
@@ -110,12 +114,17 @@ export function createdText(cluster: ClusterDirectory, expiry: string): string {
       ],
     ],
   ]);
+  const bucket = cluster.protection?.backupTo;
+  const backups =
+    bucket === undefined
+      ? `Backups and archive are on the members' data volumes: set backup-to in ${CONFIG_FILE} to upload them.`
+      : `Verify the uploads with etcdx util snapshot list ${shellWord(bucket)}.`;
   return `Created ${pathIn(cluster)}:
 
 ${table.join("")}${members.length % 2 === 0 ? even : ""}${steps}
 For an application's certificate, run etcdx init add-client NAME.
 The certificates expire on ${expiry}: run etcdx init renew before that.
-Backups are on the members' data volumes: set backup-command in ${CONFIG_FILE} to upload them.
+${backups}
 `;
 }
 

@@ -13,6 +13,8 @@ NotifyAccess=all
 User=etcdx
 StateDirectory=etcdx
 StateDirectoryMode=0700
+# Variables such as the credentials for --backup-to, if the file exists.
+EnvironmentFile=-/etc/etcdx/environment
 ExecStart=/opt/etcdx/bin/etcdx server --config-file=/etc/etcdx.yml
 ExecReload=/opt/etcdx/bin/etcdx server --check-config --config-file=/etc/etcdx.yml
 ExecReload=/bin/sh -c "kill -HUP $MAINPID"

@@ -31,7 +31,11 @@ systemctl() {
   flock --nonblock "$ROOT/running" true || return 0
   command=$(shopt -s nullglob && sed -n 's/^ExecStart=//p' "$unit" "$unit".d/*.conf | tail -1)
   : >"$ROOT/log"
-  (flock 9 && { $command >>"$ROOT/log" 2>&1 & echo $! >"$ROOT/pid"; }) 9>"$ROOT/running"
+  (
+    set -a
+    [ ! -e "$ROOT/etc/etcdx/environment" ] || . "$ROOT/etc/etcdx/environment"
+    flock 9 && { $command >>"$ROOT/log" 2>&1 & echo $! >"$ROOT/pid"; }
+  ) 9>"$ROOT/running"
   [[ $* != *--no-block* ]] || return 0
   until grep -q "ready to serve client requests" "$ROOT/log"; do
     if flock --nonblock "$ROOT/running" true; then return 1; fi
@@ -68,6 +72,5 @@ ssh() (
 follow_printed() {
   "$@" >printed
   cat printed
-  sed -n 's/^    //p' printed >steps
-  . ./steps
+  eval "$(sed -n 's/^    //p' printed)"
 }

@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { existsSync, mkdirSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { expect } from "vitest";
-import { freePort } from "../../support/harness/free-port.ts";
+import { freePort, freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { blocksOf, root } from "./pages.ts";
 
@@ -31,7 +31,9 @@ export class Runbook {
   }
 
   static async create(): Promise<Runbook> {
-    return new Runbook([await freePort(), await freePort(), await freePort()]);
+    // `etcdx init` puts the peer port right after the client port.
+    const first = await freeSeries();
+    return new Runbook([first, first + 1, await freePort()]);
   }
 
   /** Writes a file that the manual lists as a precondition. */

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { BUCKET_URL_ADVICE, parseBucketUrl } from "../../base/bucket-url.ts";
+import { ageKeyKind } from "../../platform/age-keys.ts";
+
+/** The variables of the service, in each member's directory. */
+export const ENVIRONMENT_FILE = "environment";
+
+/** Where a cluster's backups go. Clusters that 0.2.0 has created have none, and no archive or audit log. */
+export interface Protection {
+  readonly backupTo?: string | undefined;
+  /** Separated by commas. */
+  readonly backupRecipients?: string | undefined;
+}
+
+/** @throws {Error} that quotes no value, since it may be a secret */
+export function checkProtection({ backupTo, backupRecipients }: Protection): Protection {
+  if (backupTo !== undefined && parseBucketUrl(String(backupTo)) === undefined)
+    throw new Error(`--backup-to is not the URL of a bucket: ${BUCKET_URL_ADVICE}`);
+  const keys = backupRecipients === undefined ? [] : String(backupRecipients).split(",");
+  if (keys.some((key) => ageKeyKind(key.trim()) !== "public"))
+    throw new Error(
+      "--backup-recipients needs public keys of age; print one with age-keygen -y KEY_FILE",
+    );
+  return { backupTo, backupRecipients };
+}
+
+/** The lines of a member's configuration that follow its backup settings. */
+export function protectionText(protection: Protection | undefined, auditLog: string): string {
+  if (protection === undefined) return `# backup-command: aws s3 cp "$BACKUP" s3://my-backups/\n`;
+  const option = (name: string, value: string | undefined, example: string): string =>
+    value === undefined ? `# ${name}: ${example}` : `${name}: ${JSON.stringify(value)}`;
+  return `# The archive adds the writes between backups, every 10 seconds.
+archive: true
+# Uploads backups and archive. The AWS_ variables are in /etc/etcdx/${ENVIRONMENT_FILE}.
+${option("backup-to", protection.backupTo, "s3://my-backups/etcd")}
+${option("backup-recipients", protection.backupRecipients, "age1...")}
+# Records who changed what, in up to 1.1 GiB. It is not uploaded.
+audit-log: ${auditLog}
+`;
+}

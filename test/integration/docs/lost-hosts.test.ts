@@ -1,0 +1,61 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// All hosts of an `etcdx init` cluster are lost under writes, and the manual brings it back.
+
+import { generateX25519Identity, identityToRecipient } from "age-encryption";
+import { onTestFinished, test } from "vitest";
+import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { findRclone, NO_RCLONE, S3Server } from "../../support/harness/s3-server.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { isThorough } from "../../support/harness/thorough.ts";
+import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+
+const canRun =
+  orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1") &&
+  orLeftOut(findRclone() !== undefined, NO_RCLONE);
+
+/** Kills every process of a machine, as a power failure does, and removes its files. */
+const LOSE_HOST = `pid=$(cat $ROOT/pid); kill -KILL $pid $(cat /proc/$pid/task/*/children)
+  flock $ROOT/running true; rm -r $ROOT/var $ROOT/root`;
+
+test.runIf(canRun)(
+  "new hosts get the uploaded writes, with users and leases",
+  { timeout: SCRIPT_MS_MAX + 10_000 },
+  async () => {
+    requireFreshBuild();
+    const s3 = await S3Server.start(tempDir(), "my-backups");
+    onTestFinished(() => s3[Symbol.asyncDispose]());
+    const key = await generateX25519Identity();
+    const variables = Object.entries(s3.environment).map(([name, value]) => `${name}=${value}`);
+    const book = await Runbook.create();
+    book.add(`echo ${key} >backup.key; printf '%s\\n' ${variables.join(" ")} >aws.env
+    follow_printed etcdx init n1=10.0.0.1:2379 n2=10.0.0.2:2379 n3=10.0.0.3:2379 \\
+      --backup-to s3://my-backups/etcd --backup-recipients ${await identityToRecipient(key)} --environment-file aws.env
+    follow_printed etcdx init add-client app
+    lease=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put leased v --lease=$lease
+    # Each acknowledged write is noted with its time in milliseconds.
+    (n=0; while etcdx ctl put w/$((++n)) v >/dev/null 2>&1; do echo w/$n $(date +%s%3N); done >written) &
+    listed() { env $(cat aws.env) etcdx util snapshot list s3://my-backups/etcd; }
+    until listed | grep -q revision && [ -s written ] &&
+      [ $(($(date +%s%3N) - $(head -1 written | cut -d' ' -f2))) -gt 20000 ]; do sleep 1; done
+    lostMs=$(date +%s%3N)`);
+    book.add('grep -q \'"op":"auth.enable"\' $MACHINES/n?/var/*/etcdx/audit.log');
+    for (const machine of [1, 2, 3]) book.add(LOSE_HOST, machine);
+
+    // Without a restore, members that have kept only their configuration must wait.
+    for (const machine of [1, 2, 3]) book.add("systemctl start --no-block etcdx", machine);
+    for (const machine of [1, 2, 3])
+      book.add('until grep -q "no running member responds" $ROOT/log; do sleep 0.1; done', machine);
+    for (const machine of [1, 2, 3])
+      book.add("systemctl stop etcdx; rm -r $ROOT/var $ROOT/etc", machine);
+
+    book.follow("object-storage.md", "Restore to new hosts");
+    book.add(`etcdx ctl get --prefix w/ --keys-only | sort >restored
+    awk -v until=$((lostMs - 15000)) '$2 < until { print $1 }' written | sort >needed
+    [ -s needed ] && [ -z "$(comm -13 restored needed)" ] || exit 1
+    etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
+    etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);
+    await book.run();
+  },
+);
