@@ -65,6 +65,9 @@ const inflicted: Readonly<Record<FaultKind, (strike: Strike) => Promise<unknown>
     await delay(forMs);
     archive?.disk?.free();
   },
+  "hung bucket": async ({ members, forMs }) => members.bucket?.hang(forMs),
+  "failing bucket": async ({ members, forMs }) => members.bucket?.fail(forMs),
+  "shared bucket": async ({ members, forMs }) => members.bucket?.share(forMs),
   "leader change": ({ members, strength }) =>
     members.lead(Math.floor(strength * members.hosts.length)),
   "clock jumps": async ({ members: { hosts }, at, forMs, strength }) => {

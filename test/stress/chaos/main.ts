@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--archive] [--only "a fault"]
+// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--archive] [--bucket] [--only "a fault"]
 
 import { parseArgs } from "node:util";
 import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
@@ -14,6 +14,7 @@ const { values } = parseArgs({
     mixed: { type: "boolean", default: false },
     shipped: { type: "boolean", default: false },
     archive: { type: "boolean", default: false },
+    bucket: { type: "boolean", default: false },
     only: { type: "string", multiple: true, default: [...faultKinds] },
   },
 });
@@ -42,7 +43,8 @@ try {
     commands,
     kinds,
     isShipped: values.shipped,
-    hasArchive: values.archive,
+    hasArchive: values.archive || values.bucket,
+    hasBucket: values.bucket,
     signal: interrupt.signal,
     say: (line) => {
       story.push(line);

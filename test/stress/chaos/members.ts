@@ -14,11 +14,12 @@ import { RenewableFiles, TestAuthority } from "../../support/harness/certificate
 import { type ClusterMember, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import { shippedFlags } from "../../support/harness/shipped-flags.ts";
+import { BUCKET_URL, type Bucket } from "./bucket.ts";
 import type { Host } from "./host.ts";
 import { GUEST } from "./rights.ts";
 import { Violation } from "./violation.ts";
 
-const PASSWORD = "chaos";
+export const PASSWORD = "chaos";
 const RECOVERY_MS_MAX = 60_000;
 const LOOK_PAUSE_MS = 50;
 const CALL_MS_MAX = 1_000;
@@ -60,6 +61,7 @@ export class Members {
   readonly hosts: readonly Host[];
   /** The machine with the backup directory that all members share, if they archive. */
   archive: Host | undefined;
+  bucket: Bucket | undefined;
   readonly #files: RenewableFiles;
   readonly #authorities: [TestAuthority, TestAuthority];
   readonly #isMixed: boolean;
@@ -88,6 +90,7 @@ export class Members {
     commands: readonly ServerCommand[],
     isShipped: boolean,
     archive: Host | undefined,
+    bucket: Bucket | undefined,
   ): Promise<Members> {
     const authorities: [TestAuthority, TestAuthority] = [
       await TestAuthority.create("first", directory),
@@ -112,6 +115,7 @@ export class Members {
           ...(archive && isOurs(commands[at])
             ? [...ARCHIVE_FLAGS, `--backup-dir=${archive.directory}`]
             : []),
+          ...(bucket && isOurs(commands[at]) ? [`--backup-to=${BUCKET_URL}`] : []),
         ],
         prepare: async (members) => {
           for (const [at, member] of members.entries()) {
@@ -123,6 +127,7 @@ export class Members {
     const isMixed = new Set(commands).size > 1;
     const members = new Members(cluster, hosts, files, authorities, isMixed);
     members.archive = archive;
+    members.bucket = bucket;
     await members.#addUsers();
     return members;
   }

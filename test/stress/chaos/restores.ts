@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { spawnSync } from "node:child_process";
+import { execFile } from "node:child_process";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
-import { listArchive, listBackups } from "../../../src/member/index.ts";
+import { listArchive, listBackups, positionInName } from "../../../src/member/index.ts";
 import { withSnapshotKeys } from "../../../src/offline/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
@@ -12,68 +12,101 @@ import type { EventLog } from "./event-log.ts";
 import { Violation } from "./violation.ts";
 import { UNWATCHED } from "./watchers.ts";
 
-const RESTORES = 50;
 const disk = new NodeDisk();
+
+export interface Backups {
+  /** The value of `--from`, and the directory that has its files. */
+  readonly from: string;
+  readonly directory: string;
+  /** Of the cluster under test. */
+  readonly history: string;
+}
+
+/** No fault forks the log, so the members must have stayed in one history. */
+export function onlyHistory(directory: string): string {
+  const histories = new Set(
+    listArchive(disk, join(directory, "archive")).map((each) => each.history),
+  );
+  const [history, other] = histories;
+  if (history !== undefined && other === undefined) return history;
+  throw new Violation(`the cluster's segments have the histories ${[...histories].join(", ")}`);
+}
+
+/** Runs `snapshot restore`; `offered` has the values of `--history` in its error. */
+export function restore(dataDir: string, ...flags: readonly string[]) {
+  const [node = "", program = ""] = etcdxCommand().words;
+  const words = [program, "util", "snapshot", "restore", `--data-dir=${dataDir}`, ...flags];
+  rmSync(dataDir, { recursive: true, force: true });
+  return new Promise<{ isDone: boolean; stderr: string; offered: string[] }>((resolve) =>
+    execFile(node, words, (error, _, stderr) => {
+      const lines = error === null ? [] : [...stderr.matchAll(/^ {2}--history (\S+)/gm)];
+      resolve({ isDone: error === null, stderr, offered: lines.map(([, id = ""]) => id) });
+    }),
+  );
+}
+
+/** With these, the result is a database of etcd that has the original revisions. */
+export const READABLE = ["--format=go", "--bump-revision=0"];
+
+/** The revision and the watched keys of such a restore. */
+export function restoredKeys(dataDir: string) {
+  const range = { end: Buffer.from(UNWATCHED), limit: Number.MAX_SAFE_INTEGER, namesOnly: false };
+  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
+  const path = join(dataDir, "member/snap/db");
+  return withSnapshotKeys({ disk, path, lockWaitMs: 0 }, 0, async (keys) => ({
+    revision: keys.revision,
+    lines: keys
+      .read(0, range)
+      .map(({ modRevision, key, value }) => `${modRevision} put ${text(key)} ${text(value)}`),
+  }));
+}
 
 /** Restores random revisions. Each must equal what the watchers saw, or be in a gap of the archive. */
 export async function checkRestores(
-  backups: string,
+  backups: Backups,
+  count: number,
   scratch: string,
   log: EventLog,
   random: SeededRandom,
 ): Promise<string> {
-  const [node = "", ...words] = etcdxCommand().words;
-  const program = words.find((word) => word.endsWith("etcdx")) ?? "";
-  let gaps = 0;
-  for (let count = 0; count < RESTORES; count++) {
-    const revision = 2 + random.intBelow(log.seenByAll - 1);
-    const flags = [`--from=${backups}`, `--to=${revision}`, `--data-dir=${scratch}`];
-    const line = [
-      program,
-      "util",
-      "snapshot",
-      "restore",
-      ...flags,
-      "--format=go",
-      "--bump-revision=0",
-    ];
-    const { status, stderr } = spawnSync(node, line, { encoding: "utf8" });
-    if (status === 0) await checkState(join(scratch, "member/snap/db"), revision, log);
+  let [gaps, doubts] = [0, 0];
+  for (let done = 0; done < count; done++) {
+    // Another cluster in the bucket has only low revisions.
+    const revision = 2 + random.intBelow(done === 0 ? 1 : log.seenByAll - 1);
+    const flags = [`--from=${backups.from}`, `--to=${revision}`, ...READABLE];
+    let result = await restore(scratch, ...flags);
+    if (result.offered.includes(backups.history)) {
+      doubts++;
+      result = await restore(scratch, ...flags, `--history=${backups.history}`);
+    }
+    const { isDone, stderr } = result;
+    if (isDone) await checkState(scratch, revision, log);
     else if (stderr.includes("the nearest recoverable point") && !isArchived(backups, revision))
       gaps++;
     else throw new Violation(`revision ${revision} was not restored: ${stderr}`);
-    rmSync(scratch, { recursive: true, force: true });
   }
-  if (gaps === RESTORES) throw new Violation("no revision was restored");
-  return `${RESTORES - gaps} restored revisions equal the recorded state; ${gaps} are in a gap`;
+  if (gaps === count) throw new Violation("no revision was restored");
+  return `${backups.from}: ${count - gaps} restored revisions equal the recorded state; ${gaps} are in a gap; ${doubts} needed --history`;
 }
 
-async function checkState(path: string, revision: number, log: EventLog): Promise<void> {
-  const range = { end: Buffer.from(UNWATCHED), limit: Number.MAX_SAFE_INTEGER, namesOnly: false };
-  const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();
-  const [reached, ...state] = await withSnapshotKeys(
-    { disk, path, lockWaitMs: 0 },
-    0,
-    async (keys) => [
-      String(keys.revision),
-      ...keys
-        .read(0, range)
-        .map(({ modRevision, key, value }) => `${modRevision} put ${text(key)} ${text(value)}`),
-    ],
-  );
-  const [found, expected] = [state, log.stateAt(revision)].map((lines) => lines.sort().join("\n"));
-  if (reached === String(revision) && found === expected) return;
+async function checkState(dataDir: string, revision: number, log: EventLog): Promise<void> {
+  const { revision: reached, lines } = await restoredKeys(dataDir);
+  const [found, expected] = [lines, log.stateAt(revision)].map((each) => each.sort().join("\n"));
+  if (reached === revision && found === expected) return;
   throw new Violation(
     `revision ${revision} was restored as ${reached}:\n${found}\ninstead of:\n${expected}`,
   );
 }
 
 /** Whether the files have every entry from some backup to the revision. */
-function isArchived(backups: string, revision: number): boolean {
-  const segments = listArchive(disk, join(backups, "archive"));
-  return listBackups(disk, backups).some(({ record }) => {
-    if (record === undefined || record.revision > revision) return false;
-    let { index = 0, revision: reached } = record;
+function isArchived({ directory, history }: Backups, revision: number): boolean {
+  const segments = listArchive(disk, join(directory, "archive")).filter(
+    (each) => each.history === history,
+  );
+  return listBackups(disk, directory).some(({ name, record }) => {
+    const backup = record ?? positionInName(name);
+    if (backup?.history !== history || backup.revision > revision) return false;
+    let { index = 0, revision: reached } = backup;
     for (const segment of segments) {
       if (segment.firstIndex > index + 1) break;
       [index, reached] = [Math.max(index, segment.lastIndex), Math.max(reached, segment.revision)];

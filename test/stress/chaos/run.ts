@@ -7,15 +7,17 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Etcd } from "../../../src/library/client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { BUCKET_URL, Bucket } from "./bucket.ts";
 import { EventLog } from "./event-log.ts";
 import { inflict } from "./faults.ts";
+import { Forks } from "./forks.ts";
 import { Host } from "./host.ts";
 import { pulse, shareKeys } from "./keys.ts";
 import { holdLeases, LeaseBook } from "./leases.ts";
 import { takeLocks } from "./locks.ts";
 import { Members } from "./members.ts";
 import { type FaultKind, type PlannedFault, planRounds } from "./plan.ts";
-import { checkRestores } from "./restores.ts";
+import { checkRestores, onlyHistory } from "./restores.ts";
 import { tryDoors } from "./rights.ts";
 import type { Stage } from "./stage.ts";
 import { Tally } from "./tally.ts";
@@ -32,11 +34,15 @@ export interface ChaosOptions {
   readonly isShipped?: boolean;
   /** Our members archive to a shared directory, from which random revisions are restored at the end. */
   readonly hasArchive?: boolean;
+  /** They also upload to a bucket, and the run ends with forced clusters and rollbacks. */
+  readonly hasBucket?: boolean;
   /** Ends the run early. */
   readonly signal: AbortSignal;
   readonly say: (line: string) => void;
 }
 
+const BUCKET_FAULTS = ["hung bucket", "failing bucket", "shared bucket"] as const;
+const RESTORES = 50;
 const SETTLE_MS_MAX = 30_000;
 const LOOK_PAUSE_MS = 50;
 /** A compaction keeps this many revisions for watchers that connect anew. */
@@ -47,6 +53,7 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
   const directory = mkdtempSync(join(tmpdir(), "etcdx-chaos-"));
   const hosts: Host[] = [];
   let archive: Host | undefined;
+  let bucket: Bucket | undefined;
   let isKept = false;
   try {
     for (const at of options.commands.keys()) {
@@ -58,6 +65,8 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
       [...hosts, archive].flatMap((host) => [...(host?.impossible ?? [])]),
     );
     if (archive === undefined) impossible.set("full archive disk", "it needs --archive");
+    if (options.hasBucket) bucket = await Bucket.open(directory);
+    else for (const kind of BUCKET_FAULTS) impossible.set(kind, "it needs --bucket");
     for (const [kind, reason] of impossible) options.say(`left out: ${kind}: ${reason}`);
     const kinds = options.kinds.filter((kind) => !impossible.has(kind));
     const members = await Members.start(
@@ -66,16 +75,12 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
       options.commands,
       options.isShipped === true,
       archive,
+      bucket,
     );
     try {
       const run = new Run(members, { ...options, kinds });
       const tally = await run.run();
-      if (archive === undefined) return tally;
-      for (const at of hosts.keys()) await members.cluster.kill(at);
-      const random = new SeededRandom(options.seed);
-      options.say(
-        await checkRestores(archive.directory, join(directory, "restored"), run.log, random),
-      );
+      if (archive !== undefined) await checkBackups(members, archive, directory, run.log, options);
       return tally;
     } catch (error) {
       isKept = true;
@@ -87,8 +92,32 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
     }
   } finally {
     for (const host of [...hosts, archive]) await host?.close();
+    await bucket?.server[Symbol.asyncDispose]();
     if (!isKept) rmSync(directory, { recursive: true });
   }
+}
+
+/** Kills the members, and restores from their directory or their bucket. */
+async function checkBackups(
+  { cluster, hosts, bucket }: Members,
+  archive: Host,
+  directory: string,
+  log: EventLog,
+  { seed, say }: ChaosOptions,
+): Promise<void> {
+  const history = onlyHistory(archive.directory);
+  await bucket?.caughtUp(history, log.seenByAll);
+  for (const at of hosts.keys()) await cluster.kill(at);
+  const [random, scratch] = [new SeededRandom(seed), join(directory, "restored")];
+  const sources = [
+    { from: archive.directory, directory: archive.directory },
+    ...(bucket ? [{ from: BUCKET_URL, directory: bucket.server.pathOf(BUCKET_URL) }] : []),
+  ];
+  for (const source of sources)
+    say(
+      await checkRestores({ ...source, history }, RESTORES / sources.length, scratch, log, random),
+    );
+  if (bucket) say(await new Forks(directory, random).run(cluster.member(0).dataDir, say));
 }
 
 class Run {
