@@ -16,11 +16,21 @@
 // Inputs under 24 bytes are summed in JavaScript. The scratch memory is overwritten by every call
 // and holds no state between calls.
 
+import {
+  ADD,
+  constant,
+  END,
+  get,
+  I32,
+  instantiate,
+  loopUntil,
+  set,
+  unsigned,
+} from "./wasm-function.ts";
+
 const POLYNOMIAL = 0x82f63b78;
 const SLICES = 16;
 const TABLE_BYTES = SLICES * 256 * 4;
-const SCRATCH_PAGES = 2;
-const PAGE_BYTES = 65536;
 const SMALL_BYTES = 24;
 
 function buildTables(): Int32Array {
@@ -37,30 +47,12 @@ function buildTables(): Int32Array {
   return tables;
 }
 
-/** An unsigned LEB128 number. */
-function unsigned(value: number): number[] {
-  return value < 0x80 ? [value] : [(value & 0x7f) | 0x80, ...unsigned(value >>> 7)];
-}
-
-/** A signed LEB128 number. */
-function signed(value: number): number[] {
-  const rest = value >> 7;
-  const last = (rest === 0 && (value & 0x40) === 0) || (rest === -1 && (value & 0x40) !== 0);
-  return last ? [value & 0x7f] : [(value & 0x7f) | 0x80, ...signed(rest)];
-}
-
-const get = (local: number): number[] => [0x20, local];
-const set = (local: number): number[] => [0x21, local];
-const constant = (value: number): number[] => [0x41, ...signed(value)];
 const load = (offset: number): number[] => [0x28, 0, ...unsigned(offset)];
 const loadByte = (offset: number): number[] => [0x2d, 0, ...unsigned(offset)];
 const AND = 0x71;
 const XOR = 0x73;
 const SHL = 0x74;
 const SHR_U = 0x76;
-const ADD = 0x6a;
-const GE_U = 0x4f;
-const END = 0x0b;
 
 /** Looks up the four bytes of `local` in the tables `first`, `first - 1` and so on. */
 function lookUpWord(local: number, first: number): number[] {
@@ -93,12 +85,6 @@ function lookUpWord(local: number, first: number): number[] {
     ...table(first - 3),
     XOR,
   ];
-}
-
-/** Runs `body` while `position` (local 0) is below the end in local `end`. */
-function loopUntil(end: number, body: readonly number[]): number[] {
-  const leave = [...get(0), ...get(end), GE_U, 0x0d, 1];
-  return [0x02, 0x40, 0x03, 0x40, ...leave, ...body, 0x0c, 0, END, END];
 }
 
 /** `(position, length, crc) -> crc` over the module's own memory, tables at offset 0. */
@@ -156,54 +142,10 @@ function functionBody(): number[] {
   ];
 }
 
-function moduleBytes(): Uint8Array<ArrayBuffer> {
-  const section = (id: number, body: readonly number[]) => [id, ...unsigned(body.length), ...body];
-  const i32 = 0x7f;
-  const code = [1, 6, i32, ...functionBody()];
-  return new Uint8Array([
-    0x00,
-    0x61,
-    0x73,
-    0x6d,
-    0x01,
-    0x00,
-    0x00,
-    0x00,
-    ...section(1, [1, 0x60, 3, i32, i32, i32, 1, i32]),
-    ...section(3, [1, 0]),
-    ...section(5, [1, 0, SCRATCH_PAGES]),
-    ...section(7, [2, 1, 0x6d, 2, 0, 1, 0x63, 0, 0]),
-    ...section(10, [1, ...unsigned(code.length), ...code]),
-  ]);
-}
-
-/** The part of the WebAssembly API used here; neither `es2024` nor Node's types declare it. */
-declare const WebAssembly: {
-  readonly Module: new (bytes: Uint8Array) => object;
-  readonly Instance: new (module: object) => { readonly exports: Record<string, unknown> };
-  readonly Memory: new (limits: { initial: number }) => { readonly buffer: ArrayBuffer };
-};
-
-type Sum = (position: number, length: number, crc: number) => number;
-
-function instantiate(): { readonly sum: Sum; readonly scratch: Uint8Array } {
-  const { exports } = new WebAssembly.Instance(new WebAssembly.Module(moduleBytes()));
-  const memory = exports["m"];
-  const sum = exports["c"];
-  if (!(memory instanceof WebAssembly.Memory) || typeof sum !== "function") {
-    throw new TypeError("the CRC-32C module does not export what it should");
-  }
-  new Int32Array(memory.buffer).set(tables);
-  const scratch = new Uint8Array(
-    memory.buffer,
-    TABLE_BYTES,
-    PAGE_BYTES * SCRATCH_PAGES - TABLE_BYTES,
-  );
-  return { sum: (position, length, crc) => Number(sum(position, length, crc)), scratch };
-}
-
 const tables = buildTables();
-const { sum, scratch } = instantiate();
+const { run: sum, memory } = instantiate([1, 6, I32, ...functionBody()]);
+new Int32Array(memory).set(tables);
+const scratch = new Uint8Array(memory, TABLE_BYTES);
 
 /**
  * Returns the CRC-32C of the data behind `previous` followed by bytes [start, end), as an unsigned

@@ -2,9 +2,9 @@
 //
 // The file `checksums` next to a store's data file. Numbers have 32 bits, in the machine's byte order.
 //
-//   header, in the first page   magic, number of the last acknowledged record, CRC-32 of both
+//   header, in the first page   magic, number of the last acknowledged record, CRC-32C of both
 //   records                     length in words, 1 if all pages have checksums, the state,
-//                               runs of (first page, count, checksums), CRC-32
+//                               runs of (first page, count, checksums), CRC-32C
 //   zeros                       room for more records, so that a sync allocates nothing
 //
 // The first record has all pages, each later one those of one transaction. A record's CRC continues
@@ -15,7 +15,7 @@
 
 import fs from "node:fs";
 import { join } from "node:path";
-import { crc32 } from "node:zlib";
+import { crc32c } from "../../base/crc32c.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { PageChecksums } from "./lmdb-checksums.ts";
@@ -25,7 +25,7 @@ import type { PageRun } from "./lmdb-page.ts";
 import { syncPath } from "./lmdb-sync.ts";
 
 /** A new format gets another magic number. */
-const MAGIC = 0x78_73_75_31;
+const MAGIC = 0x78_73_75_32;
 const WORD_BYTES = 4;
 const HEADER_WORDS = 3;
 const STATE_AT = 2;
@@ -45,7 +45,7 @@ export function readChecksums(directory: string): PageChecksums | undefined {
   for (let at = PAGE_BYTES / WORD_BYTES, crc = 0; ; records++) {
     const record = words.subarray(at, at + (words[at] ?? 0));
     if (record.length <= RUNS_AT) break;
-    crc = crc32(bytesOf(record.subarray(0, -1)), crc);
+    crc = crc32c(bytesOf(record.subarray(0, -1)), crc);
     if (crc !== record.at(-1)) break;
     applyRecord(record, checksums);
     at += record.length;
@@ -100,13 +100,13 @@ function encodeRecord(
     record[at++] = count;
     for (let page = first; page < first + count; page++) record[at++] = checksums.checksumOf(page);
   }
-  record[at] = crc32(bytesOf(record.subarray(0, at)), previousCrc);
+  record[at] = crc32c(bytesOf(record.subarray(0, at)), previousCrc);
   return record;
 }
 
 function header(acknowledged: number): Uint8Array {
   const words = Uint32Array.of(MAGIC, acknowledged, 0);
-  words[2] = crc32(bytesOf(words.subarray(0, 2)));
+  words[2] = crc32c(bytesOf(words.subarray(0, 2)));
   return bytesOf(words);
 }
 

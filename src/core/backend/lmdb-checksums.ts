@@ -5,7 +5,7 @@
 // Only the writer thread changes them, and only for pages that no reader's state contains: a page
 // keeps its checksum for as long as it keeps its bytes.
 
-import { crc32 } from "node:zlib";
+import { xxh64Low } from "../../base/xxh64.ts";
 import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./lmdb-format.ts";
 import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
 
@@ -25,14 +25,15 @@ export class PageChecksums {
   /** The newest state that has checksums, see `stateBytes`. It changes only during a transaction. */
   readonly state: Uint8Array;
   readonly #head: Uint8Array;
-  readonly #words: Uint32Array;
+  /** A view that follows the growth of shared memory would make each access slow. */
+  #words: Uint32Array;
 
   /** With `memory`, the checksums of another thread. */
   constructor(memory = newMemory()) {
     this.memory = memory;
     this.#head = new Uint8Array(memory, 0, HEAD_BYTES);
     this.state = this.#head.subarray(0, STATE_BYTES);
-    this.#words = new Uint32Array(memory, HEAD_BYTES);
+    this.#words = new Uint32Array(memory, HEAD_BYTES, 0);
   }
 
   /** False until all pages from before the first checksum have been read once. */
@@ -46,21 +47,30 @@ export class PageChecksums {
 
   /** 0 if the page has none. */
   checksumOf(page: number): number {
-    return this.#words[2 * page] ?? UNKNOWN;
+    return this.#wordsWith(page)[2 * page] ?? UNKNOWN;
   }
 
   /** Changes whenever the page is written; a copy of the page is valid until then. */
   versionOf(page: number): number {
-    return this.#words[2 * page + 1] ?? 0;
+    return this.#wordsWith(page)[2 * page + 1] ?? 0;
   }
 
   set(page: number, checksum: number): void {
-    if (2 * page >= this.#words.length) {
+    if (2 * page >= this.#wordsWith(page).length) {
       const pages = (Math.floor(page / GROWTH_PAGES) + 1) * GROWTH_PAGES;
       this.memory.grow(HEAD_BYTES + pages * ENTRY_BYTES);
     }
-    this.#words[2 * page] = checksum;
-    this.#words[2 * page + 1] = this.versionOf(page) + 1;
+    const words = this.#wordsWith(page);
+    words[2 * page] = checksum;
+    words[2 * page + 1] = this.versionOf(page) + 1;
+  }
+
+  /** They include the page unless the memory does not. */
+  #wordsWith(page: number): Uint32Array {
+    if (2 * page < this.#words.length) return this.#words;
+    const length = (this.memory.byteLength - HEAD_BYTES) / Uint32Array.BYTES_PER_ELEMENT;
+    if (length > this.#words.length) this.#words = new Uint32Array(this.memory, HEAD_BYTES, length);
+    return this.#words;
   }
 
   /** Computes the checksums of whole pages. */
@@ -90,13 +100,14 @@ function newMemory(): SharedArrayBuffer {
 
 function checksumAt(pages: Uint8Array, at: number): number {
   const page = pages.length === PAGE_BYTES ? pages : pages.subarray(at, at + PAGE_BYTES);
-  return crc32(page) || UNKNOWN + 1;
+  return xxh64Low(page) || UNKNOWN + 1;
 }
 
 /** Computes the checksums of pages while they are written in order, however their bytes are cut. */
 export class ChecksumStream {
   readonly checksums = new PageChecksums();
-  #crc = 0;
+  /** A page that comes in parts. */
+  readonly #page = new Uint8Array(PAGE_BYTES);
 
   /** `position` is the start of a page, or where the previous bytes ended. */
   take(bytes: Uint8Array, position: number): void {
@@ -104,8 +115,11 @@ export class ChecksumStream {
       const offset = (position + at) % PAGE_BYTES;
       const part = bytes.subarray(at, at + PAGE_BYTES - offset);
       const page = Math.floor((position + at) / PAGE_BYTES);
-      this.#crc = crc32(part, offset === 0 ? 0 : this.#crc);
-      if (offset + part.length === PAGE_BYTES) this.checksums.set(page, this.#crc || UNKNOWN + 1);
+      if (part.length === PAGE_BYTES) this.checksums.compute(page, part);
+      else {
+        this.#page.set(part, offset);
+        if (offset + part.length === PAGE_BYTES) this.checksums.compute(page, this.#page);
+      }
       at += part.length;
     }
   }
