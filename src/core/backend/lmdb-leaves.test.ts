@@ -95,6 +95,7 @@ test.each([8, KEY_BYTES_MAX])("ranges agree with a sorted list (keys of %i bytes
       const range = { from: bytesOf(low), to: high === undefined ? undefined : bytesOf(high) };
       const rows = keys.map((key) => `${key}=${model.get(key)}`);
       expect(rowsOf(environment.hold(), range.from, range.to).join() === rows.join()).toBe(true);
+      expect(textOf(environment.hold().get(TABLE, range.from))).toBe(model.get(low));
       for (const isBackwards of [false, true]) {
         const { count, next } = environment.hold().count(TABLE, { ...range, isBackwards }, limit);
         expect(count).toBe(Math.min(limit, keys.length));

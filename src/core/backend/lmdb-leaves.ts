@@ -15,7 +15,7 @@ import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
 import type { PageChecksums } from "./lmdb-checksums.ts";
 import { PAGE_BYTES } from "./lmdb-format.ts";
 import type { TreeShape } from "./lmdb-meta.ts";
-import { type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
+import { type CommonPrefixes, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
 
 /** The size of the file is not known without a system call. No page of a real one has this number. */
 const PAGES_MAX = 2 ** 40;
@@ -63,6 +63,8 @@ export class LeafReader {
   readonly #versions: Float64Array;
   /** Has the memory for the values that `get` reads from overflow pages. */
   readonly #lender: TreePage;
+  /** Of the last descent. */
+  readonly #bounds: CommonPrefixes = { below: 0, above: 0 };
 
   /** `file` verifies what it reads. */
   constructor(file: PageSource["file"], checksums: PageChecksums, cachedPages: number) {
@@ -76,16 +78,19 @@ export class LeafReader {
   /** A key's value, which is valid until the next call of `get`, `leafOf` or `page`. */
   get(tree: TreeShape, key: Uint8Array): Uint8Array | undefined {
     const leaf = this.leafOf(tree, key);
-    const at = leaf?.find(key) ?? -1;
+    const at = leaf?.find(key, this.#bounds) ?? -1;
     return at < 0 ? undefined : leaf?.borrowValue(at, this.#lender);
   }
 
   /** The leaf that has the key or would get it, valid as long; undefined in an empty tree. */
   leafOf({ root, depth }: TreeShape, key: Uint8Array): TreePage | undefined {
     if (root === undefined) return undefined;
+    const bounds = this.#bounds;
+    bounds.below = 0;
+    bounds.above = 0;
     let page = this.page(root, depth);
     for (let height = depth - 1; height > 0; height--) {
-      page = this.page(page.child(page.find(key)), height);
+      page = this.page(page.child(page.find(key, bounds)), height);
     }
     return page;
   }

@@ -55,6 +55,12 @@ export interface PageSource {
   readonly isLittle: boolean;
 }
 
+/** How many bytes a key has in common with the nearest keys below and above it that a search has seen. */
+export interface CommonPrefixes {
+  below: number;
+  above: number;
+}
+
 /** Consecutive pages. */
 export interface PageRun {
   readonly first: number;
@@ -207,12 +213,41 @@ export class TreePage {
     return first;
   }
 
-  /** The node of a leaf that has this key, or -1; the node of a branch that leads to the key. */
-  find(key: Uint8Array): number {
+  /**
+   * The node of a leaf that has this key, or -1; the node of a branch that leads to the key. Keys have
+   * long common prefixes, and one between two others has the prefix that both share with `key`.
+   * So comparisons skip that many bytes, and `bounds` passes the two lengths on to the next page.
+   */
+  find(key: Uint8Array, bounds: CommonPrefixes = { below: 0, above: 0 }): number {
+    const { bytes, isLeaf } = this;
+    const view = this.#view;
+    const isLittle = this.#isLittle;
+    const keyBytes = key.length;
+    let { below, above } = bounds;
     // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
-    const at = this.search(key, this.isLeaf ? 0 : 1);
-    if (at < this.count && this.#compare(at, key) === 0) return at;
-    return this.isLeaf ? -1 : at - 1;
+    let low = isLeaf ? 0 : 1;
+    for (let high = this.count; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const node = HEADER_BYTES + view.getUint16(HEADER_BYTES + 2 * middle, isLittle);
+      const length = view.getUint16(node + NODE_KEY_SIZE, isLittle);
+      const start = node + NODE_BYTES;
+      const end = Math.min(length, keyBytes);
+      let at = Math.min(below, above);
+      while (at < end && bytes[start + at] === key[at]) at++;
+      const order =
+        at < end ? (bytes[start + at] as number) - (key[at] as number) : length - keyBytes;
+      if (order === 0 && isLeaf) return middle;
+      if (order <= 0) {
+        low = middle + 1;
+        below = at;
+      } else {
+        high = middle;
+        above = at;
+      }
+    }
+    bounds.below = below;
+    bounds.above = above;
+    return isLeaf ? -1 : low - 1;
   }
 
   #compare(at: number, key: Uint8Array): number {
