@@ -7,14 +7,14 @@
 
 import { compareSlices } from "../../base/binary-string.ts";
 import { equalBytes } from "../../base/bytes.ts";
-import { BackendError } from "./backend.ts";
+import { BackendError, type ScrubProgress } from "./backend.ts";
 import { CACHED_PAGES_OF_WRITER } from "./limits.ts";
 import { ChecksumWriter } from "./lmdb-checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
 import { LeafReader, livePages } from "./lmdb-leaves.ts";
 import { metaOfState, newestMeta, type TreeShape } from "./lmdb-meta.ts";
 import { LmdbCorruptionError, type PageRun, type StoreBytes, TreePage } from "./lmdb-page.ts";
-import { PageScrub, readRun, type ScrubProgress } from "./lmdb-scrub.ts";
+import { PageScrub, readRun } from "./lmdb-scrub.ts";
 import { ALL_KEYS, LmdbState } from "./lmdb-state.ts";
 import { FREE_LIST, TABLE_LIST, withTable } from "./store-damage.ts";
 import { TABLES } from "./tables.ts";

@@ -7,6 +7,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { errorCode } from "../../base/system-error.ts";
+import type { ScrubProgress } from "./backend.ts";
 import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "./limits.ts";
 import type { PageChecksums } from "./lmdb-checksums.ts";
 import { DATA_FILE, PAGE_BYTES } from "./lmdb-format.ts";
@@ -20,13 +21,6 @@ const CHUNK_BYTES = 64 * PAGE_BYTES;
 /** V8 takes a resizable buffer from the system in whole pages, so it is aligned as O_DIRECT needs it. */
 const aligned = (): Uint8Array =>
   new Uint8Array(new ArrayBuffer(CHUNK_BYTES, { maxByteLength: CHUNK_BYTES }), 0, CHUNK_BYTES);
-
-export interface ScrubProgress {
-  /** The pages that this step has read. */
-  readonly pages: number;
-  /** Whether it has ended a pass. The next step begins another. */
-  readonly isDone: boolean;
-}
 
 let chunk: Uint8Array | undefined;
 

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { errorCode } from "../../base/system-error.ts";
-import { BackendError } from "./backend.ts";
 import { ETCD_TABLES } from "./tables.ts";
 
 /** An error keeps its `code` on the way from another thread, but not its class. */
@@ -14,7 +13,7 @@ export const TABLE_LIST = "the list of tables";
 const IRREPLACEABLE: ReadonlySet<string> = new Set([...ETCD_TABLES, TABLE_LIST]);
 
 /** Proof that the store does not have the bytes that were written. I/O errors are no such proof. */
-export class StoreDamageError extends BackendError {
+export class StoreDamageError extends Error {
   override readonly name: string = "StoreDamageError";
   readonly code = CODE;
   /** The damaged table, if it is known. */

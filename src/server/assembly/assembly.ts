@@ -4,12 +4,10 @@ import { diskSpace } from "../../platform/disk-space.ts";
 import { anonymousBytes } from "../../platform/memory.ts";
 import type { Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
-import type { Scrubber } from "../jobs/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
 import { buildAuditor } from "./audit.ts";
 import { BackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
-import { watchStore } from "./corruption.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
@@ -23,7 +21,6 @@ export interface Assembly extends MemberBase {
   readonly endpoint: ClientEndpoint;
   readonly auditor: Auditor | undefined;
   readonly backups: BackupJobs | undefined;
-  readonly scrubber: Scrubber;
 }
 
 /** Builds a member from the inside out: engines and loop, links to the others, services. */
@@ -84,7 +81,6 @@ export function assemble(
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
   metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
   metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
-  const scrubber = watchStore(base);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
   cleanup.add(() => member.stop());
@@ -92,5 +88,5 @@ export function assemble(
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
   const backups = config.backups && new BackupJobs({ ...base, peers }, config.backups);
-  return { ...base, peers, endpoint, auditor, scrubber, backups };
+  return { ...base, peers, endpoint, auditor, backups };
 }

@@ -7,11 +7,10 @@ import { CorruptionCheck, isContradicted, type PeerHash, Scrubber } from "../job
 import { fetchHash } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
-import type { MemberBase } from "./base.ts";
 
 /** Stops the member when its store is corrupt, and exports the metrics. The result is not running yet. */
-export function watchStore(base: MemberBase): Scrubber {
-  const { config, backend, member, engines, metrics, disk, paths, clock, logger } = base;
+export function watchStore(assembly: Assembly): Scrubber {
+  const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onDamage((damage) => member.fail(damage));
   const scrubber = new Scrubber({
     intervalMs: config.corruptionChecks.scrubMs,

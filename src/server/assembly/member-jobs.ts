@@ -236,7 +236,6 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   assembly.backups?.startSchedule();
   const corruption = corruptionCheck(assembly);
   cleanup.add(() => corruption.stop());
-  assembly.scrubber.run().catch(assembly.failed);
   if (config.rejoin && config.corruptionChecks.scrubMs > 0) cleanup.add(walScrub(assembly));
 }
 

@@ -28,7 +28,7 @@ import { bootstrapMode, PeerRejoining } from "../peers/index.ts";
 import type { Tracing } from "../tracing/index.ts";
 import { type Assembly, assemble } from "./assembly.ts";
 import { Cleanup } from "./cleanup.ts";
-import { initialCorruption } from "./corruption.ts";
+import { initialCorruption, watchStore } from "./corruption.ts";
 import { MembershipLog } from "./logs/membership-log.ts";
 import { logQuota } from "./logs/quota-log.ts";
 import { logBeginning, logServing, logSettings, logStore } from "./logs/start-log.ts";
@@ -128,6 +128,7 @@ export class MemberRun {
     const traces = { traces: this.#traces, tracing };
     const assembly = assemble(opened, traces, () => this.#ports.certificateEnds);
     this.#assembly = assembly;
+    const scrubber = watchStore(assembly);
     const { endpoint, peers, engines } = assembly;
     logStore(this.#config, engines, this.#logger);
     if (this.#config.corruptionChecks.initial) {
@@ -143,6 +144,7 @@ export class MemberRun {
     if (ended !== undefined) return;
     removeMarker(this.#platform.disk, paths, "rejoining");
     startJobs(assembly, this.#cleanup);
+    scrubber.run().catch(assembly.failed);
     this.#stopCompaction = startCompaction(assembly);
     this.#cleanup.add(() => this.#stopCompaction?.());
     this.#ports.serveClients(endpoint);
