@@ -3,12 +3,18 @@
 import { dirname, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Disk } from "../base/contracts/disk.ts";
-import { type Backend, BackendError, openLmdbBackend } from "../core/backend/index.ts";
+import {
+  type Backend,
+  BackendError,
+  openLmdbBackend,
+  StoreDamageError,
+} from "../core/backend/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
 import { type FileLock, LockHeldError } from "../platform/file-lock.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
+import { remedyFor } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
 import type { ReportProgress } from "./progress.ts";
 import { requireSoundStore } from "./sound-store.ts";
@@ -50,6 +56,11 @@ export async function withStoppedMember<T>(
     }
   } catch (cause) {
     if (cause instanceof BackendError) throw new OfflineError(storeText(cause, request), { cause });
+    if (cause instanceof StoreDamageError) {
+      throw new OfflineError(`the store is corrupt: ${cause.message}; ${remedyFor(cause)}`, {
+        cause,
+      });
+    }
     throw describeFailure(cause, spelling);
   }
 }

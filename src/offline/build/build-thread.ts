@@ -3,7 +3,7 @@
 // The thread that builds a directory. Its work blocks on the disk, so the main thread stays free
 // for signals and the progress.
 
-import { BackendError } from "../../core/backend/index.ts";
+import { BackendError, StoreDamageError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
@@ -44,7 +44,10 @@ async function build(job: BuildJob): Promise<BuildOutcome> {
     return { kind: "built", result };
   } catch (cause) {
     const failure = describeFailure(cause, job.spelling);
-    const isForUser = failure instanceof OfflineError || failure instanceof BackendError;
+    const isForUser =
+      failure instanceof OfflineError ||
+      failure instanceof BackendError ||
+      failure instanceof StoreDamageError;
     if (isForUser) return { kind: "rejected", message: failure.message };
     throw failure;
   }
