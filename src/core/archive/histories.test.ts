@@ -53,8 +53,9 @@ test("a time means the history that ran then", () => {
 test("a revision means every history that had it, also where retention has deleted it", () => {
   const at = (revision: number, life: Life) => meant({ kind: "revision", revision }, OLD, life);
   const forced: Life = ["a.2.7", 110, 200, 20, 60];
-  expect([at(10, forced), at(55, forced)]).toEqual([["a.1.1"], ["a.2.7"]]);
-  expect(at(25, forced)).toHaveLength(2);
+  expect(at(55, forced)).toEqual(["a.2.7"]);
+  // It may have forked at revision 5, and made revision 10 before its first backup.
+  for (const revision of [10, 25]) expect(at(revision, forced)).toHaveLength(2);
   expect(at(25, ["b.1.1", 50, 200, 400, 500])).toHaveLength(2);
   expect(at(25, ["b", 110, 200, BUMP + 30, BUMP + 40])).toEqual(["a.1.1"]);
 });

@@ -65,12 +65,9 @@ export function historiesFor(spans: readonly HistorySpan[], target: Target): His
   return begun.filter((span, at) => !isReplaced(span, at));
 }
 
-/** Includes revisions whose files retention has deleted, unless another history may have made them. */
-function had({ history, lowestRevision, highestRevision }: HistorySpan, revision: number): boolean {
-  const isContinuation = generationOf(history) > EMPTY_GENERATION;
-  const first = isContinuation
-    ? lowestRevision
-    : lowestRevision - (lowestRevision % REVISIONS_AHEAD);
+/** The files do not show where a history began: retention deletes the first ones. Only a bump does. */
+function had({ lowestRevision, highestRevision }: HistorySpan, revision: number): boolean {
+  const first = lowestRevision - (lowestRevision % REVISIONS_AHEAD);
   return first <= revision && revision <= highestRevision;
 }
 

@@ -11,6 +11,7 @@ import { Violation } from "./violation.ts";
 export const BUCKET_URL = "s3://bucket/etcd";
 const FAILURES: readonly BucketFault[] = ["throttle", "deny", "lose response"];
 const CATCH_UP_MS_MAX = 90_000;
+const OTHER_WRITES_MAX = 200;
 const POLL_MS = 100;
 
 /** The bucket to which all members upload. */
@@ -50,10 +51,12 @@ export class Bucket {
   async share(forMs: number): Promise<void> {
     const args = [...uploadFlags(join(this.#directory, "other-backups")), "--backup-keep=1"];
     const other = await ServerProcess.start(etcdxCommand(), { args, parentDir: this.#directory });
-    const etcd = new Etcd(other.endpoint);
+    const etcd = new Etcd(other.endpoint, { timeoutMs: CATCH_UP_MS_MAX });
     try {
-      for (const endMs = performance.now() + forMs; performance.now() < endMs; )
+      const endMs = performance.now() + forMs;
+      for (let count = 0; count < OTHER_WRITES_MAX && performance.now() < endMs; count++)
         await etcd.put("other cluster", "");
+      await delay(Math.max(endMs - performance.now(), 0));
     } finally {
       etcd.close();
       await other.dispose();

@@ -66,7 +66,7 @@ export class Forks {
       await happen();
       await this.#check();
     }
-    return `after forks, ${this.#exact} restores were exact; ${this.#rejected} needed --history`;
+    return `after forks, ${this.#exact} restores were exact; ${this.#rejected} were rejected`;
   }
 
   #copy(dataDir: string): string {
@@ -137,7 +137,9 @@ export class Forks {
       const isShared = this.#lives.some(
         (life) => (life.values.get(revision) ?? expected) !== expected,
       );
-      if (offered.length > 1) this.#rejected++;
+      // A write may precede the first backup of its history.
+      const isTooEarly = target === revision && stderr.includes("no backup is that old");
+      if (offered.length > 1 || isTooEarly) this.#rejected++;
       else if (isDone && value === expected && !(target === revision && isShared)) this.#exact++;
       else throw new Violation(`--to ${target} gave ${value} instead of ${expected}: ${stderr}`);
     }

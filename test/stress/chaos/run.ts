@@ -84,7 +84,8 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
       return tally;
     } catch (error) {
       isKept = true;
-      for (const host of [...hosts, archive]) await host?.keep();
+      // Files of running members vanish during the copy, which must not hide the violation.
+      for (const host of [...hosts, archive]) await host?.keep().catch(() => {});
       options.say(`logs and data are in ${directory}`);
       throw error;
     } finally {
