@@ -112,6 +112,16 @@ export const QUOTA_EXCESS_MAX = 1.25;
 
 /** A slice of a read ends after this time. Only one that waits for the disk takes so long. */
 export const READ_SLICE_MS = 2;
+/** After a client's range has needed the disk, its ranges are read ahead for this time. */
+export const COLD_CLIENT_MS = 1000;
+/** Beyond this number of such clients, the oldest is forgotten. */
+export const COLD_CLIENTS_MAX = 1000;
+/** The keys of a slice that is read ahead. */
+export const READ_AHEAD_KEYS = 128;
+/** Concurrent reads for one slice: as many as Node has threads for them. */
+export const READ_AHEAD_READS_MAX = 4;
+/** What is read ahead of one table for one slice, which is more than the slice returns. */
+export const READ_AHEAD_BYTES_MAX = 4 * MIB;
 
 // The file.
 

@@ -29,6 +29,7 @@ import {
   MaintenanceService,
   type Methods,
   RangeStreamService,
+  readRangeAhead,
   SlowRequests,
   SnapshotService,
   SpaceCheck,
@@ -257,6 +258,10 @@ function unaryMethods(
     slowRequests,
     space,
     slices,
+    disk: {
+      diskReads: () => process.resourceUsage().fsRead,
+      readAhead: (next) => readRangeAhead(base.backend, engines.store, next),
+    },
     access,
     entryBytesMax: base.memory.entryBytesMax,
     until: (holds, timeoutMs) => replica.until(holds, timeoutMs),

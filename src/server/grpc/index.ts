@@ -25,6 +25,7 @@ export { refusalStatus } from "./error-status.ts";
 export { Gate } from "./gate.ts";
 export { healthMethods, healthStreams } from "./health-service.ts";
 export { timed } from "./interceptors.ts";
+export { readRangeAhead } from "./kv/cold-ranges.ts";
 export { KvService } from "./kv/kv.ts";
 export { deletesLeasedKey } from "./kv/leased-key-delete.ts";
 export { RangeStreamService } from "./kv/range-stream-service.ts";

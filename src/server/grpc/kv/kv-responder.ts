@@ -39,6 +39,7 @@ import { HeaderWriter } from "../response-header.ts";
 import { refuse } from "../service.ts";
 import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
+import { type ColdDisk, ColdRanges } from "./cold-ranges.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
@@ -66,6 +67,7 @@ export interface KvResponderDependencies {
   readonly replica: KvReplica;
   readonly slowRequests: SlowRequests;
   readonly slices: Slices;
+  readonly disk: ColdDisk;
   readonly access: Access;
 }
 
@@ -74,14 +76,20 @@ export class KvResponder {
   readonly #replica: KvReplica;
   readonly #slow: SlowRequests;
   readonly #slices: Slices;
+  readonly #ranges: ColdRanges;
   readonly #access: Access;
   readonly #headers: HeaderWriter;
   #writer = new WireWriter(ANSWER_BUFFER_BYTES);
 
-  constructor({ replica, slowRequests, slices, access }: KvResponderDependencies) {
+  constructor({ replica, slowRequests, slices, access, disk }: KvResponderDependencies) {
     this.#replica = replica;
     this.#slow = slowRequests;
     this.#slices = slices;
+    this.#ranges = new ColdRanges({
+      slices,
+      clock: { monotonicMs: () => slowRequests.now() },
+      ...disk,
+    });
     this.#access = access;
     this.#headers = new HeaderWriter(replica.clusterId, replica.memberId);
   }
@@ -167,9 +175,10 @@ export class KvResponder {
         this.#finished("Range", call, times, request, requestBytes, result, length);
       },
     });
-    if (this.#slices.run(work.step, call.peerAddress)) return;
-    work.close();
-    refuse(call, rpcErrors.requestTooManyRequests);
+    this.#ranges.run(work, call.peerAddress, () => {
+      work.close();
+      refuse(call, rpcErrors.requestTooManyRequests);
+    });
   }
 
   /** Runs a read-only transaction on the state and answers. */

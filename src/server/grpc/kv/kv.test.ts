@@ -83,6 +83,7 @@ function putInFlight(): { call: FakeCall; waiter: ProposalWaiter } {
   const space = new SpaceCheck({ admits: () => true, wait: () => {} });
   const access = openAccess();
   const service = new KvService({
+    disk: { diskReads: () => 0, readAhead: async () => {} },
     replica,
     txnOperationsMax: () => 128,
     ...{ slowRequests, space, slices, access },

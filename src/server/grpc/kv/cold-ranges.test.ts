@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { COLD_CLIENT_MS, READ_AHEAD_KEYS, READ_SLICE_MS } from "../../../core/backend/index.ts";
+import { Slices } from "../../replica/index.ts";
+import { ColdRanges } from "./cold-ranges.ts";
+
+function member() {
+  const state = { nowMs: 0, diskReads: 0, isOnDisk: false, stepMs: 0, stepPairs: 0 };
+  const clock = { monotonicMs: () => state.nowMs, unixMs: () => 0 };
+  let events: string[] = [];
+  const ranges = new ColdRanges({
+    slices: new Slices(clock, setImmediate),
+    clock,
+    diskReads: () => state.diskReads,
+    readAhead: async () => {
+      events.push("ahead");
+      if (state.isOnDisk) state.diskReads++;
+    },
+  });
+  /** The events of a range of three steps. */
+  const list = (client: string, change: Partial<typeof state> = {}): Promise<string> =>
+    new Promise((resolve, reject) => {
+      Object.assign(state, change);
+      events = [];
+      let left = 3;
+      let pairsRead = 0;
+      const step = (): boolean => {
+        if (state.isOnDisk && events.at(-1) !== "ahead") state.diskReads++;
+        state.nowMs += state.stepMs;
+        pairsRead += state.stepPairs;
+        events.push("step");
+        if (--left === 0) resolve(events.join(" "));
+        return left === 0;
+      };
+      const from = new Uint8Array(0);
+      const nextRead = (keys: number) => ({ from, to: undefined, keys, needsValues: true });
+      ranges.run(
+        {
+          step,
+          nextRead,
+          get pairsRead() {
+            return pairsRead;
+          },
+        },
+        client,
+        reject,
+      );
+    });
+  return { state, list };
+}
+
+test("slices that are slow without reading from the disk are not read ahead", async () => {
+  expect(await member().list("a", { stepMs: 10 * READ_SLICE_MS })).toBe("step step step");
+});
+
+test("after a slice has waited for the disk, its client's slices are read ahead for a while", async () => {
+  const { state, list } = member();
+  const allAhead = "ahead step ahead step ahead step";
+  expect(await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS })).toBe(
+    "step ahead step ahead step",
+  );
+  expect(await list("a", { stepMs: 0, nowMs: state.nowMs + COLD_CLIENT_MS / 2 })).toBe(allAhead);
+  expect(await list("b", { isOnDisk: false })).toBe("step step step");
+  expect(await list("a", { nowMs: state.nowMs + COLD_CLIENT_MS - 1 })).toBe(allAhead);
+  expect(await list("a", { nowMs: state.nowMs + 1 })).toBe("step step step");
+});
+
+test("keys that a slice has left over are not read ahead again", async () => {
+  const { list } = member();
+  await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  expect(await list("a", { stepPairs: READ_AHEAD_KEYS / 2 })).toBe("ahead step step ahead step");
+});
