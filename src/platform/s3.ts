@@ -38,9 +38,10 @@ export interface StoredObject {
   readonly bytes: number;
 }
 
-let shared: Promise<S3Client> | undefined;
+/** By the time for which their connections may be silent. */
+const clients = new Map<number, Promise<S3Client>>();
 
-async function createClient(): Promise<S3Client> {
+async function createClient(silenceMs: number): Promise<S3Client> {
   // The SDK's own configuration says what the variables and the profile have set.
   const { config } = new S3Client({});
   const endpoint = await config.serviceConfiguredEndpoint?.();
@@ -53,7 +54,7 @@ async function createClient(): Promise<S3Client> {
     // Many reject the SDK's default checksums, or store their trailers as data. All verify Content-MD5.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
-    requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: SILENCE_MS_MAX },
+    requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: silenceMs },
   });
 }
 
@@ -64,13 +65,19 @@ type Send<T> = (
 ) => Promise<T>;
 
 /** @throws {BucketError} */
-async function request<T>(verb: string, url: string, send: Send<T>): Promise<T> {
+async function request<T>(
+  verb: string,
+  url: string,
+  send: Send<T>,
+  silenceMs = SILENCE_MS_MAX,
+): Promise<T> {
   const parsed = parseBucketUrl(url);
   if (parsed === undefined) throw new BucketError(`invalid URL of a bucket: ${BUCKET_URL_ADVICE}`);
   let secrets: readonly (string | undefined)[] = [];
   try {
-    shared ??= createClient();
-    const client = await shared;
+    const created = clients.get(silenceMs) ?? createClient(silenceMs);
+    clients.set(silenceMs, created);
+    const client = await created;
     const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials();
     secrets = [accessKeyId, secretAccessKey, sessionToken];
     const options = { abortSignal: AbortSignal.timeout(REQUEST_MS_MAX) };
@@ -180,9 +187,10 @@ async function uploadParts(file: FileHandle, size: number, url: string): Promise
       Parts.push({ ETag, PartNumber });
     }
     const parts = { UploadId, MultipartUpload: { Parts } };
-    await request("upload", url, (client, object, options) =>
-      client.send(new CompleteMultipartUploadCommand({ ...object, ...parts }), options),
-    );
+    const complete: Send<unknown> = (client, object, options) =>
+      client.send(new CompleteMultipartUploadCommand({ ...object, ...parts }), options);
+    // Some servers are silent while they join the parts, and reject a second attempt.
+    await request("upload", url, complete, REQUEST_MS_MAX);
   } catch (error) {
     // Not awaited, so that a hung server is reported sooner. The next attempt also aborts it.
     request("abort", url, (client, object, options) =>

@@ -10,7 +10,6 @@ import {
   positionInName,
   snapshotRevision,
 } from "../../member/index.ts";
-import { listObjects, readObject, readRange } from "../../platform/s3.ts";
 import type { BackupInfo, Listing } from "../backups.ts";
 import { BucketFailure } from "../errors.ts";
 
@@ -19,8 +18,12 @@ const BLOCK_BYTES = 64 * 1024;
 const BLOCKS_MAX = 256;
 const BACKUPS_IN_FLIGHT = 8;
 
+/** In a command, the SDK is an ES module next to CommonJS, which early versions of Node 22 cannot require. */
+const s3 = () => import("../../platform/s3.ts");
+
 /** The files of a bucket, whether `--backup-to` or `--backup-command` has uploaded them. */
 export async function bucketListing(url: string): Promise<Listing> {
+  const { listObjects } = await s3();
   const archive = joinBucketUrl(url, ARCHIVE_NAME);
   const [top, archived] = await Promise.all([listObjects(url), listObjects(archive)]).catch(failed);
   const sizes = new Map(top.map(({ name, bytes }) => [name, bytes]));
@@ -41,7 +44,7 @@ export async function bucketListing(url: string): Promise<Listing> {
 
 export async function* objectBytes(url: string): AsyncGenerator<Uint8Array> {
   try {
-    yield* readObject(url);
+    yield* (await s3()).readObject(url);
   } catch (error) {
     failed(error);
   }
@@ -68,6 +71,7 @@ async function inspect<T>(
   { path, bytes }: Pick<BackupInfo, "path" | "bytes">,
   read: (file: ByteSource) => T,
 ): Promise<T> {
+  const { readRange } = await s3();
   const blocks = new Map<number, Uint8Array>();
   const missing: number[] = [];
   const readInto = (target: Uint8Array, start: number): number => {
