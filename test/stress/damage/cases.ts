@@ -2,35 +2,51 @@
 
 import { cpSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
+import { errorText } from "../../../src/base/error-text.ts";
+import { dataPaths } from "../../../src/member/index.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { markRunning } from "../../../src/server/bootstrap/crash-count.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
-import type { ServerCommand } from "../../support/harness/server-command.ts";
 import { Violation } from "../chaos/violation.ts";
 import { Clients } from "./clients.ts";
-import { type DamageKind, damageFile, damageKinds, type FileKind } from "./files.ts";
+import { type DamageKind, damageFile, damageKinds, type FileKind, fileKinds } from "./files.ts";
+import { type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
   "--rejoin",
-  "--heartbeat-interval=100",
-  "--election-timeout=500",
+  "--heartbeat-interval=300",
+  "--election-timeout=1500",
+  "--scrub-interval=20s",
   // The WAL soon lacks its first entry, and a new member needs a snapshot.
   "--snapshot-count=20",
   "--snapshot-catchup-entries=10",
 ];
-const FILE_SHARES: readonly FileKind[] = ["store", "store", "store", "WAL", "WAL", "snapshot"];
-const MOMENTS = ["running", "running", "stopped", "killed"] as const;
+const FILE_SHARES: readonly FileKind[] = [
+  ...fileKinds,
+  "store",
+  "store",
+  "store",
+  "store",
+  "WAL",
+  "WAL",
+];
+/** A killed member needs a new process, which costs as much as several other cases. */
+const KILLED_PERCENT = 5;
 /** Members limit their rejoins by the wall clock, so each case is this much later. */
 const CASE_CLOCK_MS = 9 * 3600 * 1000;
 const REPAIR_MS_MAX = 90_000;
 const RESTARTS_MAX = 4;
-const PAUSE_MS = 300;
+const PAUSE_MS = 200;
+/** Writes continue during a repair, but cost CPU time that the repair needs. */
+const WRITE_ROUNDS = 8;
 
 export interface DamageCase {
   readonly number: number;
   readonly member: number;
   readonly file: FileKind;
   readonly kind: DamageKind;
-  readonly moment: (typeof MOMENTS)[number];
+  readonly moment: "running" | "stopped" | "killed";
   readonly random: SeededRandom;
 }
 
@@ -42,7 +58,7 @@ export function planCase(seed: number, number: number): DamageCase {
     member,
     file,
     kind: random.pick(damageKinds),
-    moment: random.pick(MOMENTS),
+    moment: random.chance(KILLED_PERCENT) ? "killed" : random.pick(["running", "stopped"]),
     random,
   };
 }
@@ -51,7 +67,7 @@ export function planCase(seed: number, number: number): DamageCase {
 const DETECTORS: readonly (readonly [RegExp, string])[] = [
   [/cannot continue.*"wal: /, "the scrubber of the WAL"],
   [/cannot continue.* is corrupt/, "the running member"],
-  [/^ended by SIG/, "a crash, then the check of the store"],
+  [/^ended by SIG(?!KILL|TERM)/, "a crash, then the check of the store"],
   [/it was synced up to/, "the synced end of the WAL"],
   [/data is corrupt.*(wal: |the WAL in)/, "the check of the WAL at a start"],
   [/is corrupt/, "the check of the store at a start"],
@@ -80,82 +96,77 @@ function outcomeIn(log: string): Outcome {
 /** Three members that go through one case after the other. */
 export class DamagedCluster {
   readonly clients: Clients;
-  /** What was done in the current case, and what the member's processes have logged in it. */
-  log = "";
   readonly #cluster: TestCluster;
-  readonly #command: ServerCommand;
+  readonly #program: Program;
   #cases = 0;
 
-  private constructor(cluster: TestCluster, command: ServerCommand, seed: number) {
+  private constructor(cluster: TestCluster, program: Program, seed: number) {
     this.#cluster = cluster;
-    this.#command = command;
+    this.#program = program;
     this.clients = new Clients(cluster, new SeededRandom(seed));
   }
 
-  static async start(command: ServerCommand, directory: string, seed: number) {
-    const cluster = await TestCluster.start([command, command, command], directory, {
-      args: FLAGS,
-    });
-    return new DamagedCluster(cluster, command, seed);
+  static async start(program: Program, directory: string, seed: number) {
+    const commands = [program.command, program.command, program.command];
+    const cluster = await TestCluster.start(commands, directory, { args: FLAGS });
+    return new DamagedCluster(cluster, program, seed);
   }
 
   /** Throws if a response is wrong, or the cluster does not become healthy. */
   async run({ member: at, file, kind, moment, random }: DamageCase): Promise<Outcome> {
     const { clients } = this;
-    const member = this.#cluster.member(at);
-    this.log = "";
+    const { dataDir, process } = this.#cluster.member(at);
     if (this.#cases++ === 0) await clients.fill();
     await clients.compact(at);
     await clients.write(at);
-    member.process?.clearLog();
-    const damage = async (): Promise<void> => {
-      if (moment === "running") await member.process?.pause();
-      else await this.#end(at, moment === "stopped" ? "SIGTERM" : "SIGKILL");
-      this.log += `${damageFile(member.dataDir, file, kind, random)}\n`;
-      member.process?.resume();
+    if (this.#cluster.processes.some(({ hasExited }) => hasExited)) {
+      throw new Violation(`a member exited after its case\n${this.#logs}`);
+    }
+    const member = new SupervisedMember(this.#cluster, at, this.#program);
+    let damage = "";
+    const inflict = async (): Promise<void> => {
+      if (moment === "running") await process?.pause();
+      else await member.stop(moment === "stopped" ? "SIGTERM" : "SIGKILL");
+      damage = damageFile(dataDir, file, kind, random);
+      process?.resume();
     };
-    await Promise.all([clients.write(at + 1), delay(random.intBelow(5)).then(damage)]);
     try {
-      await this.#supervise(at);
-      // A start after a crash reads everything, so that no corruption is left for the next case.
-      const isUnread = moment === "running" || (moment === "stopped" && file === "store");
-      if (isUnread && outcomeIn(this.log + member.process?.log).repair === undefined) {
-        await this.#end(at, "SIGKILL");
-        await this.#supervise(at);
+      await Promise.all([clients.write(at + 1), delay(random.intBelow(5)).then(inflict)]);
+      await this.#supervise(member, at);
+      const isUnread =
+        moment === "running" || (moment === "stopped" && file !== "WAL" && file !== "snapshot");
+      if (isUnread && outcomeIn(member.log).repair === undefined) {
+        // A start after a crash reads everything, so that no corruption is left for the next case.
+        await member.stop("SIGTERM");
+        markRunning(new NodeDisk(), dataPaths(dataDir, undefined));
+        await this.#supervise(member, at);
       }
-    } finally {
-      this.log += member.process?.log ?? "";
+      if (member.log.includes("but it has confirmed entry")) {
+        throw new Violation("the member ran without entries that it had acknowledged");
+      }
+      return outcomeIn(member.log);
+    } catch (cause) {
+      throw new Error(`${errorText(cause)}\n${damage}\n${member.log}`, { cause });
     }
-    if (this.log.includes("but it has confirmed entry")) {
-      throw new Violation("the member took part in Raft without entries that it had acknowledged");
-    }
-    return outcomeIn(this.log);
   }
 
-  async #end(at: number, signal: NodeJS.Signals): Promise<void> {
-    const { process } = this.#cluster.member(at);
-    await this.#cluster.kill(at, signal);
-    this.log += process?.log ?? "";
+  get #logs(): string {
+    return this.#cluster.processes.map(({ log }) => log.slice(-2000)).join("---\n");
   }
 
-  /** Restarts the member whenever it exits, until all members vote and it has served every read. */
-  async #supervise(at: number): Promise<void> {
-    const member = this.#cluster.member(at);
+  /** Restarts the member whenever it is down, until it has served every read and all members vote. */
+  async #supervise(member: SupervisedMember, at: number): Promise<void> {
     const deadline = Date.now() + REPAIR_MS_MAX;
-    for (let starts = 0; Date.now() < deadline; await delay(PAUSE_MS)) {
-      if (member.process?.hasExited === true) {
-        const { code, signal } = await member.process.exited();
-        await this.#end(at, "SIGKILL");
-        this.log += `ended by ${signal ?? `exit code ${code}`}\n`;
-      }
-      if (member.process === undefined) {
+    let starts = 0;
+    for (let round = 0; Date.now() < deadline; round++) {
+      if (member.isDown) {
         if (starts++ > RESTARTS_MAX) throw new Violation("the member keeps exiting");
-        member.command = withClockAhead(this.#command, this.#cases * CASE_CLOCK_MS);
-        await this.#cluster.begin(at);
+        await member.start(this.#cases * CASE_CLOCK_MS);
       }
       const isServed = await this.clients.readAll(at);
-      await this.clients.write(isServed ? at : at + 1);
-      if (isServed && (await this.#allVote()) && (await this.clients.readAll(at))) return;
+      if (isServed || round % WRITE_ROUNDS === 0) await this.clients.write(isServed ? at : at + 1);
+      if (isServed && (await this.#allVote()) && !member.isDown) return;
+      if (!member.isDown) await delay(PAUSE_MS);
     }
     throw new Violation(`the cluster is not healthy after ${REPAIR_MS_MAX} ms`);
   }
@@ -180,10 +191,4 @@ export class DamagedCluster {
     }
     await this.#cluster.dispose();
   }
-}
-
-/** Cheaper than the clock of the chaos runs, which each thread would compile and poll. */
-function withClockAhead({ name, words }: ServerCommand, aheadMs: number): ServerCommand {
-  const script = `const now = Date.now; Date.now = () => now() + ${aheadMs};`;
-  return { name, words: words.toSpliced(1, 0, `--import=data:text/javascript,${script}`) };
 }

@@ -21,7 +21,7 @@ import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Violation } from "../chaos/violation.ts";
 import { type Change, eventText, Model, pairText, textOf } from "./model.ts";
 
-const KEYS = 200;
+const KEYS = 120;
 const CHANGES_MAX = 8;
 /** In the index, in a leaf, and on overflow pages. */
 const VALUE_BYTES = [10, 10, 100, 100, 100, 300, 1500, 5000];
@@ -97,7 +97,7 @@ export class Clients {
     const keys = Array.from({ length: 1 + random.intBelow(CHANGES_MAX) }, () => this.#anyKey());
     return [...new Set(keys), GUARD].map((key) => {
       if (key !== GUARD && this.#model.get(key) && random.chance(15)) return { key };
-      const value = random.bytes(random.pick(VALUE_BYTES));
+      const value = Buffer.alloc(random.pick(VALUE_BYTES), random.bytes(7));
       return { key, value, lease: random.chance(20) ? LEASE.ID : 0n };
     });
   }

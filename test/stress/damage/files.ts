@@ -18,7 +18,7 @@ const META_PAGES = [0, 1];
 const TAIL_BYTES = 1500;
 const ATTEMPTS_MAX = 10_000;
 
-export const fileKinds = ["store", "WAL", "snapshot"] as const;
+export const fileKinds = ["store", "checksums", "WAL", "snapshot"] as const;
 export const damageKinds = [
   "flipped bit",
   "zeroed sector",
@@ -51,12 +51,15 @@ const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Targ
     const span = random.chance(50) ? Math.min(TAIL_BYTES, end) : end;
     return { path: last.file, offset: () => end - random.intBelow(span) };
   },
-  snapshot({ snap }, random) {
-    const path = join(snap, new Snapshotter(disk, snap).list()[0] ?? "none.snap");
-    const size = withFile(path, (file) => file.size());
-    return { path, offset: () => random.intBelow(size) };
-  },
+  checksums: ({ store }, random) => wholeFile(join(store, "checksums"), random),
+  snapshot: ({ snap }, random) =>
+    wholeFile(join(snap, new Snapshotter(disk, snap).list()[0] ?? "none.snap"), random),
 };
+
+function wholeFile(path: string, random: SeededRandom): Target {
+  const size = withFile(path, (file) => file.size());
+  return { path, offset: () => random.intBelow(size) };
+}
 
 function withFile<T>(path: string, use: (file: DiskFile) => T): T {
   const file = disk.open(path, "write");

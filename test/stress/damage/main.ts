@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2]
+// npm run damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2] [--reuse-processes]
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { errorText } from "../../../src/base/error-text.ts";
+import { buildThreads } from "../../support/harness/build-threads.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { DamagedCluster, planCase } from "./cases.ts";
+import type { Program } from "./supervised-member.ts";
 
 const { values } = parseArgs({
   options: {
@@ -15,6 +17,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     first: { type: "string", default: "1" },
     clusters: { type: "string", default: "2" },
+    "reuse-processes": { type: "boolean", default: false },
   },
 });
 const numbers = [values.cases, values.seed, values.first, values.clusters].map(Number);
@@ -23,13 +26,25 @@ if (!numbers.every((number) => Number.isInteger(number) && number > 0)) {
   throw new Error("--cases, --seed, --first and --clusters take positive integers");
 }
 
-const command = etcdxCommand();
+const built = values["reuse-processes"]
+  ? await buildThreads({ host: "test/stress/damage/host.ts" })
+  : undefined;
+if (built !== undefined) process.env["NODE_COMPILE_CACHE"] = join(built, "compiled");
 const directory = mkdtempSync(join(tmpdir(), "etcdx-damage-"));
 const counts = new Map<string, number>();
 const total = { cases: 0, failures: 0, responses: 0 };
 let next = first;
 let isInterrupted = false;
 for (const signal of ["SIGINT", "SIGTERM"]) process.once(signal, () => (isInterrupted = true));
+
+function programFor(cluster: number): Program {
+  if (built === undefined) return { command: etcdxCommand() };
+  const clockFile = join(directory, `${cluster}.clock`);
+  writeFileSync(clockFile, "0");
+  // Optimizing code that runs so little costs more than it saves.
+  const words = [process.execPath, "--no-opt", join(built, "host.js"), clockFile];
+  return { command: { name: "etcdx", words }, clockFile };
+}
 
 /** Runs cases on one cluster, and replaces it after a failure. */
 async function work(): Promise<void> {
@@ -38,7 +53,11 @@ async function work(): Promise<void> {
     const planned = planCase(seed, next++);
     const { number, member, file, kind, moment } = planned;
     const title = `case ${number}: ${kind} in the ${file} of a ${moment} member`;
-    cluster ??= await DamagedCluster.start(command, join(directory, `${number}`), seed + number);
+    cluster ??= await DamagedCluster.start(
+      programFor(number),
+      join(directory, `${number}`),
+      seed + number,
+    );
     const { clients } = cluster;
     let result = "FAILED";
     try {
@@ -48,7 +67,7 @@ async function work(): Promise<void> {
     } catch (error) {
       total.failures++;
       const path = join(directory, `case-${number}`);
-      console.log(`${title}: FAILED: ${errorText(error)}\n${cluster.log}\nits data is in ${path}`);
+      console.log(`${title}: FAILED: ${errorText(error)}\nits data is in ${path}`);
       await cluster.dispose({ at: member, path });
       cluster = undefined;
     }
@@ -67,5 +86,6 @@ for (const [text, count] of [...counts].sort())
 console.log(
   `damage: ${total.cases} cases, ${total.responses} responses checked, ${total.failures} failed`,
 );
+if (built !== undefined) rmSync(built, { recursive: true });
 if (total.failures === 0) rmSync(directory, { recursive: true });
 process.exitCode = total.failures === 0 && total.cases === cases ? 0 : 1;

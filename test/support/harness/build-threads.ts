@@ -15,26 +15,34 @@ let folder = "";
 export async function setup(): Promise<void> {
   // Each project of a run inherits this setup.
   if (process.env["TEST_THREADS"] !== undefined) return;
+  folder = await buildThreads();
+  process.env["TEST_THREADS"] = folder;
+  process.env["ETCDX_POISON_BORROWED"] ??= "1";
+  // For programs that tests start from their sources.
+  process.env["NODE_COMPILE_CACHE"] ??= join(folder, "compiled");
+}
+
+/** Builds the threads, and programs that start them, into a new folder. */
+export async function buildThreads(
+  programs: Readonly<Record<string, string>> = {},
+): Promise<string> {
   // Below node_modules, so that a thread finds its packages.
   const cache = join(root, "node_modules/.cache");
   mkdirSync(cache, { recursive: true });
-  folder = mkdtempSync(join(cache, "test-threads-"));
+  const outdir = mkdtempSync(join(cache, "test-threads-"));
   await build({
     absWorkingDir: root,
-    entryPoints: { ...threads },
-    outdir: folder,
+    entryPoints: { ...threads, ...programs },
+    outdir,
     bundle: true,
     splitting: true,
     platform: "node",
     format: "esm",
     packages: "external",
-    sourcemap: "inline",
+    sourcemap: "linked",
     logLevel: "warning",
   });
-  process.env["TEST_THREADS"] = folder;
-  process.env["ETCDX_POISON_BORROWED"] ??= "1";
-  // For programs that tests start from their sources.
-  process.env["NODE_COMPILE_CACHE"] ??= join(folder, "compiled");
+  return outdir;
 }
 
 export function teardown(): void {
