@@ -2,10 +2,13 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
+import { errorCode } from "../../base/system-error.ts";
 
 const CALLER = "server/crash-handler.ts";
 /** Node's own exit code for an exception that nobody caught. */
 const EXIT_CODE = 1;
+/** The code of a `StoreDamageError`; importing that class would load the store for `--help`. */
+const STORE_CORRUPT = "ERR_STORE_CORRUPT";
 
 /** The part of `process` that this needs, so that tests can replace it. */
 export interface EscapeTarget {
@@ -34,6 +37,11 @@ export function installCrashHandler(target: EscapeTarget, logger: Logger): { rel
     }
     target.exit(EXIT_CODE);
   };
-  target.on("uncaughtException", end);
-  return { release: () => target.off("uncaughtException", end) };
+  const onError = (error: unknown): void => {
+    // The store has already stopped the member, whose last line names the file and the remedy.
+    if (errorCode(error) === STORE_CORRUPT) setImmediate(end, error);
+    else end(error);
+  };
+  target.on("uncaughtException", onError);
+  return { release: () => target.off("uncaughtException", onError) };
 }

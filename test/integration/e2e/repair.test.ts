@@ -6,6 +6,7 @@
 import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { listRecords } from "../../../src/core/wal/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
@@ -37,24 +38,44 @@ test("a member whose WAL lost an acknowledged write forms no quorum with one tha
   expect(existsSync(join(paths.member, "previous/member/snap/store.lmdb"))).toBe(true);
 });
 
-test.each([[[]], [["--rejoin"]]])(
-  "after a crash, a single member with %j finds a corrupt page, and names the remedy",
-  async (flags) => {
-    const dataDir = freshDataDir();
-    const args = ["--snapshot-count=5", "--log-level=info", ...flags];
-    const server = await startIn(dataDir, { args });
-    const client = clientOf(server);
-    for (let at = 0; at < 20; at++) await put(client, `k${at}`, `<${at}>`.repeat(2000));
-    await server.logged("saved snapshot");
-    await server.kill("SIGKILL");
-    const { storeFile } = dataPaths(dataDir, undefined);
-    const bytes = readFileSync(storeFile);
-    const value = bytes.indexOf("<0><0>");
-    writeFileSync(storeFile, bytes.fill(0, value - (value % 4096), value));
+const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util snapshot restore.*\n$/;
 
-    const refused = await ServerProcess.runToEnd(ownServer(), { dataDir, args });
-    expect(await refused.exited()).toEqual({ code: 1, signal: null });
-    expect(refused.log).toMatch(/data\.mdb is corrupt: .*--rejoin.*etcdx util snapshot restore/);
-    expect(readFileSync(storeFile).equals(bytes)).toBe(true);
-  },
-);
+/** The directory of a single member, in which the value of `k0` is corrupt. */
+async function corruptDataDir(args: readonly string[], signal: NodeJS.Signals): Promise<string> {
+  const dataDir = freshDataDir();
+  const flags = ["--snapshot-count=5", "--log-level=info", ...args];
+  const server = await startIn(dataDir, { args: flags });
+  const client = clientOf(server);
+  for (let at = 0; at < 20; at++) await put(client, `k${at}`, `<${at}>`.repeat(2000));
+  await server.logged("saved snapshot");
+  await server.kill(signal);
+  const { storeFile } = dataPaths(dataDir, undefined);
+  const bytes = readFileSync(storeFile);
+  bytes.write("!", bytes.indexOf("<0><0>"));
+  writeFileSync(storeFile, bytes);
+  return dataDir;
+}
+
+async function expectRefusal(dataDir: string, args: readonly string[]): Promise<void> {
+  const { storeFile } = dataPaths(dataDir, undefined);
+  const before = readFileSync(storeFile);
+  const refused = await ServerProcess.runToEnd(ownServer(), { dataDir, args });
+  expect(await refused.exited()).toEqual({ code: 1, signal: null });
+  expect(refused.log).toMatch(REMEDY);
+  expect(readFileSync(storeFile).equals(before)).toBe(true);
+}
+
+test("a start after a crash finds a corrupt page, and --rejoin without peers names the remedy", async () => {
+  await expectRefusal(await corruptDataDir(["--rejoin"], "SIGKILL"), ["--rejoin"]);
+});
+
+test("without --rejoin, a read of a corrupt page stops the member with the remedy", async () => {
+  const dataDir = await corruptDataDir([], "SIGTERM");
+  const server = await startIn(dataDir);
+  await expect(
+    clientOf(server).unary(KVService.range, { key: Buffer.from("k0") }),
+  ).rejects.toThrow();
+  expect(await server.exited()).toEqual({ code: 1, signal: null });
+  expect(server.log).toMatch(REMEDY);
+  await expectRefusal(dataDir, []);
+});
