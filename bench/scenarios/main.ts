@@ -16,6 +16,7 @@ import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
 import { nodeClient } from "./node-client.ts";
+import { repair } from "./repair.ts";
 import { medians, violations } from "./report.ts";
 import { followerRestart } from "./restarts.ts";
 import type { Figure, Scenario } from "./scenario.ts";
@@ -24,6 +25,7 @@ const SCENARIOS: readonly Scenario[] = [
   largeStore,
   maintenance,
   followerRestart,
+  repair,
   bursts,
   putFlood,
   memory,

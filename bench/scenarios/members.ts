@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { TestCluster } from "../../test/support/harness/cluster.ts";
+import { type ClusterOptions, TestCluster } from "../../test/support/harness/cluster.ts";
 import { GrpcClient } from "../../test/support/harness/grpc-client.ts";
 import { type ServerOptions, ServerProcess } from "../../test/support/harness/server-process.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
@@ -20,8 +20,11 @@ export async function startMember(context: ScenarioContext, options: ServerOptio
   return { server, client };
 }
 
-export async function startThree({ command, directory, cleanup }: ScenarioContext) {
-  const cluster = await TestCluster.start([command, command, command], directory);
+export async function startThree(
+  { command, directory, cleanup }: ScenarioContext,
+  options?: ClusterOptions,
+) {
+  const cluster = await TestCluster.start([command, command, command], directory, options);
   cleanup.defer(() => cluster.dispose());
   return cluster;
 }
