@@ -78,7 +78,7 @@ export class BackupJobs {
       revision: () => engines.store.currentRevision,
       lastIndexAllowed: () => (this.#history.checked === undefined ? unchecked : Infinity),
       historyChecked: () => this.#history.idle(),
-      responded: (hasNewSegments) => void this.#bucket?.checkSegments(hasNewSegments),
+      responded: (hasNewSegments) => this.#bucket?.checkSegments(hasNewSegments),
       otherMemberIds: () => otherMemberIds(this.#parts),
       status: this.#parts.backupStatus,
       clock,

@@ -59,19 +59,22 @@ export class BucketUploads {
     return this.#worker.call("logEnds", history);
   }
 
-  /** To be called often, so that failures are retried and late uploads reported. Never rejects. */
-  checkSegments(hasNew: boolean): Promise<void> {
+  /** To be called often, so that failures are retried and late uploads reported. */
+  checkSegments(hasNew: boolean): void {
+    this.#checkSegments(hasNew).catch(() => {});
+  }
+
+  /** A failed upload is logged and retried, so this does not reject. */
+  async #checkSegments(hasNew: boolean): Promise<void> {
     if (hasNew) this.#segments.added();
-    return this.#options.history().checked === undefined
-      ? Promise.resolve()
-      : this.#segments.check();
+    if (this.#options.history().checked !== undefined) await this.#segments.check();
   }
 
   /** What is not uploaded by then follows after the next start. */
   async stop(): Promise<void> {
     const { config, status, timers } = this.#options;
     if (config.archiveIntervalMs !== undefined && !status.bucket.segments.isUploadFailing)
-      await settlesWithin(timers, this.checkSegments(true), STOP_MS_MAX);
+      await settlesWithin(timers, this.#checkSegments(true), STOP_MS_MAX);
     const stopped = [this.backups.stop(), this.#segments.stop()];
     this.#worker.stop();
     await Promise.all(stopped);
