@@ -30,13 +30,15 @@ export interface HistoryQuery {
   /** It ends anywhere after so many bytes of pairs, or so many rows, wanted or not. */
   readonly bytesMax: number;
   readonly rowsMax: number;
-  /** Or when this timer is over. */
+  /** Or when this timer is over, after `UNTIMED_ROWS`; not if the rows have no limit. */
   readonly timer?: SliceTimer;
   /** The keys whose events are wanted; all by default. */
   readonly keys?: KeySet;
 }
 
 const MOD_REVISION_BYTES = 16;
+/** So that a short history is one response, as from etcd, even if the process was paused. */
+const UNTIMED_ROWS = 32;
 
 /**
  * If a restore skipped this revision, the revision that it bumped the store to. That one has an empty
@@ -96,7 +98,8 @@ export class SliceBuilder implements HistorySlice {
   goesOn(main: number, sub: number): boolean {
     const { eventsMax, bytesMax, rowsMax, timer } = this.#query;
     const isInside = main === this.#main;
-    const isFull = this.#rows >= rowsMax || this.#bytes >= bytesMax || timer?.isOver() === true;
+    const isLate = this.#rows >= UNTIMED_ROWS && rowsMax < Infinity && timer?.isOver() === true;
+    const isFull = this.#rows >= rowsMax || this.#bytes >= bytesMax || isLate;
     if (this.#rows > 0 && (isFull || (!isInside && this.events.length >= eventsMax))) {
       this.nextRevision = main;
       this.nextSub = isInside ? sub : 0;

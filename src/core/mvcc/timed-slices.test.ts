@@ -61,10 +61,15 @@ test.each([0, 100, 200])(
   },
 );
 
-test("a slice of history ends by time", () => {
+test("a slice of history ends by time, unless it is short", () => {
   const query = { from: 2, to: 200, eventsMax: 1000, rowsMax: 1000, bytesMax: 1e9 };
   expect(fast.eventsFrom(query).nextRevision).toBe(201);
-  expect(slow.eventsFrom(query).nextRevision).toBe(5);
+  expect(slow.eventsFrom(query).nextRevision).toBe(2 + 35);
+});
+
+test("history without a limit of rows is read whole, as the fingerprint of an origin needs", () => {
+  const query = { from: 2, to: 200, eventsMax: 1000, rowsMax: Infinity, bytesMax: Infinity };
+  expect(slow.eventsFrom(query).nextRevision).toBe(201);
 });
 
 test("a compaction and its hash take more steps, and have the same result", async () => {
