@@ -98,15 +98,13 @@ export class LeaderClient implements LeaderLeases {
   ): Promise<T | Refused> {
     const { client, leaderUrls, whenLed, leaderSignal } = this.#options;
     const headers = { "Content-Type": "application/protobuf", ...question.headers };
+    let error: RpcError = rpcErrors.noLeader;
     for (;;) {
       const urls = leaderUrls();
+      // A leader that was asked may still act on the request.
+      if (urls.length > 0) error = rpcErrors.timeout;
       const leftMs = deadlineMs - performance.now();
-      if (leftMs <= 0) {
-        return {
-          kind: "refused",
-          error: urls.length === 0 ? rpcErrors.noLeader : rpcErrors.timeout,
-        };
-      }
+      if (leftMs <= 0) return { kind: "refused", error };
       if (urls.length === 0) {
         await whenLed(leftMs);
         continue;

@@ -142,12 +142,14 @@ describeLongCases("members that fail", () => {
 
   test("S-233 a forwarded renewal that takes too long ends the stream", async () => {
     const { at } = shared();
-    const [leader, follower] = await roles();
+    const [leader, follower, other] = await roles();
     const { ID } = await grant(at(follower), 60);
-    await processAt(leader).pause();
+    // Without the third member, no new leader can respond instead.
+    const paused = [other, leader].map(processAt);
+    for (const member of paused) await member.pause();
     const late = refusal("UNAVAILABLE", "etcdserver: request timed out");
     await withKeepAlive(at(follower), (stream) => expectRefusal(stream.renew(ID), late)).finally(
-      () => processAt(leader).resume(),
+      () => paused.map((member) => member.resume()),
     );
   });
 
