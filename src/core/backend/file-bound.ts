@@ -5,6 +5,7 @@
 // See docs/adr/0044-bounded-store-file.md.
 
 import {
+  DEFRAGMENT_SPARE_BYTES,
   DISK_RESERVE_BYTES,
   FILE_BOUND,
   FILE_DEFRAGMENT,
@@ -37,10 +38,25 @@ export function inheritedUseBytes(fileBytes: number, quotaBytes: number): number
   return quotaBytes < 0 ? estimate : Math.min(estimate, quotaBytes);
 }
 
-/** Whether writes must stop, because a file that needs a defragmentation has not got one. */
-export function isFileFull(fileBytes: number, quotaBytes: number, diskFreeBytes: number): boolean {
-  return (
-    diskFreeBytes < DISK_RESERVE_BYTES ||
-    (quotaBytes >= 0 && fileBytes > fileBoundBytes(quotaBytes))
-  );
+/** The room for the file. `quotaBytes` is below zero for none. */
+export interface FileRoom {
+  readonly quotaBytes: () => number;
+  readonly diskFreeBytes: () => number;
+}
+
+/** Whether a file that needs a defragmentation cannot wait for it: if that fails, writes must stop. */
+export function isDefragmentUrgent(fileBytes: number, room: FileRoom): boolean {
+  const quotaBytes = room.quotaBytes();
+  if (quotaBytes >= 0 && fileBytes > fileBoundBytes(quotaBytes)) return true;
+  return room.diskFreeBytes() < DISK_RESERVE_BYTES;
+}
+
+/**
+ * Whether writes must stop although the file may be within its bound. A disk that was sized for etcd,
+ * whose file ends at the quota, can be too small for that bound.
+ */
+export function fillsDisk(fileBytes: number, room: FileRoom): boolean {
+  const quotaBytes = room.quotaBytes();
+  if (quotaBytes < 0 || fileBytes <= quotaBytes) return false;
+  return room.diskFreeBytes() < DEFRAGMENT_SPARE_BYTES;
 }

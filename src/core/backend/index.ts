@@ -46,7 +46,14 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
-export { fileBoundBytes, inheritedUseBytes, isFileFull, needsDefragment } from "./file-bound.ts";
+export {
+  type FileRoom,
+  fileBoundBytes,
+  fillsDisk,
+  inheritedUseBytes,
+  isDefragmentUrgent,
+  needsDefragment,
+} from "./file-bound.ts";
 export * from "./limits.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
 export { compactingDirectory, placeCopy } from "./lmdb-compaction.ts";

@@ -11,10 +11,16 @@ import {
   WholeHash,
   wholeText,
 } from "../../core/backend/index.ts";
-import type { Storage } from "../grpc/index.ts";
+import type { MaintenanceTimes, Storage } from "../grpc/index.ts";
 import { sizeFields } from "./logs/store-log.ts";
 
 const CALLER = "assembly/backend-storage.ts";
+
+interface StorageObservers {
+  readonly clock: Clock;
+  readonly logger: Logger;
+  readonly times: Pick<MaintenanceTimes, "defragmenting" | "defragmented">;
+}
 
 /** The store as the Maintenance service sees it. */
 export class BackendStorage implements Storage {
@@ -22,13 +28,15 @@ export class BackendStorage implements Storage {
   readonly #backend: Backend;
   readonly #clock: Clock;
   readonly #logger: Logger;
+  readonly #times: StorageObservers["times"];
   #defragmentations = 0;
 
-  constructor(backend: Backend, quota: { readonly bytes: number }, clock: Clock, logger: Logger) {
+  constructor(backend: Backend, quota: { readonly bytes: number }, observers: StorageObservers) {
     this.#backend = backend;
     this.#quota = quota;
-    this.#clock = clock;
-    this.#logger = logger;
+    this.#clock = observers.clock;
+    this.#logger = observers.logger;
+    this.#times = observers.times;
   }
 
   get quotaBytes(): number {
@@ -44,7 +52,7 @@ export class BackendStorage implements Storage {
     const before = this.#backend.sizeBytes();
     this.#logger.log("info", CALLER, "starting defragment");
     this.#logger.log("info", CALLER, "defragmenting", sizeFields(this.#backend));
-    this.#defragmentations++;
+    this.#times.defragmenting(++this.#defragmentations);
     try {
       await this.#backend.defragment();
     } catch (cause) {
@@ -52,12 +60,14 @@ export class BackendStorage implements Storage {
       this.#logger.log("warn", CALLER, "failed to defragment", { error });
       throw cause;
     } finally {
-      this.#defragmentations--;
+      this.#times.defragmenting(--this.#defragmentations);
     }
+    const tookMs = this.#clock.monotonicMs() - beganMs;
+    this.#times.defragmented(tookMs);
     this.#logger.log("info", CALLER, "finished defragmenting directory", {
       "current-db-size-bytes-diff": this.#backend.sizeBytes() - before,
       ...sizeFields(this.#backend),
-      took: durationText(this.#clock.monotonicMs() - beganMs),
+      took: durationText(tookMs),
     });
     this.#logger.log("info", CALLER, "finished defragment");
   }

@@ -8,7 +8,7 @@ import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { HashJobs, LeaseRenewals, type MaintenanceTimes } from "../grpc/index.ts";
+import { HashJobs, LeaseRenewals } from "../grpc/index.ts";
 import type { FileWatch } from "../jobs/index.ts";
 import { MetricRegistry } from "../observe/index.ts";
 import { type PeerClient, storeExporter } from "../peers/index.ts";
@@ -68,7 +68,6 @@ export interface MemberBase extends Opened {
   readonly history: HistoryFile;
   readonly exportStore: ReturnType<typeof storeExporter>;
   readonly requestTimes: RequestTimes;
-  readonly maintenanceTimes: MaintenanceTimes;
   readonly leaseExpired: () => void;
 }
 
@@ -105,11 +104,11 @@ export function buildBase(opened: Opened): MemberBase {
     failed,
     openReceived: (index) => openReceivedStore(disk, paths, index, logger),
   });
-  const storage = new BackendStorage(backend, engines.quota, clock, logger);
+  const times = maintenanceTimes(metrics);
+  const storage = new BackendStorage(backend, engines.quota, { clock, logger, times });
   const slices = new Slices(clock, (turn) => timers.soon(turn));
   const memory = memoryBudget(config);
   logMemory(memory, logger);
-  const times = maintenanceTimes(metrics);
   return {
     ...opened,
     live: { current: config },
@@ -127,7 +126,6 @@ export function buildBase(opened: Opened): MemberBase {
     history: openHistory(opened, engines),
     exportStore: timedExports(metrics, clock, storeExporter(paths, member, backend)),
     requestTimes: requests,
-    maintenanceTimes: times,
     leaseExpired: leases.expired,
   };
 }

@@ -274,7 +274,6 @@ function unaryMethods(
     clock,
     access,
     logger,
-    times: base.maintenanceTimes,
     hashes: base.hashes,
     transferLeader: async (target) => {
       // A new voter is promoted as soon as it has caught up.

@@ -86,6 +86,30 @@ test.each([
   expect([state.fileMib, watch.isFull]).toEqual([100, false]);
 });
 
+test.each([
+  ["the disk is almost full", { fileMib: 300, freeMib: 255 }],
+  ["the file exceeds twice the quota", { fileMib: 1065 }],
+])("a member defragments out of turn, without an alarm, when %s", async (_name, change) => {
+  const { state, check } = member();
+  await check({ fileMib: 300, peers: ["busy"] });
+  expect(state.attempts).toBe(0);
+  await check(change);
+  await check();
+  expect([state.fileMib, state.alarms]).toEqual([100, 0]);
+});
+
+test.each([
+  [150, 79, 0],
+  [151, 80, 0],
+  [151, 79, 1],
+])("a quota of 150 MiB, a file of %d and %d free raise %d alarms", async (fileMib, freeMib, n) => {
+  const { state, watch, check } = member({ quotaBytes: () => 150 * MIB });
+  await check({ fileMib, freeMib });
+  expect([state.attempts, state.alarms, watch.isFull]).toEqual([0, n, n > 0]);
+  await check({ freeMib: 1000 });
+  expect(watch.isFull).toBe(false);
+});
+
 test.each([1, 2, 3, 4, 5])("five members defragment one at a time (seed %d)", async (seed) => {
   const random = new SeededRandom(seed);
   const delay = async (): Promise<void> => {

@@ -8,9 +8,11 @@ import {
   type Backend,
   DEFRAGMENT_RETRY_MS,
   FILE_CHECK_MS,
+  type FileRoom,
   fileBoundBytes,
+  fillsDisk,
   inheritedUseBytes,
-  isFileFull,
+  isDefragmentUrgent,
   needsDefragment,
 } from "../../core/backend/index.ts";
 
@@ -19,16 +21,16 @@ const CALLER = "jobs/file-watch.ts";
 /** A member is `busy` while it defragments, or asks the others whether it may. */
 export type PeerDefragmentation = "idle" | "busy" | "unreachable";
 
-type State =
-  | { readonly kind: "idle" | "asking" | "defragmenting" }
-  /** For another member, or after a failure. */
-  | { readonly kind: "waiting"; readonly untilMs: number };
+/** The time before the next attempt: for another member's turn, or after a failure. */
+interface Pause {
+  readonly kind: "waiting" | "failed";
+  readonly untilMs: number;
+}
 
-export interface FileWatchOptions {
+type State = { readonly kind: "idle" | "asking" | "defragmenting" } | Pause;
+
+export interface FileWatchOptions extends FileRoom {
   readonly backend: Pick<Backend, "fileUsage">;
-  /** Below zero for none. */
-  readonly quotaBytes: () => number;
-  readonly diskFreeBytes: () => number;
   /** Rejects if it fails, after logging the reason. */
   readonly defragment: () => Promise<void>;
   readonly askPeers: () => Promise<readonly PeerDefragmentation[]>;
@@ -43,7 +45,7 @@ export interface FileWatchOptions {
 /**
  * Keeps the store's file within its bound by defragmenting it, and raises NOSPACE if that is not
  * possible in time. A member reports that it is busy before it asks the others, so of two members that
- * reach each other at most one defragments.
+ * reach each other at most one defragments, unless the alternative is NOSPACE.
  */
 export class FileWatch {
   /** Whether the file is the reason for NOSPACE. */
@@ -82,64 +84,64 @@ export class FileWatch {
   }
 
   async check(): Promise<void> {
-    const { backend, clock } = this.#options;
+    const options = this.#options;
     if (this.isBusy) return;
-    const { fileBytes } = backend.fileUsage;
+    const { fileBytes } = options.backend.fileUsage;
     const state = this.#state;
-    if (!needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes })) {
-      this.#state = { kind: "idle" };
-      this.isFull = false;
-      return;
-    }
-    if (state.kind === "waiting") this.#checkSpace(fileBytes);
-    if (state.kind === "waiting" && clock.monotonicMs() < state.untilMs) return;
-    this.#state = { kind: "asking" };
-    let waitMs = DEFRAGMENT_RETRY_MS;
+    const isDue = needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes });
+    const isUrgent = isDue && isDefragmentUrgent(fileBytes, options);
+    this.#setFull((isUrgent && state.kind === "failed") || fillsDisk(fileBytes, options));
+    if (isDue && "untilMs" in state && options.clock.monotonicMs() < state.untilMs) return;
     try {
-      waitMs = await this.#defragmentInTurn(fileBytes);
-    } finally {
-      this.#state = { kind: "waiting", untilMs: clock.monotonicMs() + waitMs };
+      this.#state = isDue ? await this.#attempt(fileBytes, isUrgent) : { kind: "idle" };
+    } catch (error) {
+      this.#state = this.#pause("failed", DEFRAGMENT_RETRY_MS);
+      throw error;
     }
   }
 
-  /** Returns the time until the next attempt. */
-  async #defragmentInTurn(fileBytes: number): Promise<number> {
-    const { askPeers, rank, defragment, logger } = this.#options;
-    const peers = await askPeers();
+  /** Returns the state after it. */
+  async #attempt(fileBytes: number, isUrgent: boolean): Promise<State> {
+    const { rank, defragment, logger } = this.#options;
+    if (!isUrgent && !(await this.#hasTurn(fileBytes))) {
+      // Members that have asked at the same time must not do so again.
+      return this.#pause("waiting", (1 + rank()) * FILE_CHECK_MS);
+    }
+    this.#state = { kind: "defragmenting" };
+    logger.log("info", CALLER, "the store's file is near its bound; defragmenting", this.#sizes);
+    return defragment().then(
+      (): State => ({ kind: "idle" }),
+      () => this.#pause("failed", DEFRAGMENT_RETRY_MS),
+    );
+  }
+
+  async #hasTurn(fileBytes: number): Promise<boolean> {
+    this.#state = { kind: "asking" };
+    const peers = await this.#options.askPeers();
     // A member that is down must not let the file grow forever.
     const isInDoubt = peers.includes("unreachable") && fileBytes <= this.boundBytes;
-    // Members that have asked at the same time must not do so again.
-    if (peers.includes("busy") || isInDoubt) return (1 + rank()) * FILE_CHECK_MS;
-    this.#state = { kind: "defragmenting" };
-    logger.log(
-      "info",
-      CALLER,
-      "the store's file is near its bound; defragmenting",
-      this.#sizes(fileBytes),
-    );
-    return defragment().then(
-      () => 0,
-      () => DEFRAGMENT_RETRY_MS,
-    );
+    return !peers.includes("busy") && !isInDoubt;
   }
 
-  #checkSpace(fileBytes: number): void {
-    const { quotaBytes, diskFreeBytes, raiseAlarm, logger } = this.#options;
-    const wasFull = this.isFull;
-    const freeBytes = diskFreeBytes();
-    this.isFull = isFileFull(fileBytes, quotaBytes(), freeBytes);
-    if (!this.isFull) return;
-    if (!wasFull) {
-      logger.log("warn", CALLER, "the store's file is too large, and is not defragmented yet", {
-        ...this.#sizes(fileBytes),
-        "disk-free-bytes": freeBytes,
+  #pause(kind: Pause["kind"], ms: number): Pause {
+    return { kind, untilMs: this.#options.clock.monotonicMs() + ms };
+  }
+
+  #setFull(isFull: boolean): void {
+    const { diskFreeBytes, raiseAlarm, logger } = this.#options;
+    if (isFull && !this.isFull) {
+      logger.log("warn", CALLER, "the store's file is too large, and cannot be defragmented", {
+        ...this.#sizes,
+        "disk-free-bytes": diskFreeBytes(),
         "next-step": "free disk space for a copy of the store, or delete keys and compact",
       });
     }
-    raiseAlarm();
+    this.isFull = isFull;
+    if (isFull) raiseAlarm();
   }
 
-  #sizes(fileBytes: number): Record<string, number> {
+  get #sizes(): Record<string, number> {
+    const { fileBytes } = this.#options.backend.fileUsage;
     return { "file-bytes": fileBytes, "bound-bytes": this.boundBytes };
   }
 }

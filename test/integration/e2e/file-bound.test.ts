@@ -52,5 +52,7 @@ test("files beyond the bound of a lowered quota are defragmented in turn", async
     .flat();
   expect(times.filter(Number.isFinite)).toHaveLength(6);
   expect(times).toEqual(times.toSorted((one, other) => one - other));
+  const metrics = await (await fetch(`${servers[0]?.url}/metrics`)).text();
+  expect(metrics).toContain("etcd_disk_backend_defrag_duration_seconds_count 1\n");
   await cluster.sameHash();
 });

@@ -32,7 +32,7 @@ import { refuse, type UnaryMethods } from "../service.ts";
 import { describeAlarm } from "./describe-alarm.ts";
 import { DowngradeMethod } from "./downgrade.ts";
 import type { HashJobs, HashWaiter } from "./hash-jobs.ts";
-import type { MaintenanceTimes, Storage } from "./storage.ts";
+import type { Storage } from "./storage.ts";
 
 const TRANSFER_TIMEOUT: RpcError = {
   code: GrpcCode.unknown,
@@ -41,7 +41,6 @@ const TRANSFER_TIMEOUT: RpcError = {
 
 export interface MaintenanceOptions {
   readonly clock: Clock;
-  readonly times: MaintenanceTimes;
   readonly replica: ReplicaHandle;
   readonly access: Access;
   readonly storage: Storage;
@@ -56,7 +55,6 @@ export interface MaintenanceOptions {
 /** `etcdserverpb.Maintenance`: status, alarms and the hash of the key space. */
 export class MaintenanceService {
   readonly #options: MaintenanceOptions;
-  #defragmentations = 0;
 
   constructor(options: MaintenanceOptions) {
     this.#options = options;
@@ -124,20 +122,9 @@ export class MaintenanceService {
    */
   readonly #defragment = (call: UnaryCall, message: Uint8Array): void => {
     DefragmentRequest.decode(message);
-    const { clock, times, replica, storage } = this.#options;
-    const beganMs = clock.monotonicMs();
-    times.defragmenting(++this.#defragmentations);
-    const end = (): void => times.defragmenting(--this.#defragmentations);
-    const done = (): void => {
-      end();
-      times.defragmented(clock.monotonicMs() - beganMs);
-      call.respond(DefragmentResponse.encode({}));
-    };
-    const failed = (error: unknown): void => {
-      end();
-      const text = errorText(error);
-      call.fail(GrpcCode.unknown, text);
-    };
+    const { replica, storage } = this.#options;
+    const done = (): void => call.respond(DefragmentResponse.encode({}));
+    const failed = (error: unknown): void => call.fail(GrpcCode.unknown, errorText(error));
     replica.whenCompacted(() => void storage.defragment().then(done, failed));
   };
 
