@@ -118,6 +118,8 @@ export const COLD_CLIENT_MS = 1000;
 export const COLD_CLIENTS_MAX = 1000;
 /** The keys of a slice that is read ahead. */
 export const READ_AHEAD_KEYS = 128;
+/** Ranges that wait to be read ahead; further ones are rejected, except a client's first. */
+export const READ_AHEAD_WAITING_MAX = 10_000;
 /** Concurrent reads for one slice: as many as Node has threads for them. */
 export const READ_AHEAD_READS_MAX = 4;
 /** What is read ahead of one table for one slice, which is more than the slice returns. */

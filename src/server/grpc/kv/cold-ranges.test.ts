@@ -9,12 +9,16 @@ function member() {
   const state = { nowMs: 0, diskReads: 0, isOnDisk: false, stepMs: 0, stepPairs: 0 };
   const clock = { monotonicMs: () => state.nowMs, unixMs: () => 0 };
   let events: string[] = [];
+  let [reading, readingMax] = [0, 0];
   const ranges = new ColdRanges({
     slices: new Slices(clock, setImmediate),
     clock,
     diskReads: () => state.diskReads,
     readAhead: async () => {
       events.push("ahead");
+      readingMax = Math.max(readingMax, ++reading);
+      await new Promise(setImmediate);
+      reading--;
       if (state.isOnDisk) state.diskReads++;
     },
   });
@@ -47,7 +51,7 @@ function member() {
         reject,
       );
     });
-  return { state, list };
+  return { state, list, readingMax: () => readingMax };
 }
 
 test("slices that are slow without reading from the disk are not read ahead", async () => {
@@ -70,4 +74,12 @@ test("keys that a slice has left over are not read ahead again", async () => {
   const { list } = member();
   await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
   expect(await list("a", { stepPairs: READ_AHEAD_KEYS / 2 })).toBe("ahead step step ahead step");
+});
+
+test("many ranges are read ahead one at a time, and clients take turns", async () => {
+  const { list, readingMax } = member();
+  for (const client of ["a", "b"]) await list(client, { isOnDisk: true, stepMs: READ_SLICE_MS });
+  const ended: string[] = [];
+  await Promise.all([..."aaaaaab"].map((client) => list(client).then(() => ended.push(client))));
+  expect([readingMax(), ended.join("")]).toEqual([1, "baaaaaa"]);
 });

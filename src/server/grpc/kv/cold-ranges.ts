@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../../base/contracts/clock.ts";
+import { FairQueue } from "../../../base/fair-queue.ts";
 import {
   type Backend,
   COLD_CLIENT_MS,
   COLD_CLIENTS_MAX,
   READ_AHEAD_KEYS,
+  READ_AHEAD_WAITING_MAX,
   READ_SLICE_MS,
 } from "../../../core/backend/index.ts";
 import type { MvccStore, NextRead } from "../../../core/mvcc/index.ts";
@@ -44,11 +46,16 @@ export async function readRangeAhead(
  * Runs long ranges in slices. A slice that ends by time still waits for at least one read, which takes up to
  * 100 ms on a throttled volume. So once a client's slice has waited for the disk, the pages of its
  * further slices are read off the main thread first, until they are found in memory again.
+ *
+ * One slice is read ahead at a time, and clients take turns: Node's few threads for reads also
+ * sync files and resolve names, and they serve in the order of arrival.
  */
 export class ColdRanges {
   readonly #options: ColdRangesOptions;
   /** By client, oldest first: until when its slices are read ahead. */
   readonly #coldUntilMs = new Map<string, number>();
+  readonly #waiting = new FairQueue<() => Promise<void>>();
+  #isReading = false;
   #diskReads: number;
 
   constructor(options: ColdRangesOptions) {
@@ -58,7 +65,7 @@ export class ColdRanges {
 
   /** Calls `reject` if too many ranges wait. */
   run(range: RangeSteps, client: string, reject: () => void): void {
-    const { slices, clock, diskReads, readAhead } = this.#options;
+    const { slices, clock } = this.#options;
     /** Keys that were read ahead, and not visited yet. */
     let aheadKeys = 0;
     const queue = (): void => {
@@ -67,17 +74,9 @@ export class ColdRanges {
     const step = (): boolean => {
       const beganMs = clock.monotonicMs();
       const isCold = aheadKeys <= 0 && beganMs < (this.#coldUntilMs.get(client) ?? 0);
-      const next = isCold ? range.nextRead(READ_AHEAD_KEYS) : undefined;
-      if (next !== undefined) {
-        this.#diskReads = diskReads();
-        const before = this.#diskReads;
-        const resume = (): void => {
-          this.#noteReads(client, before);
-          aheadKeys = READ_AHEAD_KEYS;
-          queue();
-        };
-        // The step meets the same failure, and reports it.
-        void readAhead(next).then(resume, resume);
+      if (isCold && range.nextRead(READ_AHEAD_KEYS) !== undefined) {
+        aheadKeys = READ_AHEAD_KEYS;
+        if (!this.#enqueue(range, client, queue)) reject();
         return true;
       }
       const { pairsRead } = range;
@@ -89,6 +88,39 @@ export class ColdRanges {
       return isDone;
     };
     queue();
+  }
+
+  /** Calls `resume` when the range's next slice is read ahead. False if too many wait. */
+  #enqueue(range: RangeSteps, client: string, resume: () => void): boolean {
+    const waiting = this.#waiting;
+    if (waiting.length >= READ_AHEAD_WAITING_MAX && waiting.lengthOf(client) > 0) return false;
+    waiting.push(client, () => {
+      const read = this.#readAhead(range, client);
+      // A step that throws must not stop the reads for other ranges.
+      void read.then(resume);
+      return read;
+    });
+    if (!this.#isReading) void this.#readWaiting();
+    return true;
+  }
+
+  async #readWaiting(): Promise<void> {
+    this.#isReading = true;
+    for (let read = this.#waiting.shift(); read !== undefined; read = this.#waiting.shift()) {
+      await read();
+    }
+    this.#isReading = false;
+  }
+
+  async #readAhead(range: RangeSteps, client: string): Promise<void> {
+    const { diskReads, readAhead } = this.#options;
+    // The caller may have left meanwhile.
+    const next = range.nextRead(READ_AHEAD_KEYS);
+    if (next === undefined) return;
+    const before = diskReads();
+    // The step meets the same failure, and reports it.
+    await readAhead(next).catch(() => {});
+    this.#noteReads(client, before);
   }
 
   #noteReads(client: string, before: number): void {
