@@ -6,7 +6,14 @@ import { Slices } from "../../replica/index.ts";
 import { ColdRanges } from "./cold-ranges.ts";
 
 function member() {
-  const state = { nowMs: 0, diskReads: 0, isOnDisk: false, stepMs: 0, stepPairs: 0 };
+  const state = {
+    nowMs: 0,
+    diskReads: 0,
+    isOnDisk: false,
+    stepMs: 0,
+    stepPairs: 0,
+    needsValues: true,
+  };
   const clock = { monotonicMs: () => state.nowMs, unixMs: () => 0 };
   let events: string[] = [];
   let [reading, readingMax] = [0, 0];
@@ -38,7 +45,8 @@ function member() {
         return left === 0;
       };
       const from = new Uint8Array(0);
-      const nextRead = (keys: number) => ({ from, to: undefined, keys, needsValues: true });
+      const { needsValues } = state;
+      const nextRead = (keys: number) => ({ from, to: undefined, keys, needsValues });
       ranges.run(
         {
           step,
@@ -68,6 +76,12 @@ test("after a slice has waited for the disk, its client's slices are read ahead 
   expect(await list("b", { isOnDisk: false })).toBe("step step step");
   expect(await list("a", { nowMs: state.nowMs + COLD_CLIENT_MS - 1 })).toBe(allAhead);
   expect(await list("a", { nowMs: state.nowMs + 1 })).toBe("step step step");
+});
+
+test("a count of cached keys is not read ahead because values are uncached", async () => {
+  const { list } = member();
+  await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  expect(await list("a", { isOnDisk: false, needsValues: false })).toBe("step step step");
 });
 
 test("keys that a slice has left over are not read ahead again", async () => {

@@ -52,8 +52,11 @@ export async function readRangeAhead(
  */
 export class ColdRanges {
   readonly #options: ColdRangesOptions;
-  /** By client, oldest first: until when its slices are read ahead. */
-  readonly #coldUntilMs = new Map<string, number>();
+  /**
+   * By client, oldest first: until when its slices are read ahead. A list counts its keys before it
+   * reads values, and the index is often cached when they are not.
+   */
+  readonly #coldUntilMs = { keys: new Map<string, number>(), values: new Map<string, number>() };
   readonly #waiting = new FairQueue<() => Promise<void>>();
   #isReading = false;
   #diskReads: number;
@@ -73,8 +76,9 @@ export class ColdRanges {
     };
     const step = (): boolean => {
       const beganMs = clock.monotonicMs();
-      const isCold = aheadKeys <= 0 && beganMs < (this.#coldUntilMs.get(client) ?? 0);
-      if (isCold && range.nextRead(READ_AHEAD_KEYS) !== undefined) {
+      const next = range.nextRead(READ_AHEAD_KEYS);
+      const cold = next && this.#coldClients(next);
+      if (aheadKeys <= 0 && beganMs < (cold?.get(client) ?? 0)) {
         aheadKeys = READ_AHEAD_KEYS;
         if (!this.#enqueue(range, client, queue)) reject();
         return true;
@@ -84,7 +88,8 @@ export class ColdRanges {
       // A step that counts reads no pairs, and is taken to have visited all of them.
       aheadKeys = range.pairsRead > pairsRead ? aheadKeys - (range.pairsRead - pairsRead) : 0;
       // Asking the system costs a few percent of a short range, so only a slow slice does.
-      if (clock.monotonicMs() - beganMs >= READ_SLICE_MS) this.#noteReads(client, this.#diskReads);
+      const isSlow = clock.monotonicMs() - beganMs >= READ_SLICE_MS;
+      if (isSlow && cold !== undefined) this.#noteReads(cold, client, this.#diskReads);
       return isDone;
     };
     queue();
@@ -120,12 +125,15 @@ export class ColdRanges {
     const before = diskReads();
     // The step meets the same failure, and reports it.
     await readAhead(next).catch(() => {});
-    this.#noteReads(client, before);
+    this.#noteReads(this.#coldClients(next), client, before);
   }
 
-  #noteReads(client: string, before: number): void {
+  #coldClients({ needsValues }: NextRead): Map<string, number> {
+    return needsValues ? this.#coldUntilMs.values : this.#coldUntilMs.keys;
+  }
+
+  #noteReads(cold: Map<string, number>, client: string, before: number): void {
     const { clock, diskReads } = this.#options;
-    const cold = this.#coldUntilMs;
     this.#diskReads = diskReads();
     if (this.#diskReads === before) return;
     cold.delete(client);
