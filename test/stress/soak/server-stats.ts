@@ -29,6 +29,7 @@ export interface StoreSizes {
   /** What the file has beyond the highest use so far, which the server sees at every commit. */
   readonly excessMib: number;
   readonly backlogRows: number;
+  readonly defragmentations: number;
 }
 
 /** Each is undefined for a server without its metric. */
@@ -48,6 +49,7 @@ export async function metricsOf(
     excessMib: Math.max(fileMib - highestBytes / 2 ** 20, 0),
     usedMib: value("etcd_mvcc_db_total_size_in_use_in_bytes") / 2 ** 20,
     backlogRows: value("etcdx_compaction_backlog_rows"),
+    defragmentations: value("etcd_disk_backend_defrag_duration_seconds_count"),
   };
   return {
     loopDelayP99Ms: Number.isNaN(delayMs) ? undefined : delayMs,

@@ -22,8 +22,8 @@ test("a few seconds of mixed load go by without a refusal", async () => {
 test("a few seconds of mixed sizes and compactions leave a bounded file with sound pages", async () => {
   const options = { command, minutes: 0.08, share: 1, seed: 5, peakSeconds: 0, spaceRate: 500 };
   const result = await runSoak(options);
-  // The run is too short for anything to level off.
+  // The run is too short for anything to level off, and one stall would decide its rate.
   const { lines } = judgeSpace(result);
-  expect(lines.filter((line) => !line.includes("quarter") && !line.startsWith("ok"))).toEqual([]);
+  expect(lines.filter((line) => !/^ok|quarter|requests/.test(line))).toEqual([]);
   expect(result.requests).toBeGreaterThan(0);
 }, 120_000);

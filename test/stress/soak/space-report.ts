@@ -6,7 +6,13 @@ import type { SoakResult, SoakSample } from "./soak.ts";
 
 /** What the file may grow by in any case: a few commits. */
 const fileSlackMib = 16;
-/** The same for the backlog, which most samples see as 0: the rows of one compaction. */
+/** Scattered free pages reach a steady share of the file, about a fifth, within this time. */
+const settlingSeconds = 900;
+/** What they may add in a run whose second quarter ends sooner. */
+const settlingSlackMib = 32;
+/** A busy machine lowers the rate of calls, but a run with less than this share of it shows nothing. */
+const rateShareMin = 0.25;
+/** What the backlog may grow by: the rows of one compaction. */
 const backlogSlackRows = 10_000;
 
 /** Whether file, memory and backlog are level: the last quarter of a run is compared with the second. */
@@ -14,6 +20,7 @@ export function judgeSpace({
   samples,
   requests,
   refused,
+  peakPerSecond,
   pageProblems,
 }: SoakResult): Omit<Verdict, "ratio"> {
   const quarter = (number: number): SoakSample[] =>
@@ -41,15 +48,26 @@ export function judgeSpace({
     ];
   };
   const [fileMib, usedMib] = [highest(samples, "fileMib"), highest(samples, "usedMib")];
+  const seconds = samples.at(-1)?.seconds ?? 0;
+  const requestsMin = Math.ceil(rateShareMin * peakPerSecond * seconds);
+  // They would hide an allocator that does not reuse pages.
+  const defragmentations = highest(samples, "defragmentations");
+  const excessSlackMib = seconds / 2 < settlingSeconds ? settlingSlackMib : fileSlackMib;
   const checks: [string, boolean][] = [
-    [`${requests} requests, ${refused} refused`, refused === 0],
+    [`requests: ${requests}, at least ${requestsMin}`, requests >= requestsMin],
+    [`refused: ${refused}`, refused === 0],
+    [`defragmentations: ${defragmentations}`, defragmentations === 0],
     [
       `largest file ${fileMib.toFixed(0)} MiB, highest use ${usedMib.toFixed(0)} MiB, limit twice that plus 64`,
       stores(samples).length > 0 && fileMib <= 2 * usedMib + 64,
     ],
     // One stall of the machine delays a compaction, and so raises the highest use and the file for good.
     level("median use in MiB", (some) => middle(some, "usedMib"), fileSlackMib),
-    level("file beyond the highest use in MiB", (some) => highest(some, "excessMib"), fileSlackMib),
+    level(
+      "file beyond the highest use in MiB",
+      (some) => highest(some, "excessMib"),
+      excessSlackMib,
+    ),
     level(
       "median anonymous memory in MiB",
       (some) => median(some.map((each) => each.anonymousMib)),
