@@ -104,6 +104,7 @@ export class Member implements SimMember {
       electionTicks: tuning.electionTicks,
       readIndexRetryTicks: 3,
       catchupEntries: tuning.catchupEntries,
+      spareBytes: tuning.spareBytes,
       priorityRequests: tuning.priorityRequests,
       sliceMs: tuning.sliceMs,
       memory: { ...DEFAULT_LOG_MEMORY, logBytesMax: tuning.logBytes },

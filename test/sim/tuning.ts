@@ -29,6 +29,8 @@ export interface Tuning {
   readonly applyBytes: number;
   readonly requestTimeoutTicks: number;
   readonly catchupEntries: number;
+  /** Bytes that stay in memory of the entries that all members have. */
+  readonly spareBytes?: number;
   /** Entries between two snapshots of a member. */
   readonly snapshotEntries: number;
   readonly learnersMax: number;
@@ -52,7 +54,7 @@ export interface Tuning {
 export function drawTuning(random: SeededRandom, members: number | undefined): Tuning {
   const pick = <T>(choices: readonly [T, ...T[]]): T =>
     choices[random.intBelow(choices.length)] ?? choices[0];
-  return {
+  const tuning: Tuning = {
     members: members ?? pick([3, 3, 5, 5, 4, 2, 1]),
     clients: pick([2, 3, 5]),
     watchers: 2,
@@ -84,4 +86,6 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
     logBytes: pick([200, 1_000_000]),
     bufferBytes: pick([20_000, 1_000_000]),
   };
+  // With fewer entries to keep, the log is short anyway.
+  return tuning.catchupEntries === 100 ? { ...tuning, spareBytes: 300 } : tuning;
 }

@@ -49,11 +49,11 @@ export class EntryDeque {
     return this.#dataBytes;
   }
 
-  /** The first index from which on the entries have at most this many bytes of data. */
-  firstWithin(bytes: number): number {
+  /** The first index from which on the entries have at most this many bytes of data, or `indexMax`. */
+  firstWithin(bytes: number, indexMax: number): number {
     let left = this.#dataBytes;
     let index = this.#first;
-    while (left > bytes) left -= this.at(index++).data.length;
+    while (left > bytes && index < indexMax) left -= this.at(index++).data.length;
     return index;
   }
 

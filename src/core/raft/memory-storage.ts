@@ -87,9 +87,9 @@ export class MemoryStorage implements RaftStorage {
     return this.#entries.dataBytes;
   }
 
-  /** The first index from which on the entries have at most this many bytes of data. */
-  firstWithin(bytes: number): number {
-    return this.#entries.firstWithin(bytes);
+  /** The first index from which on the entries have at most this many bytes of data, or `indexMax`. */
+  firstWithin(bytes: number, indexMax = Number.POSITIVE_INFINITY): number {
+    return this.#entries.firstWithin(bytes, indexMax);
   }
 
   /** Discards the entries up to and including `index`, which must be in the log. */

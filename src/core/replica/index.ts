@@ -60,6 +60,7 @@ export {
   HELD_LOG_MS,
   type LogMemory,
   READ_INDEX_RETRY_MS,
+  SPARE_LOG_BYTES,
 } from "./limits.ts";
 export type { MessageRefusal } from "./peer-messages.ts";
 export type { Proposal } from "./proposals.ts";

@@ -25,6 +25,8 @@ export const LOST_ENTRIES_HEARTBEATS = 3;
  * entries is configured. Members that need older ones get a copy of the whole state.
  */
 export const CATCHUP_BYTES_MAX = 64 * 1024 * 1024;
+/** The same while every member has these entries. */
+export const SPARE_LOG_BYTES = 2 * 1024 * 1024;
 /**
  * Larger entries than usual are dropped sooner, so that no more bytes than this are kept; a member
  * alone keeps `CATCHUP_BYTES_MAX`.

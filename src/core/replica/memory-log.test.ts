@@ -3,14 +3,14 @@
 import { expect, test } from "vitest";
 import { EMPTY_CONF_STATE, EntryType, MemoryStorage } from "../raft/index.ts";
 import { CATCHUP_BYTES_MAX, HELD_LOG_BYTES_MAX, MEMORY_LOG_BYTES_MAX } from "./limits.ts";
-import { MemoryLog } from "./memory-log.ts";
+import { MemoryLog, type MemoryLogOptions } from "./memory-log.ts";
 
 const MIB = 1024 * 1024;
 const three = { ...EMPTY_CONF_STATE, voters: [1n, 2n, 3n] };
 const alone = { ...EMPTY_CONF_STATE, voters: [1n] };
 
 /** A log that gets entries of this size, each applied at once. */
-function logOf(confState: typeof three, dataBytes: number, options: { catchupBytes?: number }) {
+function logOf(confState: typeof three, dataBytes: number, options: Partial<MemoryLogOptions>) {
   const storage = new MemoryStorage();
   const log = new MemoryLog({ storage, catchupEntries: 5000, ...options });
   const data = new Uint8Array(dataBytes);
@@ -52,4 +52,26 @@ test("a member that receives a state needs what comes after it", () => {
 
 test("a configured number of entries holds whatever their size is", () => {
   expect(logOf(three, MIB, {}).apply(1000)).toBe(1000);
+});
+
+test("entries that all members have are dropped down to a size, and others are kept", () => {
+  const options = { catchupBytes: CATCHUP_BYTES_MAX, spareBytes: 100_000 };
+  const { log, storage, apply } = logOf(three, 1000, options);
+  apply(20_000);
+  const firstAt = (replicatedIndex: number, appliedIndex = 20_000): number => {
+    log.replicatedIndex = replicatedIndex;
+    log.dropReplicated(appliedIndex, three);
+    return storage.firstIndex();
+  };
+  expect(firstAt(0)).toBe(1);
+  expect(firstAt(3000, 2000)).toBe(2001);
+  expect(firstAt(3000)).toBe(3001);
+  expect(firstAt(20_000)).toBe(19_901);
+});
+
+test("of tiny entries that all members have, 5,000 are kept", () => {
+  const { log, storage, apply } = logOf(three, 1, { catchupBytes: MIB, spareBytes: MIB });
+  log.replicatedIndex = apply(20_000);
+  log.dropReplicated(20_000, three);
+  expect(storage.firstIndex()).toBe(15_001);
 });

@@ -18,6 +18,8 @@ export interface MemoryLogOptions {
   readonly catchupEntries: number;
   /** More are kept as long as all together are below this size; no more if absent. */
   readonly catchupBytes?: number;
+  /** Entries that all members have are dropped beyond this size; if absent, they are not special. */
+  readonly spareBytes?: number | undefined;
   /** Ticks for which the log is kept after a state was sent. */
   readonly heldLogTicks?: number;
   readonly memory?: LogMemory;
@@ -25,6 +27,8 @@ export interface MemoryLogOptions {
 
 /** Decides how many applied entries stay in memory for members that need them. */
 export class MemoryLog {
+  /** According to the leader, every member has the entries up to this one on disk. */
+  replicatedIndex = 0;
   readonly #options: MemoryLogOptions;
   /** Members that are being sent a state. */
   readonly #receivers = new Set<bigint>();
@@ -62,6 +66,21 @@ export class MemoryLog {
       if (dropped - storage.firstIndex() < step) return;
       if (keptBytes > 0 && storage.dataBytes <= keptBytes) return;
     }
+    this.#drop(dropped, appliedIndex, confState);
+  }
+
+  /** Only a new member could need these. The newest stay, so that a small cluster sends no snapshot. */
+  dropReplicated(appliedIndex: number, confState: ConfState): void {
+    const { storage, catchupEntries, spareBytes } = this.#options;
+    const last = Math.min(this.replicatedIndex, appliedIndex);
+    if (spareBytes === undefined || last < storage.firstIndex()) return;
+    const beyondSize = storage.firstWithin(spareBytes, last + 1) - 1;
+    const dropped = Math.min(Math.max(beyondSize, appliedIndex - catchupEntries), last);
+    if (dropped >= storage.firstIndex()) this.#drop(dropped, appliedIndex, confState);
+  }
+
+  #drop(dropped: number, appliedIndex: number, confState: ConfState): void {
+    const { storage } = this.#options;
     // Members that need the removed entries get the state instead, so raft must know of a snapshot.
     storage.createSnapshot(appliedIndex, confState, EMPTY_BYTES);
     storage.compact(dropped);

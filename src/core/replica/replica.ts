@@ -17,6 +17,7 @@ import {
 import { confChangeOf } from "./conf-change.ts";
 import type { Answer, Effect, Unserved } from "./effects.ts";
 import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
+import { HeartbeatReports } from "./heartbeat-reports.ts";
 import { APPLY_GAP_MAX, PENDING_APPENDS_MAX, PRIORITY_APPLY_GAP_MAX } from "./limits.ts";
 import { ReadQueue } from "./linearizable-read.ts";
 import { LostEntries } from "./lost-entries.ts";
@@ -88,6 +89,7 @@ export class Replica<P extends Proposal, R> {
   readonly #refused = new RefusedMessages();
   readonly #lost = new LostEntries();
   readonly #memoryLog: MemoryLog;
+  readonly #reports: HeartbeatReports;
   #status: BasicStatus;
   #leader = NONE;
 
@@ -106,6 +108,7 @@ export class Replica<P extends Proposal, R> {
     });
     this.#leaseChanges = new PendingLeaseChanges(options.raft);
     this.#stalls = new Stalls(options);
+    this.#reports = new HeartbeatReports(this.#stalls, this.#memoryLog);
     this.#status = options.raft.basicStatus();
     this.#peerRules = {
       ownId: this.#status.id,
@@ -201,15 +204,18 @@ export class Replica<P extends Proposal, R> {
     const isApplyBlocked = this.#entries.isBehind && !this.#entries.hasWork;
     this.#stalls.tick({ ...waits, apply: isApplyBlocked ? Number.POSITIVE_INFINITY : 0 });
     this.#raft.holdCampaign(this.#stalls.campaignHold);
-    if (this.#status.role === "leader") this.#transferIfStalled();
+    if (this.#status.role === "leader") this.#lead(this.raftStatus());
+    this.#memoryLog.dropReplicated(this.appliedIndex, this.confState);
     this.#raft.tick();
     const renewalTicks = this.#tick - this.#reads.earlyWaitingSinceTick;
     applier.leases.tick(clock.monotonicMs(), renewalTicks >= electionTicks / 2);
     this.#expire();
   }
 
-  #transferIfStalled(): void {
-    const to = this.#stalls.lead(this.#status.id, this.confState.voters, () => this.raftStatus());
+  #lead(status: Status): void {
+    const matches = [...status.progress.values()].map(({ match }) => match);
+    this.#memoryLog.replicatedIndex = Math.min(status.commit, ...matches);
+    const to = this.#stalls.lead(this.#status.id, this.confState.voters, () => status);
     if (to === NONE) return;
     this.#raft.transferLeader(to);
     this.#effects.push({ kind: "stalledTransfer", to });
@@ -232,19 +238,8 @@ export class Replica<P extends Proposal, R> {
   }
 
   #accepted(message: Message): void {
-    const { type, from, term, rejectHint } = message;
     this.#lost.accepted(message);
-    if (term < this.#status.term) return;
-    if (type === MessageType.MsgHeartbeat) this.#stalls.leaderReported(rejectHint);
-    else if (type === MessageType.MsgHeartbeatResp) this.#stalls.followerReported(from, rejectHint);
-  }
-
-  /** Raft and etcd do not use the hint of heartbeats and their responses, so it carries the wait. */
-  #withReport(message: Message): Message {
-    const isHeartbeat = message.type === MessageType.MsgHeartbeat;
-    if (!isHeartbeat && message.type !== MessageType.MsgHeartbeatResp) return message;
-    const rejectHint = this.#stalls.reportMs(isHeartbeat);
-    return rejectHint === 0 ? message : { ...message, rejectHint };
+    if (message.term >= this.#status.term) this.#reports.read(message);
   }
 
   /** A follower that cannot keep up with writing or applying drops appends; they are sent again. */
@@ -493,7 +488,7 @@ export class Replica<P extends Proposal, R> {
       } else if (message.type === MessageType.MsgSnap) {
         this.#memoryLog.stateIsSent(message.to);
         this.#effects.push({ kind: "sendSnapshot", message });
-      } else send.push(this.#withReport(message));
+      } else send.push(this.#reports.addTo(message));
     }
     if (send.length > 0) this.#effects.push({ kind: "send", messages: send });
     return true;

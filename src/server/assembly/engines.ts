@@ -15,7 +15,13 @@ import type { Backend } from "../../core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../core/lease/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { type RaftLogger, RawNode } from "../../core/raft/index.ts";
-import { HELD_LOG_MS, READ_INDEX_RETRY_MS, Replica, RequestIds } from "../../core/replica/index.ts";
+import {
+  HELD_LOG_MS,
+  READ_INDEX_RETRY_MS,
+  Replica,
+  RequestIds,
+  SPARE_LOG_BYTES,
+} from "../../core/replica/index.ts";
 import { hashPassword } from "../../platform/bcrypt.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
@@ -119,7 +125,10 @@ export function buildEngines(
     requestTimeoutTicks: Math.ceil(timeoutMs / heartbeatIntervalMs),
     readIndexRetryTicks: Math.ceil(READ_INDEX_RETRY_MS / heartbeatIntervalMs),
     catchupEntries: config.snapshotCatchupEntries,
-    catchupBytes: config.keepsMoreForCatchup ? memory.catchupBytes : 0,
+    ...(config.keepsMoreForCatchup && {
+      catchupBytes: memory.catchupBytes,
+      spareBytes: SPARE_LOG_BYTES,
+    }),
     heldLogTicks: Math.ceil(HELD_LOG_MS / heartbeatIntervalMs),
     responseBytesMax: memory.writeResponseBytesMax,
     memory: memory.log,
