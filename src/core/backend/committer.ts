@@ -156,9 +156,12 @@ export class Committer {
     return isGathered || wantsIndex !== undefined || this.isFull || this.failure !== undefined;
   }
 
+  get bufferedBytes(): number {
+    return this.contents.rows.bytes + this.contents.index.bytes;
+  }
+
   get isFull(): boolean {
-    const { rows, index } = this.contents;
-    return rows.bytes + index.bytes >= this.bufferBytesMax;
+    return this.bufferedBytes >= this.bufferBytesMax;
   }
 
   get isWriting(): boolean {

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { diskSpace } from "../../platform/disk-space.ts";
-import { anonymousBytes } from "../../platform/memory.ts";
 import type { Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
@@ -12,6 +11,7 @@ import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
 import { collectMetrics } from "./metrics/collect.ts";
+import { collectMemory } from "./metrics/memory-metrics.ts";
 import { buildPeers, type Peers } from "./peers.ts";
 import { type CallTraces, callObservers } from "./traces.ts";
 
@@ -79,8 +79,7 @@ export function assemble(
   });
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
-  metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
-  metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
+  cleanup.add(collectMemory(base, grpc));
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
   cleanup.add(() => member.stop());

@@ -6,13 +6,14 @@ import { NodeDisk } from "../../platform/node-disk.ts";
 import { osRandom } from "../../platform/os-random.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
+import { trackWorkers } from "../../platform/thread-memory.ts";
 import type { ServerConfig } from "../config/index.ts";
 import { logDirectory, logEnd } from "./logs/start-log.ts";
 import { MemberRun, type RunEnd } from "./member-run.ts";
 import type { Platform } from "./platform.ts";
 import { Ports } from "./ports.ts";
 
-function systemPlatform({ unsafeNoFsync }: ServerConfig): Platform {
+export function systemPlatform({ unsafeNoFsync }: ServerConfig): Platform {
   const disk = new NodeDisk({ neverSyncs: unsafeNoFsync });
   return { disk, clock: systemClock, timers: systemTimers, random: osRandom };
 }
@@ -43,6 +44,7 @@ export async function startEtcd(
   platform: Platform = systemPlatform(config),
 ): Promise<RunningEtcd> {
   requireServerPlatform();
+  trackWorkers();
   logDirectory(platform.disk, config, logger);
   const ports = await Ports.open(config, logger);
   const etcd = new Etcd(config, logger, platform, ports);

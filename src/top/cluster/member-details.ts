@@ -11,13 +11,15 @@ import {
 } from "../text.ts";
 import type { ClusterState } from "./cluster-state.ts";
 import { errorsIn, type MemberState, quotaOf, roleOf } from "./member-state.ts";
+import type { Metrics } from "./metrics.ts";
 
 const LABEL_WIDTH = 16;
+const OWNERS_SHOWN = 3;
 
 /** Everything known about one member, one fact per row. */
 export function memberDetails(member: MemberState, state: ClusterState, nowMs: number): Row[] {
   const { status } = member;
-  const { disk, lastBackupMs } = member.measured?.metrics ?? {};
+  const { disk, memory, lastBackupMs } = member.measured?.metrics ?? {};
   const isUseCounted = member.measured?.metrics.isEtcdx === true;
   const quota = quotaOf(member);
   const ofQuota = quota === undefined ? "" : ` of ${bytesText(quota)}`;
@@ -39,6 +41,7 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
     ["Database in use", status && bytesText(status.dbSizeInUse) + (isUseCounted ? ofQuota : "")],
     ["Database size", status && bytesText(status.dbSize) + (isUseCounted ? "" : ofQuota)],
     ["Disk", disk && `${bytesText(disk.usedBytes)} of ${bytesText(disk.limitBytes)} in use`],
+    ["Memory", memoryText(memory)],
     [
       "Last backup",
       lastBackupMs === undefined ? undefined : `${spanText(nowMs - lastBackupMs)} ago`,
@@ -54,6 +57,15 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
         : [[{ text: ` ${fitLeft(label, LABEL_WIDTH)}`, dimColor: true }, { text }]],
     ),
   ];
+}
+
+function memoryText(owners: Metrics["memory"] = []): string | undefined {
+  if (owners.length === 0) return undefined;
+  const total = owners.reduce((sum, [, bytes]) => sum + bytes, 0);
+  const largest = owners
+    .slice(0, OWNERS_SHOWN)
+    .map(([owner, bytes]) => `${owner.replaceAll("_", " ")} ${bytesText(bytes)}`);
+  return `${bytesText(total)}: ${largest.join(", ")}`;
 }
 
 function presenceText(

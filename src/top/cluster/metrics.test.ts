@@ -36,3 +36,12 @@ test("etcd 3.4 tells writes and reads, and no duration of a put", () => {
     peers: undefined,
   });
 });
+
+test("the owners of memory are sorted by size", () => {
+  const owned = (owner: string, bytes: string) =>
+    `etcdx_memory_owned_bytes{owner="${owner}"} ${bytes}\n`;
+  expect(parseMetrics(owned("heap", "5") + owned("raft_log", "1e+06")).memory).toEqual([
+    ["raft_log", 1_000_000],
+    ["heap", 5],
+  ]);
+});

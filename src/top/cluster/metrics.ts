@@ -12,6 +12,8 @@ export interface Metrics {
   readonly quotaBytes: number | undefined;
   /** That of the data directory's disk. */
   readonly disk: Space | undefined;
+  /** The member's anonymous memory by owner, largest first; empty if it does not report that. */
+  readonly memory?: readonly (readonly [owner: string, bytes: number])[];
   /** When the last backup was begun that the member knows of; undefined for none. */
   readonly lastBackupMs: number | undefined;
   /** Whether the member fails to save or upload backups. */
@@ -34,6 +36,7 @@ const PUTS = 'etcd_server_request_duration_seconds_bucket{success="true",type="P
 const CORRUPTION = /^etcdx_corruption_detected_seconds\{.*\bfile="((?:[^"\\]|\\.)*)"/;
 /** As long as the alert lasts. */
 const CORRUPTION_SHOWN_MS = 86_400_000;
+const MEMORY = /^etcdx_memory_owned_bytes\{owner="(\w+)"/;
 const PEER = /^etcd_network_active_peers\{.*Remote="([0-9a-f]+)"/;
 
 /** Parses Prometheus' text format. */
@@ -53,6 +56,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     writes: puts === undefined ? undefined : puts + (value("etcd_mvcc_delete_total") ?? 0),
     reads: value("etcd_mvcc_range_total"),
     disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
+    memory: memoryIn(lines),
     lastBackupMs: (value("etcdx_last_backup_seconds") ?? 0) * 1000 || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
     isStalled: (value("etcdx_stall_seconds") ?? 0) > 0,
@@ -66,6 +70,14 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
         ? undefined
         : new Set(peers.filter(({ isActive }) => isActive).map(({ id }) => id)),
   };
+}
+
+function memoryIn(lines: readonly string[]): (readonly [string, number])[] {
+  const owned = lines.flatMap((line) => {
+    const owner = MEMORY.exec(line)?.[1];
+    return owner === undefined ? [] : [[owner, numberIn(line)] as const];
+  });
+  return owned.sort(([, a], [, b]) => b - a);
 }
 
 function corruptFileIn(lines: readonly string[], nowMs: number): string | undefined {
