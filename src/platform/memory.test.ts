@@ -4,25 +4,61 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 
-const program = `
-  import { once } from "node:events";
-  import { Worker } from "node:worker_threads";
-  import * as memory from ${JSON.stringify(new URL("./memory.ts", import.meta.url))};
-  const thread = "require('node:worker_threads').parentPort.postMessage(require('node:v8').getHeapStatistics().heap_size_limit)";
-  const heapLimit = async () => (await once(new Worker(thread, { eval: true, execArgv: [] }), "message"))[0];
-  const before = await heapLimit();
-  memory.limitNurseries(1);
-  memory.setHeapGrowth(100);
-  const garbage = new WeakRef({});
-  const isLimited = (await heapLimit()) < before;
-  memory.collectGarbage(true);
-  console.log(JSON.stringify({ isLimited, isCollected: garbage.deref() === undefined }));
-`;
-
-// In a process of its own: the flags apply to all of its threads, and V8 reports unknown ones on stderr.
-test("V8 knows the flags that size and collect heaps", async () => {
-  const flags = ["--no-warnings", "--input-type=module", "--eval", program];
+/** In a process of its own: flags apply to all of its threads, and V8 reports unknown ones on stderr. */
+async function run(program: string): Promise<unknown> {
+  const memory = `import * as memory from ${JSON.stringify(new URL("./memory.ts", import.meta.url))};`;
+  const flags = ["--no-warnings", "--input-type=module", "--eval", memory + program];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, flags);
   expect(stderr).toBe("");
-  expect(JSON.parse(stdout)).toEqual({ isLimited: true, isCollected: true });
+  return JSON.parse(stdout);
+}
+
+test("V8 knows the flags that limit and collect heaps", async () => {
+  const result = await run(`
+    import { once } from "node:events";
+    import { Worker } from "node:worker_threads";
+    const thread = "require('node:worker_threads').parentPort.postMessage(require('node:v8').getHeapStatistics().heap_size_limit)";
+    const heapLimit = async () => (await once(new Worker(thread, { eval: true, execArgv: [] }), "message"))[0];
+    const before = await heapLimit();
+    memory.limitNurseries(1);
+    const garbage = new WeakRef({});
+    const isLimited = (await heapLimit()) < before;
+    memory.collectGarbage(true);
+    console.log(JSON.stringify({ isLimited, isCollected: garbage.deref() === undefined }));
+  `);
+  expect(result).toEqual({ isLimited: true, isCollected: true });
 });
+
+test("the young generation stays small under light load, and grows under heavy load", async () => {
+  const [light, heavy] = (await run(`
+    const sizes = new memory.HeapSizes(100);
+    const kept = [];
+    const allocate = (isLoadHeavy) => {
+      for (let at = 0; at < 1_000_000; at++) {
+        if (at % 5000 === 0) sizes.adapt(isLoadHeavy);
+        kept[at % 100_000] = { at };
+      }
+      return memory.nurseryBytes() / 2 ** 20;
+    };
+    console.log(JSON.stringify([allocate(false), allocate(true)]));
+  `)) as number[];
+  expect(light).toBeLessThanOrEqual(8);
+  expect(heavy).toBeGreaterThan(8);
+});
+
+const { glibcVersionRuntime } = (process.report.getReport() as { header: Record<string, unknown> })
+  .header;
+
+test.skipIf(glibcVersionRuntime === undefined)(
+  "a trim returns free memory between used blocks",
+  async () => {
+    const returnedMib = await run(`
+    const buffers = Array.from({ length: 1000 }, () => Buffer.alloc(65_536, 1));
+    for (const [at, { buffer }] of buffers.entries()) if (at % 10 !== 9) buffer.transferToFixedLength(0);
+    const before = memory.anonymousBytes();
+    memory.trimAllocator();
+    console.log((before - memory.anonymousBytes()) / 2 ** 20);
+  `);
+    expect(returnedMib).toBeGreaterThan(40);
+  },
+);

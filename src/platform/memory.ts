@@ -2,8 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { getHeapStatistics, setFlagsFromString } from "node:v8";
+import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
+import { foreignFunctions } from "./c-library.ts";
 
 /** The limit of the process's cgroup, or the machine's memory if that is less. */
 export function systemMemoryBytes(): number {
@@ -30,12 +31,62 @@ export function limitNurseries(mebibytes: number): void {
   setFlagsFromString(`--max-semi-space-size=${mebibytes}`);
 }
 
+/** Under light load, a heap may grow by this percentage of its live data. */
+const LIGHT_GROWTH_PERCENT = 30;
+/** And the young generation, which has two halves, to this size. */
+const LIGHT_NURSERY_BYTES = 4 * 1024 * 1024;
+
 /**
- * How far a heap may grow beyond its live data. By default that is little more than the nursery, and a
- * server under load collects all of its heap about once a second.
+ * Sizes the heaps of all threads. V8 sizes them for the machine, so a young generation grows to 64 MiB
+ * under any steady load, while a server under heavy load collects all of its heap about once a second.
  */
-export function setHeapGrowth(percent: number): void {
-  setFlagsFromString(`--heap-growing-percent=${percent}`);
+export class HeapSizes {
+  readonly #heavyGrowthPercent: number;
+  readonly #flags = new Map<string, number>();
+
+  constructor(heavyGrowthPercent: number) {
+    this.#heavyGrowthPercent = heavyGrowthPercent;
+  }
+
+  /** Call this often. It limits growth; only `collectGarbage` shrinks a heap. */
+  adapt(isLoadHeavy: boolean): void {
+    const lightPercent = Math.min(LIGHT_GROWTH_PERCENT, this.#heavyGrowthPercent);
+    this.#set("heap-growing-percent", isLoadHeavy ? this.#heavyGrowthPercent : lightPercent);
+    const mayGrow = isLoadHeavy || nurseryBytes() < LIGHT_NURSERY_BYTES;
+    this.#set("semi-space-growth-factor", mayGrow ? 2 : 1);
+  }
+
+  #set(flag: string, value: number): void {
+    if (this.#flags.get(flag) !== value) setFlagsFromString(`--${flag}=${value}`);
+    this.#flags.set(flag, value);
+  }
+}
+
+export function nurseryBytes(): number {
+  return (
+    getHeapSpaceStatistics().find((space) => space.space_name === "new_space")?.space_size ?? 0
+  );
+}
+
+let trim: (() => void) | undefined;
+
+/**
+ * Returns the allocator's free memory to the system. By itself, glibc returns only the end of its heap,
+ * and so keeps what the highest load has needed. Does nothing without glibc, or before Node 26.
+ */
+export function trimAllocator(): void {
+  trim ??= openTrim();
+  trim();
+}
+
+function openTrim(): () => void {
+  const definitions = { malloc_trim: { arguments: ["uint64"], return: "int32" } } as const;
+  try {
+    const c = foreignFunctions()?.dlopen(null, definitions).functions;
+    return () => void c?.malloc_trim(0n);
+  } catch {
+    return () => {};
+  }
 }
 
 let collect: ((options: object) => void) | undefined;

@@ -2,6 +2,8 @@
 //
 // Node has no datagrams over unix sockets. Node 26 and later can call the C library, which does.
 
+import { foreignFunctions } from "./c-library.ts";
+
 const AF_UNIX = 1;
 const SOCK_DGRAM = 2;
 const SOCK_CLOEXEC = 0o2000000;
@@ -16,7 +18,7 @@ const PATH_BYTES_MAX = 107;
 export function sendDatagram(path: string, text: string): boolean {
   const name = Buffer.from(path, "utf8");
   if (name.length === 0 || name.length > PATH_BYTES_MAX) return false;
-  const c = openLibrary();
+  const c = foreignFunctions()?.dlopen(null, functions).functions;
   if (c === undefined) return false;
   const isAbstract = path.startsWith("@");
   if (isAbstract) name[0] = 0;
@@ -40,20 +42,3 @@ const functions = {
   },
   close: { arguments: ["int32"], return: "int32" },
 } as const;
-
-function openLibrary() {
-  const ffi = withoutWarnings(() => process.getBuiltinModule?.("node:ffi"));
-  // The program itself is linked with the C library, whatever its file is called here.
-  return ffi?.dlopen(null, functions).functions;
-}
-
-/** Node warns about experimental modules, which is irrelevant in a server's log. */
-function withoutWarnings<T>(run: () => T): T {
-  const { emitWarning } = process;
-  process.emitWarning = () => {};
-  try {
-    return run();
-  } finally {
-    process.emitWarning = emitWarning;
-  }
-}

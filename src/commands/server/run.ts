@@ -9,7 +9,7 @@ import { requireServerPlatform } from "../../base/server-platform.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
-import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
+import { HeapSizes, limitNurseries } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
   catchStopSignals,
@@ -82,10 +82,8 @@ const realDependencies: RunServerDependencies = {
     const embed = await import("../../server/assembly/index.ts");
     const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
     if (nurseryMib !== undefined) limitNurseries(nurseryMib);
-    const server = await embed.startEtcd(config, logger);
-    // Set after the start, so that its garbage is collected first.
-    setHeapGrowth(heapGrowthPercent);
-    return server;
+    const heaps = new HeapSizes(heapGrowthPercent);
+    return embed.startEtcd(config, logger, { ...embed.systemPlatform(config), heaps });
   },
   signals: process,
   hasTerminal,

@@ -145,8 +145,8 @@ export const DISK_RESERVE_BYTES = 256 * MIB;
 /** A defragmentation leaves this much of the disk free: room for the next segment of the WAL. */
 export const DEFRAGMENT_SPARE_BYTES = 80 * MIB;
 
-/** Verified pages that the main thread keeps for lookups: 16 MiB. */
-export const CACHED_PAGES = 4096;
+/** Verified pages that the main thread keeps for lookups: 4 MiB. */
+export const CACHED_PAGES = 1024;
 /** The same for the writer thread, which reads a page before and after it is replaced. */
 export const CACHED_PAGES_OF_WRITER = 1024;
 /** Commits wait for a step of the scrubber, which ends after this time or this many pages. */

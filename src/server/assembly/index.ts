@@ -19,7 +19,7 @@
  */
 
 export { certificateFindings } from "./certificate-findings.ts";
-export { type RunningEtcd, startEtcd } from "./etcd.ts";
+export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
 export { type Finding, migrationFindings } from "./migration-preflight.ts";
 export type { Platform } from "./platform.ts";

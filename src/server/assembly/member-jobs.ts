@@ -7,7 +7,7 @@ import type { Cancel } from "../../base/contracts/timers.ts";
 import { areOthersQuorum } from "../../core/recovery/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
-import { anonymousBytes, collectGarbage } from "../../platform/memory.ts";
+import { anonymousBytes, collectGarbage, trimAllocator } from "../../platform/memory.ts";
 import { writeMarker } from "../bootstrap/index.ts";
 import {
   AutoCompaction,
@@ -106,18 +106,21 @@ export function startMember(
 }
 
 function memoryRelease(
-  { memory, member, backend, engines, clock, timers }: Assembly,
+  { memory, member, backend, engines, heaps, clock, timers }: Assembly,
   ports: Ports,
 ): MemoryRelease {
   return new MemoryRelease({
     limitBytes: memory.limitBytes,
     usedBytes: anonymousBytes,
     requests: () => engines.replica.appliedIndex + engines.store.counters.ranges,
+    writtenBytes: () => engines.store.counters.putBytes,
+    adapt: (isLoadHeavy) => heaps?.adapt(isLoadHeavy),
     collect: (shrinks) => {
       if (!collectGarbage(shrinks)) return false;
       ports.collectGarbage(shrinks);
       return true;
     },
+    trim: trimAllocator,
     flush: () => {
       backend.wantIndex();
       return member.commitStore();

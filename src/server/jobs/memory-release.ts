@@ -4,21 +4,27 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 
 const LOOK_GAP_MS = 100;
-const IDLE_LOOK_GAP_MS = 500;
+const LIGHT_LOOK_GAP_MS = 500;
 /** From this share of the limit on, garbage is collected without waiting for V8. */
 const PRESSURE_SHARE = 0.6;
 /** But only after the memory has grown by this share since the last time. */
 const GROWTH_SHARE = 0.05;
 /** Such collections take at most one part in this many of the time. */
 const TIME_PARTS = 10;
-/** Load has ended after this time with few requests. */
-const QUIET_MS = 10_000;
-/** Few requests, per second: probes and lease holders never stop. */
-const QUIET_RATE_MAX = 50;
-/** Less growth than this is not worth a collection when load has ended. */
+/** Load is heavy from this number of requests per second on. */
+const HEAVY_RATE_MIN = 1000;
+/** So many written bytes count as a further request. */
+const BYTES_PER_REQUEST = 4096;
+/** Heavy load has ended after this time below that rate. */
+const HEAVY_MS = 5000;
+/** Memory is returned after this time without heavy load, since that pauses the member. */
+const QUIET_MS = 30_000;
+/** Less growth than this is not worth a collection when heavy load has ended. */
 const RELEASE_BYTES_MIN = 32 * 1024 * 1024;
 /** The same under steady light load, whose ordinary garbage must not cause regular pauses. */
 const STEADY_RELEASE_BYTES_MIN = 128 * 1024 * 1024;
+/** Under light load, the allocator is trimmed after this growth, but not more often than this. */
+const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -26,8 +32,13 @@ export interface MemoryReleaseOptions {
   readonly usedBytes: () => number | undefined;
   /** Increases with every request. */
   readonly requests: () => number;
+  readonly writtenBytes: () => number;
+  /** Told at each look. */
+  readonly adapt: (isLoadHeavy: boolean) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: (shrinks: boolean) => boolean;
+  /** Returns free memory to the system. */
+  readonly trim: () => void;
   /** Writes everything in the write buffer to the store. */
   readonly flush: () => Promise<void>;
   readonly clock: Clock;
@@ -35,8 +46,8 @@ export interface MemoryReleaseOptions {
 }
 
 /**
- * Collects garbage when memory nears its limit, and gives memory back when load has ended. V8 knows
- * neither the limit nor what other threads use, and an idle heap is not collected.
+ * Collects garbage when memory nears its limit, and gives memory back when heavy load has ended. V8
+ * knows neither the limit nor what other threads use, and does not shrink a heap that is in use.
  */
 export class MemoryRelease {
   readonly #options: MemoryReleaseOptions;
@@ -49,12 +60,16 @@ export class MemoryRelease {
   /** The least memory since the last collection of each kind. */
   #afterPressure: number;
   #afterRelease: number;
+  /** The same since the last trim; 0 if one is due. */
+  #afterTrim = 0;
+  #trimmedMs: number;
 
   constructor(options: MemoryReleaseOptions) {
     this.#options = options;
-    this.#requests = options.requests();
+    this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
     this.#loadedMs = this.#lookedMs;
+    this.#trimmedMs = this.#lookedMs;
     const used = options.usedBytes();
     this.#afterPressure = used ?? 0;
     this.#afterRelease = used ?? 0;
@@ -70,30 +85,50 @@ export class MemoryRelease {
     const { limitBytes, usedBytes, clock, timers } = this.#options;
     const nowMs = clock.monotonicMs();
     const used = usedBytes() ?? 0;
-    const requests = this.#options.requests();
-    if (nowMs - this.#lookedMs >= 1000) {
-      const rate = (1000 * (requests - this.#requests)) / (nowMs - this.#lookedMs);
-      if (rate > QUIET_RATE_MAX) {
-        this.#loadedMs = nowMs;
-        this.#wasLoaded = true;
-      }
-      this.#requests = requests;
-      this.#lookedMs = nowMs;
-    }
+    this.#measureLoad(nowMs);
     this.#afterPressure = Math.min(this.#afterPressure, used);
     this.#afterRelease = Math.min(this.#afterRelease, used);
+    this.#afterTrim = Math.min(this.#afterTrim, used);
     const isQuiet = nowMs - this.#loadedMs >= QUIET_MS;
+    const isHeavy = this.#wasLoaded && nowMs - this.#loadedMs < HEAVY_MS;
+    this.#options.adapt(isHeavy);
     const isNearLimit = used >= PRESSURE_SHARE * limitBytes;
     const hasGrown = used - this.#afterPressure >= GROWTH_SHARE * limitBytes;
     this.#cancel = timers.after(
-      isQuiet && !isNearLimit ? IDLE_LOOK_GAP_MS : LOOK_GAP_MS,
+      isHeavy || isNearLimit ? LOOK_GAP_MS : LIGHT_LOOK_GAP_MS,
       this.#look,
     );
     if (nowMs < this.#pausedUntilMs) return;
     const releaseBytes = this.#wasLoaded ? RELEASE_BYTES_MIN : STEADY_RELEASE_BYTES_MIN;
     if (isNearLimit && hasGrown) this.#collect(false);
     else if (isQuiet && used - this.#afterRelease >= releaseBytes) this.#release(nowMs);
+    else if (!isHeavy && used - this.#afterTrim >= TRIM.bytes) this.#trim(nowMs);
   };
+
+  #trim(nowMs: number): void {
+    if (nowMs - this.#trimmedMs < TRIM.gapMs) return;
+    this.#trimmedMs = nowMs;
+    this.#options.trim();
+    this.#afterTrim = this.#options.usedBytes() ?? 0;
+  }
+
+  #requestsSoFar(): number {
+    return this.#options.requests() + this.#options.writtenBytes() / BYTES_PER_REQUEST;
+  }
+
+  /** A second's worth of requests shows heavy load before that second has ended. */
+  #measureLoad(nowMs: number): void {
+    const requests = this.#requestsSoFar();
+    const seconds = (nowMs - this.#lookedMs) / 1000;
+    const isHeavy = requests - this.#requests >= HEAVY_RATE_MIN * Math.max(seconds, 1);
+    if (isHeavy) {
+      this.#loadedMs = nowMs;
+      this.#wasLoaded = true;
+    }
+    if (!isHeavy && seconds < 1) return;
+    this.#requests = requests;
+    this.#lookedMs = nowMs;
+  }
 
   #collect(shrinks: boolean): void {
     const { clock, collect, usedBytes } = this.#options;
@@ -103,12 +138,14 @@ export class MemoryRelease {
     this.#afterPressure = usedBytes() ?? 0;
     if (!shrinks) return;
     this.#afterRelease = this.#afterPressure;
-    this.#wasLoaded = false;
+    // Buffers are freed in the background, so the trim follows later.
+    this.#afterTrim = 0;
   }
 
   #release(nowMs: number): void {
     // Few but large requests can cause this growth again: repeat at most once per quiet period.
     this.#loadedMs = nowMs;
+    this.#wasLoaded = false;
     const collect = (): void => {
       if (this.#cancel !== undefined) this.#collect(true);
     };
