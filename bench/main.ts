@@ -7,6 +7,7 @@ import { compareFaults, listFaults } from "./faults/main.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { SMOKE_NOTICE } from "./pages.ts";
 import { listScenarios, runScenarios } from "./scenarios/main.ts";
+import { listSteadyStates, runSteadyStates } from "./scenarios/steady-state.ts";
 import { selectNames } from "./select.ts";
 
 interface Part {
@@ -15,6 +16,7 @@ interface Part {
 }
 
 const PARTS: Record<Options["parts"][number], Part> = {
+  steady: { list: listSteadyStates, run: runSteadyStates },
   workloads: { list: listWorkloadRows, run: runWorkloads },
   scenarios: { list: listScenarios, run: runScenarios },
   faults: { list: listFaults, run: compareFaults },

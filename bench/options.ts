@@ -10,7 +10,8 @@ import { serverNamed, shipped } from "./servers.ts";
 export const OUT_DIR = join(import.meta.dirname, "out");
 
 export const USAGE = `npm run bench -- [PART] [options]
-Without PART, the workloads and the scenarios run.
+Without PART, all but the faults run.
+  steady         three members under the fixed-rate load of a Kubernetes control plane
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
   faults         what clients see under one fault at a time; needs root
@@ -21,7 +22,7 @@ Without PART, the workloads and the scenarios run.
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does
-  --rounds N     rounds per server; the median counts (workloads 2, scenarios 1)
+  --rounds N     rounds per server; the median counts (workloads 2, others 1)
   --seconds N    length of a round on etcd and two cores (1.5), or of a fault (12)
   --members N    workloads: members of each cluster; the disk rows always have one (3)
   --keys N       size of the data set, a multiple of 100; lists and scenarios scale with it (100000)
@@ -31,7 +32,7 @@ Without PART, the workloads and the scenarios run.
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
   --smoke        everything once and tiny, but only one fault: checks the program, measures nothing`;
 
-const PARTS = ["workloads", "scenarios", "faults"] as const;
+const PARTS = ["steady", "workloads", "scenarios", "faults"] as const;
 /** A fault outlasts the leases' TTL of 8 s. */
 const SECONDS = { round: { full: ROUND_SECONDS, smoke: 0.03 }, fault: { full: 12, smoke: 2 } };
 const SMOKE_FAULT = "stalled-wal-leader";
@@ -107,7 +108,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const commands = names.filter((name) => name !== "none").map(serverNamed);
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
   return {
-    parts: part === undefined ? ["workloads", "scenarios"] : [part],
+    parts: part === undefined ? ["steady", "workloads", "scenarios"] : [part],
     commands: values.shipped ? commands.map(shipped) : commands,
     only: values.only ?? (values.smoke && part === "faults" ? SMOKE_FAULT : undefined),
     rounds: positive("rounds") ?? (values.smoke ? 1 : undefined),

@@ -4,7 +4,7 @@
 import { mkdtempSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-import { totalsTable } from "../cluster/report.ts";
+import { type Total, totalsTable } from "../cluster/report.ts";
 import type { Options } from "../options.ts";
 import { MACHINE, publish } from "../pages.ts";
 import { isEtcdx } from "../servers.ts";
@@ -52,13 +52,20 @@ async function runRound(scenario: Scenario, command: ServerCommand, options: Opt
 }
 
 export async function runScenarios(selected: readonly string[], options: Options): Promise<void> {
+  const scenarios = SCENARIOS.filter(({ name }) => selected.includes(name));
+  await compare(scenarios, "scenarios", options);
+}
+
+/** Prints a table for each scenario, and returns their rows. `part` is their place on the page. */
+export async function compare(scenarios: readonly Scenario[], part: string, options: Options) {
   const { commands, rounds = 1 } = options;
   const names = commands.map(({ name }) => name);
   const method =
     rounds === 1 ? "each figure is a single measurement" : `medians of ${rounds} rounds`;
   const sections = [`On ${MACHINE}; ${method}.`];
   const failures: string[] = [];
-  for (const scenario of SCENARIOS.filter(({ name }) => selected.includes(name))) {
+  const tables: Total[][] = [];
+  for (const scenario of scenarios) {
     const servers = commands.map((command) => ({ command, figures: [] as Figure[] }));
     for (let round = 0; round < rounds; round++) {
       for (const { command, figures } of servers) {
@@ -67,6 +74,7 @@ export async function runScenarios(selected: readonly string[], options: Options
     }
     const measured = servers.filter(({ figures }) => figures.length > 0);
     const rows = medians(measured.map(({ figures }) => figures));
+    tables.push(rows);
     const columns = names.filter((_, at) => servers[at]?.figures.length);
     sections.push(`### ${scenario.name}`, scenario.text, totalsTable(columns, rows));
     const [subject] = servers;
@@ -76,7 +84,8 @@ export async function runScenarios(selected: readonly string[], options: Options
   }
   const report = sections.join("\n\n");
   console.log(`\n${report}`);
-  if (options.updatesDocs) publish("bench/README.md", "scenarios", report);
+  if (options.updatesDocs) publish("bench/README.md", part, report);
   for (const failure of failures) console.error(`Failed: ${failure}`);
   if (failures.length > 0) process.exitCode = 1;
+  return tables;
 }

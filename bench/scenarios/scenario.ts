@@ -20,6 +20,8 @@ export interface ScenarioContext {
   /** Empty, and removed after `cleanup`. */
   readonly directory: string;
   readonly cleanup: AsyncDisposableStack;
+  /** Aborted by SIGINT and SIGTERM. */
+  readonly signal: AbortSignal;
 }
 
 /** A situation that a workload cannot show. Each round starts its own servers. */

@@ -3,7 +3,8 @@
 // The load generator of `npm run bench`: etcd's Go client against one cluster. It stores the data
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
-// With -observe it is the fixed-rate load of the fault comparison instead: see observe.go.
+// With -observe it is the fixed-rate load of the fault comparison instead (observe.go), and with
+// -nodes that of a control plane (steady.go).
 package main
 
 import (
@@ -35,6 +36,7 @@ var (
 	certFile  = flag.String("cert", "", "certificate of the client")
 	keyFile   = flag.String("key", "", "its key")
 	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
+	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
 )
 
 const (
@@ -119,7 +121,7 @@ func concurrently(callers, first, end int, operate func(*clientv3.Client, int)) 
 		group.Go(func() {
 			for at := int(taken.Add(1)) - 1; at < len(latencies); at = int(taken.Add(1)) - 1 {
 				start := time.Now()
-				operate(clients[caller%clientCount], first+at)
+				operate(clientFor(caller), first+at)
 				latencies[at] = time.Since(start)
 			}
 		})
@@ -161,6 +163,10 @@ func main() {
 	}
 	if *healthy != "" {
 		observe(strings.Split(*healthy, ","))
+		return
+	}
+	if *nodeCount > 0 {
+		steady(*nodeCount)
 		return
 	}
 	for range clientCount {

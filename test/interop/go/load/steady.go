@@ -1,0 +1,224 @@
+// SPDX-License-Identifier: Apache-2.0
+
+package main
+
+import (
+	"bufio"
+	"context"
+	"encoding/json"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"strconv"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	clientv3 "go.etcd.io/etcd/client/v3"
+)
+
+// The load of a Kubernetes control plane; bench/README.md describes it.
+const (
+	podsPerNode = 10
+	// Requests per second and 1,000 nodes.
+	heartbeatRate, podRate, eventRate, getRate = 100, 40, 40, 50
+	heartbeatBytes, eventBytes                 = 500, 700
+	podBytesMin, podBytesMax                   = 4000, 10_000
+	eventTTL                                   = 120
+	pageKeys                                   = 500
+	countPeriod, listPeriod, compactionPeriod  = 10 * time.Second, 30 * time.Second, time.Minute
+	// A value begins with the time at which it was sent, in so many digits.
+	stampDigits = 19
+
+	nodeEvents prefix = "/registry/events/"
+)
+
+var epoch = time.Now()
+
+// Keys that are updated in turn, each by a compare-and-swap.
+type objects struct {
+	prefix
+	revisions []atomic.Int64
+	bytes     func(index int) int
+}
+
+type controlPlane struct {
+	heartbeats, pods      objects
+	writes, reads, events series
+	lists                 []time.Duration
+	listsMutex            sync.Mutex
+	eventLease, revision  atomic.Int64
+}
+
+func stamped(index, size int) string {
+	return fmt.Sprintf("%0*d", stampDigits, time.Since(epoch)) + valueOfSize(index, 0, size-stampDigits)
+}
+
+func clientFor(number int) *clientv3.Client { return clients[number%len(clients)] }
+
+func (o *objects) create() {
+	const batch = 20
+	concurrently(loaders, 0, (len(o.revisions)+batch-1)/batch, func(client *clientv3.Client, number int) {
+		first, end := number*batch, min((number+1)*batch, len(o.revisions))
+		var puts []clientv3.Op
+		for index := first; index < end; index++ {
+			puts = append(puts, clientv3.OpPut(o.key(index), stamped(index, o.bytes(index))))
+		}
+		revision := must(client.Txn(ctx).Then(puts...).Commit()).Header.Revision
+		for index := first; index < end; index++ {
+			o.revisions[index].Store(revision)
+		}
+	})
+}
+
+// A request that timed out may have been applied. The next one then learns the key's revision.
+func (c *controlPlane) update(o *objects) func(context.Context, int) error {
+	return func(limited context.Context, number int) error {
+		// A large prime, so that neighbours in time are not neighbours in the store.
+		index := number * 104_729 % len(o.revisions)
+		key := o.key(index)
+		response, err := clientFor(number).Txn(limited).
+			If(clientv3.Compare(clientv3.ModRevision(key), "=", o.revisions[index].Load())).
+			Then(clientv3.OpPut(key, stamped(index, o.bytes(index)))).
+			Else(clientv3.OpGet(key)).Commit()
+		if err != nil {
+			return err
+		}
+		if !response.Succeeded {
+			o.revisions[index].Store(response.Responses[0].GetResponseRange().Kvs[0].ModRevision)
+			return fmt.Errorf("%s has changed", key)
+		}
+		o.revisions[index].Store(response.Header.Revision)
+		c.revision.Store(response.Header.Revision)
+		return nil
+	}
+}
+
+func (c *controlPlane) addEvent(limited context.Context, number int) error {
+	lease := clientv3.WithLease(clientv3.LeaseID(c.eventLease.Load()))
+	_, err := clientFor(number).Put(limited, nodeEvents.key(number), stamped(number, eventBytes), lease)
+	return err
+}
+
+func (c *controlPlane) get(limited context.Context, number int) error {
+	index := hash(number, 1) % len(c.pods.revisions)
+	acknowledged := c.pods.revisions[index].Load()
+	response, err := clientFor(number).Get(limited, c.pods.key(index))
+	expect(err != nil || response.Kvs[0].ModRevision >= acknowledged, "a stale read of %s", c.pods.key(index))
+	return err
+}
+
+func (c *controlPlane) watch(client *clientv3.Client, watched prefix) {
+	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithProgressNotify()}
+	for response := range client.Watch(ctx, string(watched), options...) {
+		must(0, response.Err())
+		for _, event := range response.Events {
+			sent := must(strconv.ParseInt(string(event.Kv.Value[:stampDigits]), 10, 64))
+			c.events.record(epoch.Add(time.Duration(sent)), nil)
+		}
+	}
+	fail("the watch of %s has ended", watched)
+}
+
+func (c *controlPlane) list(number int) {
+	start, found := time.Now(), 0
+	from, end := string(c.pods.prefix), clientv3.WithRange(clientv3.GetPrefixRangeEnd(string(c.pods.prefix)))
+	for revision, more := int64(0), true; more; {
+		page := must(clientFor(number).Get(ctx, from, end, clientv3.WithLimit(pageKeys), clientv3.WithRev(revision)))
+		if revision == 0 {
+			revision = page.Header.Revision
+		}
+		found, more, from = found+len(page.Kvs), page.More, string(page.Kvs[len(page.Kvs)-1].Key)+"\x00"
+	}
+	expect(found == len(c.pods.revisions), "a list has %d pods", found)
+	c.listsMutex.Lock()
+	defer c.listsMutex.Unlock()
+	c.lists = append(c.lists, time.Since(start))
+}
+
+func (c *controlPlane) count(number int) {
+	count := must(clientFor(number).Get(ctx, string(c.pods.prefix), clientv3.WithPrefix(), clientv3.WithCountOnly())).Count
+	expect(int(count) == len(c.pods.revisions), "a count of %d pods", count)
+}
+
+func (c *controlPlane) newEventLease(number int) {
+	c.eventLease.Store(int64(must(clientFor(number).Grant(ctx, eventTTL)).ID))
+}
+
+// The first time is after half of the period.
+func every(period time.Duration, work func(number int)) {
+	time.Sleep(period / 2)
+	for number, ticks := 0, time.Tick(period); ; number++ {
+		work(number)
+		<-ticks
+	}
+}
+
+func (c *controlPlane) start(nodes int) {
+	c.heartbeats = objects{"/registry/leases/", make([]atomic.Int64, nodes), func(int) int { return heartbeatBytes }}
+	c.pods = objects{"/registry/pods/", make([]atomic.Int64, nodes*podsPerNode), func(index int) int {
+		return podBytesMin + hash(index, -1)%(podBytesMax-podBytesMin)
+	}}
+	c.heartbeats.create()
+	c.pods.create()
+	c.newEventLease(0)
+	for _, client := range clients {
+		// After a linearizable read, the member has applied all of the above.
+		c.revision.Store(must(client.Get(ctx, "\x00")).Header.Revision)
+		go c.watch(client, c.heartbeats.prefix)
+		go c.watch(client, c.pods.prefix)
+	}
+	run := func(rate int, into *series, request func(context.Context, int) error) {
+		mean := float64(time.Second) * 1000 / float64(rate*nodes)
+		go openLoop(ctx, func() time.Duration { return time.Duration(rand.ExpFloat64() * mean) }, into, request)
+	}
+	run(heartbeatRate, &c.writes, c.update(&c.heartbeats))
+	run(podRate, &c.writes, c.update(&c.pods))
+	run(eventRate, &c.writes, c.addEvent)
+	run(getRate, &c.reads, c.get)
+	go every(countPeriod, c.count)
+	go every(listPeriod, c.list)
+	// As kube-apiserver does, it compacts to the revision that it saw the time before.
+	compacted := c.revision.Load()
+	go every(compactionPeriod, func(number int) {
+		must(clientFor(number).Compact(ctx, compacted))
+		compacted = c.revision.Load()
+		c.newEventLease(number)
+	})
+}
+
+// Prints "ready" when the load runs, measures from the first line of input to the second, and prints
+// the result.
+func steady(nodes int) {
+	for url := range strings.SplitSeq(*endpoints, ",") {
+		clients = append(clients, connect(url))
+	}
+	plane := &controlPlane{}
+	plane.start(nodes)
+	fmt.Println("ready")
+
+	lines := bufio.NewScanner(os.Stdin)
+	expect(lines.Scan(), "the input has ended")
+	for _, each := range []*series{&plane.writes, &plane.reads, &plane.events} {
+		each.reset()
+	}
+	plane.listsMutex.Lock()
+	plane.lists = nil
+	plane.listsMutex.Unlock()
+	cpu, start := serverCPU(), time.Now()
+	fmt.Println("measuring")
+	expect(lines.Scan(), "the input has ended")
+	writes, reads, events := plane.writes.outcomes(), plane.reads.outcomes(), plane.events.outcomes()
+	plane.listsMutex.Lock()
+	must(0, json.NewEncoder(os.Stdout).Encode(map[string]float64{
+		"writeMedianMillis":  percentileMillis(writes.latencies, 50),
+		"writeP99Millis":     percentileMillis(writes.latencies, 99),
+		"readMedianMillis":   percentileMillis(reads.latencies, 50),
+		"readP99Millis":      percentileMillis(reads.latencies, 99),
+		"watchP99Millis":     percentileMillis(events.latencies, 99),
+		"listMedianMillis":   percentileMillis(plane.lists, 50),
+		"failures":           float64(writes.failures + reads.failures),
+		"cpuMillisPerSecond": 1e3 * (serverCPU() - cpu).Seconds() / time.Since(start).Seconds(),
+	}))
+}
