@@ -3,6 +3,7 @@
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
+import { orLeftOut } from "../../test/support/harness/left-out.ts";
 
 /** In a process of its own: flags apply to all of its threads, and V8 reports unknown ones on stderr. */
 async function run(program: string): Promise<unknown> {
@@ -49,7 +50,7 @@ test("the young generation stays small under light load, and grows under heavy l
 const { glibcVersionRuntime } = (process.report.getReport() as { header: Record<string, unknown> })
   .header;
 
-test.skipIf(glibcVersionRuntime === undefined)(
+test.runIf(orLeftOut(glibcVersionRuntime !== undefined, "only glibc has malloc_trim"))(
   "a trim returns free memory between used blocks",
   async () => {
     const returnedMib = await run(`

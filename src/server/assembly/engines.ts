@@ -27,7 +27,7 @@ import type { MemberState } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { ReadWaiter, WaitingProposal } from "../replica/index.ts";
 import { BackendQuota } from "../replica/index.ts";
-import { memoryBudget } from "./memory-budget.ts";
+import { type MemoryBudget, memoryBudget } from "./memory-budget.ts";
 
 /** Limits of raft: those of etcd, and `maxInflightBytes`. */
 export const raftLimits = {
@@ -124,19 +124,22 @@ export function buildEngines(
     electionTicks: config.electionTicks,
     requestTimeoutTicks: Math.ceil(timeoutMs / heartbeatIntervalMs),
     readIndexRetryTicks: Math.ceil(READ_INDEX_RETRY_MS / heartbeatIntervalMs),
-    catchupEntries: config.snapshotCatchupEntries,
-    ...(config.keepsMoreForCatchup && {
-      catchupBytes: memory.catchupBytes,
-      spareBytes: SPARE_LOG_BYTES,
-    }),
-    heldLogTicks: Math.ceil(HELD_LOG_MS / heartbeatIntervalMs),
+    ...memoryLogLimits(config, memory),
     responseBytesMax: memory.writeResponseBytesMax,
-    memory: memory.log,
     renewedLease: (read) => read.renewedLease,
     priorityRequests: config.priorityRequests,
   });
   const { permissions } = applier;
   return { raft, store, leases, alarms, auth, permissions, quota, replica, requestIds };
+}
+
+function memoryLogLimits(config: ServerConfig, { catchupBytes, log }: MemoryBudget) {
+  return {
+    catchupEntries: config.snapshotCatchupEntries,
+    ...(config.keepsMoreForCatchup && { catchupBytes, spareBytes: SPARE_LOG_BYTES }),
+    heldLogTicks: Math.ceil(HELD_LOG_MS / config.heartbeatIntervalMs),
+    memory: log,
+  };
 }
 
 function buildLessor(config: ServerConfig, backend: Backend, observer: EngineObserver): Lessor {
