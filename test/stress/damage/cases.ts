@@ -11,7 +11,7 @@ import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Violation } from "../chaos/violation.ts";
 import { Clients } from "./clients.ts";
 import { type DamageKind, damageFile, damageKinds, type FileKind, fileKinds } from "./files.ts";
-import { type Program, SupervisedMember } from "./supervised-member.ts";
+import { hasEnded, type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
   "--rejoin",
@@ -119,7 +119,7 @@ export class DamagedCluster {
     if (this.#cases++ === 0) await clients.fill();
     await clients.compact(at);
     await clients.write(at);
-    if (this.#cluster.processes.some(({ hasExited }) => hasExited)) {
+    if (this.#cluster.processes.some(hasEnded)) {
       throw new Violation(`a member exited after its case\n${this.#logs}`);
     }
     const member = new SupervisedMember(this.#cluster, at, this.#program);
@@ -144,7 +144,11 @@ export class DamagedCluster {
       if (member.log.includes("but it has confirmed entry")) {
         throw new Violation("the member ran without entries that it had acknowledged");
       }
-      return outcomeIn(member.log);
+      const outcome = outcomeIn(member.log);
+      if (outcome.repair !== undefined && (file === "checksums" || file === "snapshot")) {
+        throw new Violation("the member gave up an intact store");
+      }
+      return outcome;
     } catch (cause) {
       throw new Error(`${errorText(cause)}\n${damage}\n${member.log}`, { cause });
     }

@@ -3,6 +3,7 @@
 import { writeFileSync } from "node:fs";
 import type { ClusterMember, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import type { ServerProcess } from "../../support/harness/server-process.ts";
 
 const RUN_ENDED = "the run has ended";
 
@@ -10,6 +11,11 @@ const RUN_ENDED = "the run has ended";
 export interface Program {
   readonly command: ServerCommand;
   readonly clockFile?: string;
+}
+
+/** A reused process outlives its member. */
+export function hasEnded(server: Pick<ServerProcess, "hasExited" | "log">): boolean {
+  return server.hasExited || server.log.includes(RUN_ENDED);
 }
 
 /** Stops and starts one member, and collects the logs of its runs. */
@@ -34,7 +40,7 @@ export class SupervisedMember {
 
   get isDown(): boolean {
     const { process } = this.#member;
-    return process === undefined || process.hasExited || process.log.includes(RUN_ENDED);
+    return process === undefined || hasEnded(process);
   }
 
   async stop(signal: "SIGTERM" | "SIGKILL"): Promise<void> {
