@@ -21,7 +21,11 @@ const YEAR_MS = 365 * 86_400_000;
 /** These report the machine that runs the test, which may well be busy or full. */
 const OF_MACHINE = /SlowFsync|Stalled|EventLoopDelay|FrequentElections|DiskNearlyFull/;
 /** These have a series only during the fault. */
-const OF_FAULT = ["etcd_debugging_server_alarms", "etcdx_member_silent_seconds"];
+const OF_FAULT = [
+  "etcd_debugging_server_alarms",
+  "etcdx_corruption_detected_seconds",
+  "etcdx_member_silent_seconds",
+];
 
 type Query = (expr: string) => Promise<{ readonly metric: Readonly<Record<string, string>> }[]>;
 
