@@ -122,13 +122,13 @@ export class ChecksumKeeper {
   scrub(): ScrubProgress {
     if (this.#saved === undefined || this.#isSaving) throw new BackendError("the store has failed");
     const { directory, writer } = this.#saved;
-    const { pages, isDone } = this.#scrub.step(directory, this.#state);
-    if (isDone) {
+    const progress = this.#scrub.step(directory, this.#state);
+    if (progress.isDone) {
       this.#checksums.isComplete = true;
       // This also repairs the file, which is not read while the member runs.
       writer.rewrite();
     }
-    return { pages, isDone };
+    return progress;
   }
 
   close(): void {

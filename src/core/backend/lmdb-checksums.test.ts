@@ -1,6 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { cpSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
+import {
+  closeSync,
+  constants,
+  cpSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { join } from "node:path";
 import { open } from "lmdb";
 import { describe, expect, test } from "vitest";
@@ -9,15 +19,22 @@ import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Backend, SharedState } from "./backend.ts";
 import { openLmdbBackend } from "./lmdb-backend.ts";
+import { PageChecksums } from "./lmdb-checksums.ts";
 import {
   CHECKSUM_FILE,
   DATA_FILE,
+  META_FLAGS,
   META_MAIN_TABLE,
+  META_NOT_FLUSHED,
   META_TRANSACTION,
   PAGE_BYTES,
   TABLE_ROOT,
 } from "./lmdb-format.ts";
+import { LeafReader } from "./lmdb-leaves.ts";
+import { newestMeta } from "./lmdb-meta.ts";
 import { PageSnapshot } from "./lmdb-page-snapshot.ts";
+import { PageScrub } from "./lmdb-scrub.ts";
+import { LmdbState } from "./lmdb-state.ts";
 import { readStore, storedState } from "./lmdb-stored-state.ts";
 import { readOnlyBackend } from "./lmdb-view.ts";
 import { StoreDamageError } from "./store-damage.ts";
@@ -301,6 +318,26 @@ describe("a start", () => {
     expect((await using(store, rowsOf))[0]).toContain("first");
   });
 
+  test("accepts a data file that was copied during a commit, before its checksums", async () => {
+    const store = await filled("first");
+    const path = join(store, DATA_FILE);
+    const mark = readFileSync(path).subarray(PAGE_BYTES / 2, PAGE_BYTES);
+    await using(store, (backend) => fill(backend, "again"));
+    const copied = readFileSync(path);
+    copied.set(mark, PAGE_BYTES / 2);
+    copied.writeUInt16LE(
+      ...withFile(store, (file) => {
+        const at = newestMeta(file).offset + META_FLAGS;
+        return [copied.readUInt16LE(at) | META_NOT_FLUSHED, at] as const;
+      }),
+    );
+    await using(store, async (backend) => {
+      for (const value of ["third", "other"]) await fill(backend, value);
+    });
+    writeFileSync(path, copied);
+    expect((await using(store, rowsOf))[0]).toContain("first");
+  });
+
   test("finishes a defragmentation that has renamed only the data file", async () => {
     const store = await filled("first");
     const copy = `${store}.compacting`;
@@ -311,6 +348,33 @@ describe("a start", () => {
     writeFileSync(join(store, CHECKSUM_FILE), stale);
     expect(await using(store, (backend) => backend.hasAllChecksums)).toBe(true);
   });
+});
+
+test("a pass rewrites a page that is damaged on the disk but intact in the page cache", async ({
+  skip,
+}) => {
+  const store = await filled("first");
+  const path = join(store, DATA_FILE);
+  try {
+    closeSync(openSync(path, constants.O_DIRECT));
+  } catch {
+    skip("the file system has no O_DIRECT");
+  }
+  const cache = join(tempDir(), "cache");
+  cpSync(store, cache, { recursive: true });
+  const pass = (): number[] =>
+    withFile(cache, (file) => {
+      const { meta, checksums = new PageChecksums() } = storedState(file);
+      const state = new LmdbState(new LeafReader(file, checksums, 0), meta);
+      const scrub = new PageScrub(file, checksums);
+      const steps = [scrub.step(store, state)];
+      while (steps.at(-1)?.isDone === false) steps.push(scrub.step(store, state));
+      return steps.flatMap(({ rewritten = [] }) => rewritten);
+    });
+  flipValue(store, 150, "first");
+  expect([pass().length, pass().length, problemsOf(store)]).toEqual([1, 0, []]);
+  for (const copy of [store, cache]) flipValue(copy, 150, "first");
+  expect(pass).toThrow("does not match its checksum");
 });
 
 test("a pass that computes checksums reaches all pages, whatever is written between its steps", async () => {

@@ -80,6 +80,11 @@ export class PageChecksums {
     }
   }
 
+  /** Whether these bytes are the whole page, and have its checksum. */
+  matches(page: number, bytes: Uint8Array): boolean {
+    return bytes.length === PAGE_BYTES && checksumAt(bytes, 0) === this.checksumOf(page);
+  }
+
   /** Throws an `LmdbCorruptionError` unless these whole pages have their checksums. */
   verify(first: number, pages: Uint8Array): void {
     for (let at = 0, page = first; at < pages.length; at += PAGE_BYTES, page++) {

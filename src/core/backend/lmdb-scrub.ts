@@ -48,6 +48,8 @@ export class PageScrub {
   #tree = 0;
   #from: Uint8Array | undefined;
   #pages = 0;
+  #rewritten: number[] = [];
+  #path = "";
   /** During a step: a descriptor that reads from the disk, since the page cache hides damage there. */
   #direct: number | undefined;
   #canReadDirectly = fs.constants.O_DIRECT !== undefined;
@@ -65,14 +67,16 @@ export class PageScrub {
     const all = [[FREE_LIST, meta.free] as const, [TABLE_LIST, meta.main] as const, ...trees];
     const endMs = performance.now() + SCRUB_STEP_MS;
     this.#pages = 0;
+    this.#rewritten = [];
+    this.#path = join(directory, DATA_FILE);
     // Missing checksums are computed from the cache: that is far quicker, and the next pass compares.
-    if (this.#checksums.isComplete) this.#openDirectly(join(directory, DATA_FILE));
+    if (this.#checksums.isComplete) this.#openDirectly();
     try {
       for (const [name, tree] of all.slice(this.#tree)) {
         // The keys of the free list do not sort like their bytes, so it has no position.
         const mayEnd = (): boolean =>
           name !== FREE_LIST && (this.#pages >= SCRUB_STEP_PAGES || performance.now() >= endMs);
-        if (!this.#walk(name, tree, mayEnd)) return { pages: this.#pages, isDone: false };
+        if (!this.#walk(name, tree, mayEnd)) return this.#progress(false);
         this.#tree++;
         this.#from = undefined;
       }
@@ -81,7 +85,11 @@ export class PageScrub {
       this.#direct = undefined;
     }
     this.#tree = 0;
-    return { pages: this.#pages, isDone: true };
+    return this.#progress(true);
+  }
+
+  #progress(isDone: boolean): ScrubProgress {
+    return { pages: this.#pages, isDone, rewritten: this.#rewritten };
   }
 
   /** False if the step has ended before the tree. */
@@ -106,6 +114,35 @@ export class PageScrub {
   }
 
   #read(target: Uint8Array, position: number): number {
+    try {
+      return this.#readVerified(target, position);
+    } catch (error) {
+      if (!(error instanceof LmdbCorruptionError) || !this.#rewrite(error.page)) throw error;
+      return this.#read(target, position);
+    }
+  }
+
+  /**
+   * Writes a damaged page again, once, if the page cache has it intact. A stop would not help: the next
+   * start would read the cache, and find nothing to repair.
+   */
+  #rewrite(page: number): boolean {
+    if (this.#rewritten.includes(page)) return false;
+    const bytes = new Uint8Array(PAGE_BYTES);
+    this.#cached.readInto(bytes, page * PAGE_BYTES);
+    if (!this.#checksums.matches(page, bytes)) return false;
+    const descriptor = fs.openSync(this.#path, "r+");
+    try {
+      fs.writeSync(descriptor, bytes, 0, PAGE_BYTES, page * PAGE_BYTES);
+      fs.fdatasyncSync(descriptor);
+    } finally {
+      fs.closeSync(descriptor);
+    }
+    this.#rewritten.push(page);
+    return true;
+  }
+
+  #readVerified(target: Uint8Array, position: number): number {
     const length = this.#readDirectly(target, position) ?? this.#cached.readInto(target, position);
     if (length < target.length) return length;
     const checksums = this.#checksums;
@@ -119,10 +156,10 @@ export class PageScrub {
     return length;
   }
 
-  #openDirectly(path: string): void {
+  #openDirectly(): void {
     if (!this.#canReadDirectly) return;
     const flags = fs.constants.O_RDONLY | fs.constants.O_DIRECT;
-    this.#direct = this.#unlessUnsupported(() => fs.openSync(path, flags));
+    this.#direct = this.#unlessUnsupported(() => fs.openSync(this.#path, flags));
   }
 
   #readDirectly(target: Uint8Array, position: number): number | undefined {

@@ -9,7 +9,7 @@ import type { DiskFile } from "../../base/contracts/disk.ts";
 import { readChecksums } from "./lmdb-checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
+import { CHECKSUM_FILE, DATA_FILE, PAGE_BYTES } from "./lmdb-format.ts";
 import { descriptorBytes } from "./lmdb-leaves.ts";
 import { markedState, noteState } from "./lmdb-mark.ts";
 import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./lmdb-meta.ts";
@@ -79,7 +79,7 @@ function checkedState(file: StoreFile): StoredState | undefined {
   const meta = [flushed, ...committed].find(
     (each) => each && equalBytes(each.state, checksums.state),
   );
-  if (meta === undefined) rejectStaleMetas(file, metaOfState(checksums.state));
+  if (meta === undefined) rejectStaleMetas(file, checksums);
   if (meta === undefined || hasForeignCommit(file, meta)) return undefined;
   return { meta: requireRoots(file, meta), checksums };
 }
@@ -100,14 +100,15 @@ function hasForeignCommit(file: StoreBytes, checked: Meta): boolean {
 }
 
 /**
- * A data file that is older than its checksums may be a copy that was put back. But if its metas do
- * not follow each other, a write of page 0 was lost, and later commits have overwritten its state.
+ * A data file that is older than its checksums may be a copy, or the work of an earlier release. But if
+ * it has the pages of their state, a write of a meta was lost, and they have overwritten the older states.
  */
-function rejectStaleMetas(file: StoreBytes, checked: Meta): void {
-  const { committed, flushed } = readMetas(file);
-  const newest = newestMeta(file);
-  if (newest.transaction >= checked.transaction || newest.main.rows !== checked.main.rows) return;
-  const isFlushed = newest.isFlushed || flushed?.transaction === newest.transaction;
-  if (isFlushed && Math.abs(committed[0].transaction - committed[1].transaction) === 1) return;
+function rejectStaleMetas(file: StoreBytes, checksums: PageChecksums): void {
+  const { transaction, main } = metaOfState(checksums.state);
+  const { root } = main;
+  if (root === undefined || !checksums.matches(root, file.read(root * PAGE_BYTES, PAGE_BYTES)))
+    return;
+  // A transaction leaves the state before it intact.
+  if (markedState(file).transaction >= transaction - 1) return;
   throw new LmdbCorruptionError(0, `is older than the file ${CHECKSUM_FILE} next to it`);
 }

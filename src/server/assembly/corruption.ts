@@ -2,25 +2,35 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { lastCorruption } from "../bootstrap/index.ts";
+import { lastCorruption, recordCorruption } from "../bootstrap/index.ts";
 import { CorruptionCheck, isContradicted, type PeerHash, Scrubber } from "../jobs/index.ts";
 import { fetchHash } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
 
+const CALLER = "assembly/corruption.ts";
+
 /** Stops the member when its store is corrupt, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onDamage((damage) => member.fail(damage));
+  let last = lastCorruption(disk, paths);
+  const repaired = (pages: readonly number[]): void => {
+    const text =
+      "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
+    logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
+    recordCorruption(disk, paths, new Error(text));
+    last = lastCorruption(disk, paths);
+  };
   const scrubber = new Scrubber({
     intervalMs: config.corruptionChecks.scrubMs,
     backend,
     store: engines.store,
+    repaired,
     work: member.background.register(() => 0),
     clock,
     logger,
   });
-  const last = lastCorruption(disk, paths);
   metrics.collectEach("etcdx_corruption_detected_seconds", (emit) => {
     if (last !== undefined) emit(last.timeMs / 1000, config.name, last.file);
   });

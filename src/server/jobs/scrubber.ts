@@ -31,6 +31,8 @@ export interface ScrubberOptions {
   readonly intervalMs: number;
   readonly backend: Pick<Backend, "hasAllChecksums" | "scrub" | "usedBytes">;
   readonly store: Pick<MvccStore, "beginIndexCheck">;
+  /** Called for damage that the scrubber has repaired by itself. */
+  readonly repaired: (pages: readonly number[]) => void;
   readonly work: BackgroundWork;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -93,11 +95,12 @@ export class Scrubber {
   }
 
   async #checkPages(): Promise<void> {
-    const { backend, work, clock } = this.#options;
+    const { backend, repaired, work, clock } = this.#options;
     work.begin();
     while (!work.isStopped) {
       const beganMs = clock.monotonicMs();
-      const { pages, isDone } = await backend.scrub();
+      const { pages, isDone, rewritten = [] } = await backend.scrub();
+      if (rewritten.length > 0) repaired(rewritten);
       await work.wrote(clock.monotonicMs() - beganMs);
       if (isDone) return;
       await this.#pace(pages * lmdbFormat.PAGE_BYTES);
