@@ -8,6 +8,8 @@ import type { Member } from "../membership/index.ts";
 export interface LocalData {
   /** `incomplete`: the WAL or the store is missing or corrupt, or the WAL has lost acknowledged entries. */
   readonly state: "empty" | "incomplete" | "intact";
+  /** Whether it is `incomplete` only by a report of the last run, which a check may refute or repair. */
+  readonly isUnchecked?: boolean;
   /** From the WAL, or recorded next to the store. */
   readonly identity: { readonly clusterId: bigint; readonly memberId: bigint } | undefined;
   /** The members in the store, which identify its cluster when `identity` is unknown. */

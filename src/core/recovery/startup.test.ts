@@ -55,6 +55,16 @@ test("a rejoin neither adds a stranger nor makes a learner a voter", () => {
   expect(step(EMPTY, member(1n, true))).toEqual(waits("a learner does not rejoin"));
 });
 
+test("a reported corruption is checked locally only while the others are no quorum", () => {
+  const reported: LocalData = { ...EMPTY, state: "incomplete", isUnchecked: true };
+  const peers = ["2", "3"].map((id) => ({ kind: "starting", name: id, urls: [id] }) as const);
+  const view = { peers, initial: undefined, learnersMax: 1, unixSeconds: NOW };
+  expect(startupStep({ ...view, local: reported })).toEqual({ kind: "resume" });
+  expect(startupStep({ ...view, local: { ...reported, isUnchecked: false } }).kind).toBe("wait");
+  expect(step(reported, member(1n)).kind).toBe("remove");
+  expect(step(reported, joined(NOW))).toEqual(waits("check its disk"));
+});
+
 const joined = (seconds: number) => member((0xacceden << 40n) | (BigInt(seconds) << 16n));
 
 test("a member rejoins three times a day at most", () => {

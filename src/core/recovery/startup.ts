@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { majorityOf } from "../../base/majority.ts";
 import { bootstrapStep } from "./bootstrap.ts";
 import { rejoinStep } from "./rejoin.ts";
 import type { StartupStep, StartupView } from "./startup-view.ts";
@@ -11,7 +12,14 @@ export function startupStep(view: StartupView): StartupStep {
   if (local.state === "incomplete" && peers.length === 0) return { kind: "resume" };
   const mayBootstrap = local.state === "empty" && local.marker === undefined;
   const step = mayBootstrap && initial !== undefined ? bootstrapStep(view, initial) : undefined;
-  return step ?? rejoinStep(view);
+  const next = step ?? rejoinStep(view);
+  // A cause that all members share would otherwise keep each waiting for the others.
+  const checksItself = next.kind === "wait" && local.isUnchecked === true && !isQuorumRunning(view);
+  return checksItself && !isReplaced(view) ? { kind: "resume" } : next;
+}
+
+function isQuorumRunning({ peers }: StartupView): boolean {
+  return peers.filter(({ kind }) => kind === "member").length >= majorityOf(peers.length + 1);
 }
 
 /**

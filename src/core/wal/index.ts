@@ -56,6 +56,7 @@ export {
 export { decodeSnapshotRecord, type RecordTaker, takeRecord } from "./record-data.ts";
 export { cutTornTail, type WalRepair } from "./repair.ts";
 export { checkSequence, listSegments } from "./segments.ts";
+export { lostSyncedRecords } from "./synced-end.ts";
 export { WalTail } from "./tail.ts";
 export { type WalContents, WalValidator } from "./validator.ts";
 export { type SegmentVisit, visitSegment } from "./visit.ts";

@@ -5,12 +5,13 @@ import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import {
   checkSequence,
   FIX_DAMAGE,
+  lostSyncedRecords,
   type SegmentName,
   type SegmentVisit,
   visitSegment,
   WalError,
 } from "../../core/wal/index.ts";
-import { diskCause, diskRemedy } from "../disk-problem.ts";
+import { attempt, diskCause, diskRemedy } from "../disk-problem.ts";
 import type { Findings } from "../finding.ts";
 import { WalContinuity } from "./continuity.ts";
 
@@ -70,6 +71,7 @@ export function surveyWal(
     const end = visit === undefined ? undefined : endOf(file, visit, isLast, findings);
     torn = end?.torn;
     crc = visit?.crc ?? 0;
+    if (end?.isSound === true && isLast) checkSynced(disk, directory, visit?.offset ?? 0, findings);
     if (end?.isSound === true) continue;
     isWhole = false;
     crc = 0;
@@ -147,6 +149,11 @@ function endOf(
   }
   if (strayOffset !== undefined) tellStray(file, visit, isLast, findings);
   return { isSound: true, torn: undefined };
+}
+
+function checkSynced(disk: Disk, directory: string, end: number, findings: Findings): void {
+  const loss = attempt(() => lostSyncedRecords(disk, directory, end));
+  if (loss !== undefined) findings.error(loss.file, loss.problem, loss.fix);
 }
 
 function tellStray(

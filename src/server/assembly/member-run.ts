@@ -230,7 +230,8 @@ export class MemberRun {
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,
-      wal: { ...wal, recordsSyncedEnd: this.#config.rejoin },
+      // Without syncs, the recorded end could reach the disk before the records.
+      wal: { ...wal, recordsSyncedEnd: this.#config.rejoin && !this.#config.unsafeNoFsync },
     });
     this.#cleanup.add(() => opened.backend.close());
     this.#cleanup.add(() => opened.state.wal.close());

@@ -20,6 +20,8 @@ const CALLER = "bootstrap/check-data.ts";
 export interface CheckDataOptions {
   /** Whether peers may replace the data. If not, the member starts whenever that is safe. */
   readonly mayRejoin: boolean;
+  /** Whether it may have peers although they cannot replace the data now. */
+  readonly mayHavePeers?: boolean | undefined;
   readonly forceNewCluster?: boolean | undefined;
   readonly wal?: WalOptions | undefined;
   readonly logger: Logger;
@@ -36,7 +38,7 @@ export interface CheckedData {
  * and other errors if they cannot be read; neither is changed then.
  */
 export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOptions): CheckedData {
-  const { mayRejoin, forceNewCluster = false, logger, wal } = options;
+  const { mayRejoin, mayHavePeers = mayRejoin, forceNewCluster = false, logger, wal } = options;
   const found = examineStore(disk, paths, options);
   const needsRebuild = found instanceof DamagedStoreError;
   const stored = needsRebuild || found === undefined ? openMemoryBackend() : found;
@@ -45,7 +47,7 @@ export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOption
     const start = logStart(disk, paths);
     if (needsRebuild && start.index > 0) throw found;
     checkVersions(paths, stored, logger);
-    const isAlone = forceNewCluster || (!mayRejoin && memberIdsIn(stored).length <= 1);
+    const isAlone = forceNewCluster || (!mayHavePeers && memberIdsIn(stored).length <= 1);
     const log = openLog(disk, paths, { start, consistentIndex, isAlone }, logger, wal);
     return { log, damage: needsRebuild ? found : undefined };
   } catch (cause) {

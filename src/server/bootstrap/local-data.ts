@@ -10,23 +10,27 @@ import { hasMarker, rejoinMarker } from "./marker-files.ts";
 import { readOrigin } from "./origin-file.ts";
 import { rejoinedIds } from "./rejoined-ids.ts";
 
+/** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
+export type KnownDamage = "none" | "reported" | "proven";
+
 /**
  * What a member's data and WAL directories contain. Changes nothing, and looks for no backups.
  * Only opening the files shows whether they are damaged, so the caller says that.
  */
-export function localData(disk: Disk, paths: DataPaths, isDamaged = false): LocalData {
+export function localData(disk: Disk, paths: DataPaths, damage: KnownDamage = "none"): LocalData {
   const hasWal = Wal.exists(disk, paths.wal);
   const metadata = hasWal ? readMetadata(disk, paths.wal) : undefined;
   const stored = storedState(disk, paths);
   const isReadable = stored !== undefined && stored !== "damaged";
   const hasStore = stored === "damaged" || (isReadable && stored.boundary.consistentIndex > 0);
   const state = (): LocalData["state"] => {
-    if (isDamaged || hasMarker(disk, paths, "lost-entries")) return "incomplete";
+    if (damage !== "none" || hasMarker(disk, paths, "lost-entries")) return "incomplete";
     if (hasWal) return "intact";
     return hasStore ? "incomplete" : "empty";
   };
   return {
     state: state(),
+    isUnchecked: damage === "reported",
     identity: metadata
       ? decodeMetadata(metadata)
       : hasStore || hasWal

@@ -18,7 +18,8 @@ import { recordCorruption } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { DamagedDataError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
-import { rejectIfMarked, removeMarker } from "./marker-files.ts";
+import type { KnownDamage } from "./local-data.ts";
+import { hasMarker, rejectIfMarked, removeMarker } from "./marker-files.ts";
 import {
   type FoundingOptions,
   foundMember,
@@ -72,29 +73,30 @@ export async function openMember(
     if (!forceNewCluster) rejectIfMarked(disk, paths);
     return resume(disk, paths, options, { mayRejoin: false });
   }
-  const start = async (isDamaged: boolean): Promise<OpenedMember> => {
+  const start = async (damage: KnownDamage): Promise<OpenedMember> => {
     const { backupDir } = rejoining;
     const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
     const plan = await rejoining
-      .plan(localDisk(disk, paths, { backups, isDamaged }))
+      .plan(localDisk(disk, paths, { backups, damage }))
       .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     rejectIfMarked(disk, paths, ["lost-entries"]);
-    // Damaged data is resumed only if there are no peers.
-    return resume(disk, paths, options, { mayRejoin: !isDamaged });
+    // Damaged data is resumed only if no peers can replace it.
+    const peers = { mayRejoin: damage === "none", mayHavePeers: damage !== "proven" };
+    return resume(disk, paths, options, peers);
   };
-  return start(false).catch((error: unknown) => {
+  const repair = (error: unknown, damage: KnownDamage): Promise<OpenedMember> => {
     if (!(error instanceof DamagedDataError)) throw error;
-    const fields = { "data-dir": paths.data, error: error.message };
-    logger.log(
-      "error",
-      CALLER,
-      "the data is corrupt; looking for peers to replace it from",
-      fields,
-    );
+    const text = "the data is corrupt; looking for peers to replace it from";
+    logger.log("error", CALLER, text, { "data-dir": paths.data, error: error.message });
     recordCorruption(disk, paths, error);
-    return start(true);
+    return start(damage);
+  };
+  return start("none").catch((error: unknown) => {
+    const isReported = hasMarker(disk, paths, "corrupt") && !hasMarker(disk, paths, "lost-entries");
+    if (!isReported || !(error instanceof DamagedDataError)) return repair(error, "proven");
+    return repair(error, "reported").catch((proof: unknown) => repair(proof, "proven"));
   });
 }
 
@@ -102,10 +104,10 @@ async function resume(
   disk: Disk,
   paths: DataPaths,
   options: OpenMemberOptions,
-  { mayRejoin }: Pick<CheckDataOptions, "mayRejoin">,
+  peers: Pick<CheckDataOptions, "mayRejoin" | "mayHavePeers">,
 ): Promise<OpenedMember> {
   if (!Wal.exists(disk, paths.wal)) return begin(disk, paths, options);
-  const reopening = { ...options, mayRejoin };
+  const reopening = { ...options, ...peers };
   try {
     return await reopen(disk, paths, reopening);
   } catch (error) {

@@ -9,11 +9,13 @@ import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { listRecords } from "../../../src/core/wal/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
+import { verifyWal } from "../../../src/offline/wal/verify.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { writeMarker } from "../../../src/server/bootstrap/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { clientOf, freshDataDir, ownServer, put, startIn, storedKeys } from "./members.ts";
+import { clientOf, freshDataDir, ownServer, put, putMany, startIn, storedKeys } from "./members.ts";
 
 test("a member whose WAL lost an acknowledged write forms no quorum with one that lags", async () => {
   const commands = [ownServer(), ownServer(), ownServer()];
@@ -27,6 +29,8 @@ test("a member whose WAL lost an acknowledged write forms no quorum with one tha
   const records = listRecords(new NodeDisk(), paths.wal);
   const write = records.find(({ data }) => Buffer.from(data).includes("acknowledged"));
   truncateSync(write?.file ?? "", write?.offset);
+  const { findings } = await verifyWal({ disk: new NodeDisk(), dataDir: paths.data, walDir: "" });
+  expect(findings.list.map(({ problem }) => problem).join()).toContain("it was synced up to");
 
   await Promise.all([cluster.begin(1), cluster.begin(2)]);
   await cluster.member(1).process?.logged("1 of the 2 other voters respond");
@@ -36,6 +40,23 @@ test("a member whose WAL lost an acknowledged write forms no quorum with one tha
   await cluster.sameHash();
   expect(await cluster.ask(1, storedKeys)).toEqual(new Set(["acknowledged"]));
   expect(existsSync(join(paths.member, "previous/member/snap/store.lmdb"))).toBe(true);
+});
+
+test("members that have all reported corruption check their own stores, and start", async () => {
+  const commands = [ownServer(), ownServer(), ownServer()];
+  const args = ["--rejoin", "--snapshot-count=5", "--log-level=info"];
+  const cluster = await TestCluster.start(commands, tempDir(), { args });
+  onTestFinished(() => cluster.dispose());
+  await cluster.ask(0, (client) => putMany(client, "key", 20));
+  const keys = await cluster.ask(0, storedKeys);
+  for (const { process } of cluster.members) await process?.logged("saved snapshot");
+  await Promise.all([0, 1, 2].map((at) => cluster.kill(at)));
+  for (const { dataDir } of cluster.members) {
+    writeMarker(new NodeDisk(), dataPaths(dataDir, undefined), "corrupt", "a fault that all share");
+  }
+  await Promise.all([0, 1, 2].map((at) => cluster.run(at)));
+  await cluster.sameHash();
+  expect(await cluster.ask(0, storedKeys)).toEqual(keys);
 });
 
 const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util snapshot restore.*\n$/;

@@ -98,7 +98,7 @@ function classify(disk: SimDisk): DiskKind {
     return hasAll ? "intact" : "rolled back unnoticed";
   } catch (error) {
     if (!(error instanceof DamagedDataError)) throw error;
-    const local = localData(disk, PATHS, true);
+    const local = localData(disk, PATHS, "proven");
     expect(local).toMatchObject({ state: "incomplete", identity: IDENTITY });
     return "rolled back";
   }
@@ -174,6 +174,8 @@ test("a member without peers starts despite a lost WAL end, or a report that its
   );
   writeMarker(disk, PATHS, "corrupt", "a wrong page");
   expect(() => checkData(disk, PATHS, START)).toThrow("a wrong page");
+  const unhelped = { ...START, mayRejoin: false, mayHavePeers: true };
+  expect(() => checkData(disk, PATHS, unhelped)).toThrow("it was synced up to");
   expect(checkData(disk, PATHS, { ...START, mayRejoin: false }).log.entries).toHaveLength(2);
   expect(classify(disk)).toBe("rolled back unnoticed");
 });
