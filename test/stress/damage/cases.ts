@@ -10,7 +10,14 @@ import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Violation } from "../chaos/violation.ts";
 import { Clients } from "./clients.ts";
-import { type DamageKind, damageFile, damageKinds, type FileKind, fileKinds } from "./files.ts";
+import {
+  type DamageKind,
+  damageFile,
+  damageKinds,
+  type FileKind,
+  fileKinds,
+  newestSnapshot,
+} from "./files.ts";
 import { hasEnded, type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
@@ -118,7 +125,9 @@ export class DamagedCluster {
     const { dataDir, process } = this.#cluster.member(at);
     if (this.#cases++ === 0) await clients.fill();
     await clients.compact(at);
-    await clients.write(at);
+    // An earlier case may have cost the member its only snapshot file.
+    do await clients.write(at);
+    while (file === "snapshot" && newestSnapshot(dataDir) === undefined);
     if (this.#cluster.processes.some(hasEnded)) {
       throw new Violation(`a member exited after its case\n${this.#logs}`);
     }

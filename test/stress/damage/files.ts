@@ -52,9 +52,13 @@ const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Targ
     return { path: last.file, offset: () => end - random.intBelow(span) };
   },
   checksums: ({ store }, random) => wholeFile(join(store, "checksums"), random),
-  snapshot: ({ snap }, random) =>
-    wholeFile(join(snap, new Snapshotter(disk, snap).list()[0] ?? "none.snap"), random),
+  snapshot: ({ data, snap }, random) =>
+    wholeFile(join(snap, newestSnapshot(data) ?? "none.snap"), random),
 };
+
+export function newestSnapshot(dataDir: string): string | undefined {
+  return new Snapshotter(disk, dataPaths(dataDir, undefined).snap).list()[0];
+}
 
 function wholeFile(path: string, random: SeededRandom): Target {
   const size = withFile(path, (file) => file.size());
