@@ -93,8 +93,12 @@ export class TestCluster {
     await options.prepare?.(cluster.members, cluster.#list());
     const { absent = [] } = options;
     const present = commands.flatMap((_, at) => (absent.includes(at) ? [] : [at]));
-    await Promise.all(present.map((at) => cluster.run(at)));
-    return cluster;
+    const starts = await Promise.allSettled(present.map((at) => cluster.run(at)));
+    const failed = starts.find((start) => start.status === "rejected");
+    if (failed === undefined) return cluster;
+    // The caller gets no cluster, so it could not stop the members that have started.
+    await cluster.dispose();
+    throw failed.reason;
   }
 
   async #newMember(command: ServerCommand): Promise<ClusterMember> {
