@@ -60,9 +60,8 @@ export function storeError(paths: DataPaths, cause: unknown): DataDirError {
   }
   const reason = errorText(cause);
   return new DataDirError(
-    `cannot open the store ${paths.storeFile} (${reason}); make it and lock.mdb beside it readable ` +
-      "and writable for this user, or, if the file is corrupt, restore the whole data directory " +
-      "from a copy",
+    `cannot open the store ${paths.storeFile} (${reason}); make all files in its directory ` +
+      "readable and writable for this user, and check the disk",
     { cause },
   );
 }
