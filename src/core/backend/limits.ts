@@ -118,6 +118,11 @@ export const COLD_CLIENT_MS = 1000;
 export const COLD_CLIENTS_MAX = 1000;
 /** The keys of a slice that is read ahead. */
 export const READ_AHEAD_KEYS = 128;
+/**
+ * A slice that has waited so long is not read ahead. Each read needs an iteration of the event loop, so
+ * on a busy member they are slow even if the pages are cached.
+ */
+export const READ_AHEAD_WAIT_MS_MAX = 1000;
 /** Ranges that wait to be read ahead; further ones are rejected, except a client's first. */
 export const READ_AHEAD_WAITING_MAX = 10_000;
 /** Concurrent reads for one slice: as many as Node has threads for them. */

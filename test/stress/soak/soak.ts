@@ -119,8 +119,9 @@ class Soak {
     this.#calls.paced(spaceRate ?? peakPerSecond * share);
     await Promise.race([this.#hold(), chores]);
     const requests = this.#calls.answered - before;
-    await this.#calls.stop();
+    // A compaction fails if nothing was written since the one before.
     this.#stop.abort();
+    await this.#calls.stop();
     await chores;
     const { refused } = this.#workload;
     const { events, renewals } = this.#streams;

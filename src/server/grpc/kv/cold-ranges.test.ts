@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { COLD_CLIENT_MS, READ_AHEAD_KEYS, READ_SLICE_MS } from "../../../core/backend/index.ts";
+import {
+  COLD_CLIENT_MS,
+  READ_AHEAD_KEYS,
+  READ_AHEAD_WAIT_MS_MAX,
+  READ_SLICE_MS,
+} from "../../../core/backend/index.ts";
 import { Slices } from "../../replica/index.ts";
 import { ColdRanges } from "./cold-ranges.ts";
 
@@ -96,4 +101,13 @@ test("many ranges are read ahead one at a time, and clients take turns", async (
   const ended: string[] = [];
   await Promise.all([..."aaaaaab"].map((client) => list(client).then(() => ended.push(client))));
   expect([readingMax(), ended.join("")]).toEqual([1, "baaaaaa"]);
+});
+
+test("slices that have waited too long are not read ahead", async () => {
+  const { state, list } = member();
+  await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  const lists = [list("a", { isOnDisk: false, stepMs: 0 }), list("a"), list("a")];
+  state.nowMs += READ_AHEAD_WAIT_MS_MAX;
+  const [, , events] = await Promise.all(lists);
+  expect(events).toBe(Array(9).fill("step").join(" "));
 });

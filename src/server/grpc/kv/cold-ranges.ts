@@ -7,6 +7,7 @@ import {
   COLD_CLIENT_MS,
   COLD_CLIENTS_MAX,
   READ_AHEAD_KEYS,
+  READ_AHEAD_WAIT_MS_MAX,
   READ_AHEAD_WAITING_MAX,
   READ_SLICE_MS,
 } from "../../../core/backend/index.ts";
@@ -99,8 +100,11 @@ export class ColdRanges {
   #enqueue(range: RangeSteps, client: string, resume: () => void): boolean {
     const waiting = this.#waiting;
     if (waiting.length >= READ_AHEAD_WAITING_MAX && waiting.lengthOf(client) > 0) return false;
+    const { clock } = this.#options;
+    const untilMs = clock.monotonicMs() + READ_AHEAD_WAIT_MS_MAX;
     waiting.push(client, () => {
-      const read = this.#readAhead(range, client);
+      const isLate = clock.monotonicMs() >= untilMs;
+      const read = isLate ? Promise.resolve() : this.#readAhead(range, client);
       // A step that throws must not stop the reads for other ranges.
       void read.then(resume);
       return read;
