@@ -30,7 +30,7 @@ export function bucketError(
 ): BucketError {
   // These errors quote the output of a credential process, or the response of a token service.
   if (secrets.length === 0) return new BucketError(`${what}: ${NO_CREDENTIALS} (${nameOf(cause)})`);
-  const status: number | undefined = Object(cause).$metadata?.httpStatusCode;
+  const status = httpStatusOf(cause);
   const message = String(Object(cause).message || (errorCode(cause) ?? nameOf(cause)));
   const text = status === undefined ? message : `${nameOf(cause)} (HTTP ${status}): ${message}`;
   const hidden = secrets.reduce<string>(
@@ -43,6 +43,10 @@ export function bucketError(
     `${what}: ${hidden.split("\n")[0]?.slice(0, MESSAGE_LENGTH_MAX)}`,
     isRejected,
   );
+}
+
+export function httpStatusOf(error: unknown): number | undefined {
+  return Object(error).$metadata?.httpStatusCode;
 }
 
 function nameOf(error: unknown): string {

@@ -30,6 +30,22 @@ export function findRclone(): string | undefined {
   );
 }
 
+/** With these, the SDK contacts nothing but this port of loopback, and reads no profile. */
+export function s3Environment(port: number): Record<string, string> {
+  return {
+    AWS_ENDPOINT_URL: `http://127.0.0.1:${port}`,
+    AWS_ENDPOINT_URL_S3: "",
+    AWS_ACCESS_KEY_ID: ACCESS_KEY,
+    AWS_SECRET_ACCESS_KEY: SECRET_KEY,
+    AWS_SESSION_TOKEN: "",
+    AWS_PROFILE: "",
+    AWS_CONFIG_FILE: "/dev/null",
+    AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
+    AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "false",
+    AWS_EC2_METADATA_DISABLED: "true",
+  };
+}
+
 /** A real S3 server on loopback, behind a proxy that injects faults. Its objects are files. */
 export class S3Server implements AsyncDisposable {
   /** Called for each request. */
@@ -67,20 +83,8 @@ export class S3Server implements AsyncDisposable {
     return server;
   }
 
-  /** With these, the SDK contacts nothing but this server, and reads no profile. */
   get environment(): Record<string, string> {
-    return {
-      AWS_ENDPOINT_URL: `http://127.0.0.1:${(this.#proxy.address() as AddressInfo).port}`,
-      AWS_ENDPOINT_URL_S3: "",
-      AWS_ACCESS_KEY_ID: ACCESS_KEY,
-      AWS_SECRET_ACCESS_KEY: SECRET_KEY,
-      AWS_SESSION_TOKEN: "",
-      AWS_PROFILE: "",
-      AWS_CONFIG_FILE: "/dev/null",
-      AWS_SHARED_CREDENTIALS_FILE: "/dev/null",
-      AWS_IGNORE_CONFIGURED_ENDPOINT_URLS: "false",
-      AWS_EC2_METADATA_DISABLED: "true",
-    };
+    return s3Environment((this.#proxy.address() as AddressInfo).port);
   }
 
   /** The file or directory of a URL below `s3://bucket`. */

@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Responses that S3 and compatible servers give, but rclone does not.
+
+import { once } from "node:events";
+import { writeFileSync } from "node:fs";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { join } from "node:path";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
+import { deleteObject, listObjects, readObject, uploadFile } from "../../../src/platform/s3.ts";
+import { s3Environment } from "../../support/harness/s3-server.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+const PREFIX = "s3://bucket/etcd";
+
+type Response = readonly [status: number, body?: string];
+
+let respond: (method: string, query: URLSearchParams) => Response;
+const server = createServer((request, response) => {
+  request.resume().once("end", () => {
+    const { searchParams } = new URL(request.url ?? "", "http://server");
+    const [status, body] = respond(request.method ?? "", searchParams);
+    response.writeHead(status).end(body);
+  });
+});
+
+beforeAll(async () => {
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const variables = s3Environment((server.address() as AddressInfo).port);
+  for (const [name, value] of Object.entries(variables)) vi.stubEnv(name, value);
+});
+
+afterAll(() => {
+  vi.unstubAllEnvs();
+  server.close().closeAllConnections();
+});
+
+const failure = (status: number, code: string): Response => [
+  status,
+  `<Error><Code>${code}</Code></Error>`,
+];
+const success = (fields: string): Response => [200, `<Result>${fields}</Result>`];
+
+test("a listing continues after an empty page, and a web page is no listing", async () => {
+  respond = (_, query) =>
+    success(
+      query.has("continuation-token")
+        ? "<IsTruncated>false</IsTruncated><Contents><Key>etcd/a</Key><Size>1</Size></Contents>"
+        : "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>",
+    );
+  expect(await listObjects(PREFIX)).toEqual([{ name: "a", bytes: 1 }]);
+  respond = () => [200, "<html><body>Sign in</body></html>"];
+  await expect(listObjects(PREFIX)).rejects.toThrow("is not a listing");
+});
+
+test("a missing object counts as deleted, and an empty one can be read", async () => {
+  respond = (method) =>
+    method === "GET" ? failure(416, "InvalidRange") : failure(404, "NoSuchKey");
+  await deleteObject(`${PREFIX}/a`);
+  expect((await readObject(`${PREFIX}/a`).next()).done).toBe(true);
+});
+
+test("a part outlasts failures, and other uploads of the file are aborted only afterwards", async () => {
+  const path = join(tempDir(), "backup");
+  writeFileSync(path, Buffer.alloc((8 << 20) + 1));
+  const steps: string[] = [];
+  let failures = 3;
+  respond = (method, query) => {
+    if (query.get("partNumber") === "2" && failures-- > 0) return failure(500, "InternalError");
+    if (method === "GET")
+      return success("<Upload><Key>etcd/a</Key><UploadId>other</UploadId></Upload>");
+    steps.push(`${method} ${query.get("uploadId") ?? "new"}`);
+    return method === "DELETE"
+      ? failure(500, "InternalError")
+      : success("<UploadId>own</UploadId>");
+  };
+  await uploadFile(path, `${PREFIX}/a`);
+  expect([...new Set(steps)]).toEqual(["POST new", "PUT own", "POST own", "DELETE other"]);
+});
