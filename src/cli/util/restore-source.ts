@@ -3,7 +3,7 @@
 // What a restore says about its source, so that an incomplete result does not look complete.
 
 import { existsSync } from "node:fs";
-import { type ChosenHistory, historyText } from "../../offline/archive/choose-history.ts";
+import type { ChosenHistory } from "../../offline/archive/choose-history.ts";
 import { pointText } from "../../offline/archive/target.ts";
 import { backupsNextTo, describeBackup } from "../../offline/backups.ts";
 import type { Replayed } from "../../offline/build/replay-archive.ts";
@@ -70,12 +70,10 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
 }
 
 function historyWarnings(catalog: ChosenHistory): string[] {
-  if (catalog.history === undefined || catalog.isNamed) return [];
-  const others = catalog.histories.filter(({ history }) => history !== catalog.history);
-  if (others.length === 0) return [];
+  if (catalog.unused.length === 0) return [];
   return [
     `Warning: using history ${catalog.history}; ${catalog.location} also has:`,
-    ...others.map((span) => `  --history ${historyText(catalog, span)}`),
+    ...catalog.unused.map((text) => `  --history ${text}`),
   ];
 }
 

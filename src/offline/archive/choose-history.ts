@@ -15,8 +15,8 @@ import { targetText } from "./target.ts";
 export interface ChosenHistory extends Catalog {
   /** Undefined if no history fits the target, or the files name none. */
   readonly history: HistoryId | undefined;
-  /** Whether the user has selected it. */
-  readonly isNamed: boolean;
+  /** The descriptions of the other histories; none if the user has selected this one. */
+  readonly unused: readonly string[];
   /** If the history has forked, the fingerprint of the first entry of the wanted branch. */
   readonly branch: number | undefined;
 }
@@ -65,7 +65,9 @@ export function chooseHistory(catalog: Catalog, target: Target, wanted: string):
       ({ path, revision }) => revision === undefined || isListed(bases, path),
     ),
     history: span?.history,
-    isNamed: wanted !== "",
+    unused: catalog.histories
+      .filter((each) => wanted === "" && span !== undefined && each !== span)
+      .map((each) => historyText(catalog, each)),
     branch: branch === undefined ? undefined : Number.parseInt(branch, 16),
   };
 }
@@ -115,7 +117,7 @@ function historyError(catalog: Catalog, problem: string, spans: readonly History
   );
 }
 
-export function historyText({ bases }: Catalog, span: HistorySpan): string {
+function historyText({ bases }: Catalog, span: HistorySpan): string {
   const [first, last] = [span.firstMs, span.lastMs].map((ms) => new Date(ms).toISOString());
   const count = bases.filter(({ history }) => history === span.history).length;
   const revisions = `revisions ${span.lowestRevision} to ${span.highestRevision}`;

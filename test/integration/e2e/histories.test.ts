@@ -67,8 +67,8 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   await snapshot("restore", ...from, "--to=2", "--data-dir", second);
   expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 3);
   const [old = "", next = ""] = await historiesIn(directory);
-  expect((await restore(...from, "--to=latest")).stderr).toContain(
-    `Warning: using history ${next}`,
+  expect((await restore(...from, "--to=latest")).stderr).toMatch(
+    new RegExp(`Warning: using history ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),
   );
   expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
   expect((await restore(...from, "--to=2", `--bump-revision=${BUMP}`)).stderr).toContain(
