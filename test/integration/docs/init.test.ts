@@ -6,7 +6,7 @@ import { test } from "vitest";
 import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
 const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1");
@@ -14,6 +14,7 @@ const runsAll = orLeftOut(isThorough, "the manual's longer procedures need THORO
 async function runbook(): Promise<Runbook> {
   requireFreshBuild();
   const book = await Runbook.create();
+  book.add(LONG_TIMEOUTS);
   book.add(`etcdx() {
     if [ "$1" = init ]; then follow_printed command etcdx "$@"; else command etcdx "$@"; fi
   }

@@ -9,7 +9,7 @@ import { orLeftOut } from "../../support/harness/left-out.ts";
 import { findRclone, NO_RCLONE, S3Server } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { isThorough } from "../../support/harness/thorough.ts";
-import { Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
+import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "./runbook.ts";
 
 const canRun =
   orLeftOut(isThorough, "the manual's longer procedures need THOROUGH=1") &&
@@ -29,19 +29,24 @@ test.runIf(canRun)(
     const key = await generateX25519Identity();
     const variables = Object.entries(s3.environment).map(([name, value]) => `${name}=${value}`);
     const book = await Runbook.create();
+    book.add(LONG_TIMEOUTS);
     book.add(`echo ${key} >backup.key; printf '%s\\n' ${variables.join(" ")} >aws.env
     follow_printed etcdx init n1=10.0.0.1:2379 n2=10.0.0.2:2379 n3=10.0.0.3:2379 \\
       --backup-to s3://my-backups/etcd --backup-recipients ${await identityToRecipient(key)} --environment-file aws.env
     follow_printed etcdx init add-client app
     lease=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put leased v --lease=$lease
-    # Each acknowledged write is noted with its time in milliseconds.
-    (n=0; while etcdx ctl put w/$((++n)) v >/dev/null 2>&1; do echo w/$n $(date +%s%3N); done >written) &
-    listed() { env $(cat aws.env) etcdx util snapshot list s3://my-backups/etcd; }
-    until listed | grep -q revision && [ -s written ] &&
-      [ $(($(date +%s%3N) - $(head -1 written | cut -d' ' -f2))) -gt 20000 ]; do sleep 1; done
-    lostMs=$(date +%s%3N)`);
+    # Each acknowledged write is noted with its revision.
+    (n=0; while :; do
+      response=$(etcdx ctl put w/$((++n)) v -w json 2>/dev/null) || continue
+      echo w/$n $(grep -Po '"revision":\\K\\d+' <<<"$response"); sleep 0.5
+    done >written) &
+    writer=$! bucket=${s3.pathOf("s3://my-backups/etcd")}
+    uploaded() { ls $bucket/archive | grep -Po '\\d+(?=-\\w+\\.seg\\.age$)' | sort -n | tail -1; }
+    until [ -s written ] && ls $bucket/*.db.age && revision=$(uploaded) &&
+      [ $revision -gt $(head -1 written | cut -d' ' -f2) ]; do sleep 0.5; done >/dev/null 2>&1`);
     book.add('grep -q \'"op":"auth.enable"\' $MACHINES/n?/var/*/etcdx/audit.log');
     for (const machine of [1, 2, 3]) book.add(LOSE_HOST, machine);
+    book.add("kill $writer $(cat /proc/$writer/task/*/children) || true");
 
     // Without a restore, members that have kept only their configuration must wait.
     for (const machine of [1, 2, 3]) book.add("systemctl start --no-block etcdx", machine);
@@ -52,7 +57,7 @@ test.runIf(canRun)(
 
     book.follow("object-storage.md", "Restore to new hosts");
     book.add(`etcdx ctl get --prefix w/ --keys-only | sort >restored
-    awk -v until=$((lostMs - 15000)) '$2 < until { print $1 }' written | sort >needed
+    awk -v last=$revision '$2 <= last { print $1 }' written | sort >needed
     [ -s needed ] && [ -z "$(comm -13 restored needed)" ] || exit 1
     etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
     etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);

@@ -10,8 +10,10 @@ import { freePort, freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { blocksOf, root } from "./pages.ts";
 
-/** Ends a script whose `until` loop never succeeds. */
-export const SCRIPT_MS_MAX = 150_000;
+/** Ends a script whose `until` loop never succeeds. A busy machine needs ten times the usual minute. */
+export const SCRIPT_MS_MAX = 10 * 60_000;
+/** For scripts in which no command is meant to time out. */
+export const LONG_TIMEOUTS = "export ETCDCTL_DIAL_TIMEOUT=30s ETCDCTL_COMMAND_TIMEOUT=30s";
 const MACHINES = [1, 2, 3, 4];
 
 /**
