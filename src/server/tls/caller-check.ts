@@ -51,7 +51,7 @@ export function handshakeProblem(error: HandshakeError, socket: TLSSocket): stri
 export async function refusalOfCaller(
   socket: TLSSocket,
   rules: CallerRules,
-  { revoked, verifiers }: Pick<Identity, "revoked" | "verifiers">,
+  { revoked, verifiers, sessions }: Pick<Identity, "revoked" | "verifiers" | "sessions">,
 ): Promise<string | undefined> {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
@@ -64,6 +64,7 @@ export async function refusalOfCaller(
     if (problem !== undefined) return `${WHOSE} certificate ${problem}`;
     // OpenSSL does not verify a resumed session again.
     if (Date.parse(certificate.validTo) < Date.now()) return `${WHOSE} certificate ${EXPIRED}`;
+    sessions.dependOn(chain.slice(1));
   }
   return (
     refusalOfSerials(chain, revoked, WHOSE) ??

@@ -12,6 +12,7 @@ import { authoritiesIn, cipherList } from "../../platform/secure-options.ts";
 import { systemAuthorities } from "../../platform/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { revokedSerials } from "./revocation-list.ts";
+import { SessionDeadline } from "./session-deadline.ts";
 
 const SESSIONS = "etcdx";
 
@@ -26,6 +27,7 @@ export interface Identity {
   /** The expiry of the own certificate, in Unix milliseconds. */
   readonly notAfterMs: number;
   readonly revoked: ReadonlySet<string>;
+  readonly sessions: SessionDeadline;
   /** The own certificate and those that are sent with it. */
   readonly chain: readonly X509Certificate[];
   /** For the chains that OpenSSL rejects, by the side that presents them. */
@@ -88,6 +90,7 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
     }),
     notAfterMs: own?.notAfterMs ?? Number.POSITIVE_INFINITY,
     revoked: crlFile === "" ? new Set() : readRevoked(crlFile, read),
+    sessions: new SessionDeadline(authorities),
     chain: own?.chain ?? [],
     verifiers: {
       client: new ChainVerifier("client", trusted),

@@ -8,7 +8,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { Duplex } from "node:stream";
 import { type ConnectionOptions, connect as connectSecurely, TLSSocket } from "node:tls";
-import { afterAll, beforeAll, describe, expect, test } from "vitest";
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from "vitest";
 import {
   type CertificateFiles,
   TestAuthority,
@@ -25,6 +25,7 @@ import { REJECTION_NOTICE } from "./remote-alert.ts";
 import { RenewedIdentity } from "./renewed-identity.ts";
 import { certificateNameOf, TlsPort } from "./tls-port.ts";
 
+const DAY_MS = 24 * 3_600_000;
 const servers: Server[] = [];
 const causes: unknown[] = [];
 const addresses: unknown[] = [];
@@ -192,6 +193,27 @@ describe.each(["TLSv1.2", "TLSv1.3"] as const)("%s", (maxVersion) => {
     const complete = resumingClient(port, { cert, key, maxVersion });
     expect(await complete()).toEqual(["hello manual", false]);
     expect(await complete()).toEqual(["hello manual", true]);
+  });
+
+  test.each(["trusted", "intermediate"])("no session outlasts its %s CA", async (kind) => {
+    const intermediate = await authority.intermediate("brief", "3456", DAY_MS / 2);
+    const client = await intermediate.issue("lasting", { lifeMs: DAY_MS });
+    const ca = kind === "trusted" ? "" : readFileSync(intermediate.caFile);
+    const own = {
+      cert: `${readFileSync(client.certFile)}\n${ca}`,
+      key: readFileSync(client.keyFile),
+    };
+    const trustedCaFile = (kind === "trusted" ? intermediate : authority).caFile;
+    const connectAgain = resumingClient(await open(configOf({ trustedCaFile })), {
+      ...own,
+      maxVersion,
+    });
+    await connectAgain();
+    expect(await connectAgain()).toEqual(["hello lasting", true]);
+    // OpenSSL keeps the real time, so it accepts the whole handshake that follows.
+    const clock = vi.spyOn(Date, "now").mockReturnValue(Date.now() + DAY_MS * 0.75);
+    onTestFinished(() => clock.mockRestore());
+    expect(await connectAgain()).toEqual(["hello lasting", false]);
   });
 
   test.each(["certificate", "intermediate CA"])(

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { randomBytes } from "node:crypto";
 import type { Socket } from "node:net";
 import { createServer, type SecureContext, type Server, type TLSSocket } from "node:tls";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -31,6 +32,7 @@ const WAITING_MAX = 8192;
 /** The same cause is logged again only after this time. */
 const TELL_AGAIN_MS = 10 * 60_000;
 const CAUSES_MAX = 100;
+const TICKET_KEYS_BYTES = 48;
 /** How long a rejected peer has to read the notice. */
 const NOTICE_MS_MAX = 1000;
 
@@ -136,7 +138,9 @@ export class TlsPort {
     this.#addresses.set(socket, peerAddressOf(socket));
     // A client that closes its side ends its handshake; once secured it may still read.
     socket.allowHalfOpen = false;
-    useContext(this.#server, this.#options.identity.current.context);
+    const { context, sessions } = this.#options.identity.current;
+    useContext(this.#server, context);
+    sessions.check(() => this.#server.setTicketKeys(randomBytes(TICKET_KEYS_BYTES)));
     this.#server.emit("connection", socket);
   }
 

@@ -89,14 +89,14 @@ export class TestAuthority {
   }
 
   /** An intermediate CA that this one has signed. */
-  async intermediate(name: string, serialNumber: string): Promise<TestAuthority> {
+  async intermediate(name: string, serialNumber: string, lifeMs = DAY_MS): Promise<TestAuthority> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
     const authority = new TestAuthority(name, this.#directory, keys);
     const certificate = await x509.X509CertificateGenerator.create({
       serialNumber,
       subject: `CN=${name}`,
       issuer: `CN=${this.#name}`,
-      ...life(DAY_MS),
+      ...life(lifeMs),
       publicKey: keys.publicKey,
       signingKey: this.#keys.privateKey,
       signingAlgorithm: ALGORITHM,
