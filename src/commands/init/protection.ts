@@ -25,6 +25,17 @@ export function checkProtection({ backupTo, backupRecipients }: Protection): Pro
   return { backupTo, backupRecipients };
 }
 
+/**
+ * The variables in a form that both systemd and a shell read. systemd would skip a line with `export`, and log its value.
+ * @throws {Error} that quotes no line
+ */
+export function environmentText(text: string): string {
+  const lines = text.split(/\r?\n/).map((line) => line.replace(/^\s*(?:export\s+)?/, ""));
+  const wrong = lines.findIndex((line) => !/^(?:$|#|[A-Za-z_]\w*=)/.test(line));
+  if (wrong >= 0) throw new Error(`line ${wrong + 1} of --environment-file is not NAME=VALUE`);
+  return lines.join("\n");
+}
+
 /** The lines of a member's configuration that follow its backup settings. */
 export function protectionText(protection: Protection | undefined, auditLog: string): string {
   if (protection === undefined) return `# backup-command: aws s3 cp "$BACKUP" s3://my-backups/\n`;

@@ -83,6 +83,7 @@ test.each([
   ["n1=a --backup-to=", "is not the URL of a bucket"],
   ["n1=a --backup-recipients=", "needs public keys of age"],
   ["n1=a --environment-file=/nonexistent", "/nonexistent"],
+  [`n1=a --environment-file=${import.meta.filename}`, "line 1 of --environment-file is not NAME="],
   ["n1=a --new-keys", "has no flag --new-keys"],
   ["add-membr n1=a", "did you mean add-member?"],
   ["renew", "cluster.json does not exist"],
@@ -162,7 +163,7 @@ test("later members get the protection of the first ones, and none in a director
   const { dir, init, read } = workspace();
   const recipient = await identityToRecipient(await generateX25519Identity());
   const variables = join(tempDir(), "aws.env");
-  writeFileSync(variables, "AWS_REGION=test\n");
+  writeFileSync(variables, "export AWS_REGION=test\r\n");
   await init(
     `n1=a n2=b --backup-to=s3://my-backups/a --backup-recipients=${recipient} --environment-file=${variables}`,
   );

@@ -9,7 +9,7 @@ import { CA_DAYS, validity } from "./authority.ts";
 import { ClusterDirectory } from "./cluster-directory.ts";
 import { DAYS_DEFAULT, DIRECTORY_DEFAULT, initHelp } from "./help.ts";
 import { parseMember } from "./members.ts";
-import { checkProtection } from "./protection.ts";
+import { checkProtection, environmentText } from "./protection.ts";
 import * as steps from "./steps.ts";
 
 const SUBCOMMANDS = initHelp.flatMap(({ id }) => id.split(":").slice(1));
@@ -75,7 +75,7 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
         backupTo: call["backup-to"],
         backupRecipients: call["backup-recipients"],
       }),
-      environment: file === undefined ? undefined : readTextFile(file),
+      environment: file === undefined ? undefined : environmentText(readTextFile(file)),
     });
     return steps.createdText(created, expiry);
   }
