@@ -100,6 +100,14 @@ test("tells what in a file is unknown, given twice or left aside", async () => {
   ]);
 });
 
+test.each(["--audit-log", "--log-outputs"])("%s below a file is a problem", async (flag) => {
+  const { problems } = await ask([
+    `--data-dir=${tempDir()}`,
+    `${flag}=${import.meta.filename}/log`,
+  ]);
+  expect(problems).toEqual([expect.stringContaining("not a directory")]);
+});
+
 test("tells what this machine would refuse", async () => {
   const dataDir = tempDir();
   mkdirSync(join(dataDir, "proxy"));

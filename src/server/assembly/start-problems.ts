@@ -54,7 +54,13 @@ export async function startProblems(config: ServerConfig): Promise<string[]> {
 function checkWritable(directory: string, flag: string): void {
   let nearest = directory;
   while (!existsSync(nearest) && dirname(nearest) !== nearest) nearest = dirname(nearest);
-  accessible(nearest, flag);
+  accessibleDirectory(nearest, flag);
+}
+
+function accessibleDirectory(path: string, flag: string): void {
+  accessible(path, flag);
+  if (!statSync(path).isDirectory())
+    throw new Error(`cannot write to ${path}, which ${flag} needs: not a directory`);
 }
 
 function accessible(path: string, flag: string): void {
@@ -71,7 +77,9 @@ function checkLogOutput(output: string): void {
     throw new Error(`can't find journal: there is no ${JOURNAL_SOCKET}`);
   }
   const isFile = ![JOURNAL, "stderr", "stdout", "/dev/null"].includes(output);
-  if (isFile) accessible(existsSync(output) ? output : dirname(output), "--log-outputs");
+  if (!isFile) return;
+  if (existsSync(output)) accessible(output, "--log-outputs");
+  else accessibleDirectory(dirname(output), "--log-outputs");
 }
 
 function checkAuditLog(path: string, { member, wal }: DataPaths): void {
@@ -82,7 +90,7 @@ function checkAuditLog(path: string, { member, wal }: DataPaths): void {
   if (found !== undefined) return accessible(path, "--audit-log");
   const directory = dirname(path);
   const isCreatedAtStart = [member, wal].some((each) => (each + sep).startsWith(directory + sep));
-  (isCreatedAtStart ? checkWritable : accessible)(directory, "--audit-log");
+  (isCreatedAtStart ? checkWritable : accessibleDirectory)(directory, "--audit-log");
 }
 
 function checkTokenKeys({ authToken }: ServerConfig): void {
