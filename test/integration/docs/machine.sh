@@ -55,6 +55,8 @@ copy_directory() {
   cp -r "$2" "$root/root/"
   sed -i -E "s#/etc/|/var/lib/#$root&#g; s#/opt/etcdx/#$CHECKOUT/#g" \
     "$root/root/${2##*/}"/{etcdx.yml,etcdx.service,install.sh}
+  # On a busy machine, an election would fail the write that it interrupts.
+  echo 'election-timeout: 8000' >>"$root/root/${2##*/}/etcdx.yml"
 }
 
 # ssh root@ADDRESS COMMAND...
