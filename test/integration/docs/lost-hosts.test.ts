@@ -36,8 +36,8 @@ test.runIf(canRun)(
     follow_printed etcdx init add-client app
     lease=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put leased v --lease=$lease
     # Each acknowledged write is noted with its revision.
-    (n=0; while :; do
-      response=$(etcdx ctl put w/$((++n)) v -w json 2>/dev/null) || continue
+    (for ((n = 1; ; n++)); do
+      response=$(etcdx ctl put w/$n v -w json 2>/dev/null) || continue
       echo w/$n $(grep -Po '"revision":\\K\\d+' <<<"$response"); sleep 0.5
     done >written) &
     writer=$! bucket=${s3.pathOf("s3://my-backups/etcd")}
