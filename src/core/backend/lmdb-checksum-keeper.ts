@@ -104,6 +104,8 @@ export class ChecksumKeeper {
     const meta = metaOfState(newestMeta(this.#file).state);
     if (equalBytes(meta.state, before.meta.state)) return;
     this.#isSaving = true;
+    // LMDB has copied the file's bytes, which may have changed since they were cached.
+    this.#old.clearCache();
     const after = new LmdbState(this.#new, meta);
     if (this.#marks.length < meta.pages) this.#marks = new Uint8Array(2 * meta.pages);
     const written: PageRun[] = [];

@@ -18,6 +18,7 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Backend, SharedState } from "./backend.ts";
+import { LmdbEnvironment } from "./lmdb.ts";
 import { openLmdbBackend } from "./lmdb-backend.ts";
 import { PageChecksums } from "./lmdb-checksums.ts";
 import {
@@ -35,9 +36,11 @@ import { newestMeta } from "./lmdb-meta.ts";
 import { PageSnapshot } from "./lmdb-page-snapshot.ts";
 import { PageScrub } from "./lmdb-scrub.ts";
 import { LmdbState } from "./lmdb-state.ts";
-import { readStore, storedState } from "./lmdb-stored-state.ts";
+import { readStore, returnToChecksums, storedState } from "./lmdb-stored-state.ts";
 import { readOnlyBackend } from "./lmdb-view.ts";
+import { OperationLog } from "./operation-log.ts";
 import { StoreDamageError } from "./store-damage.ts";
+import { TABLE_NUMBERS } from "./tables.ts";
 
 const disk = new NodeDisk();
 const START = new Uint8Array(0);
@@ -226,6 +229,20 @@ describe("damage while the store is open", () => {
     });
     expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: .* its checksum$/)]);
   });
+});
+
+test("damage between the check of a page and its copy fails the commit", async () => {
+  const store = await filled("first");
+  const environment = new LmdbEnvironment(store, returnToChecksums(store));
+  const log = new OperationLog();
+  log.finishPut(log.valueStart(log.beginPut(TABLE_NUMBERS.auth, keyOf(150), 0)));
+  const damage = (table: number): boolean => {
+    environment.keeper.verifyPath(table, keyOf(150));
+    flipValue(store, 150, "first");
+    return true;
+  };
+  expect(() => environment.write(log.chunks(), damage)).toThrow("does not match its checksum");
+  await environment.close();
 });
 
 describe("a start", () => {
