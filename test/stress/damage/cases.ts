@@ -131,6 +131,7 @@ export class DamagedCluster {
     if (this.#cluster.processes.some(hasEnded)) {
       throw new Violation(`a member exited after its case\n${this.#logs}`);
     }
+    if (file === "store") await this.#untilChecksummed(at);
     const member = new SupervisedMember(this.#cluster, at, this.#program);
     let damage = "";
     const inflict = async (): Promise<void> => {
@@ -161,6 +162,15 @@ export class DamagedCluster {
     } catch (cause) {
       throw new Error(`${errorText(cause)}\n${damage}\n${member.log}`, { cause });
     }
+  }
+
+  /** A member computes its checksums again after a case has damaged them. */
+  async #untilChecksummed(at: number): Promise<void> {
+    const url = `http://${this.#cluster.endpoints[at]}/metrics`;
+    await this.#cluster.until("complete checksums", async () => {
+      const metrics = await (await fetch(url)).text();
+      return metrics.includes("\netcdx_store_checksums_complete 1") || undefined;
+    });
   }
 
   get #logs(): string {

@@ -4,7 +4,7 @@
 
 import { basename, join } from "node:path";
 import type { DiskFile } from "../../../src/base/contracts/disk.ts";
-import { LmdbFile } from "../../../src/core/backend/index.ts";
+import { readStore } from "../../../src/core/backend/index.ts";
 import { Snapshotter } from "../../../src/core/snap/index.ts";
 import { listRecords } from "../../../src/core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../../../src/member/index.ts";
@@ -38,7 +38,8 @@ interface Target {
 
 const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Target> = {
   store({ storeFile: path }, random) {
-    const used = withFile(path, (file) => new LmdbFile(file).usedPages());
+    // Not the pages of a commit in progress, which have no checksums yet (ADR 46).
+    const used = withFile(path, (file) => readStore(file).usedPages());
     const pages = [...used.keys()].filter((page) => used[page] === 1);
     // Few pages are meta pages, but all others depend on them.
     const page = (): number => random.pick(random.chance(8) ? META_PAGES : pages);
