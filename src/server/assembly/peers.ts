@@ -47,6 +47,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     removed,
   });
   const { transport } = links;
+  metrics.collect("etcdx_connected_peers", () => transport.connectedPeers);
   const batches = renewalBatches(base, links);
   const snapshots = new SnapshotSender({
     client,

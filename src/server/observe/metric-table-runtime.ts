@@ -64,6 +64,7 @@ export const runtimeMetrics = {
   etcdx_stall_seconds: gauge(
     "For how long the WAL, the store or apply has been stalled, in seconds; 0 if none is.",
   ),
+  etcdx_connected_peers: gauge("Other members with Raft streams in both directions."),
   etcdx_memory_limit_bytes: gauge("Memory for which this member sizes its buffers."),
   etcdx_memory_owned_bytes: gauge("The parts of etcdx_memory_used_bytes, by owner.", ["owner"]),
   etcdx_memory_used_bytes: gauge(

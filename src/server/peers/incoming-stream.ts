@@ -47,12 +47,17 @@ export class IncomingStream {
   #request: ClientRequest | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
+  #response: IncomingMessage | undefined;
 
   constructor(kind: StreamKind, options: IncomingStreamOptions, log: StreamLog) {
     this.#log = log;
     this.#kind = kind;
     this.#options = options;
     this.#dial();
+  }
+
+  get isOpen(): boolean {
+    return this.#response?.destroyed === false;
   }
 
   stop(): void {
@@ -99,6 +104,7 @@ export class IncomingStream {
   #read(response: IncomingMessage): BytesSink {
     const { status, receive, receiveRenewals, received, peerId, own } = this.#options;
     status.activate();
+    this.#response = response;
     this.#log("established");
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, receive, receiveRenewals);

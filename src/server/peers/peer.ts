@@ -53,6 +53,11 @@ export class Peer {
     this.#prober = new Prober(options);
   }
 
+  /** Whether each member has opened a stream to the other. One direction is enough for Raft. */
+  get isConnected(): boolean {
+    return this.messages.isAttached && this.#incoming.some(({ isOpen }) => isOpen);
+  }
+
   /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */
   send(messages: readonly Message[]): void {
     const { failed, sent } = this.#options;

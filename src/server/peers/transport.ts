@@ -140,6 +140,11 @@ export class Transport {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
+  /** The number of members with streams in both directions. */
+  get connectedPeers(): number {
+    return [...this.#peers.values()].filter(({ isConnected }) => isConnected).length;
+  }
+
   /** A sender that knows the cluster: it can be sent messages from now on. */
   heardFrom({ id, peerUrls }: Sender): void {
     if (id === undefined || id === this.own.memberId || this.#isStopped) return;
