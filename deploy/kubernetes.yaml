@@ -47,6 +47,8 @@ spec:
   replicas: 3
   # The first start needs all three members, and a later one a quorum.
   podManagementPolicy: Parallel
+  # The controller below restarts the pods. The null removes the default that an older manifest has left.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app: etcd }
   template:
@@ -55,7 +57,8 @@ spec:
     spec:
       # Variables for the service "etcd" would begin like those of etcd's flags.
       enableServiceLinks: false
-      terminationGracePeriodSeconds: 30
+      # Up to 150 s for the preStop hook, and 30 s for the server.
+      terminationGracePeriodSeconds: 180
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379
@@ -74,6 +77,7 @@ spec:
         - name: etcd
           image: etcdx
           imagePullPolicy: IfNotPresent
+          terminationMessagePolicy: FallbackToLogsOnError
           securityContext:
             allowPrivilegeEscalation: false
             capabilities: { drop: [ALL] }
@@ -99,18 +103,29 @@ spec:
             - --initial-cluster-token=$(POD_NAMESPACE)-etcd
             # A pod whose volume is new, as with local disks after a change of the node, joins again.
             - --rejoin
-            # Lost with the pod's volume: upload each backup with --backup-command.
+            # Lost with the pod's volume: upload the backups with --backup-to.
             - --backup-dir=/var/lib/etcd/backups
           ports:
             - { name: client, containerPort: 2379 }
             - { name: peer, containerPort: 2380 }
             - { name: metrics, containerPort: 2381 }
+          # Keeps the server of a terminating pod running until the others are a quorum.
+          lifecycle:
+            preStop:
+              exec:
+                command:
+                  - etcdx
+                  - util
+                  - statefulset
+                  - pre-stop
+                  - --metrics-urls=http://etcd-0.etcd:2381,http://etcd-1.etcd:2381,http://etcd-2.etcd:2381
+                  - --listen-url=http://0.0.0.0:2382
           # A member that waits for its peers is alive; /readyz says what it waits for.
           startupProbe:
             httpGet: { path: /livez, port: metrics }
             timeoutSeconds: 15
-            periodSeconds: 5
-            failureThreshold: 60
+            periodSeconds: 1
+            failureThreshold: 300
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
             timeoutSeconds: 15
@@ -133,3 +148,79 @@ spec:
           # Needs twice the database, 1 GB for the WAL, and one more database per backup. Backups are
           # deleted early to fit: this holds all 48 up to 180 MB, and two at the default quota of 2 GiB.
           requests: { storage: 10Gi }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: etcd-controller
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: etcd-controller
+rules:
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get] }
+  - {
+      apiGroups: [""],
+      resources: [pods],
+      resourceNames: [etcd-0, etcd-1, etcd-2],
+      verbs: [get, delete],
+    }
+  - {
+      apiGroups: [""],
+      resources: [pods/eviction],
+      resourceNames: [etcd-0, etcd-1, etcd-2],
+      verbs: [create],
+    }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: etcd-controller
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd-controller }
+subjects:
+  - { kind: ServiceAccount, name: etcd-controller }
+---
+# Restarts outdated pods one at a time, and a ready one only if the others are a quorum.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: etcd-controller
+spec:
+  replicas: 1
+  strategy: { type: Recreate }
+  selector:
+    matchLabels: { app: etcd-controller }
+  template:
+    metadata:
+      labels: { app: etcd-controller }
+    spec:
+      serviceAccountName: etcd-controller
+      enableServiceLinks: false
+      securityContext:
+        runAsNonRoot: true
+        runAsUser: 2379
+        runAsGroup: 2379
+        seccompProfile: { type: RuntimeDefault }
+      containers:
+        - name: controller
+          image: etcdx
+          imagePullPolicy: IfNotPresent
+          securityContext:
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ALL] }
+          command:
+            - etcdx
+            - util
+            - statefulset
+            - restart
+            - --statefulset=etcd
+            - --metrics-urls=http://etcd-0.etcd:2381,http://etcd-1.etcd:2381,http://etcd-2.etcd:2381
+            - --listen-url=http://0.0.0.0:2382
+          readinessProbe:
+            httpGet: { path: /, port: 2382 }
+            timeoutSeconds: 15
+            periodSeconds: 2
+            failureThreshold: 1
+          resources:
+            requests: { cpu: 10m, memory: 96Mi }

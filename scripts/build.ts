@@ -265,7 +265,13 @@ function licenceFile(folder: string, name: string): string {
 /** Generated files that are checked in, and that differ from what the sources give. */
 function outdatedFiles(): (readonly [path: string, text: string])[] {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
-  const files = { ...commandFiles(String(version)), "docs/node-api.md": apiReference(root) };
+  const alerts = readFileSync(join(root, "deploy/prometheus-alerts.yml"), "utf8");
+  const files = {
+    ...commandFiles(String(version)),
+    "docs/node-api.md": apiReference(root),
+    // A chart cannot read files outside its directory.
+    "deploy/helm/etcdx/alerts.yml": `# Written by npm run build from deploy/prometheus-alerts.yml.\n${alerts}`,
+  };
   return Object.entries(files).filter(
     ([path, text]) =>
       !existsSync(join(root, path)) || readFileSync(join(root, path), "utf8") !== text,

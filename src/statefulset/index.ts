@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * What the Helm chart runs besides the server: the init container that creates the cluster once, and the
- * controller that scales it. Both carry out the steps of `core/scaling`; ADR 38 has the invariants.
+ * What runs on Kubernetes besides the server: the init container that creates the cluster once, the
+ * controller that scales it and restarts its pods, and the hook that delays a pod's stop. They carry out
+ * the steps of `core/scaling`; ADR 38 has the invariants.
  */
-export { runController } from "./controller.ts";
-export { prepareVolume } from "./prepare.ts";
+export { runController, scaleAndRestart } from "./controller.ts";
+export { KubernetesApi } from "./kubernetes-api.ts";
+export { Pods } from "./pods.ts";
+export { awaitStop } from "./pre-stop.ts";
 export { Release } from "./release.ts";
+export { Rollout } from "./rollout.ts";
+export { Scaler } from "./scaler.ts";
+
+/** Loads the server, for which the hook has no memory next to a running one. */
+export const loadPrepare = () => import("./prepare.ts");

@@ -4,11 +4,13 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { ClusterService, MaintenanceService } from "../api/gen/etcdserverpb.ts";
 import { errorText } from "../base/error-text.ts";
-import { Client, type ClientOptions, httpGet } from "../client/index.ts";
+import { Client, type ClientOptions } from "../client/index.ts";
 import type { PodMember } from "../core/scaling/index.ts";
+import { readinessProblem } from "./probes.ts";
 import { bounded, enableAuth, type RootLogin, rootLogin } from "./root-user.ts";
 
-const PROBE_MS_MAX = 3000;
+/** A pod is ready, so there is a quorum, but the controller cannot read the members. */
+export class MemberListError extends Error {}
 
 /** The lists are indexed by ordinal. */
 export interface PodClusterOptions {
@@ -46,13 +48,14 @@ export class PodCluster {
       throw new Error(["no pod is ready", ...reasons].join("; "));
     }
     if (!ready[this.#serving]) this.#serving = ready.indexOf(true);
-    const client = this.#client(this.#serving);
-    const { members } = await client.call(
-      ClusterService.memberList,
-      { linearizable: true },
-      bounded(),
-    );
-    const { leader } = await client.call(MaintenanceService.status, {}, bounded());
+    const { members, leader } = await this.#list().catch((cause: unknown) => {
+      const text = errorText(cause);
+      const reason = text.includes("authentication failed")
+        ? "root's password is not the one in the Secret auth.rootPasswordSecret"
+        : text;
+      const message = `pod ${this.#serving} is ready, but does not list the members: ${reason}`;
+      throw new MemberListError(message, { cause });
+    });
     return members.map(({ ID, peerURLs, clientURLs }) => {
       const at = peerUrls.findIndex((url) => peerURLs.includes(url));
       return {
@@ -62,6 +65,14 @@ export class PodCluster {
         isLeader: ID === leader,
       };
     });
+  }
+
+  async #list() {
+    const client = this.#client(this.#serving);
+    const request = { linearizable: true };
+    const { members } = await client.call(ClusterService.memberList, request, bounded());
+    const { leader } = await client.call(MaintenanceService.status, {}, bounded());
+    return { members, leader };
   }
 
   /** Returns whether authentication was off although there is a root password. */
@@ -110,15 +121,5 @@ export class PodCluster {
     const read = (name: string): Uint8Array => readFileSync(join(tlsDir, name));
     const tls = { authorities: read("ca.crt"), certificate: read("tls.crt"), key: read("tls.key") };
     return { ...plain, tls };
-  }
-}
-
-/** Why a pod is not ready; undefined if it is. */
-async function readinessProblem(url: string): Promise<string | undefined> {
-  try {
-    const { status } = await httpGet(url, "/readyz", { tls: undefined, timeoutMs: PROBE_MS_MAX });
-    return status === 200 ? undefined : `/readyz responds with ${status}`;
-  } catch (error) {
-    return errorText(error);
   }
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { spawn } from "node:child_process";
 import { randomUUID } from "node:crypto";
+import { once } from "node:events";
 import { basename, dirname } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Disk } from "../base/contracts/disk.ts";
@@ -9,39 +11,54 @@ import { Client } from "../client/index.ts";
 import { type CreationView, creationStep } from "../core/scaling/index.ts";
 import { startEtcd } from "../library/embed.ts";
 import { backupsAmong, dataPaths } from "../member/index.ts";
-import { restoredMembers, restoreSnapshot } from "../offline/restore.ts";
+import { readCatalog } from "../offline/archive/catalog.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { localData } from "../server/bootstrap/index.ts";
 import type { Release } from "./release.ts";
 import { enableAuth, rootLogin } from "./root-user.ts";
+import { checkScheme } from "./stored-scheme.ts";
 
 const PAUSE_MS = 2000;
 
 export interface PrepareOptions {
   readonly release: Pick<Release, "settings" | "write" | "volumes">;
-  /** The name and peer URL of pod 0. */
+  /** The ordinal, name and peer URL of this pod. */
+  readonly ordinal: number;
   readonly name: string;
   readonly peerUrl: string;
   readonly dataDir: string;
   /** Each is empty if it does not apply. */
   readonly backupDir: string;
+  readonly bucket: string;
   readonly snapshot: string;
   readonly passwordFile: string;
-  readonly bumpRevision: number;
+  /** `etcdx util snapshot restore` with its source; empty to create an empty cluster. */
+  readonly restoreCommand: readonly string[];
   readonly log: (text: string) => void;
 }
 
-/** Gives pod 0 a data directory if the installation has no cluster yet. Safe to kill at any time. */
+/**
+ * Checks that the pod's data fits its configuration, and gives pod 0 a data directory if the
+ * installation has no cluster yet. Safe to kill at any time.
+ */
 export async function prepareVolume(options: PrepareOptions): Promise<void> {
   const { release, dataDir, log } = options;
   const disk = new NodeDisk();
+  checkScheme(disk, dataDir, options.peerUrl);
+  if (options.ordinal !== 0) return;
   if (hasData(disk, dataDir)) return log("the volume has data: nothing is created or restored");
   const stagingOf = (token: string): string => `${dataDir}.new-${token}`;
   for (let logged = ""; ; ) {
     const settings = await release.settings();
     const local = localView(disk, options, basename(stagingOf("")));
     const volumes = await release.volumes();
-    const step = creationStep({ ...local, volumes, created: settings.created });
+    const view = { ...local, volumes, created: settings.created };
+    let step = creationStep(view);
+    // Only a first start depends on the bucket.
+    if (step.kind === "create" && view.snapshot === "none" && options.bucket !== "") {
+      const { backups } = await readCatalog(disk, options.bucket);
+      step = creationStep({ ...view, hasBackups: backups.length > 0 });
+    }
     if (step.kind === "join") return log(`nothing is created or restored: ${step.reason}`);
     if (step.kind === "activate") {
       disk.removeTree(dataDir);
@@ -52,11 +69,11 @@ export async function prepareVolume(options: PrepareOptions): Promise<void> {
     if (step.kind === "create") {
       const token = randomUUID();
       // From here on, the record of an earlier attempt fails if it is still in flight.
-      const version = await release.write(settings.version, { attempt: token });
+      const record = await release.write(settings.record, { attempt: token });
       for (const old of local.staged) disk.removeTree(stagingOf(old));
-      await build(disk, stagingOf(token), token, options);
+      await build(stagingOf(token), token, options);
       disk.syncDirectory(dirname(dataDir));
-      await release.write(version, { created: token });
+      await release.write(record, { created: token });
     } else {
       if (step.reason !== logged) log(`waiting: ${step.reason}`);
       logged = step.reason;
@@ -77,53 +94,42 @@ function hasData(disk: Disk, dataDir: string): boolean {
 
 function localView(
   disk: Disk,
-  { dataDir, backupDir, snapshot }: PrepareOptions,
+  { dataDir, backupDir, snapshot, restoreCommand }: PrepareOptions,
   stagingPrefix: string,
 ): Pick<CreationView, "staged" | "hasBackups" | "snapshot"> {
+  const isMissing = snapshot !== "" && disk.stat(snapshot) === undefined;
   return {
     staged: disk
       .list(dirname(dataDir))
       .filter((name) => name.startsWith(stagingPrefix))
       .map((name) => name.slice(stagingPrefix.length)),
     hasBackups: backupDir !== "" && backupsAmong(disk.list(backupDir)).length > 0,
-    snapshot: snapshot === "" ? "none" : disk.stat(snapshot) ? "present" : "missing",
+    snapshot: restoreCommand.length === 0 ? "none" : isMissing ? "missing" : "present",
   };
 }
 
 /** Builds a cluster of one member, which listens only on loopback until authentication is on. */
 async function build(
-  disk: Disk,
   dataDir: string,
   token: string,
-  { name, peerUrl, snapshot, bumpRevision, passwordFile, log }: PrepareOptions,
+  { name, peerUrl, restoreCommand, passwordFile }: PrepareOptions,
 ): Promise<void> {
   const login = rootLogin(passwordFile);
-  const initialCluster = `${name}=${peerUrl}`;
-  if (snapshot !== "") {
-    log(`restoring ${snapshot}`);
-    const request = {
-      snapshot,
-      dataDir,
-      walDir: "",
-      name,
-      initialCluster,
-      token,
-      bumpRevision,
-      advertisePeerUrls: peerUrl,
-      skipsHashCheck: false,
-      keepsHistory: true,
-      format: "etcdx",
-      salt: "restored",
-    } as const;
-    const hooks = { report: () => {}, note: () => {}, signal: new AbortController().signal };
-    await restoreSnapshot(disk, request, await restoredMembers(request), hooks);
-  }
-  const member = await startEtcd([
+  const memberFlags = [
     `--name=${name}`,
     `--data-dir=${dataDir}`,
-    `--initial-cluster=${initialCluster}`,
+    `--initial-cluster=${name}=${peerUrl}`,
     `--initial-advertise-peer-urls=${peerUrl}`,
     `--initial-cluster-token=${token}`,
+  ];
+  const [program, ...words] = restoreCommand;
+  if (program !== undefined) {
+    const restore = spawn(program, [...words, ...memberFlags], { stdio: ["ignore", 1, 2] });
+    const [code] = await once(restore, "exit");
+    if (code !== 0) throw new Error("the restore has failed, so no cluster was created");
+  }
+  const member = await startEtcd([
+    ...memberFlags,
     "--listen-peer-urls=http://127.0.0.1:0",
     "--listen-client-urls=http://127.0.0.1:0",
     "--advertise-client-urls=http://127.0.0.1:0",
@@ -137,7 +143,7 @@ async function build(
     if (login !== undefined) await enableAuth(client, login);
   } catch (cause) {
     const hint =
-      snapshot === "" ? "" : "; the password must be the one that root has in the snapshot";
+      program === undefined ? "" : "; the password must be the one that root has in the snapshot";
     throw new Error(`cannot set up the root user: ${errorText(cause)}${hint}`, { cause });
   } finally {
     client.close();

@@ -1,30 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
-import { globalAgent } from "node:https";
-import { join } from "node:path";
-import { errorText } from "../base/error-text.ts";
-import { httpRequest } from "../platform/http-request.ts";
+import type { KubernetesApi, Metadata } from "./kubernetes-api.ts";
 
-const REQUEST_MS_MAX = 10_000;
-const NOT_FOUND = 404;
-
-export interface ReleaseOptions {
-  /** Of the StatefulSet and of the ConfigMap. */
-  readonly name: string;
-  /** The highest number of pods. */
-  readonly podsMax: number;
-  readonly host: string;
-  readonly port: string;
-  /** Has the files `token`, `ca.crt` and `namespace`. */
-  readonly accountDir: string;
-}
-
-/** `version` makes a later write fail if the object has changed since this read. */
 export interface Settings {
-  readonly version: string;
+  /** The ConfigMap that has `created`, and its version, which makes a write fail after another one. */
+  readonly record: { readonly name: string; readonly version: string };
   readonly size: number;
   readonly created: string | undefined;
+  /** The hash of the pod template that was rendered with these settings. */
+  readonly template?: string | undefined;
 }
 
 export interface Scale {
@@ -33,97 +17,88 @@ export interface Scale {
 }
 
 interface ApiObject {
-  readonly metadata: { readonly resourceVersion: string };
+  readonly metadata: Metadata;
   readonly data?: Readonly<Record<string, string>>;
   readonly spec?: { readonly replicas?: number };
 }
 
-class ApiError extends Error {
-  readonly status: number;
-
-  constructor(message: string, status: number) {
-    super(message);
-    this.status = status;
-  }
-}
-
-/** The Kubernetes objects of one installation. Reads name no version, so they are never stale. */
+/** The settings, the record and the size of one installation. */
 export class Release {
-  readonly #options: ReleaseOptions;
+  readonly #api: KubernetesApi;
+  readonly #name: string;
+  readonly #podsMax: number;
 
-  constructor(options: ReleaseOptions) {
-    this.#options = options;
+  /** @param name of the StatefulSet and of the ConfigMap */
+  constructor(api: KubernetesApi, name: string, podsMax: number) {
+    this.#api = api;
+    this.#name = name;
+    this.#podsMax = podsMax;
   }
 
   async settings(): Promise<Settings> {
-    const { name, podsMax } = this.#options;
-    const { metadata, data = {} } = await this.#call("api/v1", `configmaps/${name}`);
-    const size = Number(data["members"]);
+    const [name, podsMax] = [this.#name, this.#podsMax];
+    const rendered = await this.#api.get<ApiObject>(`configmaps/${name}`);
+    // The chart of 0.2.0 has no state, and keeps `created` with the settings.
+    const { members, state, created, template } = rendered.data ?? {};
+    const size = Number(members);
     if (!Number.isInteger(size) || size < 1 || size > podsMax) {
       throw new Error(`members in the ConfigMap ${name} must be a number from 1 to ${podsMax}`);
     }
-    return { version: metadata.resourceVersion, size, created: data["created"] };
+    const { metadata, data } = state ? await this.#state(state, rendered) : rendered;
+    const record = { name: state || name, version: metadata.resourceVersion };
+    if (created !== undefined && data?.["created"] === undefined) {
+      return { record: await this.write(record, { created }), size, created, template };
+    }
+    return { record, size, created: data?.["created"], template };
   }
 
-  /** Changes the ConfigMap if it still has this version, and returns the new one. */
-  async write(version: string, data: { created: string } | { attempt: string }): Promise<string> {
+  /** Changes the record if it still has this version. */
+  async write(
+    { name, version }: Settings["record"],
+    data: { created: string } | { attempt: string },
+  ): Promise<Settings["record"]> {
     const patch = { metadata: { resourceVersion: version }, data };
-    const { metadata } = await this.#call("api/v1", `configmaps/${this.#options.name}`, patch);
-    return metadata.resourceVersion;
+    const { metadata } = await this.#api.patch<ApiObject>(`configmaps/${name}`, patch);
+    return { name, version: metadata.resourceVersion };
   }
 
   async scale(): Promise<Scale> {
-    const { metadata, spec } = await this.#call("apis/apps/v1", this.#scalePath);
+    const { metadata, spec } = await this.#api.get<ApiObject>(`statefulsets/${this.#name}/scale`);
     return { version: metadata.resourceVersion, pods: spec?.replicas ?? 0 };
   }
 
   async setPods({ version }: Scale, replicas: number): Promise<void> {
     const patch = { metadata: { resourceVersion: version }, spec: { replicas } };
-    await this.#call("apis/apps/v1", this.#scalePath, patch);
+    await this.#api.patch(`statefulsets/${this.#name}/scale`, patch);
   }
 
   /** The highest ordinal that has a data volume, plus one. */
   async volumes(): Promise<number> {
-    const { name, podsMax } = this.#options;
-    for (let count = podsMax; count > 0; count--) {
-      try {
-        await this.#call("api/v1", `persistentvolumeclaims/data-${name}-${count - 1}`);
+    for (let count = this.#podsMax; count > 0; count--) {
+      if (await this.#api.find(`persistentvolumeclaims/data-${this.#name}-${count - 1}`)) {
         return count;
-      } catch (error) {
-        if (!(error instanceof ApiError) || error.status !== NOT_FOUND) throw error;
       }
     }
     return 0;
   }
 
-  get #scalePath(): string {
-    return `statefulsets/${this.#options.name}/scale`;
-  }
-
-  async #call(group: string, resource: string, patch?: object): Promise<ApiObject> {
-    const { host, port, accountDir } = this.#options;
-    // The kubelet replaces the token before it expires.
-    const read = (file: string): string => readFileSync(join(accountDir, file), "utf8").trim();
-    const method = patch === undefined ? "GET" : "PATCH";
-    const path = `/${group}/namespaces/${read("namespace")}/${resource}`;
-    const headers = {
-      authorization: `Bearer ${read("token")}`,
-      "content-type": "application/merge-patch+json",
-    };
-    const { status, text } = await httpRequest({
-      address: { host, port: Number(port) },
-      method,
-      path,
-      headers,
-      body: patch && JSON.stringify(patch),
-      tls: { ca: read("ca.crt") },
-      timeoutMs: REQUEST_MS_MAX,
-      agent: globalAgent,
-    }).catch((cause: unknown) => {
-      const where = `the Kubernetes API at ${host}:${port}`;
-      throw new Error(`cannot reach ${where}: ${errorText(cause)}`, { cause });
-    });
-    if (status === 200) return JSON.parse(text);
-    throw new ApiError(`${method} ${path}: ${status} ${text.trim()}`, status);
+  /** The ConfigMap that no template renders. Kubernetes deletes it once both its owners are gone. */
+  async #state(name: string, rendered: ApiObject): Promise<ApiObject> {
+    const [api, object] = [this.#api, `configmaps/${name}`];
+    const set = await api.get<ApiObject>(`statefulsets/${this.#name}`);
+    const ownerReferences = [
+      { apiVersion: "v1", kind: "ConfigMap", name: this.#name, uid: rendered.metadata.uid },
+      { apiVersion: "apps/v1", kind: "StatefulSet", name: this.#name, uid: set.metadata.uid },
+    ];
+    const state = await api.find<ApiObject>(object);
+    if (state !== undefined) {
+      const owners = state.metadata.ownerReferences?.map(({ uid }) => uid) ?? [];
+      const current = ownerReferences.filter(({ uid }) => owners.includes(uid));
+      if (current.length === ownerReferences.length) return state;
+      // It is that of an uninstalled release, and garbage collection has not got to it yet.
+      if (current.length === 0) await api.delete(object, state.metadata.uid);
+    }
+    const metadata = { name, ownerReferences };
+    return api.apply(object, { apiVersion: "v1", kind: "ConfigMap", metadata });
   }
 }

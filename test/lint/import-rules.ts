@@ -204,6 +204,7 @@ export const importRules: readonly ImportRule[] = [
   rule(
     "statefulset",
     "core/scaling",
+    "core/membership",
     "library/embed.ts",
     "server/bootstrap",
     "offline",

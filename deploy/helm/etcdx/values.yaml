@@ -1,7 +1,11 @@
-# docs/kubernetes.md has the procedures.
+# docs/kubernetes.md has the procedures, and values-production.yaml the recommended values.
 
 # 1, 3 or 5. Change it with helm upgrade; the controller adds and removes members one at a time.
 members: 3
+
+# With OnDelete, the controller restarts outdated pods and keeps the quorum. With RollingUpdate,
+# Kubernetes restarts them, also while a member is down.
+updateStrategy: OnDelete
 
 image:
   # Built from deploy/Dockerfile.
@@ -20,10 +24,26 @@ resources:
 flags:
   auto-compaction-retention: 1h
 
-# Further variables of the server's container, such as credentials for backups.command.
+# Further variables of the server's container, such as credentials for the bucket. With backups.to or
+# restore.from, the init container gets them too.
 env: []
+envFrom: []
 
-# Fixed at installation. Needs twice the database, and 1 GB for the WAL.
+# Further volumes of the members' pods, their mounts in the server's and the init container, and
+# further containers, which can also mount the volumes "data" and "backups".
+extraVolumes: []
+extraVolumeMounts: []
+sidecars: []
+
+# Of the members' account, such as a cloud role for the bucket.
+serviceAccount:
+  annotations: {}
+
+# Writes /var/lib/etcd/audit.log, which takes up to 1.1 GiB of the data volume with its rotated files.
+audit:
+  enabled: false
+
+# Needs twice the database, and 1 GB for the WAL. A change needs the manual's procedure.
 storage:
   size: 8Gi
   className: ""
@@ -37,6 +57,12 @@ backups:
   existingClaim: ""
   interval: 1h
   keep: 48
+  # Archive every write, for a restore to a point in time.
+  archive: false
+  # Upload backups and the archive to s3://BUCKET/PREFIX.
+  to: ""
+  # Encrypt them for these public keys of age.
+  recipients: []
   # Runs for each backup, with its path in $BACKUP. The image must have the program.
   command: ""
 
@@ -44,8 +70,16 @@ backups:
 restore:
   # A path in pod 0, such as /backups/etcd/etcd-2027-01-31T235959Z.db. The pod waits for the file.
   snapshot: ""
+  # Or s3://BUCKET/PREFIX, or a directory in pod 0.
+  from: ""
+  # With "from": a revision, or a time such as 2027-01-31T23:59:00Z. Defaults to the latest state.
+  to: ""
+  # With "from": the history, if the restore lists several.
+  history: ""
+  # A Secret with the private key of encrypted backups in the key "key".
+  identitySecret: ""
   bumpRevision: 1000000000
-  # Create an empty cluster although pod 0 has backups.
+  # Create an empty cluster although pod 0 or the bucket has backups.
   ignoreBackups: false
 
 # Mutual TLS for clients and peers. It cannot be turned on or off after the installation.
@@ -58,6 +92,12 @@ tls:
     enabled: false
     # Issues the server's and root's certificates. Defaults to a CA of this release; peers always have one.
     issuerRef: {}
+    # Further names and addresses in the server's certificate.
+    extraDnsNames: []
+    extraIpAddresses: []
+
+# For the client Service's full name in the server's certificate.
+clusterDomain: cluster.local
 
 auth:
   # A Secret with root's password in the key "password". Setting it enables authentication.
@@ -81,6 +121,15 @@ podMonitor:
   interval: 15s
   labels: {}
 
+# The alert rules for this release. Needs the Prometheus Operator.
+prometheusRule:
+  enabled: false
+  labels: {}
+  # Defaults to the PodMonitor's job.
+  job: ""
+  # The address of your copy of the repository, for each rule's runbook_url.
+  runbookPrefix: ""
+
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 2379
@@ -96,6 +145,7 @@ tolerations: []
 topologySpreadConstraints: []
 priorityClassName: ""
 podAnnotations: {}
+podLabels: {}
 
 controller:
   resources:

@@ -22,7 +22,13 @@ import { snapshot } from "./snapshot/index.ts";
 import { list } from "./snapshot/list.ts";
 import { restore } from "./snapshot/restore.ts";
 import { status } from "./snapshot/status.ts";
-import { statefulSet, statefulSetControl, statefulSetPrepare } from "./statefulset/index.ts";
+import {
+  statefulSet,
+  statefulSetControl,
+  statefulSetPrepare,
+  statefulSetPreStop,
+  statefulSetRestart,
+} from "./statefulset/index.ts";
 import { version } from "./version.ts";
 import { walDump } from "./wal/dump.ts";
 import { walTools } from "./wal/index.ts";
@@ -68,6 +74,8 @@ const commands: readonly Command[] = [
   statefulSet,
   statefulSetPrepare,
   statefulSetControl,
+  statefulSetRestart,
+  statefulSetPreStop,
   version,
   completion,
   help,

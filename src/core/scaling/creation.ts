@@ -36,8 +36,8 @@ export function creationStep(view: CreationView): CreationStep {
   }
   if (snapshot === "none" && hasBackups) {
     const reason =
-      "the backup volume has backups of an earlier cluster: set restore.snapshot, or " +
-      "restore.ignoreBackups to create an empty cluster";
+      "the backup volume or the bucket has backups of an earlier cluster: set restore.from or " +
+      "restore.snapshot, or restore.ignoreBackups to create an empty cluster";
     return { kind: "wait", reason };
   }
   return { kind: "create" };

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The decisions for a cluster in a StatefulSet: whether a pod creates the cluster, and the next change of
- * members or pods on the way to the requested size.
+ * The decisions for a cluster in a StatefulSet: whether a pod creates the cluster, the next change of
+ * members or pods on the way to the requested size, which pod restarts next, and when a terminating pod stops.
  *
  * Invariants: ADR 38. Not here: observing and acting (`statefulset`), or a pod's own start
  * (`core/recovery`).
  */
 export { type CreationStep, type CreationView, creationStep } from "./creation.ts";
+export { type RolloutPod, rolloutStep } from "./rollout.ts";
 export {
   OUTAGE_MS_MAX,
   type PodMember,
@@ -14,3 +15,4 @@ export {
   type ScalingView,
   scalingStep,
 } from "./scaling.ts";
+export { type TerminationStep, terminationStep } from "./termination.ts";

@@ -15,7 +15,7 @@
  * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
-export { storeDamage } from "./check-store.ts";
+export { checkStore, storeDamage } from "./check-store.ts";
 export { lastCorruption, recordCorruption } from "./corruption-record.ts";
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { readdirSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { prepareVolume } from "../../../src/statefulset/index.ts";
+import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { runCtl } from "../../integration/golden/run-ctl.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
@@ -21,20 +21,30 @@ function emptyPod(failsAt: number) {
     if (++steps === failsAt) throw new Error("connection lost");
   };
   const release = {
-    settings: async () => ({ ...state }),
+    settings: async () => ({ ...state, record: { name: "", version: state.version } }),
     volumes: async () => 1,
-    write: async (version: string, data: object) => {
+    write: async ({ version }: { version: string }, data: object) => {
       step();
       expect(version).toBe(state.version);
       Object.assign(state, data, { version: `${version}+` });
       step();
-      return state.version;
+      return { name: "", version: state.version };
     },
   };
+  const restore = [...ownProgram("etcdx"), "util", "snapshot", "restore"];
   const prepare = (snapshot = "", passwordFile = "") =>
     prepareVolume({
-      ...{ release, name: "etcd-0", peerUrl: "http://127.0.0.1:1", dataDir: join(volume, "data") },
-      ...{ backupDir: "", snapshot, passwordFile, bumpRevision: 1000, log: () => {} },
+      release,
+      ordinal: 0,
+      name: "etcd-0",
+      peerUrl: "http://127.0.0.1:1",
+      dataDir: join(volume, "data"),
+      backupDir: "",
+      bucket: "",
+      snapshot,
+      passwordFile,
+      restoreCommand: snapshot === "" ? [] : [...restore, snapshot],
+      log: () => {},
     });
   return { volume, state, prepare };
 }
@@ -84,6 +94,8 @@ test("a snapshot in which root has another password creates no cluster", async (
 
 test.each([
   ["prepare --statefulset=a --name=a-0", "--data-dir is required"],
+  ["prepare --statefulset=a --name=a --data-dir=d --peer-urls=http://a", "not the name of a"],
+  ["pre-stop", "--metrics-urls is required"],
   ["control --statefulset=a --peer-urls=a:2380", '--peer-urls: "a:2380" is not an HTTP URL'],
   ["control --statefulset=a --peer-urls=http://127.0.0.1:1", "this command runs in a pod"],
 ])("statefulset %s is rejected", (line, text) => {

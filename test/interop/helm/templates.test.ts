@@ -1,26 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
-import { parse, parseAllDocuments } from "yaml";
+import { parse } from "yaml";
+import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
-import { tempDir } from "../../support/harness/temp-dir.ts";
-import { CHART, DEPLOY, hasHelm, helm, type Manifest } from "./helm.ts";
+import { CHART, DEPLOY, hasHelm, type Manifest, render } from "./helm.ts";
 
-async function render(values: object) {
-  const home = tempDir();
-  const file = join(home, "values.json");
-  writeFileSync(file, JSON.stringify(values));
-  const { stdout } = await helm(home, ["template", "db", CHART, "-n", "ns", "-f", file]);
-  const all: Manifest[] = parseAllDocuments(stdout).map((document) => document.toJS());
-  return (kind: string): Manifest[] => all.filter((manifest) => manifest?.kind === kind);
-}
-
-test("the chart has the package's version", () => {
+test("the chart and the tag for kubeadm have the package's version", () => {
   const { version } = JSON.parse(readFileSync(join(DEPLOY, "../package.json"), "utf8"));
   const chart = parse(readFileSync(join(CHART, "Chart.yaml"), "utf8"));
   expect(chart).toMatchObject({ version, appVersion: version });
+  for (const file of ["Dockerfile", "../docs/kubeadm.md"]) {
+    const tags = readFileSync(join(DEPLOY, file), "utf8").match(/[\d.]+-etcdx\.[\d.]*\d/g);
+    expect(new Set(tags)).toEqual(new Set([`${ETCD_VERSION}-etcdx.${version}`]));
+  }
 });
 
 describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
@@ -39,6 +34,11 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{ tls: { serverSecret: "a", peerSecret: "a" } }, "peer-cert-allowed-cn"],
     [{ flags: { "initial-cluster-state": "new" } }, "remove flags.initial-cluster-state"],
     [{ env: [{ name: "ETCD_FORCE_NEW_CLUSTER", value: "true" }] }, "remove ETCD_FORCE_NEW_CLUSTER"],
+    [{ backups: { enabled: false, to: "s3://a" } }, "need backups.enabled"],
+    [{ restore: { snapshot: "/a", from: "s3://a" } }, "set either"],
+    [{ restore: { to: 7 } }, "need restore.from"],
+    [{ prometheusRule: { enabled: true } }, "needs podMonitor.enabled"],
+    [{ podLabels: { "app.kubernetes.io/name": "a" } }, "remove podLabels"],
   ])("reject %j", async (values, text) => {
     await expect(render(values)).rejects.toMatchObject({ stderr: expect.stringContaining(text) });
   });
@@ -57,8 +57,52 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     });
   });
 
+  test("restart the controller with the pods, unless Kubernetes is to restart them", async () => {
+    const [plain, changed] = [
+      await render({}),
+      await render({ updateStrategy: "RollingUpdate", podLabels: { a: "b" } }),
+    ];
+    const controller = (of: typeof plain) => of("Deployment")[0].spec.template;
+    expect(controller(changed).metadata).not.toEqual(controller(plain).metadata);
+    expect(controller(plain).spec.containers[0].command).toContain("--restart-pods");
+    expect(controller(changed).spec.containers[0].command).not.toContain("--restart-pods");
+    expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
+  });
+
+  test("add what the values add to a pod", async () => {
+    const added = {
+      extraVolumes: [{ name: "jwt", secret: { secretName: "jwt" } }],
+      extraVolumeMounts: [{ name: "jwt", mountPath: "/jwt" }],
+      sidecars: [{ name: "shipper", image: "shipper" }],
+      envFrom: [{ secretRef: { name: "bucket" } }],
+      podLabels: { team: "1" },
+      serviceAccount: { annotations: { role: "backups" } },
+    };
+    const restore = { from: "s3://a/b", to: 1_000_008_012, history: "c" };
+    const of = await render({ ...added, restore });
+    const { metadata, spec } = of("StatefulSet")[0].spec.template;
+    expect(metadata.labels).toMatchObject(added.podLabels);
+    expect(spec.volumes).toContainEqual(added.extraVolumes[0]);
+    expect(spec.containers.slice(1)).toEqual(added.sidecars);
+    for (const { volumeMounts, envFrom } of [spec.initContainers[0], spec.containers[0]]) {
+      expect([volumeMounts.at(-1), envFrom]).toEqual([added.extraVolumeMounts[0], added.envFrom]);
+    }
+    const flags = ["--from=s3://a/b", "--to=1000008012", "--history=c"];
+    expect(spec.initContainers[0].command.slice(-3)).toEqual(flags);
+    const accounts = of("ServiceAccount").map((account) => account.metadata.annotations);
+    expect(accounts).toEqual([added.serviceAccount.annotations, undefined]);
+  });
+
   test("ask cert-manager for the mounted secrets, with every pod's name and two CAs", async () => {
-    const of = await render({ tls: { certManager: { enabled: true } } });
+    const of = await render({
+      tls: {
+        certManager: {
+          enabled: true,
+          extraDnsNames: ["db.example"],
+          extraIpAddresses: ["10.0.0.1"],
+        },
+      },
+    });
     const { volumes, containers } = of("StatefulSet")[0].spec.template.spec;
     const [peer, server] = ["peer-tls", "server-tls"].map((name) => {
       const { secretName } = volumes.find((volume: Manifest) => volume.name === name).secret;
@@ -67,7 +111,9 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     const hosts = [...new Set(containers[0].command.join().match(/db-etcd-\d\.[\w.-]+/g))];
     expect(hosts).toHaveLength(5);
     expect(peer.dnsNames).toEqual(hosts);
-    expect(server.dnsNames).toEqual(expect.arrayContaining([...hosts, "db-etcd-client.ns.svc"]));
+    const others = ["db-etcd-client.ns.svc", "db-etcd-client.ns.svc.cluster.local", "db.example"];
+    expect(server.dnsNames).toEqual(expect.arrayContaining([...hosts, ...others]));
+    expect([server.ipAddresses, peer.ipAddresses]).toEqual([["10.0.0.1"], undefined]);
     expect(peer.issuerRef).not.toEqual(server.issuerRef);
     const issuers = of("Issuer").map(({ metadata }) => metadata.name);
     for (const { spec } of of("Certificate")) expect(issuers).toContain(spec.issuerRef.name);
@@ -83,7 +129,11 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
         )
         .flatMap(({ from }: Manifest) => from);
     expect(sources(2380)).toEqual([{ podSelector: selector }]);
-    expect(sources(2381)).toEqual([{ podSelector: of("Deployment")[0].spec.selector }]);
+    expect(sources(2381)).toEqual([
+      { podSelector: selector },
+      { podSelector: of("Deployment")[0].spec.selector },
+    ]);
+    expect(sources(2382)).toEqual([{ podSelector: selector }]);
     expect(of("PodMonitor")).toMatchObject([
       { spec: { selector, podMetricsEndpoints: [{ port: "metrics" }] } },
     ]);

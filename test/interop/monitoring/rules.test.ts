@@ -9,12 +9,14 @@ import { expect, test } from "vitest";
 import { stringify } from "yaml";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { hasHelm, render } from "../helm/helm.ts";
 import { hasPrometheus, ROOT, RULES_FILE, rules } from "./rules.ts";
 
 /** By metric, with further labels after a space. A list has the values of the members a, b and c. */
 type Series = Readonly<Record<string, string | number | readonly (number | "_")[]>>;
 
 const FSYNC = "etcd_disk_wal_fsync_duration_seconds_bucket";
+const CHART_ALERT = "EtcdTargetsMissing";
 const DAY = 86_400;
 const NOW = 1800;
 
@@ -107,38 +109,54 @@ function inputOf(job: string, series: Series) {
   });
 }
 
-test.runIf(orLeftOut(hasPrometheus(), "promtool is missing"))(
-  "each alert fires for its cause only",
-  () => {
-    const tests = cases.map(([name, change, ...alerts]) => ({
-      name,
-      interval: "1m",
-      // A healthy second cluster must hide nothing, and other jobs must raise nothing.
-      input_series: [
-        ...inputOf("etcd", { ...HEALTHY, ...change }),
-        ...inputOf("other/db-etcd", HEALTHY),
-        ...inputOf("node", { up: 0 }),
-      ],
-      promql_expr_test: [
-        {
-          expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})',
-          eval_time: "30m",
-          exp_samples: alerts.map((alert) => ({
-            labels: `{alertname="${alert}", job="etcd"}`,
-            value: 1,
-          })),
-        },
-      ],
-    }));
-    const file = join(tempDir(), "tests.yml");
-    writeFileSync(file, stringify({ rule_files: [RULES_FILE], tests }));
-    for (const words of [
-      ["check", "rules", RULES_FILE],
-      ["test", "rules", file],
-    ]) {
-      const { status, stdout, stderr } = spawnSync("promtool", words, { encoding: "utf8" });
-      expect(status, stdout + stderr).toBe(0);
-    }
+/** Checks that each case raises its alerts for `job`, and that `others` raise none. */
+function testRules(rulesFile: string, job: string, all: typeof cases, others: Series): void {
+  const tests = all.map(([name, change, ...alerts]) => ({
+    name,
+    interval: "1m",
+    // A healthy second cluster must hide nothing.
+    input_series: [
+      ...inputOf(job, { ...HEALTHY, ...change }),
+      ...inputOf("other/db-etcd", { ...HEALTHY, ...others }),
+      ...inputOf("node", { up: 0 }),
+    ],
+    promql_expr_test: [
+      {
+        expr: 'group by (alertname, job) (ALERTS{alertstate="firing"})',
+        eval_time: "30m",
+        exp_samples: alerts.map((alert) => ({
+          labels: `{alertname="${alert}", job="${job}"}`,
+          value: 1,
+        })),
+      },
+    ],
+  }));
+  const file = join(tempDir(), "tests.yml");
+  writeFileSync(file, stringify({ rule_files: [rulesFile], tests }));
+  for (const words of [
+    ["check", "rules", rulesFile],
+    ["test", "rules", file],
+  ]) {
+    const { status, stdout, stderr } = spawnSync("promtool", words, { encoding: "utf8" });
+    expect(status, stdout + stderr).toBe(0);
+  }
+}
+
+const canTest = orLeftOut(hasPrometheus(), "promtool is missing");
+
+test.runIf(canTest)("each alert fires for its cause only", () => {
+  testRules(RULES_FILE, "etcd", cases, {});
+});
+
+test.runIf(canTest && orLeftOut(hasHelm(), "helm is missing"))(
+  "the chart's alerts fire for its release only, and when all targets are gone",
+  async () => {
+    const of = await render({ podMonitor: { enabled: true }, prometheusRule: { enabled: true } });
+    const file = join(tempDir(), "rules.yml");
+    writeFileSync(file, stringify(of("PrometheusRule")[0].spec));
+    const gone = Object.fromEntries(Object.keys(HEALTHY).map((key) => [key, "_"]));
+    const failing = { up: [0, 0, 0], etcd_server_has_leader: "_", etcdx_backup_failing: 1 };
+    testRules(file, "ns/db-etcd", [...cases, ["all gone", gone, CHART_ALERT]], failing);
   },
 );
 
@@ -146,7 +164,7 @@ test("each alert has a case, and a link to its section of the runbook", () => {
   const names = rules.map(({ alert }) => alert);
   expect(new Set(cases.flatMap(([, , ...alerts]) => alerts))).toEqual(new Set(names));
   const runbook = readFileSync(join(ROOT, "docs/alerts.md"), "utf8");
-  expect(runbook.match(/(?<=^## ).*/gm)).toEqual(names);
+  expect(runbook.match(/(?<=^## ).*/gm)).toEqual([...names, CHART_ALERT]);
   for (const { alert, annotations } of rules) {
     expect(annotations["runbook_url"]).toBe(`docs/alerts.md#${alert.toLowerCase()}`);
   }

@@ -76,11 +76,6 @@ export class KubeApiserver {
     return server;
   }
 
-  /** What a client needs to call this server as its administrator. */
-  get access(): { readonly port: number; readonly caFile: string; readonly token: string } {
-    return { port: this.#port, caFile: this.#certificate, token: TOKEN };
-  }
-
   async #untilReady(): Promise<void> {
     for (const untilMs = Date.now() + READY_MS_MAX; ; await delay(PROBE_GAP_MS)) {
       try {

@@ -1,3 +1,5 @@
+{{/* helm upgrade --reuse-values ignores new defaults, so a value that 0.2.0 lacks may be missing. */}}
+
 {{/* Contains "etcd", which the alert rules look for in the job's name. */}}
 {{- define "etcdx.name" -}}
 {{- if contains "etcd" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-etcd{{ end }}
@@ -56,6 +58,7 @@ metadata:
 {{- define "etcdx.container" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
+terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
@@ -94,7 +97,17 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* What both commands of "etcdx util statefulset" take. */}}
+{{- define "etcdx.templateHash" -}}
+{{ include "etcdx.podTemplate" . | fromYaml | toJson | sha256sum | trunc 16 | quote }}
+{{- end }}
+
+{{/* What "control" and "pre-stop" of "etcdx util statefulset" take. */}}
+{{- define "etcdx.probeFlags" -}}
+- --metrics-urls={{ include "etcdx.perPod" (list . "http://POD.DOMAIN:2381") }}
+- --listen-url=http://0.0.0.0:2382
+{{- end }}
+
+{{/* What "control" and "prepare" take. */}}
 {{- define "etcdx.statefulSetFlags" -}}
 - --statefulset={{ include "etcdx.name" . }}
 - --service-account-dir=/etc/etcd/account

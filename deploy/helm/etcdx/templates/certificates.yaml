@@ -4,6 +4,8 @@
 {{- $pods := include "etcdx.perPod" (list . "POD.DOMAIN") | splitList "," }}
 {{- $service := printf "%s-client" $name }}
 {{- $services := list $service (printf "%s.%s" $service .Release.Namespace) (printf "%s.%s.svc" $service .Release.Namespace) "localhost" }}
+{{- $services = append $services (printf "%s.%s.svc.%s" $service .Release.Namespace (.Values.clusterDomain | default "cluster.local")) }}
+{{- $services = concat $services (.Values.tls.certManager.extraDnsNames | default list) }}
 apiVersion: cert-manager.io/v1
 kind: Issuer
 {{ include "etcdx.metadata" (list . "-self-signed") }}
@@ -42,6 +44,9 @@ spec:
   {{- if $hosts }}
   commonName: {{ $name }}-{{ $role }}
   dnsNames: {{ toJson $hosts }}
+  {{- if and (eq $role "server") $.Values.tls.certManager.extraIpAddresses }}
+  ipAddresses: {{ toJson $.Values.tls.certManager.extraIpAddresses }}
+  {{- end }}
   usages: [digital signature, server auth, client auth]
   {{- else }}
   commonName: root

@@ -23,8 +23,29 @@
 {{- fail (printf "remove %s from env: safe scaling depends on the chart's own setting" .name) }}
 {{- end }}
 {{- end }}
+{{- $backups := .Values.backups }}
+{{- if and (not $backups.enabled) (or $backups.to $backups.archive $backups.recipients) }}
+{{- fail "backups.to, backups.archive and backups.recipients need backups.enabled" }}
+{{- end }}
+{{- if and .Values.restore.snapshot .Values.restore.from }}
+{{- fail "set either restore.snapshot or restore.from" }}
+{{- end }}
+{{- if and (not .Values.restore.from) (or .Values.restore.to .Values.restore.history) }}
+{{- fail "restore.to and restore.history need restore.from" }}
+{{- end }}
+{{- if and (.Values.prometheusRule).enabled (not .Values.podMonitor.enabled) (not .Values.prometheusRule.job) }}
+{{- fail "prometheusRule needs podMonitor.enabled, or the name of your own job in prometheusRule.job" }}
+{{- end }}
+{{- range $label, $_ := include "etcdx.memberLabels" . | fromYaml }}
+{{- if hasKey ($.Values.podLabels | default dict) $label }}
+{{- fail (printf "remove podLabels.%s: the chart selects its pods by this label" $label) }}
+{{- end }}
+{{- end }}
+{{- /* Only an early message: lookup is empty in helm template, and the pods check this too. */}}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}
-{{- if and $.Release.IsUpgrade (dig "data" "created" "" .) (ne (dig "data" "scheme" "" .) (include "etcdx.scheme" $)) }}
+{{- $state := lookup "v1" "ConfigMap" $.Release.Namespace (printf "%s-state" $name) }}
+{{- $created := dig "data" "created" "" . | default (dig "data" "created" "" $state) }}
+{{- if and $.Release.IsUpgrade $created (ne (dig "data" "scheme" "" .) (include "etcdx.scheme" $)) }}
 {{- fail "TLS cannot be turned on or off, because the members know each other by URL: restore a backup into a new release" }}
 {{- end }}
 {{- end }}

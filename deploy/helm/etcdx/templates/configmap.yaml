@@ -1,7 +1,9 @@
 apiVersion: v1
 kind: ConfigMap
 {{ include "etcdx.metadata" (list . "") }}
-# Pod 0 adds "attempt" and "created". With "created", no pod creates a cluster again.
 data:
   members: {{ .Values.members | quote }}
   scheme: {{ include "etcdx.scheme" . }}
+  template: {{ include "etcdx.templateHash" . }}
+  # A ConfigMap that the pods create. With "created" in it, no pod creates a cluster again.
+  state: {{ include "etcdx.name" . }}-state

@@ -5,14 +5,17 @@ kind: Deployment
 spec:
   replicas: 1
   strategy: { type: Recreate }
+  # The pod is not ready while members copy their data or restart.
+  progressDeadlineSeconds: 3600
   selector:
     matchLabels: {{- include "etcdx.controllerLabels" . | nindent 6 }}
   template:
     metadata:
       labels: {{- include "etcdx.controllerLabels" . | nindent 8 }}
       annotations:
-        # A new size restarts the pod, so that helm --wait waits until the cluster has that size.
+        # A new size or template restarts the pod, so that helm --wait waits until the cluster has it.
         etcdx/members: {{ .Values.members | quote }}
+        etcdx/template: {{ include "etcdx.templateHash" . }}
     spec:
       {{- include "etcdx.pod" . | nindent 6 }}
       serviceAccountName: {{ include "etcdx.name" . }}-controller
@@ -26,8 +29,10 @@ spec:
             - control
             {{- include "etcdx.statefulSetFlags" . | nindent 12 }}
             - --client-urls={{ include "etcdx.perPod" (list . (printf "%s://POD.DOMAIN:2379" $scheme)) }}
-            - --metrics-urls={{ include "etcdx.perPod" (list . "http://POD.DOMAIN:2381") }}
-            - --listen-url=http://0.0.0.0:2382
+            {{- include "etcdx.probeFlags" . | nindent 12 }}
+            {{- if ne (toString .Values.updateStrategy) "RollingUpdate" }}
+            - --restart-pods
+            {{- end }}
             {{- if eq $scheme "https" }}
             - --tls-dir=/etc/etcd/server
             {{- end }}
@@ -35,7 +40,8 @@ spec:
             - { name: status, containerPort: 2382 }
           readinessProbe:
             httpGet: { path: /, port: status }
-            periodSeconds: 5
+            periodSeconds: 2
+            failureThreshold: 1
             timeoutSeconds: 15
           resources: {{ toJson .Values.controller.resources }}
           volumeMounts:

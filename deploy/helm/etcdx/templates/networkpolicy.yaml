@@ -7,7 +7,7 @@ spec:
     matchLabels: {{- include "etcdx.memberLabels" . | nindent 6 }}
   policyTypes: [Ingress]
   ingress:
-    - ports: [{ port: 2379 }, { port: 2380 }]
+    - ports: [{ port: 2379 }, { port: 2380 }, { port: 2381 }, { port: 2382 }]
       from:
         - podSelector:
             matchLabels: {{- include "etcdx.memberLabels" . | nindent 14 }}

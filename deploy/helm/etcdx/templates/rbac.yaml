@@ -4,6 +4,9 @@
 apiVersion: v1
 kind: ServiceAccount
 {{ include "etcdx.metadata" (list $ $suffix) }}
+  {{- if and (not $suffix) ($.Values.serviceAccount).annotations }}
+  annotations: {{ toJson $.Values.serviceAccount.annotations }}
+  {{- end }}
 automountServiceAccountToken: false
 ---
 apiVersion: rbac.authorization.k8s.io/v1
@@ -11,12 +14,17 @@ kind: Role
 {{ include "etcdx.metadata" (list $ $suffix) }}
 rules:
   - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}], verbs: [get, patch] }
+  - { apiGroups: [""], resources: [configmaps], resourceNames: [{{ $name }}-state], verbs: [get, create, patch, delete] }
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [{{ $name }}], verbs: [get] }
   - apiGroups: [""]
     resources: [persistentvolumeclaims]
     resourceNames: [{{ include "etcdx.perPod" (list $ "data-POD") }}]
     verbs: [get]
   {{- if $suffix }}
   - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get, patch] }
+  {{- $pods := include "etcdx.perPod" (list $ "POD") }}
+  - { apiGroups: [""], resources: [pods], resourceNames: [{{ $pods }}], verbs: [get, delete] }
+  - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -1,0 +1,74 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { majorityOf } from "../../base/majority.ts";
+import { OUTAGE_MS_MAX } from "./scaling.ts";
+
+/** Lets Services add a restarted pod before the next one stops. */
+export const READY_MS_MIN = 2000;
+
+/** From worst to best. A pod that is `down` does not vote; one that is `unready` may. */
+const STATES = ["down", "unready", "ready"] as const;
+
+export interface RolloutPod {
+  readonly ordinal: number;
+  /** Of its template. A missing or terminating pod is down, with the revision that it will get. */
+  readonly revision: string;
+  readonly state: (typeof STATES)[number];
+  readonly isLeader: boolean;
+}
+
+export interface RolloutView {
+  /** Of the StatefulSet's template. */
+  readonly revision: string;
+  readonly pods: readonly RolloutPod[];
+  /** The highest number of members, with learners, that a pod reports. */
+  readonly members: number;
+  /** For how long no pod has been ready for anyone. */
+  readonly outageMs: number;
+  /** For how long all pods have been ready. */
+  readonly readyMs: number;
+}
+
+export type RolloutStep =
+  | { readonly kind: "restart"; readonly pod: RolloutPod }
+  /** `pod` is the one that has to become ready. */
+  | { readonly kind: "wait"; readonly reason: string; readonly pod?: RolloutPod }
+  | { readonly kind: "done" };
+
+const rank = ({ state }: RolloutPod): number => STATES.indexOf(state);
+
+/** The next step towards ready pods that all have the StatefulSet's template. */
+export function rolloutStep(view: RolloutView): RolloutStep {
+  const { revision, pods, members } = view;
+  const outdated = pods
+    .filter((pod) => pod.revision !== revision)
+    .sort((a, b) => rank(a) - rank(b) || +a.isLeader - +b.isLeader || b.ordinal - a.ordinal);
+  const failed = outdated.find((pod) => pod.state !== "ready" && mayReplace(view, pod));
+  if (failed !== undefined) return { kind: "restart", pod: failed };
+  const unready = pods.filter(({ state }) => state !== "ready");
+  const awaited = unready.find((pod) => pod.revision === revision) ?? unready[0];
+  if (awaited !== undefined) {
+    return { kind: "wait", reason: `pod ${awaited.ordinal} is not ready`, pod: awaited };
+  }
+  const [next] = outdated;
+  if (next === undefined) return { kind: "done" };
+  if (members !== 1 && pods.length - 1 < majorityOf(members)) {
+    return { kind: "wait", reason: `a restart would cost the quorum of ${members} members` };
+  }
+  if (view.readyMs < READY_MS_MIN) return { kind: "wait", reason: "all pods must stay ready" };
+  return { kind: "restart", pod: next };
+}
+
+/** Whether a pod that is not ready loses nothing by the new template. */
+function mayReplace({ revision, pods, members, outageMs }: RolloutView, pod: RolloutPod): boolean {
+  const isOutage = outageMs >= OUTAGE_MS_MAX;
+  const ready = pods.filter(({ state }) => state === "ready").length;
+  // A member that is ready without the only other one is the only voter.
+  const hasQuorum = ready >= (members === 2 ? 1 : majorityOf(members));
+  if (pod.state === "unready" && !hasQuorum && !isOutage) return false;
+  const having = (wanted: string) => pods.filter((each) => each.revision === wanted);
+  const updated = having(revision);
+  if (updated.length === 0 || updated.some(({ state }) => state === "ready")) return true;
+  const gain = Math.max(...updated.map(rank)) - Math.max(...having(pod.revision).map(rank));
+  return gain > 0 || (gain === 0 && isOutage);
+}

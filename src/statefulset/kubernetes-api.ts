@@ -1,0 +1,124 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { readFileSync } from "node:fs";
+import { globalAgent } from "node:https";
+import { join } from "node:path";
+import { errorText } from "../base/error-text.ts";
+import { httpRequest } from "../platform/http-request.ts";
+
+const REQUEST_MS_MAX = 10_000;
+const NOT_FOUND = 404;
+const CONFLICT = 409;
+
+export interface ApiAddress {
+  readonly host: string;
+  readonly port: string;
+  /** Has the files `token`, `ca.crt` and `namespace`. */
+  readonly accountDir: string;
+}
+
+export interface Metadata {
+  readonly uid: string;
+  readonly resourceVersion: string;
+  readonly generation?: number;
+  readonly deletionTimestamp?: string;
+  readonly labels?: Readonly<Record<string, string>>;
+  readonly annotations?: Readonly<Record<string, string>>;
+  readonly ownerReferences?: readonly { readonly uid: string }[];
+}
+
+class ApiError extends Error {
+  readonly status: number;
+
+  constructor(message: string, status: number) {
+    super(message);
+    this.status = status;
+  }
+}
+
+/**
+ * Named objects in the pod's namespace, given as `pods/etcd-0`. Reads name no version, so they are
+ * never stale.
+ */
+export class KubernetesApi {
+  readonly #address: ApiAddress;
+
+  constructor(address: ApiAddress) {
+    this.#address = address;
+  }
+
+  get<T>(object: string): Promise<T> {
+    return this.#call("GET", object);
+  }
+
+  /** Undefined if the object does not exist. */
+  async find<T>(object: string): Promise<T | undefined> {
+    try {
+      return await this.get<T>(object);
+    } catch (error) {
+      if (error instanceof ApiError && error.status === NOT_FOUND) return undefined;
+      throw error;
+    }
+  }
+
+  patch<T>(object: string, patch: object): Promise<T> {
+    return this.#call("PATCH", object, patch, "merge-patch+json");
+  }
+
+  /** Creates or changes an object. Unlike a POST, a role can limit this to a name. */
+  apply<T>(object: string, fields: object): Promise<T> {
+    return this.#call(
+      "PATCH",
+      `${object}?fieldManager=etcdx&force=true`,
+      fields,
+      "apply-patch+yaml",
+    );
+  }
+
+  post(object: string, body: object): Promise<unknown> {
+    return this.#call("POST", object, body);
+  }
+
+  /** Fails if another object has taken the name. */
+  delete(object: string, uid: string): Promise<unknown> {
+    return this.#call("DELETE", object, { preconditions: { uid } });
+  }
+
+  async #call<T>(method: string, object: string, content?: object, type = "json"): Promise<T> {
+    const { host, port, accountDir } = this.#address;
+    // The kubelet replaces the token before it expires.
+    const read = (file: string): string => readFileSync(join(accountDir, file), "utf8").trim();
+    const group = object.startsWith("statefulsets/") ? "apis/apps/v1" : "api/v1";
+    const body = content && JSON.stringify(content);
+    const { status, text } = await httpRequest({
+      address: { host, port: Number(port) },
+      method,
+      path: `/${group}/namespaces/${read("namespace")}/${object}`,
+      headers: {
+        authorization: `Bearer ${read("token")}`,
+        "content-type": `application/${type}`,
+        // Node does not frame the body of a DELETE by itself.
+        "content-length": `${Buffer.byteLength(body ?? "")}`,
+      },
+      body,
+      tls: { ca: read("ca.crt") },
+      timeoutMs: REQUEST_MS_MAX,
+      agent: globalAgent,
+    }).catch((cause: unknown) => {
+      const where = `the Kubernetes API at ${host}:${port}`;
+      throw new Error(`cannot reach ${where}: ${errorText(cause)}`, { cause });
+    });
+    if (status < 300) return JSON.parse(text);
+    const message = status === CONFLICT ? "it has changed since it was read" : messageIn(text);
+    throw new ApiError(`${method} ${object}: ${message} (${status})`, status);
+  }
+}
+
+/** A proxy in front of the API server may respond with something other than a `Status`. */
+function messageIn(text: string): string {
+  try {
+    return `${JSON.parse(text).message ?? text}`;
+  } catch {
+    return text.trim();
+  }
+}
