@@ -13,6 +13,12 @@ const WITH_PROCESSES = [
   "src/server/assembly/reconfigure.test.ts",
 ];
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
+const KUBEADM = "test/kubernetes/kubeadm.test.ts";
+const ON_NODE = {
+  testTimeout: 600_000,
+  hookTimeout: 600_000,
+  expect: { poll: { timeout: 240_000, interval: 2000 } },
+};
 
 const testsIn = (folder: string): string => `test/${folder}/**/*.test.ts`;
 const project = (name: string, test: object) => ({
@@ -27,7 +33,7 @@ const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 const notInNpmTest = isQuick
   ? [
       `test/${SLOW_INTEGRATION}: npm run test:integration`,
-      "the projects interop, stress and installed: npm run test:<project>",
+      "the projects interop, stress, kubernetes and installed: npm run test:<project>",
       "a part of the cases wherever there are very many: THOROUGH=1 takes all",
     ]
   : [];
@@ -64,6 +70,10 @@ export default defineConfig({
         globalSetup: [FRESH_BUILD, "test/interop/require-programs.ts"],
         env: { THOROUGH: "1" },
       }),
+      // These two need the node of `npm run kubelet`.
+      project("kubernetes", { include: [testsIn("kubernetes")], exclude: [KUBEADM], ...ON_NODE }),
+      // It stops the API server, so it runs after the others.
+      project("kubeadm", { include: [KUBEADM], sequence: { groupOrder: 1 }, ...ON_NODE }),
       // Packing rebuilds `dist`, so this runs alone, after all others.
       project("installed", {
         include: [testsIn("installed")],

@@ -1,0 +1,69 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The procedures for kubeadm, on the node's own store, which begins as etcdx.
+
+import { existsSync } from "node:fs";
+import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
+import { expect, onTestFinished, test } from "vitest";
+import { ETCD_VERSION } from "../../src/api/versions.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { isOnNode, Namespace, procedure } from "./namespace.ts";
+import { createLayer, importImage, KUBEADM_TAG, REGISTRY } from "./node/images.ts";
+import { ROOT, shell } from "./node/programs.ts";
+
+const ETCD = join(ROOT, "test/interop/bin/etcd");
+const UPSTREAM = { REPOSITORY: "localhost", TAG: `${ETCD_VERSION}-0` };
+const NEXT = { REPOSITORY: REGISTRY, TAG: `${KUBEADM_TAG}.1` };
+const WRITE_GAP_MS = 2000;
+
+const steps = (heading: string) => procedure(heading, "kubeadm.md");
+const canRun = isOnNode() && orLeftOut(existsSync(ETCD), "etcd is missing: npm run interop:build");
+
+test.runIf(canRun)(
+  "a control plane goes back to etcd, switches to etcdx, and is upgraded",
+  async () => {
+    await createLayer("etcd", `mkdir -p usr/local/bin && cp '${ETCD}' usr/local/bin/`);
+    await importImage([`localhost/etcd:${UPSTREAM.TAG}`], ["base", "etcd"]);
+    await shell(`ctr -n k8s.io images tag ${REGISTRY}/etcd:{${KUBEADM_TAG},${NEXT.TAG}}`);
+    const node = await Namespace.create("kubeadm");
+    const written: string[] = [];
+    let isWriting = true;
+    onTestFinished(() => {
+      isWriting = false;
+    });
+    const writing = (async () => {
+      for (let count = 0; isWriting; count++, await delay(WRITE_GAP_MS)) {
+        const create = node.run(`kubectl create configmap c${count} -o name --request-timeout 10s`);
+        written.push(
+          ...(await create.then(
+            (name) => [name],
+            () => [],
+          )),
+        );
+      }
+    })();
+    const [etcdx, configure, changeManifest, verify] = steps("Switch a control plane to etcdx");
+    const isEtcdx = async () =>
+      (await (await fetch("http://127.0.0.1:2381/metrics")).text()).includes("\netcdx_");
+
+    const back = `${configure}${steps("Go back to etcd").join()}${verify}`;
+    await node.run(back, { ...UPSTREAM, VERSION: "3.7" });
+    expect(await isEtcdx()).toBe(false);
+
+    await node.run(`${etcdx}${configure}${changeManifest}${verify}`);
+    expect(await isEtcdx()).toBe(true);
+
+    // The node has no systemd, and so does not pass the checks for a machine.
+    const upgrade = `${steps("Upgrade with kubeadm").join().trim()} --ignore-preflight-errors=all`;
+    const KUBERNETES_VERSION = (await shell("kubeadm version -o short")).replace(/[-+].*/, "");
+    await node.run(`${configure}${upgrade}\n${verify}`, { ...NEXT, KUBERNETES_VERSION });
+    expect(await isEtcdx()).toBe(true);
+
+    isWriting = false;
+    await writing;
+    const stored = (await node.run("kubectl get configmaps -o name")).split("\n");
+    expect(written.length).toBeGreaterThan(3);
+    expect(stored).toEqual(expect.arrayContaining(written));
+  },
+);

@@ -1,0 +1,181 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { mkdtempSync, readFileSync } from "node:fs";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { expect, onTestFailed } from "vitest";
+import { KVService } from "../../src/api/gen/etcdserverpb.ts";
+import { Client, type ClientOptions } from "../../src/client/index.ts";
+import { memberMetrics } from "../../src/statefulset/probes.ts";
+import { blocksOf } from "../integration/docs/pages.ts";
+import { TestAuthority } from "../support/harness/certificates.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { ROOT, shell } from "./node/programs.ts";
+import { ServerWatch } from "./servers.ts";
+import { Writer } from "./writer.ts";
+
+export const UPGRADE = "helm upgrade etcd deploy/helm/etcdx --reuse-values";
+
+export function isOnNode(): boolean {
+  return orLeftOut(process.env["ETCDX_NODE"] === "1", "needs a node: run npm run test:kubernetes");
+}
+
+/** The scripts in a section of the manual. */
+export function procedure(heading: string, page = "kubernetes.md"): string[] {
+  const blocks = blocksOf(page, heading).filter(({ mark }) => mark === "sh kubernetes");
+  return blocks.map(({ text }) => text);
+}
+
+/** A restricted namespace for the cluster `etcd`, and a directory from which its operator works. */
+export class Namespace {
+  readonly name: string;
+  readonly directory: string = mkdtempSync(join(tmpdir(), "namespace-"));
+  security: Pick<ClientOptions, "tls" | "login"> = {};
+  /** The keys whose writes were acknowledged. */
+  readonly keys: string[] = [];
+
+  private constructor(name: string) {
+    this.name = name;
+  }
+
+  static async create(name: string): Promise<Namespace> {
+    const namespace = new Namespace(name);
+    await shell(`cp $KUBECONFIG ${namespace.directory}/kubeconfig`);
+    await namespace.run(`kubectl create namespace ${name}
+      kubectl label namespace ${name} pod-security.kubernetes.io/enforce=restricted
+      kubectl config set-context --current --namespace ${name}`);
+    await namespace.useDeploy(ROOT);
+    return namespace;
+  }
+
+  /** Copies a checkout's `deploy`, with requests for which a small machine has the capacity. */
+  async useDeploy(checkout: string): Promise<void> {
+    await this.run(`rm -rf deploy && cp -r '${checkout}/deploy' .
+      sed -i 's/requests: { cpu: 500m, memory: [^ ]*/requests: { cpu: 120m, memory: 128Mi/' \\
+        deploy/kubernetes.yaml deploy/helm/etcdx/values.yaml`);
+  }
+
+  run(script: string | undefined, variables: Record<string, string | number> = {}) {
+    if (script === undefined) throw new Error("the manual has no such step");
+    const given = Object.entries(variables).map(([name, value]) => `${name}='${value}'\n`);
+    // Without pipefail, as in an operator's shell.
+    const setup = `export KUBECONFIG=$PWD/kubeconfig PATH=${ROOT}/bin:$PATH; set +o pipefail\n`;
+    return shell(`${setup}${given.join("")}${script}`, "", this.directory);
+  }
+
+  async delete(): Promise<void> {
+    await this.run(`kubectl delete statefulsets,deployments --all --wait=false
+      kubectl delete pods --all --now && kubectl delete namespace ${this.name} --wait=false`);
+  }
+
+  /** Prints the state of the pods if the current test fails. */
+  explainFailure(): void {
+    onTestFailed(async () => {
+      const state = await this.run(`set +e; kubectl get pods,pvc; kubectl get events | tail -n 15
+        for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs $pod --all-containers --tail 25; done 2>&1; true`);
+      console.error(state);
+    });
+  }
+
+  /** The Secrets that cert-manager would create. Returns a client's side. */
+  async createCertificates(): Promise<NonNullable<ClientOptions["tls"]>> {
+    const pods = [0, 1, 2, 3, 4].map((at) => `etcd-${at}.etcd.${this.name}.svc`);
+    const issue = async (role: string) => {
+      const ca = await TestAuthority.create(role, this.directory);
+      const { certFile, keyFile } = await ca.issue(role, {
+        hosts: [...pods, `etcd-client.${this.name}.svc`],
+      });
+      await this.run(`kubectl create secret generic etcd-${role}-tls \\
+        --from-file=ca.crt=${ca.caFile},tls.crt=${certFile},tls.key=${keyFile}`);
+      const authorities = readFileSync(ca.caFile);
+      return { authorities, certificate: readFileSync(certFile), key: readFileSync(keyFile) };
+    };
+    await issue("peer");
+    return issue("server");
+  }
+
+  client(host = "etcd-client"): Client {
+    const scheme = this.security.tls ? "https" : "http";
+    const endpoints = [`${scheme}://${host}.${this.name}.svc:2379`];
+    return new Client({ endpoints, ...this.security });
+  }
+
+  async read(host = "etcd-client") {
+    const client = this.client(host);
+    try {
+      const { kvs, header } = await client.call(KVService.range, { key: "key", rangeEnd: "kez" });
+      const keys = new Set(kvs.map(({ key }) => Buffer.from(key).toString()));
+      return { keys, clusterId: header?.clusterId, revision: Number(header?.revision) };
+    } finally {
+      client.close();
+    }
+  }
+
+  async leader(): Promise<string> {
+    for (const pod of ["etcd-0", "etcd-1", "etcd-2"]) {
+      if ((await memberMetrics(`http://${pod}.etcd.${this.name}.svc:2381`))?.isLeader) return pod;
+    }
+    throw new Error("no pod is the leader");
+  }
+
+  async controllerSays(text: string | RegExp): Promise<void> {
+    const lastLine = () => this.run("kubectl logs deployment/etcd-controller --tail 1");
+    await expect.poll(lastLine).toMatch(text);
+  }
+
+  /** For each pod of a member: whether it is ready, up to date, and not terminating. */
+  async pods(): Promise<boolean[]> {
+    const { items } = JSON.parse(await this.run("kubectl get statefulsets,pods -o json"));
+    const [set, ...pods] = items;
+    const { observedGeneration, updateRevision } = set.status;
+    return pods.flatMap(({ metadata, status }: typeof set) =>
+      /^etcd-\d$/.test(metadata.name)
+        ? observedGeneration === set.metadata.generation &&
+          metadata.labels["controller-revision-hash"] === updateRevision &&
+          metadata.deletionTimestamp === undefined &&
+          status.containerStatuses?.[0].ready === true
+        : [],
+    );
+  }
+
+  /** Waits until the cluster has this size and template, and checks that each member has all keys. */
+  async settled(size = 3): Promise<void> {
+    await expect.poll(() => this.pods()).toEqual(Array(size).fill(true));
+    for (let ordinal = 0; ordinal < size; ordinal++) {
+      // The name of a new pod resolves a moment after its start.
+      await expect.poll(() => this.read(`etcd-${ordinal}.etcd`)).toBeDefined();
+      const { keys } = await this.read(`etcd-${ordinal}.etcd`);
+      expect(this.keys.filter((key) => !keys.has(key))).toEqual([]);
+    }
+  }
+
+  /**
+   * Runs an operation under continuous writes through the Service. Returns the lowest number of
+   * running members, and the pods that stopped.
+   * With a `size`, it waits until the cluster has settled. No acknowledged write may be missing.
+   */
+  async underWrites(operation: () => Promise<unknown>, size = 3) {
+    const [client, watch] = [this.client(), new ServerWatch(this.name)];
+    const writer = new Writer(client, `key-${this.keys.length}-`);
+    const writesMore = async (): Promise<void> => {
+      const count = writer.acknowledged.length;
+      await expect.poll(() => writer.acknowledged.length, { interval: 100 }).toBeGreaterThan(count);
+    };
+    try {
+      await writesMore();
+      await watch.start();
+      await operation();
+      if (size > 0) await this.settled(size);
+      await writesMore();
+    } finally {
+      await Promise.all([writer.stop(), watch.stop()]);
+      client.close();
+    }
+    this.keys.push(...writer.acknowledged);
+    const { keys } = await this.read();
+    expect(this.keys.filter((key) => !keys.has(key))).toEqual([]);
+    const { currentTestName } = expect.getState();
+    console.log(`${currentTestName}: writes paused for at most ${writer.pauseMs.toFixed()} ms`);
+    return { fewest: watch.fewest, stopped: watch.stopped };
+  }
+}
