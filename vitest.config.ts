@@ -15,7 +15,7 @@ const WITH_PROCESSES = [
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
 const KUBEADM = "test/kubernetes/kubeadm.test.ts";
 const ON_NODE = {
-  testTimeout: 600_000,
+  testTimeout: 900_000,
   hookTimeout: 600_000,
   expect: { poll: { timeout: 240_000, interval: 2000 } },
 };

@@ -3,7 +3,7 @@
 import { mkdtempSync, readFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, onTestFailed } from "vitest";
+import { expect, onTestFinished } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { Client, type ClientOptions } from "../../src/client/index.ts";
 import { memberMetrics } from "../../src/statefulset/probes.ts";
@@ -68,9 +68,10 @@ export class Namespace {
       kubectl delete pods --all --now && kubectl delete namespace ${this.name} --wait=false`);
   }
 
-  /** Prints the state of the pods if the current test fails. */
+  /** Prints the state of the pods if the current test fails; before hooks that were added earlier. */
   explainFailure(): void {
-    onTestFailed(async () => {
+    onTestFinished(async ({ task }) => {
+      if (task.result?.state !== "fail") return;
       const state = await this.run(`set +e; kubectl get pods,pvc; kubectl get events | tail -n 15
         for pod in $(kubectl get pods -o name); do echo $pod; kubectl logs $pod --all-containers --tail 25; done 2>&1; true`);
       console.error(state);
