@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { ACCESS_KEY, findRclone, NO_RCLONE, SECRET_KEY } from "../support/harness/s3-server.ts";
-import { isOnNode, Namespace, procedure } from "./namespace.ts";
+import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { NODE_ADDRESS } from "./node/confine.ts";
 import { shell } from "./node/programs.ts";
 
@@ -57,7 +57,7 @@ function serveBucket(directory: string): void {
   writeFileSync(join(directory, "bucket.env"), variables.join("\n"));
 }
 
-const canRun = isOnNode() && orLeftOut(rclone !== undefined, NO_RCLONE);
+const canRun = orLeftOut(isOnNode, NO_NODE) && orLeftOut(rclone !== undefined, NO_RCLONE);
 
 test.runIf(canRun)(
   "a release that is deleted with its volumes is restored from its bucket",

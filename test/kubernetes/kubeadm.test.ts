@@ -8,7 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { ETCD_VERSION } from "../../src/api/versions.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { isOnNode, Namespace, procedure } from "./namespace.ts";
+import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { createLayer, importImage, KUBEADM_TAG, REGISTRY } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
@@ -18,7 +18,9 @@ const NEXT = { REPOSITORY: REGISTRY, TAG: `${KUBEADM_TAG}.1` };
 const WRITE_GAP_MS = 2000;
 
 const steps = (heading: string) => procedure(heading, "kubeadm.md");
-const canRun = isOnNode() && orLeftOut(existsSync(ETCD), "etcd is missing: npm run interop:build");
+const canRun =
+  orLeftOut(isOnNode, NO_NODE) &&
+  orLeftOut(existsSync(ETCD), "etcd is missing: npm run interop:build");
 
 test.runIf(canRun)(
   "a control plane goes back to etcd, switches to etcdx, and is upgraded",

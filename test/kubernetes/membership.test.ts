@@ -3,11 +3,12 @@
 // Scaling, lost volumes and the restore of a file, on one release.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { isOnNode, Namespace, procedure } from "./namespace.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 
 const INSTALL = "helm install etcd deploy/helm/etcdx";
 
-describe.runIf(isOnNode())("a release", () => {
+describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
   const scale = (MEMBERS: number) => release.run(procedure("Scale").join(), { MEMBERS });
   const prepareSays = (text: string) =>

@@ -9,16 +9,14 @@ import { Client, type ClientOptions } from "../../src/client/index.ts";
 import { memberMetrics } from "../../src/statefulset/probes.ts";
 import { blocksOf } from "../integration/docs/pages.ts";
 import { TestAuthority } from "../support/harness/certificates.ts";
-import { orLeftOut } from "../support/harness/left-out.ts";
 import { ROOT, shell } from "./node/programs.ts";
 import { ServerWatch } from "./servers.ts";
 import { Writer } from "./writer.ts";
 
 export const UPGRADE = "helm upgrade etcd deploy/helm/etcdx --reuse-values";
 
-export function isOnNode(): boolean {
-  return orLeftOut(process.env["ETCDX_NODE"] === "1", "needs a node: run npm run test:kubernetes");
-}
+export const isOnNode: boolean = process.env["ETCDX_NODE"] === "1";
+export const NO_NODE = "needs a node: run npm run test:kubernetes";
 
 /** The scripts in a section of the manual. */
 export function procedure(heading: string, page = "kubernetes.md"): string[] {

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { isOnNode, Namespace, procedure } from "./namespace.ts";
+import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
@@ -28,7 +28,7 @@ async function withReleasedFiles(name: string): Promise<Namespace> {
   return release;
 }
 
-describe.runIf(isOnNode() && hasRelease())("an installation of 0.2.0", () => {
+describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease())("an installation of 0.2.0", () => {
   beforeAll(async () => {
     // A node of `npm run kubelet` may have the image from an earlier run.
     if (existsSync(`${CHECKOUT}/dist`)) return;

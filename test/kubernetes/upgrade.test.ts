@@ -3,12 +3,13 @@
 // Changes of the pod template, on one release with the default values. The gate runs the first test.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
-import { isOnNode, Namespace, procedure, UPGRADE } from "./namespace.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 
 const ONE_AT_A_TIME = { fewest: 2 };
 const RENDER = "helm template etcd deploy/helm/etcdx";
 
-describe.runIf(isOnNode())("a release", () => {
+describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
   const [upgrade, rollback] = procedure("Upgrade");
   const record = () => release.run("kubectl get configmap etcd-state -o jsonpath={.data.created}");
