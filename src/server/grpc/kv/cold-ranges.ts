@@ -105,21 +105,19 @@ export class ColdRanges {
     waiting.push(client, () => {
       const isLate = clock.monotonicMs() >= untilMs;
       const read = isLate ? Promise.resolve() : this.#readAhead(range, client);
-      // A step that throws must not stop the reads for other ranges.
-      void read.then(resume);
+      // The step meets the same failure, and reports it.
+      void read.then(resume, resume);
       return read;
     });
-    if (!this.#isReading) void this.#readWaiting();
+    if (!this.#isReading) this.#readNext();
     return true;
   }
 
-  async #readWaiting(): Promise<void> {
-    this.#isReading = true;
-    for (let read = this.#waiting.shift(); read !== undefined; read = this.#waiting.shift()) {
-      await read();
-    }
-    this.#isReading = false;
-  }
+  readonly #readNext = (): void => {
+    const read = this.#waiting.shift();
+    this.#isReading = read !== undefined;
+    void read?.().then(this.#readNext, this.#readNext);
+  };
 
   async #readAhead(range: RangeSteps, client: string): Promise<void> {
     const { diskReads, readAhead } = this.#options;
@@ -127,8 +125,7 @@ export class ColdRanges {
     const next = range.nextRead(READ_AHEAD_KEYS);
     if (next === undefined) return;
     const before = diskReads();
-    // The step meets the same failure, and reports it.
-    await readAhead(next).catch(() => {});
+    await readAhead(next);
     this.#noteReads(this.#coldClients(next), client, before);
   }
 
