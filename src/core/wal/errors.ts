@@ -63,7 +63,8 @@ function placeText({ file, offset, record }: WalErrorPosition): string {
 /** The remedy for damage other than a torn tail. */
 export const FIX_DAMAGE =
   "the WAL was changed after it was written: check the disk, then start the member with " +
-  "--rejoin, or remove it and add it again with an empty data directory";
+  "--rejoin, or remove it and add it again with an empty data directory; without other members, " +
+  "restore a backup";
 
 /** The remedy after a failed write or sync. */
 export const FIX_FAILED =

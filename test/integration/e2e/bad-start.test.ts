@@ -313,7 +313,11 @@ test("nobody else may read the data", async () => {
   const mode = (path: string): string => (statSync(path).mode & 0o777).toString(8);
   const directories = [dataDir, join(dataDir, "member"), walDirectory(dataDir), store];
   expect(directories.map(mode)).toEqual(["700", "700", "700", "700"]);
-  expect([...filesOf(store).keys()].map((name) => mode(join(store, name)))).toEqual(["600", "600"]);
+  expect([...filesOf(store).keys()].map((name) => mode(join(store, name)))).toEqual([
+    "600",
+    "600",
+    "600",
+  ]);
   const segments = [...filesOf(walDirectory(dataDir)).keys()].filter((n) => n.endsWith(".wal"));
   for (const name of segments) expect(mode(join(walDirectory(dataDir), name))).toBe("600");
 });

@@ -266,7 +266,7 @@ describe("a data directory of Go etcd", () => {
     [
       "with an empty segment",
       at(SEGMENT, (file) => truncateSync(file, 0)),
-      log(/0\.wal: the file is empty; .*restore this file/, /0\.wal: the file has no records; /),
+      log(/0\.wal: the file is empty; .*restore a backup/, /0\.wal: the file has no records; /),
     ],
     [
       "with a directory for a segment",

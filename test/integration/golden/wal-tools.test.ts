@@ -142,7 +142,7 @@ describe("wal dump", () => {
       `Error: /member/wal/${NAME} at offset 568 (record 11): wrong checksum: expected 1166307058, ` +
         "found 4240384533; the WAL was changed after it was written: check the disk, then start " +
         "the member with --rejoin, or remove it and add it again with an empty data " +
-        "directory\n",
+        "directory; without other members, restore a backup\n",
     );
   });
 });
