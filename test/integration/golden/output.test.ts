@@ -47,9 +47,13 @@ function record({ code, stdout, stderr }: Outcome, server: FakeServer): string {
   return `exit ${code}\n${mask(stdout, server)}${errors}`;
 }
 
+/** Under the name `etcdx`, these require a leader, so that they can move to another member. */
+const WRITES = /\/(?:Put|DeleteRange|LeaseGrant|LeaseRevoke)$/;
+
 function requests(server: FakeServer): string[] {
   const texts = server.take().map(({ path, request, metadata }) => {
-    const leader = metadata["hasleader"] === undefined ? "" : ` hasleader=${metadata["hasleader"]}`;
+    const hasLeader = WRITES.test(path) ? undefined : metadata["hasleader"];
+    const leader = hasLeader === undefined ? "" : ` hasleader=${hasLeader}`;
     return `${path} ${Buffer.from(request).toString("hex")}${leader}`;
   });
   return [...new Set(texts)];
