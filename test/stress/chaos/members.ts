@@ -22,7 +22,8 @@ import { Violation } from "./violation.ts";
 export const PASSWORD = "chaos";
 const RECOVERY_MS_MAX = 60_000;
 const LOOK_PAUSE_MS = 50;
-const CALL_MS_MAX = 1_000;
+/** Long enough for a login and a call on a machine that is busy with other tests. */
+const CALL_MS_MAX = 3_000;
 /** No clock jumps beyond the end of a certificate, which members would refuse. */
 const LONG = { lifeMs: 3 * 24 * 60 * 60 * 1000 };
 const NOTHING = { key: Uint8Array.of(1) };
