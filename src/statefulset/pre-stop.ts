@@ -45,7 +45,11 @@ export async function awaitStop(options: PreStopOptions): Promise<boolean> {
   }
 }
 
-async function nextStep({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Promise<TerminationStep> {
+async function nextStep({
+  ordinal,
+  metricsUrls,
+  statusUrl,
+}: PreStopOptions): Promise<TerminationStep> {
   const responding = async (urls: readonly string[]): Promise<number[]> =>
     (await Promise.all(urls.map(readinessProblem))).flatMap((problem, at) => (problem ? [] : at));
   const statusUrls = metricsUrls.map((url) => `http://${new URL(url).hostname}:${statusUrl.port}`);

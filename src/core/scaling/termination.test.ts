@@ -13,7 +13,9 @@ test.each([1, 2, 3, 4, 5])("of %i members, those that may stop leave a quorum", 
   const quorum = majorityOf(members);
   for (const ready of subsets(members)) {
     for (const terminating of subsets(members)) {
-      const stopping = terminating.filter((own) => terminationStep({ own, members, ready, terminating }) !== "wait");
+      const stopping = terminating.filter(
+        (own) => terminationStep({ own, members, ready, terminating }) !== "wait",
+      );
       const isShutdown = [0, ...ready].every((ordinal) => terminating.includes(ordinal));
       if (ready.length < quorum || isShutdown) {
         expect(stopping).toEqual(terminating);
