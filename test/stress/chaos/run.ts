@@ -42,7 +42,8 @@ export interface ChaosOptions {
 }
 
 const BUCKET_FAULTS = ["hung bucket", "failing bucket", "shared bucket"] as const;
-const RESTORES = 50;
+/** Each restore from a bucket downloads all of its segments. */
+const RESTORES = { withoutBucket: 50, withBucket: 8 };
 const SETTLE_MS_MAX = 30_000;
 const LOOK_PAUSE_MS = 50;
 /** A compaction keeps this many revisions for watchers that connect anew. */
@@ -114,10 +115,9 @@ async function checkBackups(
     { from: archive.directory, directory: archive.directory },
     ...(bucket ? [{ from: BUCKET_URL, directory: bucket.server.pathOf(BUCKET_URL) }] : []),
   ];
+  const count = bucket ? RESTORES.withBucket : RESTORES.withoutBucket;
   for (const source of sources)
-    say(
-      await checkRestores({ ...source, history }, RESTORES / sources.length, scratch, log, random),
-    );
+    say(await checkRestores({ ...source, history }, count, scratch, log, random));
   if (bucket) say(await new Forks(directory, random).run(cluster.member(0).dataDir, say));
 }
 
