@@ -5,7 +5,7 @@ import type { Pod, Pods } from "./pods.ts";
 import { memberMetrics, readinessProblem } from "./probes.ts";
 import type { Status } from "./status-server.ts";
 
-interface Observation extends Pick<RolloutPod, "state" | "isLeader"> {
+interface Observation extends Pick<RolloutPod, "state" | "isServing" | "isLeader"> {
   /** 0 if the pod does not say. */
   readonly members: number;
   /** Whether the kubelet or the probe has found it ready, which proves a quorum. */
@@ -77,7 +77,14 @@ export class Rollout {
   async #observe(pod: Pod | undefined, ordinal: number): Promise<Observation> {
     if (pod?.isServerRunning !== true) {
       const problem = pod === undefined ? "it is being replaced" : pod.problem;
-      return { state: "down", isLeader: false, members: 0, hasQuorum: false, problem };
+      return {
+        state: "down",
+        isServing: false,
+        isLeader: false,
+        members: 0,
+        hasQuorum: false,
+        problem,
+      };
     }
     const url = this.#metricsUrls[ordinal] ?? "";
     const [unready, metrics] = await Promise.all([readinessProblem(url), memberMetrics(url)]);
@@ -85,9 +92,11 @@ export class Rollout {
       ? "no peer is connected in both directions"
       : undefined;
     const problem = unready ?? unreachable ?? pod.problem;
-    const isReady = pod.isReady && metrics !== undefined && problem === undefined;
+    const isServing = metrics !== undefined && (unready ?? unreachable) === undefined;
+    const isReady = isServing && pod.isReady && problem === undefined;
     return {
       state: isReady ? "ready" : metrics?.isLearner ? "down" : "unready",
+      isServing,
       isLeader: metrics?.isLeader === true,
       members: metrics?.members ?? 0,
       hasQuorum: pod.isReady || unready === undefined,

@@ -7,7 +7,7 @@ import { majorityOf } from "../../base/majority.ts";
 import { READY_MS_MIN, type RolloutStep, type RolloutView, rolloutStep } from "./rollout.ts";
 import { OUTAGE_MS_MAX } from "./scaling.ts";
 
-/** Templates: `a` and `b` work, `c` crashes, and with `i` a server runs but is isolated. */
+/** Templates: `a` and `b` work, `c` crashes, `i` isolates its server, and `s` has a failing sidecar. */
 const works = (revision: string): boolean => revision < "c";
 
 interface World {
@@ -22,9 +22,7 @@ interface World {
 type Decide = (view: RolloutView) => RolloutStep;
 
 const voting = ({ pods, down }: World): number[] =>
-  [...pods].flatMap((revision, at) =>
-    revision !== "-" && works(revision) && at !== down ? at : [],
-  );
+  [...pods].flatMap((revision, at) => ("abs".includes(revision) && at !== down ? at : []));
 const hasQuorum = (world: World): boolean => voting(world).length >= majorityOf(world.pods.length);
 const started = (world: World): World => ({
   ...world,
@@ -34,11 +32,13 @@ const started = (world: World): World => ({
 function viewOf(world: World, isLongOutage = true): RolloutView {
   const pods = [...world.pods].map((revision, ordinal) => {
     const isDown = "-c".includes(revision) || ordinal === world.down;
-    const isReady = hasQuorum(world) && voting(world).includes(ordinal);
+    const isServing = hasQuorum(world) && voting(world).includes(ordinal);
+    const isReady = isServing && works(revision);
     return {
       ordinal,
       revision: revision === "-" ? world.revision : revision,
       state: isDown ? ("down" as const) : isReady ? ("ready" as const) : ("unready" as const),
+      isServing,
       isLeader: isReady && ordinal === world.leader,
     };
   });
@@ -63,7 +63,8 @@ function afterStep(world: World, decide: Decide, isLongOutage = true): World {
     throw violated("restarts the leader before a follower");
   }
   const hasFailed = !works(world.revision) && started(world).pods.includes(world.revision);
-  if (hasFailed && hasQuorum(world) && works(`${world.pods[ordinal]}`)) {
+  const mayGainVoter = state === "down" && world.revision === "s";
+  if (hasFailed && !mayGainVoter && hasQuorum(world) && works(`${world.pods[ordinal]}`)) {
     throw violated("gives a second pod a bad template");
   }
   return next;
@@ -73,7 +74,7 @@ function explore(size: number, decide: Decide): World[] {
   const first = { revision: "a", pods: "a".repeat(size), leader: 0, down: -1 };
   const keyOf = (world: World): string => Object.values(world).join();
   const worlds = new Map<string, World>([[keyOf(first), first]]);
-  const revisions = size === 5 ? "abc" : "abci";
+  const revisions = size === 5 ? "abc" : "abcis";
   for (const world of worlds.values()) {
     const following = [
       afterStep(world, decide),
@@ -121,6 +122,10 @@ test("without a quorum, a rollback proceeds and a crashing template does not spr
   expect(step("c", "aac", 1, true)).toMatchObject({ kind: "wait", pod: { ordinal: 2 } });
   expect(step("a", "aai", 1, false).kind).toBe("wait");
   expect(step("a", "aai", 1, true)).toMatchObject({ kind: "restart", pod: { ordinal: 2 } });
+});
+
+test("one of two voters keeps running although its pod is unready", () => {
+  expect(step("b", "as", -1, false).kind).toBe("wait");
 });
 
 test("members without a pod count towards the quorum, and pods must have stayed ready", () => {

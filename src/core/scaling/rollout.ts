@@ -14,6 +14,8 @@ export interface RolloutPod {
   /** Of its template. A missing or terminating pod is down, with the revision that it will get. */
   readonly revision: string;
   readonly state: (typeof STATES)[number];
+  /** Whether its member completes reads. The pod may be unready all the same, as with a failed sidecar. */
+  readonly isServing: boolean;
   readonly isLeader: boolean;
 }
 
@@ -62,10 +64,11 @@ export function rolloutStep(view: RolloutView): RolloutStep {
 /** Whether a pod that is not ready loses nothing by the new template. */
 function mayReplace({ revision, pods, members, outageMs }: RolloutView, pod: RolloutPod): boolean {
   const isOutage = outageMs >= OUTAGE_MS_MAX;
-  const ready = pods.filter(({ state }) => state === "ready").length;
-  // A member that is ready without the only other one is the only voter.
-  const hasQuorum = ready >= (members === 2 ? 1 : majorityOf(members));
-  if (pod.state === "unready" && !hasQuorum && !isOutage) return false;
+  const others = pods.filter((each) => each !== pod && each.isServing).length;
+  // A member that serves without the only other one is the only voter.
+  const hasOneVoter = pod.isServing ? members === 1 : members === 2 && others === 1;
+  const mayStop = hasOneVoter || others >= majorityOf(members);
+  if (pod.state === "unready" && !mayStop && !isOutage) return false;
   const having = (wanted: string) => pods.filter((each) => each.revision === wanted);
   const updated = having(revision);
   if (updated.length === 0 || updated.some(({ state }) => state === "ready")) return true;

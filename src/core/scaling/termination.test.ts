@@ -17,14 +17,15 @@ test.each([1, 2, 3, 4, 5])("of %i members, those that may stop leave a quorum", 
         (own) => terminationStep({ own, members, ready, terminating }) !== "wait",
       );
       const isShutdown = [0, ...ready].every((ordinal) => terminating.includes(ordinal));
-      if (ready.length < quorum || isShutdown) {
+      // Half of the members are ready only if one of the others is a learner, and then they are a quorum.
+      if (ready.length < members / 2 || isShutdown) {
         expect(stopping).toEqual(terminating);
         continue;
       }
       // No pod waits without need, so each pod that returns lets another one stop.
       const staying = ready.filter((ordinal) => !stopping.includes(ordinal));
       const untouched = ready.filter((ordinal) => !terminating.includes(ordinal));
-      expect(staying).toHaveLength(Math.max(quorum, untouched.length));
+      expect(staying).toHaveLength(Math.max(Math.min(quorum, ready.length), untouched.length));
     }
   }
 });

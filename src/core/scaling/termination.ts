@@ -19,8 +19,8 @@ export function terminationStep(view: TerminationView): TerminationStep {
   const { own, members, ready, terminating } = view;
   // No lower number of pods but 0 terminates pod 0, so the whole cluster is being stopped.
   if ([0, ...ready].every((ordinal) => terminating.includes(ordinal))) return "stop";
-  const quorum = majorityOf(members);
-  if (ready.length < quorum) return "no quorum";
+  // One of the members may be a learner.
+  if (ready.length < majorityOf(members - 1)) return "no quorum";
   const staying = ready.filter((ordinal) => ordinal < own || !terminating.includes(ordinal));
-  return staying.length >= quorum || !ready.includes(own) ? "stop" : "wait";
+  return staying.length >= majorityOf(members) || !ready.includes(own) ? "stop" : "wait";
 }
