@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 import { CHART, DEPLOY, hasHelm, type Manifest, render } from "./helm.ts";
 
 test("the chart and the tag for kubeadm have the package's version", () => {
@@ -67,6 +68,17 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect(controller(plain).spec.containers[0].command).toContain("--restart-pods");
     expect(controller(changed).spec.containers[0].command).not.toContain("--restart-pods");
     expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
+  });
+
+  test("of a later release leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {
+    const chart = tempDir();
+    cpSync(CHART, chart, { recursive: true });
+    const file = join(chart, "Chart.yaml");
+    writeFileSync(file, readFileSync(file, "utf8").replace(/appVersion: .*/, "appVersion: 9.0.0"));
+    const of = await render({ image: { tag: "0.2.0" } }, chart);
+    const [controller] = of("Deployment")[0].spec.template.spec.containers;
+    expect(controller.command).not.toContain("--restart-pods");
+    expect(of("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 
   test("add what the values add to a pod", async () => {

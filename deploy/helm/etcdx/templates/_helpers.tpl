@@ -97,6 +97,13 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
+{{/* Empty if Kubernetes restarts the pods. The controller of a pinned 0.2.0 cannot. */}}
+{{- define "etcdx.restartsPods" -}}
+{{- $tag := toString .Values.image.tag | trimPrefix "v" }}
+{{- $isOldImage := and (eq $tag "0.2.0") (ne $tag .Chart.AppVersion) }}
+{{- if not (or $isOldImage (eq (toString .Values.updateStrategy) "RollingUpdate")) }}true{{ end }}
+{{- end }}
+
 {{- define "etcdx.templateHash" -}}
 {{ include "etcdx.podTemplate" . | fromYaml | toJson | sha256sum | trunc 16 | quote }}
 {{- end }}

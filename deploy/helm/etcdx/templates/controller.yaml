@@ -30,7 +30,7 @@ spec:
             {{- include "etcdx.statefulSetFlags" . | nindent 12 }}
             - --client-urls={{ include "etcdx.perPod" (list . (printf "%s://POD.DOMAIN:2379" $scheme)) }}
             {{- include "etcdx.probeFlags" . | nindent 12 }}
-            {{- if ne (toString .Values.updateStrategy) "RollingUpdate" }}
+            {{- if include "etcdx.restartsPods" . }}
             - --restart-pods
             {{- end }}
             {{- if eq $scheme "https" }}

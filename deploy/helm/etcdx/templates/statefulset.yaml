@@ -9,7 +9,7 @@ spec:
   serviceName: {{ include "etcdx.name" . }}
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
-  {{- if ne (toString .Values.updateStrategy) "RollingUpdate" }}
+  {{- if include "etcdx.restartsPods" . }}
   # The controller restarts the pods. The null removes the default that an older release has.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}
