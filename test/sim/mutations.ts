@@ -67,8 +67,8 @@ export const MUTATIONS: readonly Mutation[] = [
       },
       {
         file: "src/core/wal/wal.ts",
-        find: "position, { zeros, isDurable, patienceMs, synced });",
-        replace: "position, { zeros, isDurable: false, patienceMs });",
+        find: "{ zeros, isDurable, patienceMs, synced, receipt };",
+        replace: "{ zeros, isDurable: false, patienceMs };",
       },
     ],
   },

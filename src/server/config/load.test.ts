@@ -43,7 +43,7 @@ test("every option of the reference is in the table once, with its variable", ()
   expect(names.size).toBe(flagTable.length);
   // Ours.
   const own = ["check-config", "client-threads", "add-as-learner", "rejoin", "watch-space"];
-  const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command"];
+  const backups = ["backup-dir", "backup-interval", "backup-keep", "backup-command", "backup-to"];
   const archive = ["archive", "archive-interval", "backup-recipients"];
   const limits = [
     "scrub-interval",

@@ -83,7 +83,7 @@ test("the parts of the manifests fit together", () => {
 });
 
 test("the fields that an update cannot change are those of the released manifest", () => {
-  const { template: _, ...fixed } = set?.spec ?? {};
+  const { template: _, updateStrategy: __, ...fixed } = set?.spec ?? {};
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Gi" } } };
   expect(fixed).toEqual({
     ...{ serviceName: "etcd", replicas: 3, podManagementPolicy: "Parallel" },
