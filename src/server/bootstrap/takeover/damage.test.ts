@@ -102,12 +102,12 @@ const cases: readonly (readonly [string, (paths: DataPaths) => void, RegExp])[] 
   [
     "a WAL with a flipped bit",
     (at) => edit(wal(at), (bytes) => bytes.writeUInt8(bytes.readUInt8(600) ^ 4, 600)),
-    /0{16}-0{16}\.wal at offset 568 \(record 11\): wrong checksum.*; .*restore this file/,
+    /0{16}-0{16}\.wal at offset 568 \(record 11\): wrong checksum.*; .*restore a backup/,
   ],
   [
     "a WAL with a record of zeros",
     (at) => edit(wal(at), (bytes) => bytes.fill(0, 568, 640)),
-    /0{16}-0{16}\.wal at offset 568 \(record 11\): .*; .*restore this file/,
+    /0{16}-0{16}\.wal at offset 568 \(record 11\): .*; .*restore a backup/,
   ],
   [
     "a WAL with a gap",
