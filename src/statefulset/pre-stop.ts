@@ -2,7 +2,7 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { type TerminationStep, terminationStep } from "../core/scaling/index.ts";
-import { memberMetrics, readinessProblem } from "./probes.ts";
+import { answerOf, memberMetrics } from "./probes.ts";
 import { serveStatus } from "./status-server.ts";
 
 /** 30 s less than the pods' grace period, which leaves the server time to stop. */
@@ -13,6 +13,8 @@ const STEADY_MS_MIN: Readonly<Record<TerminationStep, number>> = {
   stop: 3000,
   // Longer than an election.
   "no quorum": 10_000,
+  // An overloaded cluster may still have its quorum.
+  unknown: 60_000,
   wait: Number.POSITIVE_INFINITY,
 };
 const PAUSE_MS = 500;
@@ -50,16 +52,26 @@ async function nextStep({
   metricsUrls,
   statusUrl,
 }: PreStopOptions): Promise<TerminationStep> {
-  const responding = async (urls: readonly string[]): Promise<number[]> =>
-    (await Promise.all(urls.map(readinessProblem))).flatMap((problem, at) => (problem ? [] : at));
   const statusUrls = metricsUrls.map((url) => `http://${new URL(url).hostname}:${statusUrl.port}`);
-  const [metrics, ready, terminating] = await Promise.all([
-    memberMetrics(metricsUrls[ordinal] ?? ""),
-    responding(metricsUrls),
-    responding(statusUrls),
+  const metricsOf = (at: number) => memberMetrics(metricsUrls[at] ?? "");
+  const [own, readiness, termination] = await Promise.all([
+    metricsOf(ordinal),
+    Promise.all(metricsUrls.map(answerOf)),
+    Promise.all(statusUrls.map(answerOf)),
   ]);
-  // A member that has not started has no metrics.
-  if (metrics === undefined) return "no quorum";
-  const { members } = metrics;
-  return terminationStep({ own: ordinal, members, ready, terminating: [...terminating, ordinal] });
+  const ready = ordinalsWith(readiness, true);
+  const known = own ?? (ready[0] === undefined ? undefined : await metricsOf(ready[0]));
+  return terminationStep({
+    own: ordinal,
+    members: known?.members ?? metricsUrls.length,
+    ready,
+    terminating: [...ordinalsWith(termination, true), ordinal],
+    notTerminating: ordinalsWith(termination, false).filter((at) => at !== ordinal),
+    // A member that has not started has no metrics.
+    isOutsideQuorum: own ? own.isLearner || !own.hasLeader : readiness[ordinal] === false,
+  });
+}
+
+function ordinalsWith(answers: readonly (boolean | undefined)[], wanted: boolean): number[] {
+  return answers.flatMap((answer, at) => (answer === wanted ? at : []));
 }

@@ -10,6 +10,7 @@ const PROBE_MS_MAX = 3000;
 export interface MemberMetrics {
   /** With learners. */
   readonly members: number;
+  readonly hasLeader: boolean;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
   /** Whether it has several peers, but none with streams in both directions. False for 0.2.0. */
@@ -29,6 +30,15 @@ export async function readinessProblem(url: string): Promise<string | undefined>
   }
 }
 
+/** Whether a port responds with 200; false also if it is closed. Undefined after a timeout, which proves nothing. */
+export async function answerOf(url: string): Promise<boolean | undefined> {
+  try {
+    return (await get(url, "/readyz")).status === 200;
+  } catch (error) {
+    return errorText(error).includes("ECONNREFUSED") ? false : undefined;
+  }
+}
+
 /** Undefined if the member does not respond, or has not started. */
 export async function memberMetrics(url: string): Promise<MemberMetrics | undefined> {
   const { text = "" } = (await get(url, "/metrics").catch(() => undefined)) ?? {};
@@ -36,6 +46,7 @@ export async function memberMetrics(url: string): Promise<MemberMetrics | undefi
   if (members === undefined) return undefined;
   return {
     members,
+    hasLeader: text.includes("\netcd_server_has_leader 1\n"),
     isLeader: text.includes("\netcd_server_is_leader 1\n"),
     isLearner: text.includes("\netcd_server_is_learner 1\n"),
     isUnreachable: members > 2 && text.includes("\netcdx_connected_peers 0\n"),

@@ -16,7 +16,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
 
   beforeAll(async () => {
     release = await Namespace.create("membership");
-    await release.run(`${INSTALL} --set backups.interval=5s --wait`);
+    await release.run(`${INSTALL} --wait`);
   });
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());
