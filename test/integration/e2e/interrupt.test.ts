@@ -68,7 +68,7 @@ class Working {
 }
 
 const util = (line: string) =>
-  new Working(["util", ...line.split(" ").map((word) => word.replace("D/", `${folder}/`))]);
+  new Working(["util", ...line.split(" ").map((word) => word.replace(/\bD\//, `${folder}/`))]);
 
 /** Names and checksums of all files below a path. */
 function contents(path: string): string[] {

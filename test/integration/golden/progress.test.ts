@@ -68,7 +68,7 @@ async function makeFiles(): Promise<void> {
 }
 
 async function run(line: string, terminal: MemoryTerminal, isExact = false): Promise<number> {
-  const words = line.split(" ").map((word) => word.replace("D/", `${folder}/`));
+  const words = line.split(" ").map((word) => word.replace(/\bD\//, `${folder}/`));
   return runProgram({ ...utilProgram, isExact }, words, { environment: {}, terminal });
 }
 

@@ -38,7 +38,7 @@ beforeEach(async () => {
 });
 
 function run(line: string): Promise<Outcome> {
-  return runOwn(utilProgram, line.replaceAll("D/", `${folder}/`).split(" "));
+  return runOwn(utilProgram, line.replaceAll(/\bD\//g, `${folder}/`).split(" "));
 }
 
 async function succeed(line: string): Promise<string> {

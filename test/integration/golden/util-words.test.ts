@@ -170,7 +170,7 @@ async function outcomeOf(
   start: (words: readonly string[]) => Promise<Outcome>,
 ): Promise<Outcome> {
   const folder = makeFiles(hasMember);
-  const words = line.split(" ").map((word) => word.replace("D/", `${folder}/`));
+  const words = line.split(" ").map((word) => word.replace(/\bD\//, `${folder}/`));
   const { code, stdout, stderr } = await start(words);
   return { code, stdout: comparable(stdout, folder), stderr: comparable(stderr, folder) };
 }
