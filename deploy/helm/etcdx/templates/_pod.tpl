@@ -70,7 +70,7 @@ spec:
         - --identity=/etc/etcd/identity/key
         {{- end }}
         {{- /* Without the flag, a restore from a bucket raises the default above all revisions there. */}}
-        {{- if and $isRestored (ne (int64 $restore.bumpRevision) 1000000000) }}
+        {{- if and $isRestored (ne (int64 (dig "bumpRevision" 1000000000 $restore)) 1000000000) }}
         - {{ include "etcdx.flag" (list "bump-revision" $restore.bumpRevision) }}
         {{- end }}
       resources: {{ toJson .Values.resources }}
