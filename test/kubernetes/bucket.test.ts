@@ -68,7 +68,10 @@ test.runIf(canRun)(
     serveBucket(release.directory);
     await defineOperatorKinds();
     const tls = await release.createCertificates();
-    await release.run(procedure("Install").join(""));
+    const [create, verify] = procedure("Install");
+    await release.run(create);
+    // `top` gives a member 2 s, which a login in a pod with little CPU can exceed.
+    await expect.poll(() => release.run(verify)).toContain("all members are ready: 3");
     const secret = "kubectl get secret etcd-password -o jsonpath={.data.password} | base64 -d";
     release.security = { tls, login: { username: "root", password: await release.run(secret) } };
 

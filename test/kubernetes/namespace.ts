@@ -142,10 +142,13 @@ export class Namespace {
     await expect.poll(() => this.pods()).toEqual(Array(size).fill(true));
     for (let ordinal = 0; ordinal < size; ordinal++) {
       // The name of a new pod resolves a moment after its start.
-      await expect.poll(() => this.read(`etcd-${ordinal}.etcd`)).toBeDefined();
-      const { keys } = await this.read(`etcd-${ordinal}.etcd`);
-      expect(this.keys.filter((key) => !keys.has(key))).toEqual([]);
+      await expect.poll(() => this.#missingKeys(`etcd-${ordinal}.etcd`)).toEqual([]);
     }
+  }
+
+  async #missingKeys(host?: string): Promise<string[]> {
+    const { keys } = await this.read(host);
+    return this.keys.filter((key) => !keys.has(key));
   }
 
   /**
@@ -171,8 +174,7 @@ export class Namespace {
       client.close();
     }
     this.keys.push(...writer.acknowledged);
-    const { keys } = await this.read();
-    expect(this.keys.filter((key) => !keys.has(key))).toEqual([]);
+    await expect.poll(() => this.#missingKeys()).toEqual([]);
     const { currentTestName } = expect.getState();
     console.log(`${currentTestName}: writes paused for at most ${writer.pauseMs.toFixed()} ms`);
     return { fewest: watch.fewest, stopped: watch.stopped };
