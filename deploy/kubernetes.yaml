@@ -47,8 +47,7 @@ spec:
   replicas: 3
   # The first start needs all three members, and a later one a quorum.
   podManagementPolicy: Parallel
-  # The controller below restarts the pods. The null removes the default that an older manifest has left.
-  updateStrategy: { type: OnDelete, rollingUpdate: null }
+  # No updateStrategy, so that an apply keeps the one that you have chosen: see docs/kubernetes.md.
   selector:
     matchLabels: { app: etcd }
   template:
@@ -181,7 +180,8 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd-controlle
 subjects:
   - { kind: ServiceAccount, name: etcd-controller }
 ---
-# Restarts outdated pods one at a time, and a ready one only if the others are a quorum.
+# With the update strategy OnDelete, this restarts outdated pods one at a time, and a ready one only if
+# the others are a quorum.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

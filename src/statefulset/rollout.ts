@@ -14,6 +14,7 @@ interface Observation extends Pick<RolloutPod, "state" | "isServing" | "isLeader
 }
 
 const DONE: Status = { kind: "done", text: "all pods are ready and up to date" };
+const IDLE: Status = { kind: "done", text: "idle: the update strategy is not OnDelete" };
 const waiting = (reason: string): Status => ({ kind: "wait", text: `waiting: ${reason}` });
 
 /** Restarts the pods whose template is outdated. */
@@ -32,7 +33,7 @@ export class Rollout {
   async step(hash?: string): Promise<Status> {
     const template = await this.#pods.template();
     const { revision } = template;
-    if (template.isRollingUpdate) return DONE;
+    if (template.isRollingUpdate) return IDLE;
     if (revision === undefined || (hash !== undefined && hash !== template.hash)) {
       return waiting("the StatefulSet has not been updated yet");
     }

@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
+import { isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
@@ -50,6 +50,14 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease())("an installation of
     expect([upgraded.fewest, upgraded.stopped.length]).toEqual([2, 3]);
     expect(await created("etcd-state")).toBe(token);
     expect(await release.underWrites(() => release.run(rollback))).toMatchObject({ fewest: 2 });
+
+    // Without the manual's opt-in, scripts for 0.2.0 work as before.
+    const unchanged = await release.underWrites(async () => {
+      await release.run(`${UPGRADE} --set image.tag=latest
+        kubectl rollout status statefulset/etcd`);
+      expect(await release.pods()).toEqual([true, true, true]);
+    });
+    expect(unchanged).toEqual({ fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] });
   });
 
   test("of the plain manifest is upgraded", async () => {
@@ -59,9 +67,8 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease())("an installation of
     );
     await release.settled();
     await release.useDeploy(ROOT);
-    const upgraded = await release.underWrites(() =>
-      release.run(procedure("The plain manifest").join()),
-    );
+    const [apply, optIn] = procedure("The plain manifest");
+    const upgraded = await release.underWrites(() => release.run(`${optIn}${apply}`));
     expect([upgraded.fewest, upgraded.stopped.length]).toEqual([2, 3]);
     await release.controllerSays("all pods are ready and up to date");
   });

@@ -1,6 +1,8 @@
 # The recommended values; see docs/kubernetes.md. Needs cert-manager and the Prometheus Operator.
 # Also set image.repository, backups.to and backups.recipients.
 
+updateStrategy: OnDelete
+
 tls:
   certManager:
     enabled: true

@@ -82,8 +82,8 @@ test("the parts of the manifests fit together", () => {
   expect(container.volumeMounts.map(({ name }: { name: string }) => name)).toEqual(volumes);
 });
 
-test("the fields that an update cannot change are those of the released manifest", () => {
-  const { template: _, updateStrategy: __, ...fixed } = set?.spec ?? {};
+test("the StatefulSet differs from the released one only in its pod template", () => {
+  const { template: _, ...fixed } = set?.spec ?? {};
   const claim = { accessModes: ["ReadWriteOnce"], resources: { requests: { storage: "10Gi" } } };
   expect(fixed).toEqual({
     ...{ serviceName: "etcd", replicas: 3, podManagementPolicy: "Parallel" },

@@ -18,14 +18,11 @@ export function hasHelm(): boolean {
 }
 
 /** The objects of the release `db` in the namespace `ns`, by kind. Ignores the user's configuration. */
-export async function render(
-  values: object,
-  chart: string = CHART,
-): Promise<(kind: string) => Manifest[]> {
+export async function render(values: object): Promise<(kind: string) => Manifest[]> {
   const home = tempDir();
   const file = join(home, "values.json");
   writeFileSync(file, JSON.stringify(values));
-  const words = ["template", "db", chart, "-n", "ns", "-f", file];
+  const words = ["template", "db", CHART, "-n", "ns", "-f", file];
   const env = { PATH: process.env["PATH"], HOME: home };
   const { stdout } = await promisify(execFile)("helm", words, { env });
   const all: Manifest[] = parseAllDocuments(stdout).map((document) => document.toJS());

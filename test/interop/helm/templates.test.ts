@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
 import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
-import { tempDir } from "../../support/harness/temp-dir.ts";
 import { CHART, DEPLOY, hasHelm, type Manifest, render } from "./helm.ts";
 
 test("the chart and the tag for kubeadm have the package's version", () => {
@@ -70,15 +69,21 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 
-  test("of a later release leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {
-    const chart = tempDir();
-    cpSync(CHART, chart, { recursive: true });
-    const file = join(chart, "Chart.yaml");
-    writeFileSync(file, readFileSync(file, "utf8").replace(/appVersion: .*/, "appVersion: 9.0.0"));
-    const of = await render({ image: { tag: "0.2.0" } }, chart);
+  test("leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {
+    const of = await render({ image: { tag: "0.2.0" }, updateStrategy: "OnDelete" });
     const [controller] = of("Deployment")[0].spec.template.spec.containers;
     expect(controller.command).not.toContain("--restart-pods");
     expect(of("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
+  });
+
+  test.each([
+    [null, []],
+    [0, ["--bump-revision=0"]],
+    [2e9, ["--bump-revision=2000000000"]],
+  ])("turn restore.bumpRevision %j into %j", async (bumpRevision, flags) => {
+    const of = await render({ restore: { snapshot: "/a", bumpRevision } });
+    const { command } = of("StatefulSet")[0].spec.template.spec.initContainers[0];
+    expect(command.filter((word: string) => word.startsWith("--bump"))).toEqual(flags);
   });
 
   test("add what the values add to a pod", async () => {

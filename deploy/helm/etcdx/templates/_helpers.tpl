@@ -97,11 +97,20 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* Empty if Kubernetes restarts the pods. The controller of a pinned 0.2.0 cannot. */}}
+{{/* A release keeps its strategy, since kubectl rollout status rejects OnDelete. 0.2.0 recorded none. */}}
+{{- define "etcdx.updateStrategy" -}}
+{{- $current := "OnDelete" }}
+{{- with lookup "v1" "ConfigMap" .Release.Namespace (include "etcdx.name" .) }}
+{{- $current = dig "data" "updateStrategy" "RollingUpdate" . }}
+{{- end }}
+{{- /* The controller of 0.2.0 cannot restart pods. */}}
+{{- $isOldImage := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
+{{- $isOldImage | ternary "RollingUpdate" (.Values.updateStrategy | default $current) }}
+{{- end }}
+
+{{/* Empty if Kubernetes restarts the pods. */}}
 {{- define "etcdx.restartsPods" -}}
-{{- $tag := toString .Values.image.tag | trimPrefix "v" }}
-{{- $isOldImage := and (eq $tag "0.2.0") (ne $tag .Chart.AppVersion) }}
-{{- if not (or $isOldImage (eq (toString .Values.updateStrategy) "RollingUpdate")) }}true{{ end }}
+{{- if eq (include "etcdx.updateStrategy" .) "OnDelete" }}true{{ end }}
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}
