@@ -114,6 +114,11 @@ export async function startControlPlane(kubernetesVersion: string): Promise<void
   await shell("kubectl create -f -", JSON.stringify(storage()));
   await untilSuccess(`kubectl wait --for=condition=Ready node/node && kubectl get serviceaccount default
     getent hosts kubernetes.default.svc.cluster.local`);
+  // A kernel may lack what only a pod's network or a Service needs.
+  const connect = `const retry = () => net.connect(443, "kubernetes.default.svc", process.exit)
+    .on("error", () => setTimeout(retry, 250)); retry()`;
+  await shell(`kubectl run network --image etcdx --image-pull-policy Never --restart Never -- node -e '${connect}'
+    kubectl wait pod/network --for jsonpath={.status.phase}=Succeeded --timeout 90s`);
 }
 
 /** A default StorageClass of local volumes, each in `/var/volumes/<name>`. */

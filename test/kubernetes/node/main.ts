@@ -6,18 +6,32 @@
  *
  * The node has its own network, mount, PID, IPC, UTS and cgroup namespaces, in cgroups below the
  * caller's. It has no route to the outside. On a machine that cannot run it, this prints the reason
- * and exits with 0.
+ * and exits with 0. If the node does not start, it exits with 69.
  */
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, writeFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import {
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  statfsSync,
+  writeFileSync,
+} from "node:fs";
+import { availableParallelism, tmpdir, totalmem } from "node:os";
 import { dirname, join } from "node:path";
+import { errorText } from "../../../src/base/error-text.ts";
 import { requireFreshBuild } from "../../support/harness/fresh-build.ts";
 import { CONTROLLERS, PRIVATE_DIRECTORIES } from "./confine.ts";
 import { CACHE, CONTAINERD, KUBERNETES_BIN, ROOT, shell, untilSuccess } from "./programs.ts";
 
+const GIB = 2 ** 30;
 const MEMORY_MAX = "4G";
+/** For the node and for what runs beside it. */
+const MACHINE_MIN = { cpus: 2, memoryGib: 6, diskGib: 4 };
+const START_MS_MAX = 240_000;
+/** EX_UNAVAILABLE, which no test returns. */
+const NOT_STARTED = 69;
 /** As much as four busy processes, since the node has dozens. */
 const CPU_SHARES = "4096";
 const NAMESPACES = ["--net", "--mount", "--pid", "--ipc", "--uts", "--cgroup", "--mount-proc"];
@@ -50,6 +64,12 @@ function obstacle(): string | undefined {
   if (!CONTROLLERS.every((name) => mounted.includes(name))) return "it needs cgroup v1";
   const readOnly = [...groups.values()].find((group) => !succeeds("test", "-w", group));
   if (readOnly !== undefined) return `${readOnly} is not writable`;
+  const { cpus, memoryGib, diskGib } = MACHINE_MIN;
+  if (availableParallelism() < cpus) return `it needs ${cpus} CPUs`;
+  const memory = Math.min(totalmem(), process.constrainedMemory() || totalmem());
+  if (memory < memoryGib * GIB) return `it needs ${memoryGib} GiB of memory`;
+  const { bavail, bsize } = statfsSync(tmpdir());
+  if (bavail * bsize < diskGib * GIB) return `it needs ${diskGib} GiB in ${tmpdir()}`;
   if (!existsSync(join(KUBERNETES_BIN, "kubelet")) || !existsSync(CONTAINERD)) {
     return "its programs are not installed: run .ci/run packages kubelet-tools";
   }
@@ -83,6 +103,7 @@ function createCgroup(hierarchy: string, group: string): void {
 async function run(command: readonly string[]): Promise<number> {
   const directory = mkdtempSync(join(tmpdir(), "etcdx-node-"));
   const groups: string[] = [];
+  const hasStarted = () => existsSync(join(directory, "started"));
   try {
     for (const [hierarchy, parent] of ownCgroups()) {
       const group = join(parent, `etcdx-node-${process.pid}`);
@@ -101,8 +122,13 @@ async function run(command: readonly string[]): Promise<number> {
     for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
       process.on(signal, () => child.kill("SIGKILL"));
     }
-    const [code] = await once(child, "exit");
-    return code ?? 1;
+    setTimeout(() => hasStarted() || child.kill("SIGKILL"), START_MS_MAX).unref();
+    const [code, signal] = await once(child, "exit");
+    if (hasStarted()) return code ?? 1;
+    throw new Error(signal ? `interrupted, or not ready after ${START_MS_MAX} ms` : "see above");
+  } catch (error) {
+    console.error(`the Kubernetes node did not start, so nothing was run: ${errorText(error)}`);
+    return NOT_STARTED;
   } finally {
     for (const group of groups.filter((each) => existsSync(each))) {
       await untilSuccess(`find '${group}' -depth -type d -delete`);

@@ -3,6 +3,8 @@
 // Runs in the namespaces that `main.ts` has created.
 
 import { spawnSync } from "node:child_process";
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { confine } from "./confine.ts";
 import { KUBECONFIG, startContainerd, startControlPlane } from "./control-plane.ts";
 import { createCommonLayers, importImages } from "./images.ts";
@@ -25,4 +27,5 @@ try {
   console.error(await shell("tail -n 20 /var/log/*.log /var/log/pods/*/*/*.log || true"));
   throw error;
 }
+writeFileSync(join(directory, "started"), "");
 process.exitCode = spawnSync(program, words, { stdio: "inherit" }).status ?? 1;
