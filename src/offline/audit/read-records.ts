@@ -26,8 +26,14 @@ export interface Reading {
   readonly warn: (text: string) => void;
   /** A member's oldest record. `isWhole`: no rotated file seems to be missing before it. */
   readonly begins: (path: string, record: AuditRecord, isWhole: boolean) => void;
-  /** Rotated files are missing between that time and this record. */
-  readonly lacks: (what: string, fromMs: number, record: AuditRecord) => void;
+  /** Rotated files are missing after one record, and before the other if there is one. */
+  readonly lacks: (what: string, before: AuditRecord, after: AuditRecord | undefined) => void;
+}
+
+/** The last record that was read, and its file. */
+interface Position {
+  readonly path: string;
+  readonly record: AuditRecord;
 }
 
 /** Each file after its rotated files. No file is listed twice, however the paths overlap. */
@@ -88,21 +94,23 @@ async function* linesOf(path: string, { warn }: Reading): AsyncGenerator<readonl
   yield [rest];
 }
 
-/** Reports what is missing before a file's first record. */
+/** Reports what is missing before a file's first record, or before a last file that has none. */
 function checkStart(
   path: string,
-  record: AuditRecord,
-  previous: { readonly path: string; readonly unixMs: number } | undefined,
-  { begins, lacks }: Reading,
+  record: AuditRecord | undefined,
+  previous: Position | undefined,
+  { begins, lacks, warn }: Reading,
 ): void {
-  if (previous === undefined) {
-    const isWhole = record.op === "audit.start" && (rotatedNumber(path) ?? 1) === 1;
-    begins(path, record, isWhole);
-    return;
+  if (previous !== undefined) {
+    const [before = 0, own = lastRotated(path) + 1] = [previous.path, path].map(rotatedNumber);
+    if (own > before + 1)
+      lacks(`files between ${previous.path} and ${path}`, previous.record, record);
+  } else if (record !== undefined) {
+    begins(path, record, record.op === "audit.start" && (rotatedNumber(path) ?? 1) === 1);
+  } else {
+    // A member writes a record when it starts.
+    warn(`${path} has no records: earlier files were deleted, or are not next to it`);
   }
-  const [before = 0, own = lastRotated(path) + 1] = [previous.path, path].map(rotatedNumber);
-  if (own > before + 1)
-    lacks(`files between ${previous.path} and ${path}`, previous.unixMs, record);
 }
 
 /** 0 if the member's note was not copied with the files. */
@@ -118,7 +126,7 @@ async function* matchesOf(
   series: readonly string[],
   reading: Reading,
 ): AsyncGenerator<AuditRecord> {
-  let previous: { readonly path: string; readonly unixMs: number } | undefined;
+  let previous: Position | undefined;
   for (const path of series) {
     let [number, records, skipped, firstSkipped] = [0, 0, 0, 0];
     let isForeign = false;
@@ -131,7 +139,7 @@ async function* matchesOf(
         const record = parseRecord(line);
         if (record !== undefined) {
           if (records++ === 0) checkStart(path, record, previous, reading);
-          previous = { path, unixMs: record.unixMs };
+          previous = { path, record };
           if (reading.matches(record)) yield record;
           continue;
         }
@@ -143,6 +151,7 @@ async function* matchesOf(
     if (records === 0 && isForeign) {
       throw new AuditFileError(`${path} has no audit records; name a file written by --audit-log`);
     }
+    if (records === 0 && path === series.at(-1)) checkStart(path, undefined, previous, reading);
     if (skipped > 0) {
       const more = skipped > 1 ? ` and ${skipped - 1} more` : "";
       reading.warn(`${path}: skipped line ${firstSkipped}${more}: incomplete, or not a record`);

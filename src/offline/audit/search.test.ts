@@ -46,6 +46,22 @@ test("a search warns of missing rotated files in its time", async () => {
   expect((await search(files, { sinceMs: 51_000 })).warnings).toEqual([]);
 });
 
+test.each(["", '{"time":"19'])("so it does if the current file is %j", async (log) => {
+  const warned = async (files: Record<string, string>, filter?: AuditFilter) =>
+    (await search({ ...files, log }, filter)).warnings.filter((text) => !text.includes("skipped"));
+  const first = { "log.000001": line(10, "audit.start") };
+  expect(await warned({ ...first, ".log.rotated": "1\n" })).toEqual([]);
+  const lacking = { ...first, ".log.rotated": "2\n" };
+  expect(await warned(lacking, { sinceMs: 99_000 })).toEqual([
+    expect.stringMatching(
+      /lacks the files between log.000001 and log, .* after 1970-01-01T00:00:10/,
+    ),
+  ]);
+  expect(await warned(lacking, { untilMs: 9000 })).toEqual([]);
+  for (const files of [{}, { ".log.rotated": "2\n" }, { "log.000002": "" }])
+    expect(await warned(files)).toEqual([expect.stringContaining("log has no records: earlier")]);
+});
+
 test("a search for reads includes snapshots, and warns if reads were not recorded", async () => {
   const files = {
     log: line(1, "audit.start", { read_prefixes: ["/secrets/"] }) + line(2, "snapshot"),

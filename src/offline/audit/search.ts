@@ -50,18 +50,21 @@ export function searchAudit(
   /** The time of each member's last record, unless that was its stop. */
   const running = new Map<unknown, number>();
   const unread = new Set<unknown>();
-  const gap = (fromMs: number, { unixMs, fields }: AuditRecord, what: string): void => {
-    if (unixMs < (filter.sinceMs ?? unixMs) || fromMs > (filter.untilMs ?? fromMs)) return;
-    const [from, to] = [fromMs, unixMs].map((ms) => new Date(ms).toISOString());
-    warn(escapeForTerminal(`member ${fields["member"]} ${what} between ${from} and ${to}`));
+  /** A gap without an end lasts until now. */
+  const gap = (member: unknown, what: string, fromMs: number, toMs?: number): void => {
+    if ((toMs ?? Infinity) < (filter.sinceMs ?? 0) || fromMs > (filter.untilMs ?? fromMs)) return;
+    const from = new Date(fromMs).toISOString();
+    const when =
+      toMs === undefined ? `after ${from}` : `between ${from} and ${new Date(toMs).toISOString()}`;
+    warn(escapeForTerminal(`member ${member} ${what} ${when}`));
   };
   const matches = (record: AuditRecord): boolean => {
     const { member, dropped } = record.fields;
     const lastMs = running.get(member);
     if (record.op === "audit.dropped") {
-      gap(lastMs ?? record.unixMs, record, `dropped ${dropped} records`);
+      gap(member, `dropped ${dropped} records`, lastMs ?? record.unixMs, record.unixMs);
     } else if (record.op === "audit.start" && lastMs !== undefined && lastMs <= record.unixMs) {
-      gap(lastMs, record, "did not close its log: records may be missing");
+      gap(member, "did not close its log: records may be missing", lastMs, record.unixMs);
     }
     if (record.op === "audit.start" && missesReads(record, filter) && !unread.has(member)) {
       unread.add(member);
@@ -81,8 +84,8 @@ export function searchAudit(
     const why = isWhole ? "" : ": earlier files were deleted, or are not next to it";
     warn(`the records of ${path} begin only at ${new Date(unixMs).toISOString()}${why}`);
   };
-  const lacks = (what: string, fromMs: number, record: AuditRecord): void =>
-    gap(fromMs, record, `lacks the ${what}, with the records`);
+  const lacks = (what: string, { fields, unixMs }: AuditRecord, after?: AuditRecord): void =>
+    gap(fields["member"], `lacks the ${what}, with the records`, unixMs, after?.unixMs);
   return readRecords(paths, { matches, warn, begins, lacks });
 }
 
