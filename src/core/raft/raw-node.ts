@@ -339,6 +339,11 @@ export class RawNode {
     return basicStatus(this.#raft);
   }
 
+  /** At a leader: the last committed entry that all members have on disk. */
+  replicatedIndex(): number {
+    return Math.min(this.#raft.log.committed, this.#raft.tracker.lowestMatch());
+  }
+
   /** For scripted scenarios: the election timeout until the next change of role, in ticks. */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#raft.randomizedElectionTimeout = ticks;

@@ -10,10 +10,18 @@ import type { Stalls } from "./stalls.ts";
 export class HeartbeatReports {
   readonly #stalls: Stalls;
   readonly #log: MemoryLog;
+  /** The members that were sent the index in this tick. Each linearizable read causes heartbeats too. */
+  readonly #told = new Set<bigint>();
 
   constructor(stalls: Stalls, log: MemoryLog) {
     this.#stalls = stalls;
     this.#log = log;
+  }
+
+  /** Call this with each tick of a leader. */
+  lead(replicatedIndex: number): void {
+    this.#log.replicatedIndex = replicatedIndex;
+    this.#told.clear();
   }
 
   /** Takes any message of the current term. */
@@ -21,14 +29,16 @@ export class HeartbeatReports {
     if (type === MessageType.MsgHeartbeatResp) this.#stalls.followerReported(from, rejectHint);
     if (type !== MessageType.MsgHeartbeat) return;
     this.#stalls.leaderReported(rejectHint);
-    this.#log.replicatedIndex = index;
+    if (index > 0) this.#log.replicatedIndex = index;
   }
 
   addTo(message: Message): Message {
     const isHeartbeat = message.type === MessageType.MsgHeartbeat;
     if (!isHeartbeat && message.type !== MessageType.MsgHeartbeatResp) return message;
     const rejectHint = this.#stalls.reportMs(isHeartbeat);
-    const index = isHeartbeat ? this.#log.replicatedIndex : 0;
+    const isDue = isHeartbeat && !this.#told.has(message.to);
+    if (isDue) this.#told.add(message.to);
+    const index = isDue ? this.#log.replicatedIndex : 0;
     return rejectHint === 0 && index === 0 ? message : { ...message, index, rejectHint };
   }
 }

@@ -204,7 +204,7 @@ export class Replica<P extends Proposal, R> {
     const isApplyBlocked = this.#entries.isBehind && !this.#entries.hasWork;
     this.#stalls.tick({ ...waits, apply: isApplyBlocked ? Number.POSITIVE_INFINITY : 0 });
     this.#raft.holdCampaign(this.#stalls.campaignHold);
-    if (this.#status.role === "leader") this.#lead(this.raftStatus());
+    if (this.#status.role === "leader") this.#lead();
     this.#memoryLog.dropReplicated(this.appliedIndex, this.confState);
     this.#raft.tick();
     const renewalTicks = this.#tick - this.#reads.earlyWaitingSinceTick;
@@ -212,10 +212,9 @@ export class Replica<P extends Proposal, R> {
     this.#expire();
   }
 
-  #lead(status: Status): void {
-    const matches = [...status.progress.values()].map(({ match }) => match);
-    this.#memoryLog.replicatedIndex = Math.min(status.commit, ...matches);
-    const to = this.#stalls.lead(this.#status.id, this.confState.voters, () => status);
+  #lead(): void {
+    this.#reports.lead(this.#raft.replicatedIndex());
+    const to = this.#stalls.lead(this.#status.id, this.confState.voters, () => this.raftStatus());
     if (to === NONE) return;
     this.#raft.transferLeader(to);
     this.#effects.push({ kind: "stalledTransfer", to });

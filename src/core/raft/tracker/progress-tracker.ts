@@ -107,6 +107,13 @@ export class ProgressTracker {
     return this.#config.voters.committedIndex(this.#matchOf);
   }
 
+  /** The last index that all members have, learners included. */
+  lowestMatch(): number {
+    let lowest = Number.POSITIVE_INFINITY;
+    for (const { match } of this.#progress.values()) lowest = Math.min(lowest, match);
+    return lowest;
+  }
+
   /** Whether a quorum responded since the last `markInactive`. */
   isQuorumActive(): boolean {
     const voteOf = (id: bigint): boolean | undefined => {
