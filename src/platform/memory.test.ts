@@ -8,7 +8,7 @@ import { orLeftOut } from "../../test/support/harness/left-out.ts";
 /** In a process of its own: flags apply to all of its threads, and V8 reports unknown ones on stderr. */
 async function run(program: string): Promise<unknown> {
   const memory = `import * as memory from ${JSON.stringify(new URL("./memory.ts", import.meta.url))};`;
-  const flags = ["--no-warnings", "--input-type=module", "--eval", memory + program];
+  const flags = ["--no-warnings", "--eval", memory + program];
   const { stdout, stderr } = await promisify(execFile)(process.execPath, flags);
   expect(stderr).toBe("");
   return JSON.parse(stdout);
@@ -46,6 +46,25 @@ test("the young generation stays small under light load, and grows under heavy l
   expect(light).toBeLessThanOrEqual(8);
   expect(heavy).toBeGreaterThan(8);
 });
+
+test.runIf(process.platform === "linux")(
+  "the WAL's thread frees the memory of large batches",
+  async () => {
+    const keptMib = await run(`
+    import { openSync } from "node:fs";
+    import { WriteThread } from ${JSON.stringify(new URL("./write-thread.ts", import.meta.url))};
+    const [thread, descriptor, large] = [new WriteThread(), openSync("/dev/null", "w"), Buffer.alloc(6e6, 1)];
+    const write = (length) => thread.run({ descriptor, bytes: large.subarray(0, length), position: 0, zeros: 0 }, 0);
+    await write(1);
+    const before = memory.anonymousBytes();
+    for (let job = 0; job < 1600; job++) await write(job % 100 === 0 ? large.length : 1);
+    for (const shrinks of [true, false]) memory.collectGarbage(shrinks);
+    memory.trimAllocator();
+    console.log((memory.anonymousBytes() - before) / 2 ** 20);
+  `);
+    expect(keptMib).toBeLessThan(40);
+  },
+);
 
 const { glibcVersionRuntime } = (process.report.getReport() as { header: Record<string, unknown> })
   .header;

@@ -8,6 +8,7 @@ import { failpoint } from "../base/failpoint.ts";
 import { invariant } from "../base/invariant.ts";
 import { errorCode } from "../base/system-error.ts";
 import { waitWhile } from "../base/wait-while.ts";
+import { collectGarbage } from "./memory.ts";
 import { type Area, after, Word, type WriteControlBlock } from "./write-control-block.ts";
 
 const port = parentPort;
@@ -15,6 +16,8 @@ invariant(port !== null, "the WAL is written by a thread of its own");
 const { control }: { control: WriteControlBlock } = workerData;
 const { words, numbers } = control;
 let area: Area = workerData.area;
+/** Reused, since this thread allocates too little for its garbage to be collected soon. */
+let zeroBlock = new Uint8Array();
 
 function write(): void {
   const descriptor = words[Word.descriptor] ?? -1;
@@ -45,7 +48,8 @@ function writeReceipt(): void {
 
 function fill(descriptor: number, position: number, length: number): void {
   try {
-    fs.writeSync(descriptor, new Uint8Array(length), 0, length, position);
+    if (zeroBlock.length < length) zeroBlock = new Uint8Array(length);
+    fs.writeSync(descriptor, zeroBlock, 0, length, position);
   } catch {
     // This only makes later syncs slower. If the disk is full, the next record reports it.
   }
@@ -54,7 +58,8 @@ function fill(descriptor: number, position: number, length: number): void {
 for (let before = Atomics.load(words, Word.done); ; ) {
   waitWhile(words, Word.asked, before);
   const job = after(before);
-  if (Atomics.exchange(words, Word.hasNewArea, 0) === 1) {
+  const hasNewArea = Atomics.exchange(words, Word.hasNewArea, 0) === 1;
+  if (hasNewArea) {
     for (;;) {
       const next = receiveMessageOnPort(port);
       if (next === undefined) break;
@@ -75,4 +80,6 @@ for (let before = Atomics.load(words, Word.done); ; ) {
   Atomics.notify(words, Word.done);
   if (Atomics.compareExchange(words, Word.awaited, job, 0) === job) port.postMessage(0);
   before = job;
+  // V8 does not count shared memory, so the old area would stay.
+  if (hasNewArea) collectGarbage(false);
 }

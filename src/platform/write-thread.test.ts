@@ -51,7 +51,8 @@ test("batches beyond the shared memory are written whole, and small ones after t
   const large = Buffer.alloc(9_000_000, "x");
   await thread.run({ ...rest, descriptor, bytes: large, position: 0 }, 0);
   const end = { ...rest, descriptor, bytes: Buffer.from("end"), position: large.length };
-  thread.run(end, LONG_MS);
+  // The large area is released on the way.
+  for (let count = 0; count < 70; count++) thread.run({ ...end, isDurable: false }, LONG_MS);
   expect(readFileSync(path).equals(Buffer.concat([large, Buffer.from("end")]))).toBe(true);
 });
 

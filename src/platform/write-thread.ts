@@ -14,8 +14,8 @@ import {
 } from "./write-control-block.ts";
 
 const AREA_BYTES = 1 << 20;
-/** An area that grew beyond this for a large batch is released after it. */
-const AREA_KEEP_BYTES = 4 << 20;
+/** An area that grew beyond this for large batches is released after so many smaller ones in a row. */
+const AREA_KEEP = { bytes: 4 << 20, jobs: 64 };
 /** How long an unused thread is kept, so that the next WAL segment reuses it. */
 const REST_MS = 2000;
 
@@ -51,6 +51,7 @@ export class WriteThread {
   #promised: Promised | undefined;
   #synced: WriteJob["synced"];
   #isBusy = false;
+  #smallJobs = 0;
   readonly #users = new Set<object>();
   #rest: NodeJS.Timeout | undefined;
 
@@ -102,8 +103,11 @@ export class WriteThread {
   #put({ descriptor, bytes, position, zeros, isDurable, receipt }: WriteJob): void {
     const { words, numbers } = this.#control;
     const length = bytes.length + (receipt?.bytes.length ?? 0);
-    if (length > this.#area.length || this.#area.length > Math.max(AREA_KEEP_BYTES, length)) {
-      this.#area = newArea(Math.max(AREA_BYTES, length));
+    this.#smallJobs = length > AREA_KEEP.bytes ? 0 : this.#smallJobs + 1;
+    const isUnneeded = this.#area.length > AREA_KEEP.bytes && this.#smallJobs >= AREA_KEEP.jobs;
+    if (length > this.#area.length || isUnneeded) {
+      // Each new area costs the thread a garbage collection, so sizes double.
+      this.#area = newArea(Math.max(AREA_BYTES, 2 ** Math.ceil(Math.log2(length))));
       this.#worker?.postMessage(this.#area);
       words[Word.hasNewArea] = 1;
     }
