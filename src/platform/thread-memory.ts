@@ -10,10 +10,19 @@ export interface ThreadMemory {
   readonly bufferBytes: number;
 }
 
-const workers = new Set<Worker>();
+/** The package `lmdb` allocates this in each thread that loads it. It is never used, so not resident. */
+export const LMDB_BUFFER_BYTES = 16 * 1024 * 1024;
+
+interface Sample {
+  memory?: ThreadMemory & { readonly name: string };
+  /** Whether the worker has not answered the last question yet. */
+  isAsked?: boolean;
+}
+
+const workers = new Map<Worker, Sample>();
 
 function track(worker: Worker): void {
-  workers.add(worker);
+  workers.set(worker, {});
   worker.once("exit", () => workers.delete(worker));
 }
 
@@ -31,17 +40,27 @@ export function trackWorkers(): void {
 }
 
 /**
- * Reports each worker's memory when that worker next runs JavaScript, so never while it waits for a
- * disk that hangs. Node before 22.20 reports nothing.
+ * Updates `workerMemory`. A worker answers when it next runs JavaScript, so never while it waits for
+ * a disk that hangs; that delays no other. Node before 22.20 reports nothing.
  */
-export async function workerMemory(): Promise<(ThreadMemory & { readonly name: string })[]> {
-  const named = [...workers].filter(({ threadName }) => typeof threadName === "string");
-  const results = await Promise.allSettled(
-    named.map(async (worker) => ({
-      name: worker.threadName ?? "",
-      ...memoryOf(await worker.getHeapStatistics()),
-    })),
-  );
-  // A worker may end at any time.
-  return results.flatMap((result) => (result.status === "fulfilled" ? [result.value] : []));
+export async function sampleWorkers(): Promise<void> {
+  const ask = async (worker: Worker, name: string, sample: Sample): Promise<void> => {
+    sample.isAsked = true;
+    // A worker may end at any time.
+    const heap = await worker.getHeapStatistics().catch(() => undefined);
+    if (heap !== undefined) sample.memory = { name, ...memoryOf(heap) };
+    sample.isAsked = false;
+  };
+  const answers: Promise<void>[] = [];
+  for (const [worker, sample] of workers) {
+    const { threadName } = worker;
+    if (typeof threadName === "string" && !sample.isAsked)
+      answers.push(ask(worker, threadName, sample));
+  }
+  await Promise.all(answers);
+}
+
+/** The last answer of each worker that runs. */
+export function workerMemory(): (ThreadMemory & { readonly name: string })[] {
+  return [...workers.values()].flatMap(({ memory }) => memory ?? []);
 }

@@ -79,7 +79,7 @@ export function assemble(
   });
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
-  cleanup.add(collectMemory(base, grpc));
+  collectMemory(base, grpc);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
   cleanup.add(() => member.stop());

@@ -17,6 +17,7 @@ export function createMetricsEndpoint(metrics: MetricRegistry): Endpoint {
   return async (request, response) => {
     inFlight.value += 1;
     try {
+      await metrics.beforeScrape?.();
       const text = metrics.format();
       if (acceptsGzip(request.headersDistinct["accept-encoding"])) {
         const body = await compress(text);

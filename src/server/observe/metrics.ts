@@ -71,6 +71,8 @@ export const LABEL_COMBINATIONS_MAX = 10_000;
  * depend on this.
  */
 export class MetricRegistry {
+  /** Fetches the values that `format` cannot read at once. It must end soon, and never fail. */
+  beforeScrape: (() => Promise<void>) | undefined;
   readonly #families = new Map<MetricName, { writer: FamilyWriter; source: Source }>();
 
   counter(name: NamesOf<"counter", "plain">): Counter {

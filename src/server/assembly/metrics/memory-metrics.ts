@@ -1,16 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Cancel } from "../../../base/contracts/timers.ts";
 import { anonymousBytes } from "../../../platform/memory.ts";
-import { ownThreadMemory, workerMemory } from "../../../platform/thread-memory.ts";
+import {
+  LMDB_BUFFER_BYTES,
+  ownThreadMemory,
+  sampleWorkers,
+  workerMemory,
+} from "../../../platform/thread-memory.ts";
 import type { GrpcEndpoint } from "../../h2/index.ts";
 import type { MemberBase } from "../base.ts";
 
-/** A scrape cannot wait for other threads, so they are asked this often. */
-const WORKERS_SAMPLE_MS = 5000;
-
-/** The package `lmdb` allocates this in each thread that loads it. It is never used, so not resident. */
-const LMDB_BUFFER_BYTES = 16 * 1024 * 1024;
+/** A scrape waits this long for the other threads. Those that are busy count as they did before. */
+const WORKERS_WAIT_MS = 50;
 
 const OWNER_OF_THREAD: Readonly<Record<string, string>> = {
   log: "wal_thread",
@@ -18,24 +19,24 @@ const OWNER_OF_THREAD: Readonly<Record<string, string>> = {
   clients: "client_threads",
 };
 
-/** The member's anonymous memory, in total and by owner. Returns what stops the sampling. */
-export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBytes">): Cancel {
-  const { metrics, state, backend, timers } = base;
-  let threads = new Map<string, number>();
-  let cancel: Cancel | undefined;
-  let isStopped = false;
-  const sampled = (workers: Awaited<ReturnType<typeof workerMemory>>): void => {
-    threads = new Map();
-    for (const { name, heapBytes, bufferBytes } of workers) {
-      const owner = OWNER_OF_THREAD[name] ?? "other_threads";
-      const unused = owner === "store_thread" ? LMDB_BUFFER_BYTES : 0;
-      threads.set(owner, (threads.get(owner) ?? 0) + heapBytes + bufferBytes - unused);
-    }
-    if (!isStopped) cancel = timers.after(WORKERS_SAMPLE_MS, sample);
-  };
-  const sample = (): void => void workerMemory().then(sampled, () => sampled([]));
-  sample();
+function threadBytes(): Map<string, number> {
+  const threads = new Map<string, number>();
+  for (const { name, heapBytes, bufferBytes } of workerMemory()) {
+    const owner = OWNER_OF_THREAD[name] ?? "other_threads";
+    const unused = owner === "store_thread" ? LMDB_BUFFER_BYTES : 0;
+    threads.set(owner, (threads.get(owner) ?? 0) + heapBytes + Math.max(bufferBytes - unused, 0));
+  }
+  return threads;
+}
 
+/** The member's anonymous memory, in total and by owner. */
+export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBytes">): void {
+  const { metrics, state, backend, timers } = base;
+  metrics.beforeScrape = async () => {
+    const { promise: late, resolve } = Promise.withResolvers<void>();
+    const cancel = timers.after(WORKERS_WAIT_MS, resolve);
+    await Promise.race([sampleWorkers(), late]).finally(cancel);
+  };
   metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
   metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
   metrics.collectEach("etcdx_memory_owned_bytes", (emit) => {
@@ -50,11 +51,7 @@ export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBy
     add("responses", grpc.heldBytes);
     add("other_buffers", bufferBytes - LMDB_BUFFER_BYTES - total);
     add("heap", heapBytes);
-    for (const [owner, bytes] of threads) add(owner, bytes);
+    for (const [owner, bytes] of threadBytes()) add(owner, bytes);
     add("runtime", (anonymousBytes() ?? 0) - total);
   });
-  return () => {
-    isStopped = true;
-    cancel?.();
-  };
 }
