@@ -51,5 +51,69 @@ export function takeJoined(pieces: readonly Uint8Array[]): Uint8Array {
  */
 export function freeBytes({ buffer }: ArrayBufferView): void {
   if (!(buffer instanceof ArrayBuffer) || buffer.byteLength < FREED_BYTES_MIN) return;
-  buffer.transferToFixedLength(0);
+  const loan = loans.get(buffer);
+  if (loan === undefined) buffer.transferToFixedLength(0);
+  else loan.end();
+}
+
+/**
+ * Call this before memory is transferred to another thread. Its pool stops reusing memory: what
+ * leaves the thread does not return, and would escape the pool's limit.
+ */
+export function beforeTransfer(memory: ArrayBuffer): void {
+  loans.get(memory)?.pool.close();
+}
+
+const loans = new WeakMap<ArrayBuffer, { readonly pool: BytesPool; end(): void }>();
+
+interface Slot {
+  memory?: WeakRef<ArrayBuffer>;
+  isFree?: boolean;
+}
+
+/**
+ * `newBytes` of one large size that are used again after `freeBytes`, since new memory costs a page
+ * fault per 4 KiB. Invariants:
+ *
+ * - Freed memory moves to a new `ArrayBuffer`, so old views are empty and never show the next user's bytes.
+ * - At most `buffersMax` buffers, lent or free, can be resident beyond what their user has written.
+ * - The pool holds them weakly: a full garbage collection releases the free ones.
+ */
+export class BytesPool {
+  readonly #length: number;
+  readonly #slots: Slot[];
+
+  constructor(length: number, buffersMax: number) {
+    this.#length = length;
+    this.#slots = Array.from({ length: buffersMax }, () => ({}));
+  }
+
+  /** The content is arbitrary. */
+  take(): Buffer {
+    let vacant: Slot | undefined;
+    for (const slot of this.#slots) {
+      const memory = slot.memory?.deref();
+      if (memory === undefined) vacant = slot;
+      else if (slot.isFree) return this.#lend(slot, memory);
+    }
+    const bytes = newBytes(this.#length);
+    return vacant === undefined ? bytes : this.#lend(vacant, bytes.buffer as ArrayBuffer);
+  }
+
+  /** From now on `take` returns new memory. */
+  close(): void {
+    this.#slots.length = 0;
+  }
+
+  #lend(slot: Slot, memory: ArrayBuffer): Buffer {
+    slot.memory = new WeakRef(memory);
+    slot.isFree = false;
+    const end = (): void => {
+      // `transfer` would copy a resizable buffer.
+      slot.memory = new WeakRef(structuredClone(memory, { transfer: [memory] }));
+      slot.isFree = true;
+    };
+    loans.set(memory, { pool: this, end });
+    return bufferView(memory, 0, this.#length);
+  }
 }

@@ -2,6 +2,7 @@
 
 import { type MessagePort, receiveMessageOnPort } from "node:worker_threads";
 import { bytesIn } from "../../base/bytes.ts";
+import { beforeTransfer } from "../../base/free-bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { HeldBytes } from "../h2/index.ts";
 
@@ -23,6 +24,7 @@ export class PageChannel {
     const pages = given.map(withOwnMemory);
     this.#held.add(bytesIn(pages));
     const memory = pages.map(({ buffer }) => buffer);
+    memory.forEach(beforeTransfer);
     this.#port.postMessage(pages, memory);
   }
 

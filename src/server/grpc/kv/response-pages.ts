@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes, newBytes } from "../../../base/free-bytes.ts";
+import { BytesPool, freeBytes } from "../../../base/free-bytes.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 
@@ -8,6 +8,10 @@ import type { UnaryCall } from "../../h2/index.ts";
 export const PAGE_BYTES = 512 * 1024;
 /** Includes what one more step writes. Only the used part is resident, which the budget relies on. */
 const PAGE_CAPACITY_BYTES = 2 * PAGE_BYTES + 64 * 1024;
+/** Pages that are reused, and may therefore be resident in full. */
+const POOLED_PAGES_MAX = 16;
+
+const pool = new BytesPool(PAGE_CAPACITY_BYTES, POOLED_PAGES_MAX);
 
 /**
  * An answer that may be too large to be built, or copied, in one turn. It begins in a shared writer
@@ -44,7 +48,7 @@ export class ResponsePages {
     const isLent = this.#isLent;
     if (!isLent && written.length < PAGE_BYTES) return 0;
     this.#isLent = false;
-    this.#writer = new WireWriter(newBytes(PAGE_CAPACITY_BYTES));
+    this.#writer = new WireWriter(pool.take());
     if (isLent) {
       this.#writer.raw(written);
       return this.turn();
