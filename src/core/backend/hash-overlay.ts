@@ -36,6 +36,8 @@ export class HashOverlay implements Overlay {
   #orderedCount = 0;
   /** Keys that at some time existed here but not below, or the other way round. */
   readonly #changed = new NumberList(Int32Array);
+  /** By entry: what it adds to the count of the keys below, which is 1, 0 or -1. */
+  readonly #countChanges = new NumberList(Int32Array);
   readonly #changedOrder: SortedEntries;
   #changedOrderCount = 0;
   #belowIsKnown = true;
@@ -65,6 +67,7 @@ export class HashOverlay implements Overlay {
       this.#hashes.push(hash);
       this.#place(entry);
       this.#operations.push(operation);
+      this.#countChanges.push(0);
       this.#growSome();
       if (this.#operations.length - this.#orderedCount > this.#unorderedMax) this.orderSome(1);
     } else {
@@ -75,7 +78,7 @@ export class HashOverlay implements Overlay {
     }
     log.setBelow(operation, known);
     if (known === BELOW_UNKNOWN) this.#belowIsKnown = false;
-    else if ((known === BELOW_PRESENT) !== log.isPut(operation)) this.#markChanged(entry);
+    else this.#noteChange(entry, Number(log.isPut(operation)) - Number(known === BELOW_PRESENT));
   }
 
   find(key: Uint8Array): number {
@@ -104,22 +107,13 @@ export class HashOverlay implements Overlay {
     while (this.#changedOrderCount < changed.length) {
       this.#changedOrder.add(changed.get(this.#changedOrderCount++));
     }
-    const log = this.#log;
-    let change = 0;
-    const cursor = this.#changedOrder.cursor(from);
-    for (; cursor.operation !== NONE; cursor.advance()) {
-      const { operation } = cursor;
-      if (to !== undefined && compareKey(log, operation, to, 0, to.length) >= 0) break;
-      const isThere = log.isPut(operation);
-      const wasThere = log.below(operation) === BELOW_PRESENT;
-      if (isThere !== wasThere) change += isThere ? 1 : -1;
-    }
-    return change;
+    return this.#changedOrder.sum(from, to, this.#countChanges);
   }
 
-  #markChanged(entry: number): void {
+  #noteChange(entry: number, change: number): void {
+    this.#countChanges.set(entry, change);
     const hash = this.#hashes.get(entry);
-    if ((hash & CHANGED) !== 0) return;
+    if (change === 0 || (hash & CHANGED) !== 0) return;
     this.#hashes.set(entry, hash | CHANGED);
     this.#changed.push(entry);
   }

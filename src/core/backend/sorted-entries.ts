@@ -56,6 +56,24 @@ export class SortedEntries {
     return new EntryCursor(this.#blocks, this.#operations, this.#block, this.#at);
   }
 
+  /** The sum of the values of the entries in a range. It reads no keys but those of two searches. */
+  sum(from: Uint8Array, to: Uint8Array | undefined, values: NumberList): number {
+    const blocks = this.#blocks;
+    let [lastBlock, end] = [blocks.length - 1, Number.POSITIVE_INFINITY];
+    if (to !== undefined) {
+      this.#seek(to, 0, to.length);
+      [lastBlock, end] = [this.#block, this.#at];
+    }
+    this.#seek(from, 0, from.length);
+    let sum = 0;
+    for (let number = this.#block, at = this.#at; number <= lastBlock; number++, at = 0) {
+      const block = blocks[number] as number[];
+      const length = number === lastBlock ? Math.min(end, block.length) : block.length;
+      while (at < length) sum += values.get(block[at++] as number);
+    }
+    return sum;
+  }
+
   #followsLast(key: Uint8Array, start: number, end: number): boolean {
     const block = this.#blocks[this.#block] as number[];
     const last = block[this.#at];
