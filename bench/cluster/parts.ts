@@ -35,6 +35,11 @@ const OTHER_WRITES = [
   "txn-batch",
   "lease",
 ];
+/**
+ * Factors that make the rounds of these workloads long enough for a flush of the key index, which
+ * follows as many changes as there are keys, and at most 262,144.
+ */
+const LONG_ROUNDS: Readonly<Record<string, number>> = { put: 6, "put-new-keys": 6, "txn-batch": 4 };
 const FAST_IOPS = 3000;
 const SLOW_IOPS = 500;
 /** Longer than either server delays a commit of its store. */
@@ -89,7 +94,8 @@ export async function plainPart(names: readonly string[], plan: Plan): Promise<P
   const workloads: WorkloadResult[] = [];
   let peaks = clusters.map(() => 0);
   for (const name of names) {
-    workloads.push(await alternate(clusters, name, plan));
+    const seconds = plan.seconds * (LONG_ROUNDS[name] ?? 1);
+    workloads.push(await alternate(clusters, name, { ...plan, seconds }));
     peaks = clusters.map((each, at) => Math.max(peaks[at] ?? 0, each.anonymousMegabytes()));
   }
   const total = (name: string, of: (cluster: LoadedCluster) => number): Total => ({

@@ -11,13 +11,13 @@ import (
 
 const (
 	ttlSeconds  = 600
-	lockCallers = 8
+	lockCallers = 20
 )
 
 var leases = []workload{
 	{"lease", "a grant, a put with the lease and a revoke; 32 callers", 32, 2500, leaseCycles},
 	{"lease-renew", "a renewal on a new stream; 32 callers", 32, 6000, renewals},
-	{"lock", "a lock and an unlock of one mutex; 8 callers", lockCallers, 300, locks},
+	{"lock", "a lock and an unlock of one mutex; 20 callers", lockCallers, 300, locks},
 }
 
 func leaseCycles(operations int) round {
