@@ -6,7 +6,7 @@ import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest"
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 
-const INSTALL = "helm install etcd deploy/helm/etcdx";
+const INSTALL = "helm install etcd deploy/helm/etcdx --set updateStrategy=OnDelete";
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;

@@ -7,7 +7,7 @@ import { orLeftOut } from "../support/harness/left-out.ts";
 import { isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 
 const ONE_AT_A_TIME = { fewest: 2 };
-const RENDER = "helm template etcd deploy/helm/etcdx";
+const RENDER = "helm template etcd deploy/helm/etcdx --set updateStrategy=OnDelete";
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
@@ -16,7 +16,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
 
   beforeAll(async () => {
     release = await Namespace.create("upgrade");
-    await release.run("helm install etcd deploy/helm/etcdx --wait");
+    await release.run("helm install etcd deploy/helm/etcdx --set updateStrategy=OnDelete --wait");
   });
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());

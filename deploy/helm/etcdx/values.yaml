@@ -5,8 +5,8 @@ members: 3
 
 # With OnDelete, the controller restarts outdated pods and keeps the quorum. With RollingUpdate,
 # Kubernetes restarts them, also while a member is down; only that supports kubectl rollout status.
-# If empty, helm upgrade keeps the release's strategy; a new release and helm template get OnDelete.
-updateStrategy: ""
+# We recommend OnDelete.
+updateStrategy: RollingUpdate
 
 image:
   # Built from deploy/Dockerfile.

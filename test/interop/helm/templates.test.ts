@@ -59,8 +59,8 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
 
   test("restart the controller with the pods, unless Kubernetes is to restart them", async () => {
     const [plain, changed] = [
-      await render({}),
-      await render({ updateStrategy: "RollingUpdate", podLabels: { a: "b" } }),
+      await render({ updateStrategy: "OnDelete" }),
+      await render({ podLabels: { a: "b" } }),
     ];
     const controller = (of: typeof plain) => of("Deployment")[0].spec.template;
     expect(controller(changed).metadata).not.toEqual(controller(plain).metadata);

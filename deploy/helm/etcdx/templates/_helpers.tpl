@@ -97,20 +97,10 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* A release keeps its strategy, since kubectl rollout status rejects OnDelete. 0.2.0 recorded none. */}}
-{{- define "etcdx.updateStrategy" -}}
-{{- $current := "OnDelete" }}
-{{- with lookup "v1" "ConfigMap" .Release.Namespace (include "etcdx.name" .) }}
-{{- $current = dig "data" "updateStrategy" "RollingUpdate" . }}
-{{- end }}
-{{- /* The controller of 0.2.0 cannot restart pods. */}}
-{{- $isOldImage := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
-{{- $isOldImage | ternary "RollingUpdate" (.Values.updateStrategy | default $current) }}
-{{- end }}
-
-{{/* Empty if Kubernetes restarts the pods. */}}
+{{/* Empty if Kubernetes restarts the pods. The controller of 0.2.0 cannot. */}}
 {{- define "etcdx.restartsPods" -}}
-{{- if eq (include "etcdx.updateStrategy" .) "OnDelete" }}true{{ end }}
+{{- $isOldImage := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
+{{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $isOldImage) }}true{{ end }}
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}

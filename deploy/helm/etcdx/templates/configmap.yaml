@@ -4,7 +4,6 @@ kind: ConfigMap
 data:
   members: {{ .Values.members | quote }}
   scheme: {{ include "etcdx.scheme" . }}
-  updateStrategy: {{ include "etcdx.updateStrategy" . }}
   template: {{ include "etcdx.templateHash" . }}
   # A ConfigMap that the pods create. With "created" in it, no pod creates a cluster again.
   state: {{ include "etcdx.name" . }}-state
