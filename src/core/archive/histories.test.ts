@@ -28,26 +28,26 @@ function meant(target: Target, ...lives: readonly Life[]): string[] {
 
 const OLD: Life = ["a.1.1", 0, 100, 1, 50];
 
-test.each<[string, Life]>([
-  ["a restore, of this cluster or another", ["b.2.1", 110, 200, BUMP + 30, BUMP + 40]],
-  ["a restore by an earlier release", ["b", 110, 200, BUMP + 30, BUMP + 40]],
-  ["a restore that was rolled back", ["b.2.1", 60, 70, BUMP + 30, BUMP + 40]],
-  ["a forced cluster that lacks writes", ["a.2.7", 110, 200, 20, 30]],
-  ["a forced cluster with a higher revision", ["a.2.7", 110, 200, 20, 60]],
-  ["a fork", [nextHistory(OLD[0]), 110, 200, 20, 60]],
-  ["an empty cluster with the same ID and a higher revision", ["a.1.2", 110, 200, 70, 90]],
-  ["a cluster that began empty and ran for days", ["b.1.1", 110, 3 * DAY, 70, 90]],
-])("after %s, the latest state and a later time mean both histories", (_, life) => {
-  for (const target of [{ kind: "latest" }, { kind: "time", unixMs: 150_000 }] as const)
-    expect(meant(target, OLD, life)).toEqual([OLD[0], life[0]]);
+test.each<[string, Life, boolean]>([
+  ["a restore", ["b.2.1", 110, 200, BUMP + 30, BUMP + 40], true],
+  ["a restore by an earlier release", ["b", 110, 200, BUMP + 30, BUMP + 40], true],
+  ["a restore that was rolled back", ["b.2.1", 60, 70, BUMP + 30, BUMP + 40], false],
+  ["a trial restore next to the running cluster", ["b.2.1", 60, 200, BUMP + 30, BUMP + 40], false],
+  ["a forced cluster that lacks writes", ["a.2.7", 110, 200, 20, 30], false],
+  ["a forced cluster that has passed them", ["a.2.7", 110, 200, 20, 60], true],
+  ["an empty cluster", ["b.1.1", 110, 200, 1, 2], false],
+  ["an empty cluster with the same ID and a higher revision", ["a.1.2", 110, 200, 70, 90], false],
+  ["a cluster that began empty days ago", ["b.1.1", DAY, 3 * DAY, 70, 90], true],
+])("after %s, the latest state is unambiguous: %j, %s", (_, life, isReplaced) => {
+  expect(meant({ kind: "latest" }, OLD, life)).toEqual([...(isReplaced ? [] : [OLD[0]]), life[0]]);
 });
 
-test("a time does not mean a later history, unless that ran next to the earlier one", () => {
+test("a time means the history that ran then", () => {
   const at = (second: number, life: Life) =>
     meant({ kind: "time", unixMs: 1000 * second }, OLD, life);
   const forced: Life = ["a.2.7", 110, 200, 20, 30];
-  expect([at(50, forced), at(-1, forced)]).toEqual([["a.1.1"], []]);
-  expect(at(50, ["b.1.1", 60, 200, 400, 500])).toHaveLength(2);
+  expect([at(50, forced), at(150, forced), at(-1, forced)]).toEqual([["a.1.1"], ["a.2.7"], []]);
+  expect(at(80, ["b.2.1", 60, 70, BUMP, BUMP])).toHaveLength(2);
 });
 
 test("a revision means every history that had it, also where retention has deleted it", () => {

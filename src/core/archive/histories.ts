@@ -2,10 +2,12 @@
 //
 // Which history a restore means, judged by the names of the files.
 
-import type { HistoryId } from "./history-id.ts";
+import { EMPTY_GENERATION, generationOf, type HistoryId } from "./history-id.ts";
 
 /** More than a cluster writes between a backup and its end. */
 export const REVISIONS_AHEAD = 1_000_000_000;
+/** A cluster that began empty and has outlived another one by this long was no accident. */
+const ACCEPTED_AFTER_MS = 24 * 3_600_000;
 
 /** The point to which an archive is replayed. */
 export type Target =
@@ -49,23 +51,34 @@ export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
   return [...spans.values()].sort((a, b) => a.firstMs - b.firstMs);
 }
 
-/**
- * The histories that a target could mean. A restore needs exactly one. That a history began after
- * another had ended does not show that it continues that one: it may be of an unrelated cluster.
- */
+/** The histories that a target could mean. A restore needs exactly one. */
 export function historiesFor(spans: readonly HistorySpan[], target: Target): HistorySpan[] {
-  if (target.kind === "latest") return [...spans];
   if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
-  const begun = spans.filter(({ firstMs }) => firstMs <= target.unixMs);
-  // One that ran next to these may have lost its earlier files. Backups' names have whole seconds.
-  const endMs = Math.max(...begun.map(({ lastMs }) => lastMs - (lastMs % 1000)));
-  return spans.filter((span) => begun.includes(span) || span.firstMs < endMs);
+  const isLatest = target.kind === "latest";
+  const begun = spans.filter(({ firstMs }) => isLatest || firstMs <= target.unixMs);
+  const isReplaced = (old: HistorySpan, at: number): boolean =>
+    begun
+      .slice(at + 1)
+      .some(
+        (next) => replaces(next, old) && (!isLatest || next.highestRevision >= old.highestRevision),
+      );
+  return begun.filter((span, at) => !isReplaced(span, at));
 }
 
 /** The files do not show where a history began: retention deletes the first ones. Only a bump does. */
 function had({ lowestRevision, highestRevision }: HistorySpan, revision: number): boolean {
   const first = lowestRevision - (lowestRevision % REVISIONS_AHEAD);
   return first <= revision && revision <= highestRevision;
+}
+
+function replaces(next: HistorySpan, old: HistorySpan): boolean {
+  // The names of backups have whole seconds.
+  const hasEnded = Math.floor(old.lastMs / 1000) <= Math.floor(next.firstMs / 1000);
+  const generation = generationOf(next.history);
+  const beganWithState =
+    generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
+  const wasUnused = old.highestRevision === 1;
+  return hasEnded && (beganWithState || wasUnused || next.lastMs - old.lastMs > ACCEPTED_AFTER_MS);
 }
 
 /**

@@ -74,7 +74,7 @@ export function chooseHistory(catalog: Catalog, target: Target, wanted: string):
 
 /**
  * The history that a running cluster continues. Its clients do not see the history ID, so it must be
- * the only one with that cluster ID.
+ * the only one with that cluster ID, or replace the others.
  */
 export function historyOfCluster(catalog: Catalog, clusterId: bigint, wanted: string) {
   const latest = { kind: "latest" } as const;
@@ -90,7 +90,9 @@ export function historyOfCluster(catalog: Catalog, clusterId: bigint, wanted: st
   }
   if (histories.length < 2) return chooseHistory(catalog, latest, histories[0]?.history ?? "");
   const problem = `${catalog.location} has ${histories.length} histories of cluster ${cluster}`;
-  throw historyError(catalog, problem, histories);
+  const [current, other] = historiesFor(histories, latest);
+  if (current === undefined || other !== undefined) throw historyError(catalog, problem, histories);
+  return chooseHistory(catalog, latest, current.history);
 }
 
 /** Segments whose backups were deleted matter only if their cluster may have run last. */

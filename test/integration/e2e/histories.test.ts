@@ -58,7 +58,7 @@ function rewrite(file: SegmentFile, change: Partial<SegmentFile>, shiftMs = 0): 
   writeFileSync(join(file.path, "..", name), encodeSegment(name, { ...body, marks }, createSha256));
 }
 
-test("a restore exceeds its source's revisions, and is not preferred to it, also after a rollback", async () => {
+test("a restore replaces its source, exceeds its revisions, and is in doubt after a rollback", async () => {
   const { etcd, directory, dataDir, stop } = await archivedMember();
   for (const value of ["2", "3"]) await etcd.put("k", value);
   await stop();
@@ -67,8 +67,7 @@ test("a restore exceeds its source's revisions, and is not preferred to it, also
   await snapshot("restore", ...from, "--to=2", "--data-dir", second);
   expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 3);
   const [old = "", next = ""] = await historiesIn(directory);
-  expect(await offered(...from, "--to=latest")).toEqual([old, next]);
-  expect((await restore(...from, `--to=${BUMP + 3}`)).stderr).toMatch(
+  expect((await restore(...from, "--to=latest")).stderr).toMatch(
     new RegExp(`Warning: using history ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),
   );
   expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
@@ -76,6 +75,10 @@ test("a restore exceeds its source's revisions, and is not preferred to it, also
     `--bump-revision ${2 * BUMP} instead`,
   );
 
+  await vi.waitFor(
+    () => expect(Date.now()).toBeGreaterThan((segmentsIn(directory)[0]?.unixMs ?? 0) + 1000),
+    PATIENCE,
+  );
   await runOn(dataDir, directory, 2, "rolled back");
   for (const words of [[], ["--to=latest"], ["--to=0s"], ["--at=0s"]])
     expect(await offered(...from, ...words)).toEqual([old, next]);
@@ -143,8 +146,7 @@ test("the members of a cluster name one history, and a forced member another", a
     await member.stop();
   }
   expect(named(0)).toHaveLength(2);
-  const forced = ["--from", backups(0), `--history=${(await historiesIn(backups(0))).at(-1)}`];
-  expect(await valueAfter(...forced, "--to=latest")).toBe("k=restarted with the flag");
+  expect(await valueAfter("--from", backups(0), "--to=latest")).toBe("k=restarted with the flag");
 });
 
 test("a restore says what it has replayed, and accepts the times that are printed", async () => {
