@@ -32,7 +32,16 @@ export interface Round {
   readonly slowestMillis: number;
   /** Of all members together. */
   readonly cpuMicros: number;
+  readonly threadMicros: Readonly<Partial<Record<keyof typeof CPU_PARTS, number>>>;
 }
+
+/** How the generator divides the CPU time of a member. etcd's own code runs in all of its threads. */
+export const CPU_PARTS = {
+  kernel: "kernel",
+  main: "main thread",
+  v8: "V8's compiler and collector threads",
+  others: "other threads",
+} as const;
 
 export function requireGoLoad(): void {
   if (!existsSync(program)) throw new Error("the benchmark needs Go: run npm run interop:build");

@@ -15,7 +15,7 @@ import {
   TLS_ROWS,
   tlsPart,
 } from "./parts.ts";
-import { headline, summaryTable, totalsTable, workloadTable } from "./report.ts";
+import { cpuTable, headline, summaryTable, totalsTable, workloadTable } from "./report.ts";
 
 const ROUNDS = 2;
 const SPECIAL_ROWS = [...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS];
@@ -49,7 +49,8 @@ export async function runWorkloads(selected: readonly string[], options: Options
   const summary = hasSummary ? [summaryTable(plain.workloads, plan.members)] : [];
   const head = `${names.join(" / ")} on ${MACHINE}; one run with ${plan.rounds} × ${plan.seconds} s per workload.`;
   const sums = totals.length > 0 ? [totalsTable(names, totals)] : [];
-  const report = [head, ...summary, ...sums, workloadTable(workloads)].join("\n\n");
+  const parted = hasSummary ? [cpuTable(workloads)] : [];
+  const report = [head, ...summary, ...sums, workloadTable(workloads), ...parted].join("\n\n");
   console.log(`\n${report}`);
 
   mkdirSync(OUT_DIR, { recursive: true });

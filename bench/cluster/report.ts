@@ -2,7 +2,7 @@
 // Results as Markdown. Every list of values has the subject first, then the reference, if any.
 
 import { table } from "../pages.ts";
-import type { Round } from "./go-load.ts";
+import { CPU_PARTS, type Round } from "./go-load.ts";
 
 export interface WorkloadResult {
   readonly name: string;
@@ -59,6 +59,23 @@ export function workloadTable(results: readonly WorkloadResult[]): string {
   return table(
     ["workload", ...columns.map(([name]) => name)],
     results.map(({ name, rounds }) => [name, ...columns.map(([, of]) => cell(rounds.map(of)))]),
+  );
+}
+
+/** Divides the CPU time per operation of the workloads with less throughput or more CPU time. */
+export function cpuTable(results: readonly WorkloadResult[]): string {
+  const kinds = Object.keys(CPU_PARTS) as (keyof typeof CPU_PARTS)[];
+  const part = (kind: (typeof kinds)[number], rounds: readonly Round[]): string =>
+    figure(median(rounds.map((it) => (it.threadMicros[kind] ?? 0) / it.operations)));
+  const behind = results.filter(
+    ({ rounds }) => ratio(rounds.map(throughput)) < 1 || ratio(rounds.map(cpu)) > 1,
+  );
+  return table(
+    ["server CPU of the rows that are behind, µs", ...Object.values(CPU_PARTS)],
+    behind.map(({ name, rounds }) => [
+      name,
+      ...kinds.map((kind) => rounds.map((each) => part(kind, each)).join(" / ")),
+    ]),
   );
 }
 

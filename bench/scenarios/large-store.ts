@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
-import { KVService } from "../../src/api/gen/etcdserverpb.ts";
+import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
 import { runProgram } from "../run-program.ts";
 import { toolOf } from "../servers.ts";
@@ -37,6 +37,7 @@ export const largeStore: Scenario = {
     const memory = anonymousMegabytes(server.pid);
     const { count } = await client.unary(KVService.range, { ...ALL, countOnly: true }, LONG_CALL);
     if (count !== keys) throw new Error(`${count} of ${keys} keys were restored`);
+    const { dbSize } = await client.unary(MaintenanceService.status, {});
     const pageMs = await millisOf(() => client.unary(KVService.range, { ...ALL, limit: 500 }));
 
     const save = ["snapshot", "save", join(directory, "saved.db"), `--endpoints=${server.url}`];
@@ -46,6 +47,7 @@ export const largeStore: Scenario = {
       { row: "snapshot restore, ms", value: restore.millis },
       { row: "snapshot restore: peak resident memory, MB", value: restore.residentMegabytes },
       { row: "restart until the first linearizable read, ms", value: restartMs },
+      { row: "store file, MiB", value: dbSize / 2 ** 20 },
       { row: "anonymous memory after the restart, MiB", value: memory },
       { row: "the first 500 of all keys, ms", value: pageMs },
       { row: "snapshot save, ms", value: (await saved).millis },

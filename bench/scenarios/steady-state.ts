@@ -3,7 +3,7 @@
 
 import { availableParallelism } from "node:os";
 import { setTimeout as delay } from "node:timers/promises";
-import { startGoLoad } from "../cluster/go-load.ts";
+import { CPU_PARTS, startGoLoad } from "../cluster/go-load.ts";
 import { median, totalsTable } from "../cluster/report.ts";
 import type { Options } from "../options.ts";
 import { MACHINE, publish } from "../pages.ts";
@@ -74,6 +74,10 @@ async function round(nodes: number, context: ScenarioContext): Promise<Figure[]>
   await cluster.sameHash();
   return [
     ...Object.entries(STEADY_ROWS).map(([key, row]) => ({ row, value: seen[key] ?? Number.NaN })),
+    ...Object.entries(CPU_PARTS).map(([kind, part]) => ({
+      row: `of that, ${part}, ms/s`,
+      value: seen[kind] ?? 0,
+    })),
     { row: "use of the machine's CPUs, %", value: busy },
     { row: "store file, MiB", value: medianMib(files) },
     { row: STEADY_MEMORY, value: median(memory) },

@@ -3,6 +3,7 @@
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";
 import {
+  cpuTable,
   headline,
   MEMORY_AT_END,
   MEMORY_HIGHEST,
@@ -16,8 +17,20 @@ import { medians, violations } from "../../../bench/scenarios/report.ts";
 import { selectNames } from "../../../bench/select.ts";
 
 function round(seconds: number, slowestMillis = 9) {
-  return { operations: 1000, seconds, p99Millis: seconds, slowestMillis, cpuMicros: seconds * 1e5 };
+  const cpuMicros = seconds * 1e5;
+  const threadMicros = { kernel: 0.25 * cpuMicros, main: 0.75 * cpuMicros };
+  return { operations: 1000, seconds, p99Millis: seconds, slowestMillis, cpuMicros, threadMicros };
 }
+
+test("the CPU time is divided only for the workloads that are behind", () => {
+  const results = [1, 4].map((seconds) => ({
+    name: `takes-${seconds}`,
+    rounds: [[round(seconds)], [round(2)]],
+  }));
+  expect(cpuTable(results).split("\n").slice(2)).toEqual([
+    "| takes-4 | 100 / 50 | 300 / 150 | 0 / 0 | 0 / 0 |",
+  ]);
+});
 
 test("a row has the medians of its rounds, but the slowest request of all", () => {
   const rounds = [[round(1), round(4, 90), round(0.5)], [round(2)]];

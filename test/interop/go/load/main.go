@@ -85,6 +85,8 @@ type result struct {
 	P99Millis     float64 `json:"p99Millis"`
 	SlowestMillis float64 `json:"slowestMillis"`
 	CPUMicros     float64 `json:"cpuMicros"`
+	// The same by the kind of thread.
+	ThreadMicros map[string]float64 `json:"threadMicros"`
 }
 
 func must[T any](value T, err error) T {
@@ -137,9 +139,10 @@ func measure(chosen workload, scale float64) result {
 	warmUp := operations / warmUpShare
 	current := chosen.begin(warmUp + operations)
 	concurrently(chosen.callers, 0, warmUp, current.operate)
-	cpu, start := serverCPU(), time.Now()
+	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
 	latencies := concurrently(chosen.callers, warmUp, warmUp+operations, current.operate)
 	seconds, cpu := time.Since(start).Seconds(), serverCPU()-cpu
+	threadMicros := threadMicrosSince(threads)
 	if current.end != nil {
 		current.end()
 	}
@@ -149,6 +152,7 @@ func measure(chosen workload, scale float64) result {
 		P99Millis:     percentileMillis(latencies, 99),
 		SlowestMillis: percentileMillis(latencies, 100),
 		CPUMicros:     cpu.Seconds() * 1e6,
+		ThreadMicros:  threadMicros,
 	}
 }
 

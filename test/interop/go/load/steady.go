@@ -206,12 +206,12 @@ func steady(nodes int) {
 	plane.listsMutex.Lock()
 	plane.lists = nil
 	plane.listsMutex.Unlock()
-	cpu, start := serverCPU(), time.Now()
+	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
 	fmt.Println("measuring")
 	expect(lines.Scan(), "the input has ended")
 	writes, reads, events := plane.writes.outcomes(), plane.reads.outcomes(), plane.events.outcomes()
 	plane.listsMutex.Lock()
-	must(0, json.NewEncoder(os.Stdout).Encode(map[string]float64{
+	figures := map[string]float64{
 		"writeMedianMillis":  percentileMillis(writes.latencies, 50),
 		"writeP99Millis":     percentileMillis(writes.latencies, 99),
 		"readMedianMillis":   percentileMillis(reads.latencies, 50),
@@ -220,5 +220,9 @@ func steady(nodes int) {
 		"listMedianMillis":   percentileMillis(plane.lists, 50),
 		"failures":           float64(writes.failures + reads.failures),
 		"cpuMillisPerSecond": 1e3 * (serverCPU() - cpu).Seconds() / time.Since(start).Seconds(),
-	}))
+	}
+	for kind, micros := range threadMicrosSince(threads) {
+		figures[kind] = micros / 1e3 / time.Since(start).Seconds()
+	}
+	must(0, json.NewEncoder(os.Stdout).Encode(figures))
 }
