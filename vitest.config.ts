@@ -28,7 +28,7 @@ const project = (name: string, test: object) => ({
 
 /** `npm test` stays under five minutes without these. */
 const SLOW_INTEGRATION =
-  "integration/{audit,bench,deploy,docs,e2e,flags,golden,hostile,package,releases,top}";
+  "integration/{audit,bench,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}";
 const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 /** A run of single files needs no reminder of the others. */
 const notInNpmTest = isQuick
