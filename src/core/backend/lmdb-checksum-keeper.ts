@@ -40,7 +40,7 @@ export class ChecksumKeeper {
   readonly #newPage: TreePage;
   readonly #scrub: PageScrub;
   #state: LmdbState;
-  /** Undefined while the store is a copy that a crash would discard. */
+  /** Undefined while the store is a copy that a crash would discard, and once it is replaced. */
   #saved: { readonly directory: string; readonly writer: ChecksumWriter } | undefined;
   #verifiedKeys: VerifiedKeys | undefined;
   /** By page, for `#withoutCommon`; all 0 outside of it. */
@@ -133,8 +133,10 @@ export class ChecksumKeeper {
     return progress;
   }
 
+  /** From now on the checksums are not saved. */
   close(): void {
     this.#saved?.writer.close();
+    this.#saved = undefined;
   }
 
   #lastLeaf({ root = 0, depth }: TreeShape): number {

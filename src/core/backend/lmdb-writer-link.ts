@@ -114,6 +114,11 @@ export class WriterLink {
     if (this.#failure === undefined) this.#post({ kind: "release" });
   }
 
+  /** Later transactions do not save their checksums. */
+  leaveDirectory(): void {
+    if (this.#failure === undefined) this.#post({ kind: "leave" });
+  }
+
   async close(): Promise<void> {
     if (this.#failure === undefined) {
       const answered = this.#expect("closed");

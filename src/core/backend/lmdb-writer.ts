@@ -41,6 +41,8 @@ export type WriterRequest =
   | { readonly kind: "swap" }
   /** The store from before a swap is not read any more; not answered. */
   | { readonly kind: "release" }
+  /** Another store gets the directory; not answered. */
+  | { readonly kind: "leave" }
   | { readonly kind: "close" };
 
 export type WriterAnswer =
@@ -96,6 +98,8 @@ class WriterThread {
       case "release":
         void this.#replaced.shift()?.close();
         return;
+      case "leave":
+        return this.#environment.keeper.close();
       case "close":
         void this.#close();
     }

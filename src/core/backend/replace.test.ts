@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync, renameSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -91,6 +91,26 @@ test("the old rows can be read until the new ones are there, and in a view for l
   expect(namesIn(backend)).toEqual(["new0", "new1", "new2"]);
   expect(namesIn(view)).toEqual(["old0", "old1"]);
   view.close();
+  await backend.close();
+});
+
+test.each([
+  ["commit", (backend: Backend) => backend.commit()],
+  ["scrub", (backend: Backend) => backend.scrub()],
+])("a late %s of the old store changes no file of the new one", async (_, work) => {
+  await prepareArrived();
+  const files = (of: string): Buffer[] =>
+    ["checksums", "data.mdb"].map((name) => readFileSync(join(of, name)));
+  const before = files(arrived);
+  const backend = await openLmdbBackend(store);
+  write(backend, "old", 2);
+  await backend.replace(async () => {
+    rmSync(store, { recursive: true });
+    renameSync(arrived, store);
+    await work(backend);
+    expect(files(store).map((file, at) => before[at]?.equals(file))).toEqual([true, true]);
+    return openLmdbBackend(store);
+  }, nothing);
   await backend.close();
 });
 
