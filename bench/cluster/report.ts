@@ -67,9 +67,7 @@ export function cpuTable(results: readonly WorkloadResult[]): string {
   const kinds = Object.keys(CPU_PARTS) as (keyof typeof CPU_PARTS)[];
   const part = (kind: (typeof kinds)[number], rounds: readonly Round[]): string =>
     figure(median(rounds.map((it) => (it.threadMicros[kind] ?? 0) / it.operations)));
-  const behind = results.filter(
-    ({ rounds }) => ratio(rounds.map(throughput)) < 1 || ratio(rounds.map(cpu)) > 1,
-  );
+  const behind = results.filter((each) => isSlower(each) || ratio(each.rounds.map(cpu)) > 1);
   return table(
     ["server CPU of the rows that are behind, µs", ...Object.values(CPU_PARTS)],
     behind.map(({ name, rounds }) => [
@@ -95,13 +93,13 @@ function medianRatio(results: readonly WorkloadResult[], of: Measure): string {
   return times(median(results.map(({ rounds }) => ratio(rounds.map(of)))));
 }
 
-function withLowerThroughput(results: readonly WorkloadResult[]): WorkloadResult[] {
-  return results.filter(({ rounds }) => ratio(rounds.map(throughput)) < 1);
+function isSlower({ rounds }: WorkloadResult): boolean {
+  return ratio(rounds.map(throughput)) < 1;
 }
 
 /** The medians of the workloads' ratios. */
 export function summaryTable(results: readonly WorkloadResult[], members: number): string {
-  const behind = withLowerThroughput(results);
+  const behind = results.filter(isSlower);
   return table(
     [`${results.length} workloads, ${members} ${members === 1 ? "member" : "members"}`, "ratio"],
     [
@@ -132,7 +130,7 @@ export function headline(
       totals.find((total) => total.name === name)?.values ?? [];
     return `${figure(subject)} MiB (etcd: ${figure(other)} MiB)`;
   };
-  const slower = withLowerThroughput(results).length;
+  const slower = results.filter(isSlower).length;
   const delayed = results.filter(({ rounds }) => ratio(rounds.map(p99)) > 1).length;
   return [
     `One run of ${results.length} workloads (reads, writes, lists, watches, leases and locks) against etcdx and ${reference}.`,
