@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const TWO_32 = 0x1_0000_0000;
+import { fromHalves } from "./halves.ts";
 
 /** Bytes that are not valid protobuf. */
 export class WireError extends Error {
@@ -88,7 +88,7 @@ export class WireReader {
       return first;
     }
     this.#varint();
-    return (this.#high | 0) * TWO_32 + this.#low;
+    return fromHalves(this.#high | 0, this.#low);
   }
 
   /** The same for an unsigned one. */
@@ -99,7 +99,7 @@ export class WireReader {
       return first;
     }
     this.#varint();
-    return this.#high * TWO_32 + this.#low;
+    return fromHalves(this.#high, this.#low);
   }
 
   int64(): bigint {

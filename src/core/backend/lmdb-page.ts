@@ -6,6 +6,7 @@
 import { compareSlices } from "../../base/binary-string.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
+import { fromHalves } from "../../base/halves.ts";
 import {
   DEPTH_MAX,
   FIRST_TREE_PAGE,
@@ -27,8 +28,6 @@ import {
   PAGE_UPPER,
 } from "./lmdb-format.ts";
 import { StoreDamageError } from "./store-damage.ts";
-
-const TWO_32 = 2 ** 32;
 
 /** A page that LMDB cannot have written. */
 export class LmdbCorruptionError extends StoreDamageError {
@@ -144,7 +143,7 @@ export class TreePage {
       const flags = view.getUint16(start + NODE_FLAGS, isLittle);
       let length = NODE_BYTES + view.getUint16(start + NODE_KEY_SIZE, isLittle);
       if (!isLeaf) {
-        const child = size + flags * TWO_32;
+        const child = fromHalves(flags, size);
         if (child < FIRST_TREE_PAGE || child >= pages) {
           this.#reject(`refers to page ${child}, but the store has ${pages} pages`);
         }
@@ -199,7 +198,7 @@ export class TreePage {
   /** Number of the page below a branch's node. */
   child(at: number): number {
     this.select(at);
-    return this.#size + this.#flags * TWO_32;
+    return fromHalves(this.#flags, this.#size);
   }
 
   /** The first node from `low` on whose key is not below `key`; `count` if there is none. */
@@ -315,5 +314,5 @@ function beyondEnd(page: number): LmdbCorruptionError {
 /** Not exact above 2^53, which is far beyond the end of any file. */
 function number64(view: DataView, at: number, isLittle: boolean): number {
   const low = view.getUint32(isLittle ? at : at + 4, isLittle);
-  return low + view.getUint32(isLittle ? at + 4 : at, isLittle) * TWO_32;
+  return fromHalves(view.getUint32(isLittle ? at + 4 : at, isLittle), low);
 }

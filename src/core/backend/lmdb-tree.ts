@@ -3,6 +3,7 @@
 import { ByteCopier } from "../../base/byte-copier.ts";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { fromHalves } from "../../base/halves.ts";
 import { invariant } from "../../base/invariant.ts";
 import { PageRuns } from "../../base/page-runs.ts";
 import { BackendError, KEY_BYTES_MAX } from "./backend.ts";
@@ -232,7 +233,7 @@ class BranchLevel {
   #childOf(index: number): number {
     const { view } = this.#page;
     const at = this.#page.nodeStart(index);
-    return view.getUint32(at, IS_LITTLE) + view.getUint16(at + NODE_FLAGS, IS_LITTLE) * TWO_32;
+    return fromHalves(view.getUint16(at + NODE_FLAGS, IS_LITTLE), view.getUint32(at, IS_LITTLE));
   }
 }
 

@@ -2,6 +2,8 @@
 //
 // Constants of the file format. Everything in a file is little-endian.
 
+import { fromHalves } from "../../base/halves.ts";
+
 /** A page header: id (8), flags (2), count of elements (2), number of overflow pages (4). */
 export const HEADER_BYTES = 16;
 /** Before each key: leaves have flags, pos, ksize, vsize; branches pos, ksize and the page. */
@@ -34,7 +36,7 @@ const TWO_32 = 0x1_0000_0000;
 
 /** A 64-bit number; one that is not exact is larger than every page number, and stays so. */
 export function readUint64(view: DataView, at: number): number {
-  return view.getUint32(at + 4, true) * TWO_32 + view.getUint32(at, true);
+  return fromHalves(view.getUint32(at + 4, true), view.getUint32(at, true));
 }
 
 export function writeUint64(view: DataView, at: number, value: number): void {

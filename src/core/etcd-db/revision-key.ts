@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-const TWO_32 = 0x1_0000_0000;
+import { fromHalves } from "../../base/halves.ts";
+
 const SEPARATOR = 0x5f;
 const TOMBSTONE_MARK = 0x74;
 const REVISION_BYTES = 17;
@@ -29,8 +30,8 @@ export function readRevisionKey(
   const mainHigh = word(bytes, start);
   const subHigh = word(bytes, start + 9);
   if (mainHigh > HIGH_MAX || subHigh > HIGH_MAX) return false;
-  into.main = mainHigh * TWO_32 + word(bytes, start + 4);
-  into.sub = subHigh * TWO_32 + word(bytes, start + 13);
+  into.main = fromHalves(mainHigh, word(bytes, start + 4));
+  into.sub = fromHalves(subHigh, word(bytes, start + 13));
   into.isTombstone = length === TOMBSTONE_BYTES;
   return true;
 }

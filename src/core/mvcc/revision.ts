@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { fromHalves } from "../../base/halves.ts";
+
 const TWO_32 = 0x1_0000_0000;
 const SEPARATOR = 0x5f;
 const TOMBSTONE_MARK = 0x74;
@@ -57,7 +59,7 @@ function writeBigEndian(into: Uint8Array, at: number, value: number): void {
 }
 
 function readBigEndian(buffer: Uint8Array, at: number): number {
-  return word(buffer, at) * TWO_32 + word(buffer, at + 4);
+  return fromHalves(word(buffer, at), word(buffer, at + 4));
 }
 
 function word(buffer: Uint8Array, at: number): number {

@@ -226,52 +226,54 @@ function writeId(tag: number, value: bigint, writer: WireWriter): void {
   writer.bigint64(value);
 }
 
+// With the field names of a message, this object would share its hidden class. V8 replaces that when a
+// counter outgrows a small integer, and then deoptimizes the functions below again and again.
 const MESSAGE = {
-  type: VARINT_1,
-  to: VARINT_2,
-  from: VARINT_3,
-  term: VARINT_4,
-  logTerm: VARINT_5,
-  index: (6 << 3) | 0,
-  entries: (7 << 3) | 2,
-  commit: (8 << 3) | 0,
-  snapshot: (9 << 3) | 2,
-  reject: (10 << 3) | 0,
-  rejectHint: (11 << 3) | 0,
-  context: (12 << 3) | 2,
-  vote: (13 << 3) | 0,
-  responses: (14 << 3) | 2,
+  typeTag: VARINT_1,
+  toTag: VARINT_2,
+  fromTag: VARINT_3,
+  termTag: VARINT_4,
+  logTermTag: VARINT_5,
+  indexTag: (6 << 3) | 0,
+  entriesTag: (7 << 3) | 2,
+  commitTag: (8 << 3) | 0,
+  snapshotTag: (9 << 3) | 2,
+  rejectTag: (10 << 3) | 0,
+  rejectHintTag: (11 << 3) | 0,
+  contextTag: (12 << 3) | 2,
+  voteTag: (13 << 3) | 0,
+  responsesTag: (14 << 3) | 2,
 } as const;
 
 /** Zero fields other than the type are left out. */
 export function encodeMessage(message: Message, writer: WireWriter): void {
-  writer.uint32(MESSAGE.type);
+  writer.uint32(MESSAGE.typeTag);
   writer.uint32(message.type);
-  writeId(MESSAGE.to, message.to, writer);
-  writeId(MESSAGE.from, message.from, writer);
-  writeCounter(MESSAGE.term, message.term, writer);
-  writeCounter(MESSAGE.logTerm, message.logTerm, writer);
-  writeCounter(MESSAGE.index, message.index, writer);
+  writeId(MESSAGE.toTag, message.to, writer);
+  writeId(MESSAGE.fromTag, message.from, writer);
+  writeCounter(MESSAGE.termTag, message.term, writer);
+  writeCounter(MESSAGE.logTermTag, message.logTerm, writer);
+  writeCounter(MESSAGE.indexTag, message.index, writer);
   for (const entry of message.entries) {
     openEntry(entry, writer);
     writer.raw(entry.data);
   }
-  writeCounter(MESSAGE.commit, message.commit, writer);
+  writeCounter(MESSAGE.commitTag, message.commit, writer);
   if (message.snapshot !== undefined) {
-    writeNested(MESSAGE.snapshot, encodeSnapshot, message.snapshot, writer);
+    writeNested(MESSAGE.snapshotTag, encodeSnapshot, message.snapshot, writer);
   }
   if (message.reject) {
-    writer.uint32(MESSAGE.reject);
+    writer.uint32(MESSAGE.rejectTag);
     writer.bool(true);
   }
-  writeCounter(MESSAGE.rejectHint, message.rejectHint, writer);
+  writeCounter(MESSAGE.rejectHintTag, message.rejectHint, writer);
   if (message.context !== undefined) {
-    writer.uint32(MESSAGE.context);
+    writer.uint32(MESSAGE.contextTag);
     writer.bytes(message.context);
   }
-  writeId(MESSAGE.vote, message.vote, writer);
+  writeId(MESSAGE.voteTag, message.vote, writer);
   for (const response of message.responses ?? []) {
-    writeNested(MESSAGE.responses, encodeMessage, response, writer);
+    writeNested(MESSAGE.responsesTag, encodeMessage, response, writer);
   }
 }
 
@@ -283,7 +285,7 @@ export function messagePieces(message: Message): Uint8Array[] {
 
 /** Writes a message's field for an entry, up to its data. */
 function openEntry(entry: Entry, writer: WireWriter): void {
-  writer.uint32(MESSAGE.entries);
+  writer.uint32(MESSAGE.entriesTag);
   writer.uint32(entrySize(entry));
   encodeEntryHead(entry, writer);
 }
@@ -312,8 +314,8 @@ export function decodeMessage(reader: WireReader, depth = 0): Message {
   message.entries = entries;
   while (reader.position < reader.end) {
     const tag = reader.uint32();
-    if (tag === MESSAGE.entries) entries.push(decodeEntry(reader.nested()));
-    else if (tag === MESSAGE.responses) {
+    if (tag === MESSAGE.entriesTag) entries.push(decodeEntry(reader.nested()));
+    else if (tag === MESSAGE.responsesTag) {
       responses.push(decodeMessage(reader.nested(), depth + 1));
     } else readMessageField(message, tag, reader);
   }
@@ -323,40 +325,40 @@ export function decodeMessage(reader: WireReader, depth = 0): Message {
 
 function readMessageField(message: MessageDraft, tag: number, reader: WireReader): void {
   switch (tag) {
-    case MESSAGE.type:
+    case MESSAGE.typeTag:
       message.type = messageType(reader.uint32());
       return;
-    case MESSAGE.to:
+    case MESSAGE.toTag:
       message.to = reader.uint64();
       return;
-    case MESSAGE.from:
+    case MESSAGE.fromTag:
       message.from = reader.uint64();
       return;
-    case MESSAGE.term:
+    case MESSAGE.termTag:
       message.term = readCounter(reader);
       return;
-    case MESSAGE.logTerm:
+    case MESSAGE.logTermTag:
       message.logTerm = readCounter(reader);
       return;
-    case MESSAGE.index:
+    case MESSAGE.indexTag:
       message.index = readCounter(reader);
       return;
-    case MESSAGE.commit:
+    case MESSAGE.commitTag:
       message.commit = readCounter(reader);
       return;
-    case MESSAGE.snapshot:
+    case MESSAGE.snapshotTag:
       message.snapshot = decodeSnapshot(reader.nested());
       return;
-    case MESSAGE.reject:
+    case MESSAGE.rejectTag:
       message.reject = reader.bool();
       return;
-    case MESSAGE.rejectHint:
+    case MESSAGE.rejectHintTag:
       message.rejectHint = readCounter(reader);
       return;
-    case MESSAGE.context:
+    case MESSAGE.contextTag:
       message.context = reader.bytes();
       return;
-    case MESSAGE.vote:
+    case MESSAGE.voteTag:
       message.vote = reader.uint64();
       return;
     default:

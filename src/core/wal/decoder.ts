@@ -3,6 +3,7 @@
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
+import { fromHalves } from "../../base/halves.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { FIX_DAMAGE, WalError, type WalErrorPosition } from "./errors.ts";
 import { FRAME_HEADER_BYTES, paddingBytes, RecordType, SECTOR_BYTES } from "./format.ts";
@@ -93,7 +94,7 @@ export class SegmentDecoder {
     const low = this.#fixed32(at);
     const high = this.#fixed32(at + 4);
     if (low === 0 && high === 0) return this.#end();
-    const recordBytes = low + (high & 0xff_ffff) * 2 ** 32;
+    const recordBytes = fromHalves(high & 0xff_ffff, low);
     const padding = paddingBytes(recordBytes);
     if (high >>> 24 !== (padding === 0 ? 0 : 0x80 | padding)) {
       throw this.#corrupt(`a record of ${recordBytes} bytes must have ${padding} bytes of padding`);
