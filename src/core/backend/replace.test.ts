@@ -114,6 +114,24 @@ test.each([
   await backend.close();
 });
 
+test("after a failed replacement, a waiting defragmentation leaves the new store alone", async () => {
+  await prepareArrived();
+  const backend = await openLmdbBackend(store);
+  write(backend, "old", 2);
+  await backend.commit();
+  const replaced = backend.replace(async () => {
+    await (await takeArrived()).close();
+    throw new Error("no space");
+  }, nothing);
+  const defragmented = backend.defragment();
+  await expect(replaced).rejects.toThrow("no space");
+  await expect(defragmented).rejects.toThrow("the store is being replaced");
+  await backend.close();
+  const reopened = await openLmdbBackend(store);
+  expect(namesIn(reopened)).toEqual(["new0", "new1", "new2"]);
+  await reopened.close();
+});
+
 test("a defragmentation under way ends first, and one that is asked for meanwhile waits", async () => {
   await prepareArrived();
   const backend = await openLmdbBackend(store);
