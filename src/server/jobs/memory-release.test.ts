@@ -8,6 +8,7 @@ const MIB = 2 ** 20;
 function member() {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, isHeavy: false, trims: 0 };
+  const faults = { isHeapLarge: false, flushed: Promise.resolve() };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
     timer = { dueMs: state.nowMs + ms, run };
@@ -21,11 +22,15 @@ function member() {
     adapt: (isHeavy) => Object.assign(load, { isHeavy }),
     trim: () => load.trims++,
     collect: (shrinks) => {
+      if (faults.isHeapLarge) return false;
       state.steps.push(shrinks ? "shrink" : "collect");
       state.usedMib = state.liveMib;
       return true;
     },
-    flush: async () => void state.steps.push("flush"),
+    flush: () => {
+      state.steps.push("flush");
+      return faults.flushed;
+    },
     clock: { monotonicMs: () => state.nowMs, unixMs: () => 0 },
     timers: { after, every: after, soon: (run) => after(0, run) },
   });
@@ -39,7 +44,7 @@ function member() {
     }
     return state.steps.splice(0);
   };
-  return { state, load, run };
+  return { state, load, faults, run };
 }
 
 test("near the limit garbage is collected, but not again while it does not grow", async () => {
@@ -79,9 +84,40 @@ test("the allocator is trimmed after growth, and not under heavy load", async ()
   const { state, load, run } = member();
   await run(60, 2000);
   expect(load.trims).toBe(0);
-  await run(60, 300);
+  await run(30, 300);
   expect(load.trims).toBe(1);
   state.usedMib += 10;
-  await run(60, 300);
+  await run(30, 300);
   expect(load.trims).toBe(2);
+});
+
+test("without growth, the allocator is trimmed once a minute", async () => {
+  const { load, run } = member();
+  await run(200, 300);
+  expect(load.trims).toBe(4);
+});
+
+test.each([200, 400])("at %i MiB, a large heap delays only the shrinking", async (usedMib) => {
+  const { state, load, faults, run } = member();
+  state.usedMib = usedMib;
+  faults.isHeapLarge = true;
+  await run(10, 2000);
+  expect(await run(300, 300)).toEqual(["flush"]);
+  expect(load.trims).toBeGreaterThan(0);
+  faults.isHeapLarge = false;
+  expect(await run(5, 300)).toContain("shrink");
+});
+
+test.each([
+  [300, ["shrink"]],
+  [2000, []],
+])("after a stalled flush, %i requests per second lead to %j", async (perSecond, steps) => {
+  const { state, faults, run } = member();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  faults.flushed = promise;
+  state.usedMib = 250;
+  expect(await run(600, 300)).toEqual(["flush"]);
+  await run(2, perSecond);
+  resolve();
+  expect(await run(10, perSecond)).toEqual(steps);
 });

@@ -25,6 +25,8 @@ const RELEASE_BYTES_MIN = 32 * 1024 * 1024;
 const STEADY_RELEASE_BYTES_MIN = 128 * 1024 * 1024;
 /** Under light load, the allocator is trimmed after this growth, but not more often than this. */
 const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
+/** And after this time in any case: memory that is freed, as by closed connections, shows no growth. */
+const TRIM_GAP_MS_MAX = 60_000;
 
 export interface MemoryReleaseOptions {
   readonly limitBytes: number;
@@ -56,6 +58,8 @@ export class MemoryRelease {
   #lookedMs: number;
   #loadedMs: number;
   #wasLoaded = false;
+  /** A release flushes, and then shrinks the heap as soon as that is small enough. */
+  #releaseStep: "none" | "flush" | "shrink" = "none";
   #pausedUntilMs = 0;
   /** The least memory since the last collection of each kind. */
   #afterPressure: number;
@@ -89,7 +93,6 @@ export class MemoryRelease {
     this.#afterPressure = Math.min(this.#afterPressure, used);
     this.#afterRelease = Math.min(this.#afterRelease, used);
     this.#afterTrim = Math.min(this.#afterTrim, used);
-    const isQuiet = nowMs - this.#loadedMs >= QUIET_MS;
     const isHeavy = this.#wasLoaded && nowMs - this.#loadedMs < HEAVY_MS;
     this.#options.adapt(isHeavy);
     const isNearLimit = used >= PRESSURE_SHARE * limitBytes;
@@ -99,14 +102,13 @@ export class MemoryRelease {
       this.#look,
     );
     if (nowMs < this.#pausedUntilMs) return;
-    const releaseBytes = this.#wasLoaded ? RELEASE_BYTES_MIN : STEADY_RELEASE_BYTES_MIN;
-    if (isNearLimit && hasGrown) this.#collect(false);
-    else if (isQuiet && used - this.#afterRelease >= releaseBytes) this.#release(nowMs);
-    else if (!isHeavy && used - this.#afterTrim >= TRIM.bytes) this.#trim(nowMs);
+    if (isNearLimit && hasGrown && this.#collect(false)) return;
+    if (!this.#release(nowMs, used) && !isHeavy) this.#trim(nowMs, used);
   };
 
-  #trim(nowMs: number): void {
-    if (nowMs - this.#trimmedMs < TRIM.gapMs) return;
+  #trim(nowMs: number, used: number): void {
+    const gapMs = used - this.#afterTrim >= TRIM.bytes ? TRIM.gapMs : TRIM_GAP_MS_MAX;
+    if (nowMs - this.#trimmedMs < gapMs) return;
     this.#trimmedMs = nowMs;
     this.#options.trim();
     this.#afterTrim = this.#options.usedBytes() ?? 0;
@@ -130,26 +132,41 @@ export class MemoryRelease {
     this.#lookedMs = nowMs;
   }
 
-  #collect(shrinks: boolean): void {
+  #collect(shrinks: boolean): boolean {
     const { clock, collect, usedBytes } = this.#options;
     const beganMs = clock.monotonicMs();
-    if (!collect(shrinks)) return;
+    if (!collect(shrinks)) return false;
     this.#pausedUntilMs = beganMs + TIME_PARTS * (clock.monotonicMs() - beganMs);
     this.#afterPressure = usedBytes() ?? 0;
-    if (!shrinks) return;
-    this.#afterRelease = this.#afterPressure;
-    // Buffers are freed in the background, so the trim follows later.
-    this.#afterTrim = 0;
+    return true;
   }
 
-  #release(nowMs: number): void {
+  /** Takes the next step of a release, if one is due. True if it has shrunk the heap. */
+  #release(nowMs: number, used: number): boolean {
+    if (this.#releaseStep === "shrink") return this.#shrink();
+    const bytesMin = this.#wasLoaded ? RELEASE_BYTES_MIN : STEADY_RELEASE_BYTES_MIN;
+    const isDue = nowMs - this.#loadedMs >= QUIET_MS && used - this.#afterRelease >= bytesMin;
+    if (!isDue || this.#releaseStep === "flush") return false;
     // Few but large requests can cause this growth again: repeat at most once per quiet period.
     this.#loadedMs = nowMs;
     this.#wasLoaded = false;
-    const collect = (): void => {
-      if (this.#cancel !== undefined) this.#collect(true);
+    this.#releaseStep = "flush";
+    const flushed = (): void => {
+      this.#releaseStep = "shrink";
     };
     // A failed commit is handled elsewhere, and stops the member.
-    this.#options.flush().then(collect, () => {});
+    this.#options.flush().then(flushed, () => {});
+    return false;
+  }
+
+  #shrink(): boolean {
+    // After new heavy load, the release begins again.
+    if (this.#wasLoaded) this.#releaseStep = "none";
+    if (this.#wasLoaded || !this.#collect(true)) return false;
+    this.#releaseStep = "none";
+    this.#afterRelease = this.#afterPressure;
+    // Buffers are freed in the background, so the trim follows later.
+    this.#afterTrim = 0;
+    return true;
   }
 }
