@@ -13,7 +13,8 @@ import { ServerProcess } from "../support/harness/server-process.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 import { fill, put, visibleState } from "./visible-state.ts";
 
-const programs = [genuineCommand(), ...olderCommands()].filter((each) => each !== undefined);
+const genuine = genuineCommand();
+const programs = [genuine, ...olderCommands()].filter((each) => each !== undefined);
 const cases = programs.flatMap((program) =>
   [[], ["--snapshot-count=50"]].map((args) => ({ program, args })),
 );
@@ -31,13 +32,18 @@ test.for(cases)("$program.name ($args) serves all data or none", async ({ progra
   await first.kill("SIGTERM");
 
   // The kubelet restarts it, and then it finds the database that its first start has left.
-  for (const key of ["first", "second"]) {
-    const upstream = await start(program).catch(() => undefined);
-    if (upstream === undefined) continue;
+  for (const signal of ["SIGTERM", "SIGKILL"] as const) {
+    // After a Raft snapshot, etcd needs the database, even if the WAL still has all entries.
+    if (args.length > 0 || program !== genuine) {
+      const cause = args.length > 0 ? "failed to find database snapshot file" : "invalid downgrade";
+      await expect(start(program)).rejects.toThrow(cause);
+      continue;
+    }
+    const upstream = await start(program);
     expect(await visibleState(upstream, revision)).toEqual(expected);
-    await put(upstream, key);
+    await put(upstream, signal);
     expected = await visibleState(upstream, revision);
-    await upstream.kill("SIGTERM");
+    await upstream.kill(signal);
   }
   expect(await visibleState(await start(etcdxCommand()), revision)).toEqual(expected);
 });
