@@ -14,11 +14,14 @@ export const followerRestart: Scenario = {
     const follower = (leader + 1) % cluster.members.length;
     await cluster.kill(follower);
     // It is ready with its first linearizable read, which needs all that is committed by then.
+    const idleMs = await millisOf(() => cluster.run(follower));
+    await cluster.kill(follower);
     const restarted = millisOf(() => cluster.run(follower));
     const load = { operation: put, shape: PIPELINED, keyCount: context.keys };
     const { count } = await requestsUntil(cluster.member(leader).ports.client, load, restarted);
     return [
       { row: "until it has caught up, ms", value: await restarted },
+      { row: "the same without load, ms", value: idleMs },
       { row: "puts meanwhile, per second", value: (1000 * count) / (await restarted) },
     ];
   },

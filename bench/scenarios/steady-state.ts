@@ -14,8 +14,11 @@ import { startThree } from "./members.ts";
 import type { Figure, Scenario, ScenarioContext } from "./scenario.ts";
 
 const MIB = 1024 * 1024;
-/** In rounds of a workload: 60 s and 120 s by default, so the measurement has two compactions. */
-const ROUNDS = { warmUp: 40, measured: 80 };
+/**
+ * In rounds of a workload, 40 of which take a minute by default. Minutes 2 and 3 are measured, while V8
+ * still compiles, and then 6 and 7. Each measurement has two compactions.
+ */
+const ROUNDS = { beforeEarly: 40, beforeLate: 80, measured: 80 };
 const SAMPLES = 60;
 /** `--keys` at which the numbers of nodes are as named. */
 const FULL_KEYS = 100_000;
@@ -25,12 +28,19 @@ const LARGE_LOAD_CPUS = 6;
 const STEADY_ROWS = {
   writeMedianMillis: "write, median, ms",
   writeP99Millis: "write, p99, ms",
+  writeP99BetweenListsMillis: "write, p99 between the lists, ms",
   readMedianMillis: "get, median, ms",
   readP99Millis: "get, p99, ms",
   watchP99Millis: "from a write to its event, p99, ms",
   listMedianMillis: "list of all pods, ms",
   failures: "failed requests",
   cpuMillisPerSecond: "CPU time of all members, ms/s",
+} as const;
+const EARLY_ROWS = {
+  writeP99Millis: STEADY_ROWS.writeP99Millis,
+  listMedianMillis: STEADY_ROWS.listMedianMillis,
+  cpuMillisPerSecond: STEADY_ROWS.cpuMillisPerSecond,
+  v8: `of that, ${CPU_PARTS.v8}, ms/s`,
 } as const;
 const STEADY_MEMORY = "anonymous memory of a member, median, MiB";
 const README_ROWS = [STEADY_ROWS.writeP99Millis, STEADY_ROWS.cpuMillisPerSecond, STEADY_MEMORY];
@@ -54,15 +64,21 @@ async function round(nodes: number, context: ScenarioContext): Promise<Figure[]>
     ],
     cleanup,
   );
-  await delay(ROUNDS.warmUp * seconds * 1000, undefined, { signal });
+  const pause = (rounds: number) => delay(rounds * seconds * 1000, undefined, { signal });
+  const stop = async () => JSON.parse(await load.request("stop")) as Record<string, number>;
+  await pause(ROUNDS.beforeEarly);
+  await load.request("start");
+  await pause(ROUNDS.measured);
+  const early = await stop();
+  await pause(ROUNDS.beforeLate);
   await load.request("start");
   const busyPercent = trackMachineLoad();
   const memory: number[] = [];
   for (let sample = 0; sample < SAMPLES; sample++) {
-    await delay((ROUNDS.measured * seconds * 1000) / SAMPLES, undefined, { signal });
+    await pause(ROUNDS.measured / SAMPLES);
     memory.push(...pids.map(anonymousMegabytes));
   }
-  const seen = JSON.parse(await load.request("stop")) as Record<string, number>;
+  const seen = await stop();
   const busy = busyPercent();
   const ofMembers = (metric: string) =>
     Promise.all(cluster.endpoints.map((endpoint) => scrape(endpoint, metric)));
@@ -77,6 +93,10 @@ async function round(nodes: number, context: ScenarioContext): Promise<Figure[]>
     ...Object.entries(CPU_PARTS).map(([kind, part]) => ({
       row: `of that, ${part}, ms/s`,
       value: seen[kind] ?? 0,
+    })),
+    ...Object.entries(EARLY_ROWS).map(([key, row]) => ({
+      row: `in minutes 2 and 3: ${row}`,
+      value: early[key] ?? 0,
     })),
     { row: "use of the machine's CPUs, %", value: busy },
     { row: "store file, MiB", value: medianMib(files) },
@@ -106,7 +126,7 @@ export async function runSteadyStates(names: readonly string[], options: Options
   const [rows = []] = await compare(selected, "steady state", options);
   if (!options.updatesDocs) return;
   const servers = options.commands.map(({ name }) => name);
-  const conditions = `Three members under the fixed-rate load of a Kubernetes control plane with 1,000 nodes, for two minutes. They and the clients share one machine (CPUs: ${MACHINE}).`;
+  const conditions = `Three members under the fixed-rate load of a Kubernetes control plane with 1,000 nodes, in minutes 6 and 7 after the start; the first minutes are slower. They and the clients share one machine (CPUs: ${MACHINE}).`;
   const shown = rows.filter(({ name }) => README_ROWS.includes(name));
   publish("README.md", "steady state", `${conditions}\n\n${totalsTable(servers, shown)}`);
 }

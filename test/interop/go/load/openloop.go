@@ -39,6 +39,7 @@ type series struct {
 	lastSuccess time.Time
 	longestGap  time.Duration
 	latencies   []time.Duration
+	starts      []time.Time
 	failures    int
 }
 
@@ -47,13 +48,14 @@ type outcomes struct {
 	longestGap time.Duration
 	// Of the successes.
 	latencies []time.Duration
+	starts    []time.Time
 	failures  int
 }
 
 func (s *series) reset() {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.lastSuccess, s.longestGap, s.latencies, s.failures = time.Now(), 0, nil, 0
+	s.lastSuccess, s.longestGap, s.latencies, s.starts, s.failures = time.Now(), 0, nil, nil, 0
 }
 
 func (s *series) record(due time.Time, err error) {
@@ -66,13 +68,13 @@ func (s *series) record(due time.Time, err error) {
 	now := time.Now()
 	s.longestGap = max(s.longestGap, now.Sub(s.lastSuccess))
 	s.lastSuccess = now
-	s.latencies = append(s.latencies, now.Sub(due))
+	s.latencies, s.starts = append(s.latencies, now.Sub(due)), append(s.starts, due)
 }
 
 func (s *series) outcomes() outcomes {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return outcomes{max(s.longestGap, time.Since(s.lastSuccess)), slices.Clone(s.latencies), s.failures}
+	return outcomes{max(s.longestGap, time.Since(s.lastSuccess)), slices.Clone(s.latencies), slices.Clone(s.starts), s.failures}
 }
 
 // By nearest rank; 0 without latencies. Sorts its argument.

@@ -11,7 +11,6 @@ import (
 	"os"
 	"strconv"
 	"strings"
-	"sync"
 	"sync/atomic"
 	"time"
 
@@ -46,8 +45,7 @@ type objects struct {
 type controlPlane struct {
 	heartbeats, pods      objects
 	writes, reads, events series
-	lists                 []time.Duration
-	listsMutex            sync.Mutex
+	lists                 series
 	eventLease, revision  atomic.Int64
 }
 
@@ -132,9 +130,7 @@ func (c *controlPlane) list(number int) {
 		found, more, from = found+len(page.Kvs), page.More, string(page.Kvs[len(page.Kvs)-1].Key)+"\x00"
 	}
 	expect(found == len(c.pods.revisions), "a list has %d pods", found)
-	c.listsMutex.Lock()
-	defer c.listsMutex.Unlock()
-	c.lists = append(c.lists, time.Since(start))
+	c.lists.record(start, nil)
 }
 
 func (c *controlPlane) count(number int) {
@@ -188,8 +184,49 @@ func (c *controlPlane) start(nodes int) {
 	})
 }
 
-// Prints "ready" when the load runs, measures from the first line of input to the second, and prints
-// the result.
+// The latencies of the requests that did not overlap with any of `others`.
+func (o outcomes) outside(others outcomes) (latencies []time.Duration) {
+	for at, start := range o.starts {
+		end, overlaps := start.Add(o.latencies[at]), false
+		for other, from := range others.starts {
+			overlaps = overlaps || (end.After(from) && start.Before(from.Add(others.latencies[other])))
+		}
+		if !overlaps {
+			latencies = append(latencies, o.latencies[at])
+		}
+	}
+	return latencies
+}
+
+// Measures until the next line of input.
+func (c *controlPlane) measure(lines *bufio.Scanner) map[string]float64 {
+	for _, each := range []*series{&c.writes, &c.reads, &c.events, &c.lists} {
+		each.reset()
+	}
+	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
+	fmt.Println("measuring")
+	expect(lines.Scan(), "the input has ended")
+	writes, reads, events, lists := c.writes.outcomes(), c.reads.outcomes(), c.events.outcomes(), c.lists.outcomes()
+	betweenLists := writes.outside(lists)
+	figures := map[string]float64{
+		"writeMedianMillis":          percentileMillis(writes.latencies, 50),
+		"writeP99Millis":             percentileMillis(writes.latencies, 99),
+		"writeP99BetweenListsMillis": percentileMillis(betweenLists, 99),
+		"readMedianMillis":           percentileMillis(reads.latencies, 50),
+		"readP99Millis":              percentileMillis(reads.latencies, 99),
+		"watchP99Millis":             percentileMillis(events.latencies, 99),
+		"listMedianMillis":           percentileMillis(lists.latencies, 50),
+		"failures":                   float64(writes.failures + reads.failures),
+		"cpuMillisPerSecond":         1e3 * (serverCPU() - cpu).Seconds() / time.Since(start).Seconds(),
+	}
+	for kind, micros := range threadMicrosSince(threads) {
+		figures[kind] = micros / 1e3 / time.Since(start).Seconds()
+	}
+	return figures
+}
+
+// Prints "ready" when the load runs. Each line of input then starts a measurement, or ends it and
+// prints the result.
 func steady(nodes int) {
 	for url := range strings.SplitSeq(*endpoints, ",") {
 		clients = append(clients, connect(url))
@@ -197,32 +234,7 @@ func steady(nodes int) {
 	plane := &controlPlane{}
 	plane.start(nodes)
 	fmt.Println("ready")
-
-	lines := bufio.NewScanner(os.Stdin)
-	expect(lines.Scan(), "the input has ended")
-	for _, each := range []*series{&plane.writes, &plane.reads, &plane.events} {
-		each.reset()
+	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
+		must(0, json.NewEncoder(os.Stdout).Encode(plane.measure(lines)))
 	}
-	plane.listsMutex.Lock()
-	plane.lists = nil
-	plane.listsMutex.Unlock()
-	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
-	fmt.Println("measuring")
-	expect(lines.Scan(), "the input has ended")
-	writes, reads, events := plane.writes.outcomes(), plane.reads.outcomes(), plane.events.outcomes()
-	plane.listsMutex.Lock()
-	figures := map[string]float64{
-		"writeMedianMillis":  percentileMillis(writes.latencies, 50),
-		"writeP99Millis":     percentileMillis(writes.latencies, 99),
-		"readMedianMillis":   percentileMillis(reads.latencies, 50),
-		"readP99Millis":      percentileMillis(reads.latencies, 99),
-		"watchP99Millis":     percentileMillis(events.latencies, 99),
-		"listMedianMillis":   percentileMillis(plane.lists, 50),
-		"failures":           float64(writes.failures + reads.failures),
-		"cpuMillisPerSecond": 1e3 * (serverCPU() - cpu).Seconds() / time.Since(start).Seconds(),
-	}
-	for kind, micros := range threadMicrosSince(threads) {
-		figures[kind] = micros / 1e3 / time.Since(start).Seconds()
-	}
-	must(0, json.NewEncoder(os.Stdout).Encode(figures))
 }
