@@ -103,12 +103,12 @@ export class TerminalScreen {
     return `${lines.join("\n")}\n`;
   }
 
-  /** Draws it again until nothing changes any more. */
+  /** Draws it again until nothing changes any more. A draw can start a read, which a later one shows. */
   async settle(): Promise<void> {
     for (let before = ""; ; ) {
       this.#top.onChange();
       const text = await this.text();
-      if (text === before) return;
+      if (text === before && !/ reading *$/m.test(text)) return;
       before = text;
     }
   }
