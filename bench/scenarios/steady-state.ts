@@ -126,7 +126,7 @@ export async function runSteadyStates(names: readonly string[], options: Options
   const [rows = []] = await compare(selected, "steady state", options);
   if (!options.updatesDocs) return;
   const servers = options.commands.map(({ name }) => name);
-  const conditions = `Three members under the fixed-rate load of a Kubernetes control plane with 1,000 nodes, in minutes 6 and 7 after the start; the first minutes are slower. They and the clients share one machine (CPUs: ${MACHINE}).`;
+  const conditions = `Three members under the fixed-rate load of a Kubernetes control plane with 1,000 nodes, in minutes 6 and 7 after the start. It is one run, and the p99 is lower than etcd's in some runs and higher in others. The members and the clients share one machine (CPUs: ${MACHINE}).`;
   const shown = rows.filter(({ name }) => README_ROWS.includes(name));
   publish("README.md", "steady state", `${conditions}\n\n${totalsTable(servers, shown)}`);
 }
