@@ -4,14 +4,18 @@
 // for the disk when it reads them. No transaction is held, so a page may be reused meanwhile. That
 // does no harm: nothing that is read here is served, and the parser rejects what is not a page.
 
+import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { READ_AHEAD_BYTES_MAX, READ_AHEAD_READS_MAX } from "./limits.ts";
 import { PAGE_BYTES } from "./lmdb-format.ts";
 import { livePages } from "./lmdb-leaves.ts";
 import type { Tree } from "./lmdb-meta.ts";
-import { TreePage } from "./lmdb-page.ts";
+import { type PageRun, TreePage } from "./lmdb-page.ts";
 
 /** Fills `target` from a position of the store's file, off the main thread. */
 export type AsyncRead = (target: Uint8Array, position: number) => Promise<unknown>;
+
+/** For a page whose `bytes` are filled before `load`. */
+const ALREADY_READ = livePages({ readInto: (target) => target.length, size: () => 0 });
 
 /** One use of `Backend.readAhead`. */
 export class PageReadAhead {
@@ -19,6 +23,8 @@ export class PageReadAhead {
   readonly #tree: Tree;
   readonly #pages = new Map<number, Promise<TreePage>>();
   #bytesLeft = READ_AHEAD_BYTES_MAX;
+  /** The target of all values, which nothing uses. A buffer for each would cause full garbage collections. */
+  #values: Uint8Array = EMPTY_BYTES;
 
   constructor(read: AsyncRead, tree: Tree) {
     this.#read = read;
@@ -44,7 +50,7 @@ export class PageReadAhead {
     const first = key === undefined ? 0 : page.find(key);
     if (page.isLeaf) {
       const run = key === undefined || first < 0 ? undefined : page.overflow(first);
-      if (run !== undefined) await this.#bytes(run.first, run.count);
+      if (run !== undefined) await this.#readValue(run);
       return 1;
     }
     const count = Math.min(leaves, page.count - first);
@@ -66,24 +72,28 @@ export class PageReadAhead {
   }
 
   #page(number: number, height: number): Promise<TreePage> {
-    const parse = (bytes: Uint8Array): TreePage => {
-      const readInto = (target: Uint8Array): number => {
-        target.set(bytes);
-        return bytes.length;
-      };
-      return new TreePage(livePages({ readInto, size: () => 0 })).load(number, height);
-    };
-    const page = this.#pages.get(number) ?? this.#bytes(number, 1).then(parse);
+    const page = this.#pages.get(number) ?? this.#load(number, height);
     this.#pages.set(number, page);
     return page;
   }
 
-  async #bytes(first: number, count: number): Promise<Uint8Array> {
-    const length = Math.min(count * PAGE_BYTES, this.#bytesLeft);
+  async #load(number: number, height: number): Promise<TreePage> {
+    const page = new TreePage(ALREADY_READ);
+    await this.#read(page.bytes.subarray(0, this.#take(1)), number * PAGE_BYTES);
+    return page.load(number, height);
+  }
+
+  #readValue({ first, count }: PageRun): Promise<unknown> {
+    const length = this.#take(count);
+    if (length > this.#values.length) this.#values = Buffer.allocUnsafeSlow(length);
+    return this.#read(this.#values.subarray(0, length), first * PAGE_BYTES);
+  }
+
+  /** The bytes that may still be read of so many pages. */
+  #take(pages: number): number {
+    const length = Math.min(pages * PAGE_BYTES, this.#bytesLeft);
     if (length === 0) throw new Error("enough was read ahead");
     this.#bytesLeft -= length;
-    const bytes = Buffer.allocUnsafeSlow(length);
-    await this.#read(bytes, first * PAGE_BYTES);
-    return bytes;
+    return length;
   }
 }

@@ -71,6 +71,13 @@ test("slices that are slow without reading from the disk are not read ahead", as
   expect(await member().list("a", { stepMs: 10 * READ_SLICE_MS })).toBe("step step step");
 });
 
+test("reads from the disk before a slow slice do not have it read ahead", async () => {
+  const { state, list } = member();
+  await list("a");
+  const later = { nowMs: state.nowMs + READ_SLICE_MS, diskReads: 1, stepMs: READ_SLICE_MS };
+  expect(await list("a", later)).toBe("step step step");
+});
+
 test("after a slice has waited for the disk, its client's slices are read ahead for a while", async () => {
   const { state, list } = member();
   const allAhead = "ahead step ahead step ahead step";

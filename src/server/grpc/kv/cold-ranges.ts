@@ -60,11 +60,11 @@ export class ColdRanges {
   readonly #coldUntilMs = { keys: new Map<string, number>(), values: new Map<string, number>() };
   readonly #waiting = new FairQueue<() => Promise<void>>();
   #isReading = false;
-  #diskReads: number;
+  #diskReads = 0;
+  #diskReadsAtMs = Number.NEGATIVE_INFINITY;
 
   constructor(options: ColdRangesOptions) {
     this.#options = options;
-    this.#diskReads = options.diskReads();
   }
 
   /** Calls `reject` if too many ranges wait. */
@@ -84,11 +84,12 @@ export class ColdRanges {
         if (!this.#enqueue(range, client, queue)) reject();
         return true;
       }
+      // Earlier reads are not this slice's. Asking the system each time would cost a few percent of a short range.
+      if (beganMs - this.#diskReadsAtMs >= READ_SLICE_MS) this.#countReads();
       const { pairsRead } = range;
       const isDone = range.step(aheadKeys > 0 ? aheadKeys : undefined);
       // A step that counts reads no pairs, and is taken to have visited all of them.
       aheadKeys = range.pairsRead > pairsRead ? aheadKeys - (range.pairsRead - pairsRead) : 0;
-      // Asking the system costs a few percent of a short range, so only a slow slice does.
       const isSlow = clock.monotonicMs() - beganMs >= READ_SLICE_MS;
       if (isSlow && cold !== undefined) this.#noteReads(cold, client, this.#diskReads);
       return isDone;
@@ -120,12 +121,11 @@ export class ColdRanges {
   };
 
   async #readAhead(range: RangeSteps, client: string): Promise<void> {
-    const { diskReads, readAhead } = this.#options;
     // The caller may have left meanwhile.
     const next = range.nextRead(READ_AHEAD_KEYS);
     if (next === undefined) return;
-    const before = diskReads();
-    await readAhead(next);
+    const before = this.#countReads();
+    await this.#options.readAhead(next);
     this.#noteReads(this.#coldClients(next), client, before);
   }
 
@@ -133,12 +133,16 @@ export class ColdRanges {
     return needsValues ? this.#coldUntilMs.values : this.#coldUntilMs.keys;
   }
 
+  #countReads(): number {
+    this.#diskReadsAtMs = this.#options.clock.monotonicMs();
+    this.#diskReads = this.#options.diskReads();
+    return this.#diskReads;
+  }
+
   #noteReads(cold: Map<string, number>, client: string, before: number): void {
-    const { clock, diskReads } = this.#options;
-    this.#diskReads = diskReads();
-    if (this.#diskReads === before) return;
+    if (this.#countReads() === before) return;
     cold.delete(client);
-    cold.set(client, clock.monotonicMs() + COLD_CLIENT_MS);
+    cold.set(client, this.#options.clock.monotonicMs() + COLD_CLIENT_MS);
     if (cold.size > COLD_CLIENTS_MAX) cold.delete(cold.keys().next().value as string);
   }
 }
