@@ -112,7 +112,12 @@ export const QUOTA_EXCESS_MAX = 1.25;
 
 /** A slice of a read ends after this time. Only one that waits for the disk takes so long. */
 export const READ_SLICE_MS = 2;
-/** After a client's range has needed the disk, its ranges are read ahead for this time. */
+/**
+ * After a client's slice has needed the disk, its ranges are read ahead for this multiple of the slice's
+ * duration. Reading cached pages ahead makes a list three times slower, so a short wait must not cause much of it.
+ */
+export const COLD_TIME_FACTOR = 10;
+/** And at most for this time. */
 export const COLD_CLIENT_MS = 1000;
 /** Beyond this number of such clients, the oldest is forgotten. */
 export const COLD_CLIENTS_MAX = 1000;

@@ -3,6 +3,7 @@
 import { expect, test } from "vitest";
 import {
   COLD_CLIENT_MS,
+  COLD_TIME_FACTOR,
   READ_AHEAD_KEYS,
   READ_AHEAD_WAIT_MS_MAX,
   READ_SLICE_MS,
@@ -10,12 +11,16 @@ import {
 import { Slices } from "../../replica/index.ts";
 import { ColdRanges } from "./cold-ranges.ts";
 
+/** The wait for a throttled volume. */
+const LONG_WAIT_MS = COLD_CLIENT_MS / COLD_TIME_FACTOR;
+
 function member() {
   const state = {
     nowMs: 0,
     diskReads: 0,
     isOnDisk: false,
     stepMs: 0,
+    aheadMs: 0,
     stepPairs: 0,
     needsValues: true,
   };
@@ -31,6 +36,7 @@ function member() {
       readingMax = Math.max(readingMax, ++reading);
       await new Promise(setImmediate);
       reading--;
+      state.nowMs += state.aheadMs;
       if (state.isOnDisk) state.diskReads++;
     },
   });
@@ -81,13 +87,23 @@ test("reads from the disk before a slow slice do not have it read ahead", async 
 test("after a slice has waited for the disk, its client's slices are read ahead for a while", async () => {
   const { state, list } = member();
   const allAhead = "ahead step ahead step ahead step";
-  expect(await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS })).toBe(
+  expect(await list("a", { isOnDisk: true, stepMs: LONG_WAIT_MS })).toBe(
     "step ahead step ahead step",
   );
-  expect(await list("a", { stepMs: 0, nowMs: state.nowMs + COLD_CLIENT_MS / 2 })).toBe(allAhead);
-  expect(await list("b", { isOnDisk: false })).toBe("step step step");
+  const later = { stepMs: 0, aheadMs: 2 * LONG_WAIT_MS, nowMs: state.nowMs + COLD_CLIENT_MS / 2 };
+  expect(await list("a", later)).toBe(allAhead);
+  expect(await list("b", { isOnDisk: false, aheadMs: 0 })).toBe("step step step");
   expect(await list("a", { nowMs: state.nowMs + COLD_CLIENT_MS - 1 })).toBe(allAhead);
   expect(await list("a", { nowMs: state.nowMs + 1 })).toBe("step step step");
+});
+
+test("a short wait for the disk has slices read ahead only for a multiple of its duration", async () => {
+  const { state, list } = member();
+  await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  const untilMs = READ_SLICE_MS + COLD_TIME_FACTOR * READ_SLICE_MS;
+  Object.assign(state, { isOnDisk: false, stepMs: 0 });
+  expect(await list("a", { nowMs: untilMs - 1 })).toBe("ahead step ahead step ahead step");
+  expect(await list("a", { nowMs: untilMs })).toBe("step step step");
 });
 
 test("a count of cached keys is not read ahead because values are uncached", async () => {
@@ -104,15 +120,17 @@ test("keys that a slice has left over are not read ahead again", async () => {
 
 test("many ranges are read ahead one at a time, and clients take turns", async () => {
   const { list, readingMax } = member();
-  for (const client of ["a", "b"]) await list(client, { isOnDisk: true, stepMs: READ_SLICE_MS });
+  for (const client of ["a", "b"]) await list(client, { isOnDisk: true, stepMs: LONG_WAIT_MS });
   const ended: string[] = [];
-  await Promise.all([..."aaaaaab"].map((client) => list(client).then(() => ended.push(client))));
+  await Promise.all(
+    [..."aaaaaab"].map((client) => list(client, { stepMs: 0 }).then(() => ended.push(client))),
+  );
   expect([readingMax(), ended.join("")]).toEqual([1, "baaaaaa"]);
 });
 
 test("slices that have waited too long are not read ahead", async () => {
   const { state, list } = member();
-  await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  await list("a", { isOnDisk: true, stepMs: LONG_WAIT_MS });
   const lists = [list("a", { isOnDisk: false, stepMs: 0 }), list("a"), list("a")];
   state.nowMs += READ_AHEAD_WAIT_MS_MAX;
   const [, , events] = await Promise.all(lists);

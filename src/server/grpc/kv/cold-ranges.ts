@@ -6,6 +6,7 @@ import {
   type Backend,
   COLD_CLIENT_MS,
   COLD_CLIENTS_MAX,
+  COLD_TIME_FACTOR,
   READ_AHEAD_KEYS,
   READ_AHEAD_WAIT_MS_MAX,
   READ_AHEAD_WAITING_MAX,
@@ -31,6 +32,12 @@ export interface ColdDisk {
 export interface ColdRangesOptions extends ColdDisk {
   readonly slices: Pick<Slices, "run">;
   readonly clock: Pick<Clock, "monotonicMs">;
+}
+
+/** The value of `diskReads` at a time. */
+interface ReadCount {
+  readonly reads: number;
+  readonly atMs: number;
 }
 
 /** Has the pages of a step read off the main thread: first the index, which names the rows of the values. */
@@ -60,8 +67,7 @@ export class ColdRanges {
   readonly #coldUntilMs = { keys: new Map<string, number>(), values: new Map<string, number>() };
   readonly #waiting = new FairQueue<() => Promise<void>>();
   #isReading = false;
-  #diskReads = 0;
-  #diskReadsAtMs = Number.NEGATIVE_INFINITY;
+  #count: ReadCount = { reads: 0, atMs: Number.NEGATIVE_INFINITY };
 
   constructor(options: ColdRangesOptions) {
     this.#options = options;
@@ -85,13 +91,13 @@ export class ColdRanges {
         return true;
       }
       // Earlier reads are not this slice's. Asking the system each time would cost a few percent of a short range.
-      if (beganMs - this.#diskReadsAtMs >= READ_SLICE_MS) this.#countReads();
+      const before = beganMs - this.#count.atMs < READ_SLICE_MS ? this.#count : this.#countReads();
       const { pairsRead } = range;
       const isDone = range.step(aheadKeys > 0 ? aheadKeys : undefined);
       // A step that counts reads no pairs, and is taken to have visited all of them.
       aheadKeys = range.pairsRead > pairsRead ? aheadKeys - (range.pairsRead - pairsRead) : 0;
       const isSlow = clock.monotonicMs() - beganMs >= READ_SLICE_MS;
-      if (isSlow && cold !== undefined) this.#noteReads(cold, client, this.#diskReads);
+      if (isSlow && cold !== undefined) this.#noteReads(cold, client, before);
       return isDone;
     };
     queue();
@@ -133,16 +139,19 @@ export class ColdRanges {
     return needsValues ? this.#coldUntilMs.values : this.#coldUntilMs.keys;
   }
 
-  #countReads(): number {
-    this.#diskReadsAtMs = this.#options.clock.monotonicMs();
-    this.#diskReads = this.#options.diskReads();
-    return this.#diskReads;
+  #countReads(): ReadCount {
+    const { clock, diskReads } = this.#options;
+    this.#count = { reads: diskReads(), atMs: clock.monotonicMs() };
+    return this.#count;
   }
 
-  #noteReads(cold: Map<string, number>, client: string, before: number): void {
-    if (this.#countReads() === before) return;
+  #noteReads(cold: Map<string, number>, client: string, before: ReadCount): void {
+    const { reads, atMs } = this.#countReads();
+    if (reads === before.reads) return;
+    const coldMs = Math.min(COLD_CLIENT_MS, COLD_TIME_FACTOR * (atMs - before.atMs));
+    const untilMs = Math.max(cold.get(client) ?? 0, atMs + coldMs);
     cold.delete(client);
-    cold.set(client, this.#options.clock.monotonicMs() + COLD_CLIENT_MS);
+    cold.set(client, untilMs);
     if (cold.size > COLD_CLIENTS_MAX) cold.delete(cold.keys().next().value as string);
   }
 }
