@@ -2,7 +2,8 @@
 
 import { KeyValue } from "../src/api/gen/mvccpb.ts";
 import { ETCD_BUCKETS, META_KEYS } from "../src/api/storage-schema.ts";
-import { revisionKey, writeDatabase } from "../src/core/etcd-db/index.ts";
+import { encodeRevision } from "../src/base/revision-key.ts";
+import { writeDatabase } from "../src/core/etcd-db/index.ts";
 import { NodeDisk } from "../src/platform/node-disk.ts";
 import { createSha256 } from "../src/platform/sha256.ts";
 
@@ -28,7 +29,7 @@ export function writeSnapshot(path: string, keys: number): void {
           const key = snapshotKey(at, keys);
           const revision = at + 2;
           const pair = { key, value, createRevision: revision, modRevision: revision, version: 1 };
-          writer.put(revisionKey(revision, 0), KeyValue.encode(pair));
+          writer.put(encodeRevision(revision, 0), KeyValue.encode(pair));
         }
       }
       if (bucket !== "meta") continue;

@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { ETCD_BUCKETS, META_KEYS } from "../../api/storage-schema.ts";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { BoltError, BoltReader, checkBolt } from "../bolt/index.ts";
 import { readFile, readModel } from "../bolt/testing/bucket-model.ts";
@@ -16,7 +17,6 @@ import {
   editDatabase,
   hashKv,
   KeyRows,
-  revisionKey,
   verifySnapshot,
   writeDatabase,
 } from "./index.ts";
@@ -164,8 +164,11 @@ describe("rows that etcd cannot have written", () => {
   test.each([
     ["a short key", Uint8Array.of(1, 2, 3)],
     ["a revision beyond all counting", largest],
-    ["another separator", Uint8Array.from(revisionKey(5, 0), (byte, at) => (at === 8 ? 7 : byte))],
-    ["another mark at the end", Uint8Array.of(...revisionKey(5, 0), 0x75)],
+    [
+      "another separator",
+      Uint8Array.from(encodeRevision(5, 0), (byte, at) => (at === 8 ? 7 : byte)),
+    ],
+    ["another mark at the end", Uint8Array.of(...encodeRevision(5, 0), 0x75)],
   ])("%s is refused with bucket, key and page", (_, rowKey) => {
     const reader = withRow(rowKey, new Uint8Array(0));
     for (const action of [databaseStatus, () => hashKv(reader, 0)]) {
@@ -177,7 +180,7 @@ describe("rows that etcd cannot have written", () => {
   });
 
   test("a value that is no pair is refused with its revision", () => {
-    const reader = withRow(revisionKey(5, 1), Uint8Array.of(0x0a, 0x20, 0x61));
+    const reader = withRow(encodeRevision(5, 1), Uint8Array.of(0x0a, 0x20, 0x61));
     expect(() => databaseStatus(reader)).toThrow(
       "etcd-db: memory.db: bucket key: revision 5_1 is not a valid key-value pair",
     );
@@ -197,7 +200,7 @@ test("a bumped revision, whose row is empty, is a row without a key", () => {
   const file = new MemoryFile();
   writeDatabase(file, (writer) => {
     writer.openBucket("key");
-    writer.put(revisionKey(1000, 0), new Uint8Array(0));
+    writer.put(encodeRevision(1000, 0), new Uint8Array(0));
   });
   const rows = new KeyRows(new BoltReader(file));
   expect(rows.last()).toBe(true);

@@ -35,7 +35,6 @@ export {
   restoreDatabase,
   restoreEdits,
 } from "./restore.ts";
-export { type RowRevision, readRevisionKey, revisionKey } from "./revision-key.ts";
 export { type DatabaseRevisions, readRevisions } from "./revisions.ts";
 export {
   readTrailer,

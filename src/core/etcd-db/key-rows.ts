@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeRevision, type RowRevision, readRevisionKey } from "../../base/revision-key.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import type { BoltCursor, BoltReader } from "../bolt/index.ts";
 import { EtcdDbError } from "./errors.ts";
-import { type RowRevision, readRevisionKey, revisionKey } from "./revision-key.ts";
 
 const KEY_TAG = 10;
 
@@ -58,7 +58,7 @@ export class KeyRows {
   }
   /** Moves to the row of change `sub` in revision `main`, or to the first one after it. */
   seek(main: number, sub = 0): boolean {
-    return this.#cursor?.seek(revisionKey(main, sub)) === true && this.#read();
+    return this.#cursor?.seek(encodeRevision(main, sub)) === true && this.#read();
   }
 
   /** Finds the user's key in the row; none in the row of a bumped revision. */

@@ -2,12 +2,12 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { CreateDigest } from "../../base/contracts/digest.ts";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { BoltReader, type ByteSink, type ByteSource } from "../bolt/index.ts";
 import type { BucketEdit } from "./bucket-edit.ts";
 import { copyDatabase, editDatabase } from "./database-copy.ts";
 import { writeDatabase } from "./database-writer.ts";
 import { KeyRows } from "./key-rows.ts";
-import { revisionKey } from "./revision-key.ts";
 import { readTrailer, type SnapshotVerdict, verifySnapshot } from "./snapshot-file.ts";
 
 const encoder = new TextEncoder();
@@ -92,7 +92,7 @@ export function restoreEdits(
   if (options.bumpRevision > 0) {
     const rows = new KeyRows(reader);
     const latest = rows.last() ? rows.main : 0;
-    const bumped = revisionKey(latest + options.bumpRevision, 0);
+    const bumped = encodeRevision(latest + options.bumpRevision, 0);
     // A row without a pair, only for its revision.
     edits.set("key", { puts: [{ key: bumped, value: new Uint8Array(0) }] });
     if (!options.keepsHistory)

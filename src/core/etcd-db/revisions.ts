@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { META_KEYS } from "../../api/storage-schema.ts";
+import { readRevisionKey } from "../../base/revision-key.ts";
 import type { BoltReader } from "../bolt/index.ts";
 import { EtcdDbError } from "./errors.ts";
 import { KeyRows } from "./key-rows.ts";
-import { readRevisionKey } from "./revision-key.ts";
 
 /** The revisions that a member would have with this database. */
 export interface DatabaseRevisions {

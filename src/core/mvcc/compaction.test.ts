@@ -3,10 +3,10 @@
 import fc from "fast-check";
 import { expect, test } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { type Backend, MemoryDisk, openMemoryBackend } from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { MvccStore } from "./index.ts";
-import { encodeRevision } from "./revision.ts";
 
 const hex = (bytes: Uint8Array): string => Buffer.from(bytes).toString("hex");
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { failpoint } from "../../base/failpoint.ts";
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import { type Backend, COMPACTION_QUEUE_ROWS_MAX } from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { KvView } from "./kv-view.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 
 /** Number of hashes of past compactions that are kept, as in etcd 3.7. */
 const HASHES_MAX = 10;

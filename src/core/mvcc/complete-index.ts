@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import { type Backend, etcdValueEnd } from "../backend/index.ts";
 import { KvView } from "./kv-view.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import type { RowWriter } from "./row-writer.ts";
 
 /**

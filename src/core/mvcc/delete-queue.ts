@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
+import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "../../base/revision-key.ts";
 
 /**
  * Rows of `key` to remove, which are dequeued in key order. It is a binary heap of numbers: sorting

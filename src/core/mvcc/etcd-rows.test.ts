@@ -2,9 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { describe, expect, it } from "vitest";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { openMemoryBackend } from "../backend/index.ts";
 import { KeyRowImporter, MvccStore } from "./index.ts";
-import { encodeRevision } from "./revision.ts";
 
 /** Rows written by real members, and the hashes that they returned for them. */
 interface Sample {

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import type { Backend } from "../backend/index.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { RevisionSet } from "./revision-set.ts";
 
 type Rows = Pick<Backend, "scan">;

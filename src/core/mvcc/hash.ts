@@ -2,6 +2,7 @@
 
 import { crc32c } from "../../base/crc32c.ts";
 import { invariant } from "../../base/invariant.ts";
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import {
   type Backend,
   etcdValueEnd,
@@ -9,7 +10,6 @@ import {
   type SliceTimer,
 } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { RevisionSet } from "./revision-set.ts";
 
 const BUCKET = new TextEncoder().encode("key");

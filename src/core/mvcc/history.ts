@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ByteArena } from "../../base/byte-arena.ts";
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import { readVarint } from "../../base/varint.ts";
 import { type Backend, etcdValueEnd, type SliceTimer } from "../backend/index.ts";
 import { PutEvent, type StoredEvent, TombstoneEvent } from "./event.ts";
 import type { KeySet } from "./key-set.ts";
 import { KvView, TAG_KEY, writeKeyField, writeModRevision } from "./kv-view.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 
 /** A piece of history. */
 export interface HistorySlice {

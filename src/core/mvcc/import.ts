@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ByteArena } from "../../base/byte-arena.ts";
+import {
+  isTombstone as isTombstoneKey,
+  mainOf,
+  type RowRevision,
+  subOf,
+} from "../../base/revision-key.ts";
 import type { RowStore } from "../backend/index.ts";
 import { KeyIndex } from "./key-index.ts";
 import { KvView } from "./kv-view.ts";
 import { PlainPair } from "./plain-pair.ts";
-import { isTombstone as isTombstoneKey, mainOf, subOf } from "./revision.ts";
 import { INLINE_BYTES_MAX, RowWriter } from "./row-writer.ts";
 import { Rows } from "./rows.ts";
 
@@ -55,11 +60,4 @@ export class KeyRowImporter {
     }
     this.#writer.take(main, sub, isTombstone, new KvView(bytes, start, end));
   }
-}
-
-/** The revision in a row's key. */
-interface RowRevision {
-  readonly main: number;
-  readonly sub: number;
-  readonly isTombstone: boolean;
 }

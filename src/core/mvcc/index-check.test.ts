@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { encodeRevision } from "../../base/revision-key.ts";
 import { type Backend, openMemoryBackend, type Table } from "../backend/index.ts";
-import { encodeRevision } from "./revision.ts";
 import { MvccStore } from "./store.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");

@@ -4,13 +4,13 @@
 // they were computed; this finds older damage, and mistakes of our own.
 
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
+import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import { WireError } from "../../base/wire-reader.ts";
 import { etcdValue, type RowStore, StoreDamageError, type Table } from "../backend/index.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeyTable } from "./key-table.ts";
 import { KvView } from "./kv-view.ts";
-import { encodeRevision, isTombstone, mainOf, subOf } from "./revision.ts";
 import { missingRow } from "./rows.ts";
 
 /** An intact page of a derived table disagrees with the rows. Either of the two may be wrong. */

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { encodeRevision } from "../../base/revision-key.ts";
 import type { Backend } from "../backend/index.ts";
 import { Head } from "./head.ts";
 import { PairFields } from "./kv-view.ts";
-import { encodeRevision } from "./revision.ts";
 
 /** The keys that the next step of a range will visit. */
 export interface NextRead {

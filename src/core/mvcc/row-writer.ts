@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ByteCopier } from "../../base/byte-copier.ts";
+import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "../../base/revision-key.ts";
 import type { Existence, RowStore } from "../backend/index.ts";
 import { PutEvent, type StoredEvent, TombstoneEvent } from "./event.ts";
 import {
@@ -24,7 +25,6 @@ import {
   writeModRevision,
 } from "./kv-view.ts";
 import type { PlainPair } from "./plain-pair.ts";
-import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
 /**
  * Larger pairs are stored once, under their revision; smaller ones in the index too. For 100,000

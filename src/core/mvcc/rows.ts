@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "../../base/revision-key.ts";
 import { type RowStore, StoreDamageError } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
-import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "./revision.ts";
 
 export function missingRow(main: number, sub: number): StoreDamageError {
   return new StoreDamageError(`revision ${main}_${sub} is missing`).inTable("key");

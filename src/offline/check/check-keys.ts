@@ -2,8 +2,8 @@
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { META_KEY_NAMES, META_KEYS } from "../../api/storage-schema.ts";
+import { type RowRevision, readRevisionKey } from "../../base/revision-key.ts";
 import { WireError } from "../../base/wire-reader.ts";
-import { type RowRevision, readRevisionKey } from "../../core/etcd-db/index.ts";
 import { type Findings, REMEDY_RESTORE } from "../finding.ts";
 import type { StoreRows } from "./check-store.ts";
 

@@ -2,6 +2,7 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { type RowRevision, readRevisionKey } from "../../base/revision-key.ts";
 import {
   ETCD_TABLES,
   type EtcdTable,
@@ -11,7 +12,7 @@ import {
   WholeHash,
 } from "../../core/backend/index.ts";
 import { type BoltReader, scanLeafPages } from "../../core/bolt/index.ts";
-import { databaseHash, type RowRevision, readRevisionKey } from "../../core/etcd-db/index.ts";
+import { databaseHash } from "../../core/etcd-db/index.ts";
 import { OfflineError } from "../errors.ts";
 import { type OpenDatabase, readDatabase, readOwnStore } from "./database-file.ts";
 

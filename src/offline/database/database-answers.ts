@@ -2,13 +2,13 @@
 
 import { META_KEYS } from "../../api/storage-schema.ts";
 import { compareBytes } from "../../base/bytes.ts";
+import { readRevisionKey } from "../../base/revision-key.ts";
 import type { LmdbFile } from "../../core/backend/index.ts";
 import { checkBolt } from "../../core/bolt/index.ts";
 import {
   type DatabaseStatus,
   databaseStatus,
   hashKv,
-  readRevisionKey,
   verifySnapshot,
 } from "../../core/etcd-db/index.ts";
 import { hashAtRest, type RowsAtRest, type StoredHash } from "../../core/mvcc/index.ts";

@@ -6,8 +6,9 @@
 import { KeyValue } from "../../../api/gen/mvccpb.ts";
 import { META_KEYS } from "../../../api/storage-schema.ts";
 import { crc32c } from "../../../base/crc32c.ts";
+import { encodeRevision } from "../../../base/revision-key.ts";
 import { MemoryFile } from "../../bolt/testing/memory-file.ts";
-import { revisionKey, writeDatabase } from "../index.ts";
+import { writeDatabase } from "../index.ts";
 
 export interface HistoryRow {
   readonly main: number;
@@ -79,7 +80,7 @@ export class KeyHistory {
       writer.openBucket("key");
       for (const row of this.rows) writer.put(rowKey(row), rowValue(row));
       writer.openBucket("meta");
-      const compacted = revisionKey(Math.max(this.compact, 0), 0);
+      const compacted = encodeRevision(Math.max(this.compact, 0), 0);
       if (this.compact >= 0 && options.isFinished) {
         writer.put(META_KEYS.finishedCompactRevision, compacted);
       }
@@ -95,7 +96,7 @@ function isLastTombstone(row: HistoryRow, compact: number): boolean {
 }
 
 function rowKey(row: HistoryRow): Uint8Array {
-  const key = revisionKey(row.main, row.sub);
+  const key = encodeRevision(row.main, row.sub);
   return row.value === undefined ? Uint8Array.of(...key, 0x74) : key;
 }
 

@@ -5,7 +5,7 @@
 import { KeyValue } from "../../../api/gen/mvccpb.ts";
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { crc32c } from "../../../base/crc32c.ts";
-import { encodeRevision } from "../revision.ts";
+import { encodeRevision } from "../../../base/revision-key.ts";
 
 export interface TwinRow {
   readonly main: number;

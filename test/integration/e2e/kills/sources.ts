@@ -4,9 +4,10 @@ import { createHash } from "node:crypto";
 import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { encodeRevision } from "../../../../src/base/revision-key.ts";
 import { openLmdbBackend } from "../../../../src/core/backend/index.ts";
 import { BoltReader, checkBolt } from "../../../../src/core/bolt/index.ts";
-import { hashKv, revisionKey } from "../../../../src/core/etcd-db/index.ts";
+import { hashKv } from "../../../../src/core/etcd-db/index.ts";
 import { KeyHistory } from "../../../../src/core/etcd-db/testing/key-history.ts";
 import { MvccStore } from "../../../../src/core/mvcc/index.ts";
 import { dataPaths } from "../../../../src/member/index.ts";
@@ -61,7 +62,7 @@ export class Sources {
 async function loosen(store: string, rows: number): Promise<void> {
   const backend = await openLmdbBackend(store);
   const value = Buffer.alloc(300, "x");
-  const keys = Array.from({ length: rows }, (_, at) => revisionKey(PASSING_REVISION + at, 0));
+  const keys = Array.from({ length: rows }, (_, at) => encodeRevision(PASSING_REVISION + at, 0));
   for (const key of keys) backend.put("key", key, value);
   await backend.commit();
   for (const key of keys) backend.delete("key", key);

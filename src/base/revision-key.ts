@@ -1,10 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// A revision as the key of a row, in etcd's encoding. The live store and etcd's database both use it.
 
-import { fromHalves } from "../../base/halves.ts";
+import { fromHalves } from "./halves.ts";
 
 const TWO_32 = 0x1_0000_0000;
 const SEPARATOR = 0x5f;
 const TOMBSTONE_MARK = 0x74;
+/** The upper half of 2^53 − 1, the largest exact number, which counting never reaches. */
+const HIGH_MAX = 0x1f_ffff;
 
 /** Length of a revision as a key: main, `_`, sub; a tombstone has one byte more. */
 export const REVISION_BYTES = 17;
@@ -27,7 +31,7 @@ export function writeRevision(
   return TOMBSTONE_BYTES;
 }
 
-export function encodeRevision(main: number, sub: number, tombstone: boolean): Uint8Array {
+export function encodeRevision(main: number, sub: number, tombstone = false): Uint8Array {
   const bytes = new Uint8Array(tombstone ? TOMBSTONE_BYTES : REVISION_BYTES);
   writeRevision(bytes, main, sub, tombstone);
   return bytes;
@@ -43,6 +47,31 @@ export function subOf(buffer: Uint8Array, start: number): number {
 
 export function isTombstone(start: number, end: number): boolean {
   return end - start === TOMBSTONE_BYTES;
+}
+
+/** A row's position in the key space: the request's number, the change in it, tombstone or not. */
+export interface RowRevision {
+  main: number;
+  sub: number;
+  isTombstone: boolean;
+}
+
+/** Reads bytes [start, end) as a revision key into `into`; false if they are not one. */
+export function readRevisionKey(
+  bytes: Uint8Array,
+  start: number,
+  end: number,
+  into: RowRevision,
+): boolean {
+  const length = end - start;
+  if (length !== REVISION_BYTES && length !== TOMBSTONE_BYTES) return false;
+  if (bytes[start + 8] !== SEPARATOR) return false;
+  if (length === TOMBSTONE_BYTES && bytes[start + 17] !== TOMBSTONE_MARK) return false;
+  if (word(bytes, start) > HIGH_MAX || word(bytes, start + 9) > HIGH_MAX) return false;
+  into.main = mainOf(bytes, start);
+  into.sub = subOf(bytes, start);
+  into.isTombstone = length === TOMBSTONE_BYTES;
+  return true;
 }
 
 function writeBigEndian(into: Uint8Array, at: number, value: number): void {
