@@ -106,6 +106,13 @@ test("a short wait for the disk has slices read ahead only for a multiple of its
   expect(await list("a", { nowMs: untilMs })).toBe("step step step");
 });
 
+test("a slice is still read ahead after it has waited for its turn", async () => {
+  const { state, list } = member();
+  const events = list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
+  state.nowMs += COLD_CLIENT_MS;
+  expect(await events).toMatch(/^step ahead step/);
+});
+
 test("a count of cached keys is not read ahead because values are uncached", async () => {
   const { list } = member();
   await list("a", { isOnDisk: true, stepMs: READ_SLICE_MS });
@@ -131,8 +138,7 @@ test("many ranges are read ahead one at a time, and clients take turns", async (
 test("slices that have waited too long are not read ahead", async () => {
   const { state, list } = member();
   await list("a", { isOnDisk: true, stepMs: LONG_WAIT_MS });
-  const lists = [list("a", { isOnDisk: false, stepMs: 0 }), list("a"), list("a")];
-  state.nowMs += READ_AHEAD_WAIT_MS_MAX;
-  const [, , events] = await Promise.all(lists);
-  expect(events).toBe(Array(9).fill("step").join(" "));
+  Object.assign(state, { isOnDisk: false, stepMs: 0, aheadMs: READ_AHEAD_WAIT_MS_MAX });
+  const events = await Promise.all([list("a"), list("a"), list("a")]);
+  expect(events.at(-1)).toBe(`ahead${" step".repeat(9)}`);
 });

@@ -78,6 +78,8 @@ export class ColdRanges {
     const { slices, clock } = this.#options;
     /** Keys that were read ahead, and not visited yet. */
     let aheadKeys = 0;
+    /** When the next slice became due. Its wait for other clients must not end the reading ahead. */
+    let dueMs = clock.monotonicMs();
     const queue = (): void => {
       if (!slices.run(step, client)) reject();
     };
@@ -85,7 +87,7 @@ export class ColdRanges {
       const beganMs = clock.monotonicMs();
       const next = range.nextRead(READ_AHEAD_KEYS);
       const cold = next && this.#coldClients(next);
-      if (aheadKeys <= 0 && beganMs < (cold?.get(client) ?? 0)) {
+      if (aheadKeys <= 0 && dueMs < (cold?.get(client) ?? 0)) {
         aheadKeys = READ_AHEAD_KEYS;
         if (!this.#enqueue(range, client, queue)) reject();
         return true;
@@ -96,7 +98,8 @@ export class ColdRanges {
       const isDone = range.step(aheadKeys > 0 ? aheadKeys : undefined);
       // A step that counts reads no pairs, and is taken to have visited all of them.
       aheadKeys = range.pairsRead > pairsRead ? aheadKeys - (range.pairsRead - pairsRead) : 0;
-      const isSlow = clock.monotonicMs() - beganMs >= READ_SLICE_MS;
+      dueMs = clock.monotonicMs();
+      const isSlow = dueMs - beganMs >= READ_SLICE_MS;
       if (isSlow && cold !== undefined) this.#noteReads(cold, client, before);
       return isDone;
     };
