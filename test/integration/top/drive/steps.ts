@@ -43,7 +43,12 @@ const typedTogether: Step = async ({ tmux }) => {
 };
 
 const sizes: Step = async ({ tmux }) => {
-  const shape = (text: string): string => text.replace(/[\d.,]+/g, "0").replace(/ +|[▁-█]/g, "");
+  // Without what changes over time: numbers, bars, and the label that a chart gets once it is wide enough.
+  const shape = (text: string): string =>
+    text
+      .replace(/[\d.,]+/g, "0")
+      .replace(/ +|[▁-█]/g, "")
+      .replace(/(?:0(?:ms|[smhd]))+ago/g, "");
   const first = shape(tmux.text());
   tmux.resize({ columns: 200, rows: 50 });
   await tmux.until("Peer URLs");
