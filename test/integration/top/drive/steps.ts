@@ -48,7 +48,7 @@ const sizes: Step = async ({ tmux }) => {
     text
       .replace(/[\d.,]+/g, "0")
       .replace(/ +|[▁-█]/g, "")
-      .replace(/(?:0(?:ms|[smhd]))+ago/g, "");
+      .replace(/(?:0(?:min|s))+ago/g, "");
   const first = shape(tmux.text());
   tmux.resize({ columns: 200, rows: 50 });
   await tmux.until("Peer URLs");
