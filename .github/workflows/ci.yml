@@ -19,7 +19,9 @@ jobs:
       group: gate-${{ github.event_name }}-${{ github.ref }}
       cancel-in-progress: ${{ github.event_name == 'pull_request' }}
     steps:
+      # With the history: --all builds the last release from it.
       - uses: actions/checkout@v4
+        with: { fetch-depth: 0 }
       # Only for npm: `npm ci` installs the Node that the project runs on.
       - uses: actions/setup-node@v4
         with: { node-version: 22, cache: npm }
