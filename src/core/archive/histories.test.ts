@@ -42,6 +42,17 @@ test.each<[string, Life, boolean]>([
   expect(meant({ kind: "latest" }, OLD, life)).toEqual([...(isReplaced ? [] : [OLD[0]]), life[0]]);
 });
 
+test.each<[string, Life]>([
+  ["a forced cluster", ["a.2.7", 48, 49.5, 2, 3]],
+  ["a forced cluster with only its backup", ["a.2.7", 48, 48, 2, 2]],
+  ["an empty cluster", ["b.1.1", 48, 49.5, 1, 3]],
+])("%s replaces an unused history that began in the same second", (_, next) => {
+  // A segment has milliseconds, and the later backup does not.
+  const unused: Life = ["a.1.1", 48.125, 48.125, 1, 1];
+  expect(meant({ kind: "latest" }, unused, next)).toEqual([next[0]]);
+  expect(meant({ kind: "latest" }, next, unused)).toEqual([next[0]]);
+});
+
 test("a time means the history that ran then", () => {
   const at = (second: number, life: Life) =>
     meant({ kind: "time", unixMs: 1000 * second }, OLD, life);

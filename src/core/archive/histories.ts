@@ -34,7 +34,12 @@ interface HistoryFile {
   readonly revision: number;
 }
 
-/** In the order in which they began. */
+/** The names of backups have whole seconds, so a backup may seem older than an earlier segment. */
+function secondOf(unixMs: number): number {
+  return Math.floor(unixMs / 1000);
+}
+
+/** In the order in which they began; within a second, by generation and then by their end. */
 export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
   const spans = new Map<HistoryId, HistorySpan>();
   for (const { history, unixMs, revision } of files) {
@@ -48,7 +53,12 @@ export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
       highestRevision: Math.max(known?.highestRevision ?? 0, revision),
     });
   }
-  return [...spans.values()].sort((a, b) => a.firstMs - b.firstMs);
+  return [...spans.values()].sort(
+    (a, b) =>
+      secondOf(a.firstMs) - secondOf(b.firstMs) ||
+      generationOf(a.history) - generationOf(b.history) ||
+      a.lastMs - b.lastMs,
+  );
 }
 
 /** The histories that a target could mean. A restore needs exactly one. */
@@ -72,8 +82,7 @@ function had({ lowestRevision, highestRevision }: HistorySpan, revision: number)
 }
 
 function replaces(next: HistorySpan, old: HistorySpan): boolean {
-  // The names of backups have whole seconds.
-  const hasEnded = Math.floor(old.lastMs / 1000) <= Math.floor(next.firstMs / 1000);
+  const hasEnded = secondOf(old.lastMs) <= secondOf(next.firstMs);
   const generation = generationOf(next.history);
   const beganWithState =
     generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
