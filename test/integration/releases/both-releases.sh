@@ -2,6 +2,9 @@
 #
 # This checkout and the built checkout $PREVIOUS_RELEASE, on one data directory and in one cluster.
 
+# Without it, `previous` would find this checkout.
+[ -x "$PREVIOUS_RELEASE/bin/etcdx" ] || { echo "$PREVIOUS_RELEASE has no bin/etcdx" >&2; exit 1; }
+
 THIS=$PATH
 previous() { PATH=$PREVIOUS_RELEASE/bin:$THIS; }
 current() { PATH=$THIS; }
