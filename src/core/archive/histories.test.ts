@@ -53,6 +53,14 @@ test.each<[string, Life]>([
   expect(meant({ kind: "latest" }, next, unused)).toEqual([next[0]]);
 });
 
+test("a higher generation does not make a history the later one", () => {
+  const forced: Life = ["a.3.1", 48, 48, 50, 50];
+  const after = (next: Life) => meant({ kind: "latest" }, forced, next);
+  expect(after(["b.2.1", 48.75, 48.75, 30, 30])).toEqual(["a.3.1", "b.2.1"]);
+  expect(after(["b.1.1", 48.75, 48.75, 5, 5])).toEqual(["a.3.1", "b.1.1"]);
+  expect(after(["b.2.1", 48.75, 60, BUMP + 30, BUMP + 40])).toEqual(["b.2.1"]);
+});
+
 test("a time means the history that ran then", () => {
   const at = (second: number, life: Life) =>
     meant({ kind: "time", unixMs: 1000 * second }, OLD, life);

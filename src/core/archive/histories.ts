@@ -39,7 +39,11 @@ function secondOf(unixMs: number): number {
   return Math.floor(unixMs / 1000);
 }
 
-/** In the order in which they began; within a second, by generation and then by their end. */
+function isUnused({ highestRevision }: HistorySpan): boolean {
+  return highestRevision === 1;
+}
+
+/** In the order in which they began. Within a second an unused one is first, so that it is replaced. */
 export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
   const spans = new Map<HistoryId, HistorySpan>();
   for (const { history, unixMs, revision } of files) {
@@ -56,8 +60,8 @@ export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
   return [...spans.values()].sort(
     (a, b) =>
       secondOf(a.firstMs) - secondOf(b.firstMs) ||
-      generationOf(a.history) - generationOf(b.history) ||
-      a.lastMs - b.lastMs,
+      Number(isUnused(b)) - Number(isUnused(a)) ||
+      a.firstMs - b.firstMs,
   );
 }
 
@@ -86,8 +90,8 @@ function replaces(next: HistorySpan, old: HistorySpan): boolean {
   const generation = generationOf(next.history);
   const beganWithState =
     generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
-  const wasUnused = old.highestRevision === 1;
-  return hasEnded && (beganWithState || wasUnused || next.lastMs - old.lastMs > ACCEPTED_AFTER_MS);
+  const hasOutlived = next.lastMs - old.lastMs > ACCEPTED_AFTER_MS;
+  return hasEnded && (beganWithState || isUnused(old) || hasOutlived);
 }
 
 /**
