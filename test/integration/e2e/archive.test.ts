@@ -132,11 +132,12 @@ test("an archive that cannot be written blocks no write, and catches up", async 
   rmSync(obstacle, { recursive: true });
   writeFileSync(obstacle, "");
   await etcd.put("k", "2");
-  await vi.waitFor(
-    async () => expect(await metrics()).toContain("\netcdx_archive_failing 1\n"),
-    PATIENCE,
-  );
-  expect(await metrics()).not.toContain("\netcdx_archive_lag_seconds 0\n");
+  // A write may fail before the put, which counts as lag only from the next write on.
+  await vi.waitFor(async () => {
+    const text = await metrics();
+    expect(text).toContain("\netcdx_archive_failing 1\n");
+    expect(text).not.toContain("\netcdx_archive_lag_seconds 0\n");
+  }, PATIENCE);
   const revision = await etcd.put("k", "3");
   rmSync(obstacle, { recursive: true });
   await archived(revision);
