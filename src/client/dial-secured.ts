@@ -3,9 +3,9 @@
 import { STATUS_CODES } from "node:http";
 import { connect, isIP, type Socket, type SocketConstructorOpts } from "node:net";
 import { type ConnectionOptions, connect as connectTls, type TLSSocket } from "node:tls";
-import { secureOptions } from "../platform/secure-options.ts";
-import { serverNameProblem } from "../platform/server-name.ts";
-import { verifyServer } from "../platform/verify-server.ts";
+import { secureOptions } from "../platform/tls/secure-options.ts";
+import { serverNameProblem } from "../platform/tls/server-name.ts";
+import { verifyServer } from "../platform/tls/verify-server.ts";
 import { type Endpoint, parseEndpoint, type TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
 import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";

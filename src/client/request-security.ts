@@ -6,6 +6,6 @@ import type { TlsOptions } from "./endpoint.ts";
 /** The same certificates and checks, for HTTP requests. */
 export async function requestSecurity(tls: TlsOptions | undefined): Promise<ConnectionOptions> {
   // Most commands need no TLS, which takes time to load.
-  const { secureOptions } = await import("../platform/secure-options.ts");
+  const { secureOptions } = await import("../platform/tls/secure-options.ts");
   return secureOptions(tls);
 }

@@ -9,7 +9,7 @@ import { promisify } from "node:util";
 import { gunzip } from "node:zlib";
 import type { UrlAddress } from "../base/url-address.ts";
 import { socketLookup } from "./name-resolver.ts";
-import { verifyServer } from "./verify-server.ts";
+import { verifyServer } from "./tls/verify-server.ts";
 
 /** A member has about 100 kB of metrics, which is the largest response that callers expect. */
 const BODY_BYTES_MAX = 16 * 1024 * 1024;

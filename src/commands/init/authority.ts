@@ -10,7 +10,7 @@ import {
   issueCertificate,
   keyText,
   newKey,
-} from "../../platform/certificates.ts";
+} from "../../platform/tls/certificates.ts";
 import { type Files, replaceFile } from "./files.ts";
 
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -13,7 +13,7 @@ import {
   issueCertificate,
   keyText,
   newKey,
-} from "../../platform/certificates.ts";
+} from "../../platform/tls/certificates.ts";
 import { type CaName, caFiles, newCa, openCa, readKey, validity } from "./authority.ts";
 import { CLIENT_FILE, clientFileText, jsonText } from "./client-file.ts";
 import { createDirectory, type Files, replaceFile } from "./files.ts";

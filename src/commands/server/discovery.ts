@@ -6,7 +6,7 @@ import { CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, type Flags, type FlagValues, textFlag } from "../../cli/flags/flag.ts";
 import { type SrvEndpoint, srvEndpoints } from "../../client/index.ts";
 import { socketLookup } from "../../platform/name-resolver.ts";
-import { verifyServer } from "../../platform/verify-server.ts";
+import { verifyServer } from "../../platform/tls/verify-server.ts";
 import { hostAndPort } from "../../server/gateway/index.ts";
 
 /** Find a cluster by SRV records. */

@@ -3,10 +3,10 @@
 import type { X509Certificate } from "node:crypto";
 import { isIP } from "node:net";
 import type { TLSSocket } from "node:tls";
-import { EXPIRED } from "../../platform/certificate-path.ts";
-import { presentedWith } from "../../platform/chain-verifier.ts";
 import { addressesOf, namesOf } from "../../platform/name-resolver.ts";
-import { hasNameFor } from "../../platform/server-name.ts";
+import { EXPIRED } from "../../platform/tls/certificate-path.ts";
+import { presentedWith } from "../../platform/tls/chain-verifier.ts";
+import { hasNameFor } from "../../platform/tls/server-name.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { unmappedAddress } from "../net/index.ts";
 import type { Identity } from "./identity-files.ts";

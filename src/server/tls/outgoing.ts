@@ -3,8 +3,8 @@
 import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from "node:tls";
 import type { Logger } from "../../base/contracts/logger.ts";
-import { serverNameProblem } from "../../platform/server-name.ts";
-import { verifyServerWith } from "../../platform/verify-server.ts";
+import { serverNameProblem } from "../../platform/tls/server-name.ts";
+import { verifyServerWith } from "../../platform/tls/verify-server.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { refusalOfNames } from "./caller-check.ts";
 import type { TlsFiles } from "./identity-files.ts";

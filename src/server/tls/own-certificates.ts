@@ -3,8 +3,8 @@
 // Checks a member's own certificates as the other side of a connection would, for `--check-config`.
 
 import { readFileSync } from "node:fs";
-import { ChainVerifier } from "../../platform/chain-verifier.ts";
-import { serverNameProblem } from "../../platform/server-name.ts";
+import { ChainVerifier } from "../../platform/tls/chain-verifier.ts";
+import { serverNameProblem } from "../../platform/tls/server-name.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { demandsCertificate, refusalOfNames, refusalOfSerials } from "./caller-check.ts";
 import { type Identity, readIdentity } from "./identity-files.ts";

@@ -5,7 +5,7 @@ import type { AsnType } from "asn1js";
 import { expect, test } from "vitest";
 import { TestAuthority } from "../../../test/support/harness/certificates.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { asn1Library } from "../../platform/x509-library.ts";
+import { asn1Library } from "../../platform/tls/x509-library.ts";
 import { revokedSerials } from "./revocation-list.ts";
 
 async function listOf(serials: readonly string[]): Promise<Buffer> {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { asn1Library } from "../../platform/x509-library.ts";
+import { asn1Library } from "../../platform/tls/x509-library.ts";
 
 const NOT_A_LIST = "not a certificate revocation list in DER format";
 

@@ -7,8 +7,8 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import { issueCertificate, keyText, newKey } from "../../platform/certificates.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
+import { issueCertificate, keyText, newKey } from "../../platform/tls/certificates.ts";
 
 const CALLER = "tls/self-signed.ts";
 const DAY_MS = 24 * 60 * 60 * 1000;

@@ -16,7 +16,7 @@ import {
 import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { httpRequest } from "../../platform/http-request.ts";
-import { secureOptions } from "../../platform/secure-options.ts";
+import { secureOptions } from "../../platform/tls/secure-options.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { handshakeProblem, isAmongHosts } from "./caller-check.ts";
 import { outgoingTls } from "./outgoing.ts";

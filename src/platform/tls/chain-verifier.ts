@@ -3,7 +3,7 @@
 // Verifies a certificate chain by the rules of Go's `x509.Verify`. The invariants are in ADR 25.
 
 import type { X509Certificate } from "node:crypto";
-import { errorText } from "../base/error-text.ts";
+import { errorText } from "../../base/error-text.ts";
 import { fieldsOf } from "./certificate-fields.ts";
 import {
   datesProblem,

@@ -3,7 +3,7 @@
 // Gives the chain of a server that OpenSSL has rejected to the verifier (ADR 25).
 
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from "node:tls";
-import { errorCode } from "../base/system-error.ts";
+import { errorCode } from "../../base/system-error.ts";
 import { EXPIRED, NOT_YET_VALID } from "./certificate-path.ts";
 import { ChainVerifier, presentedWith, UNKNOWN_CA } from "./chain-verifier.ts";
 import { authoritiesIn } from "./secure-options.ts";

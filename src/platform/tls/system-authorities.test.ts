@@ -3,7 +3,7 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 
 test("a variable names other authorities than the machine's", () => {

@@ -2,7 +2,7 @@
 
 import { X509Certificate } from "node:crypto";
 import { type ConnectionOptions, DEFAULT_CIPHERS } from "node:tls";
-import { pemBlocks } from "../base/pem.ts";
+import { pemBlocks } from "../../base/pem.ts";
 import { serverNameProblem } from "./server-name.ts";
 import { systemAuthorities } from "./system-authorities.ts";
 
