@@ -10,7 +10,7 @@ import {
   parseInitialCluster,
   parseMemberUrls,
 } from "../cluster-urls/index.ts";
-import { type DataPaths, dataPaths, type InitialMember } from "../member/index.ts";
+import { dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
 import type { ArchiveSource } from "./archive/choose-history.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
@@ -23,6 +23,7 @@ import { rejectCompressed } from "./database/compressed-file.ts";
 import { isEncryptedFile } from "./database/database-file.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
+import type { Plan } from "./recover/choose-recovery.ts";
 import { leftIn, UnfinishedDirectory } from "./unfinished-directory.ts";
 
 export { bumpAbove, REVISIONS_AHEAD } from "../core/archive/index.ts";
@@ -46,8 +47,8 @@ export interface RestoreRequest {
   readonly keepsHistory?: boolean;
   /** If set, it and the restored state determine the cluster ID; otherwise the ID is etcd's. */
   readonly salt?: string | undefined;
-  /** A stopped member, to be restored with its whole log; `snapshot` is then its directory. */
-  readonly member?: DataPaths;
+  /** What to recover of stopped members; `snapshot` is then one of their directories. */
+  readonly plan?: Plan;
   /** The archive to replay; `snapshot` is then its location. */
   readonly archive?: Omit<ArchiveSource, "identities"> | undefined;
   /** Private keys of age, for encrypted files. */
@@ -199,9 +200,9 @@ async function buildHashed(
 
 /** What kind of source a request names. A missing or unreadable file fails before anything is created. */
 async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
-  const { member, archive, identities = [], skipsHashCheck } = request;
-  const plain = { snapshot, isStore: false, member, skipsHashCheck };
-  if (member !== undefined) return plain;
+  const { plan, archive, identities = [], skipsHashCheck } = request;
+  const plain = { snapshot, isStore: false, plan, skipsHashCheck };
+  if (plan !== undefined) return plain;
   // The build checks the hash of the snapshot that it has chosen or decrypted.
   const converted = { ...plain, skipsHashCheck: true };
   if (archive !== undefined) return { ...converted, archive: { ...archive, identities } };

@@ -2,44 +2,61 @@
 //
 // What `util recover` says: what is left, what may be missing, and what to do next.
 
-import { majorityOf } from "../../base/majority.ts";
 import { shellWord } from "../../base/shell-word.ts";
+import type { Recovery } from "../../offline/recover/choose-recovery.ts";
 import type { Remains } from "../../offline/recover/inspect-data-dir.ts";
-import { type RecoverRequest, votersOf, wholeVoters } from "../../offline/recover/recover.ts";
+import type { RecoverRequest } from "../../offline/recover/recover.ts";
 import { clientUrls, serverCommand } from "../ctl/start-command.ts";
 
-type Member = Remains["members"][number];
+type Member = Recovery["members"][number];
 
 export function memberName({ name, id }: Member): string {
   return name || id.toString(16);
 }
 
 /** A line for each directory, and one for each problem in it. */
-export function remainsText(all: readonly Remains[]): string {
-  const lines = all.flatMap(({ dataDir, identity, members, source, term, index, problems }) => {
+export function remainsText(all: readonly Remains[], members: readonly Member[]): string {
+  const lines = all.flatMap(({ dataDir, identity, last, problems }) => {
     const member = members.find(({ id }) => id === identity?.member);
     const who = member === undefined ? dataDir : `${dataDir} (${memberName(member)})`;
-    const end = source === undefined ? "is of no use" : `goes up to entry ${index} of term ${term}`;
+    const end = last ? `goes up to entry ${last.index} of term ${last.term}` : "is of no use";
     return [`${who} ${end}`, ...problems.map((problem) => `  ${problem}`)];
   });
   return `${lines.join("\n")}\n`;
 }
 
-export function lossText(best: Remains, all: readonly Remains[]): string {
-  const voters = votersOf(best).length;
-  const whole = wholeVoters(best, all);
-  const isComplete = whole > voters - majorityOf(voters);
+/** Names the store and the WALs, if they are of several directories. */
+function partsText({ plan: { store, steps }, used }: Recovery): string[] {
+  if (used.length === 1) return [];
+  const entries = steps
+    .filter(({ from, to }) => to > from)
+    .map(({ run, from, to }) => `Applied entries ${from + 1} to ${to} of ${run.directory}.`);
+  return store
+    ? [`Used the store ${store.path}, up to entry ${store.index}.`, ...entries]
+    : entries;
+}
+
+export function lossText(recovery: Recovery): string {
+  const { plan, commit, isComplete, dropped, canResume } = recovery;
+  const { index } = plan.end;
   const lines = [
+    ...partsText(recovery),
     isComplete
       ? "No acknowledged write is missing."
-      : `Acknowledged writes may be missing: those after entry ${best.index}.`,
+      : `Acknowledged writes may be missing: those after entry ${index}.`,
   ];
-  const open = best.index - best.commit;
+  if (commit > index) lines.push(`Entries ${index + 1} to ${commit} were committed, and are lost.`);
+  for (const { run, from } of dropped) {
+    lines.push(
+      `Entries ${from} to ${run.last} in ${run.directory} are dropped: no intact store or WAL leads up to them.`,
+    );
+  }
+  const open = index - commit;
   if (open > 0) {
     const which = open === 1 ? "The last entry" : `The last ${open} entries`;
     lines.push(`${which} may never have been acknowledged, and will be kept, as by a new leader.`);
   }
-  if (whole >= majorityOf(voters)) {
+  if (canResume) {
     lines.push(
       "These directories are a quorum: if their members can start where they were, do that instead,",
       "and the old cluster resumes.",
@@ -49,7 +66,7 @@ export function lossText(best: Remains, all: readonly Remains[]): string {
 }
 
 export function nextSteps(
-  { members }: Remains,
+  { members }: Recovery,
   old: Member | undefined,
   { name, dataDir, peerUrls }: RecoverRequest,
 ): string {

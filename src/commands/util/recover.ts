@@ -16,18 +16,14 @@ import { reading } from "../../cli/util/reading.ts";
 import { lossText, memberName, nextSteps, remainsText } from "../../cli/util/recovery-text.ts";
 import { memberPasses } from "../../cli/util/wal-location.ts";
 import type { RestoreNote } from "../../offline/build/restore-build.ts";
+import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
 import { inspectDataDir, type Remains } from "../../offline/recover/inspect-data-dir.ts";
-import {
-  mostKnowing,
-  type RecoverRequest,
-  recover,
-  votersOf,
-} from "../../offline/recover/recover.ts";
+import { type RecoverRequest, recover } from "../../offline/recover/recover.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 const ANSWER_MS_MAX = 2000;
 
-type Member = Remains["members"][number];
+type Member = Recovery["members"][number];
 
 export const recoverCluster = command({
   words: ["recover"],
@@ -37,8 +33,8 @@ export const recoverCluster = command({
   description: `Creates a new cluster from the remaining data directories after quorum loss.
 
 Name all data directories that are left, of etcdx or of Go etcd, or copies of them. The new cluster
-has one member, created from the most up-to-date directory, including its whole WAL. The given
-directories are not changed. It reports which writes may be missing, and prints the next commands.`,
+has one member, created from the newest intact store and the WAL entries that continue it, in any of
+the directories. They are not changed. It reports which writes may be missing, and prints the next commands.`,
   examples: ["recover /var/lib/etcd --data-dir new"],
   synopsis: "recover <directory>... [options]",
   args: {
@@ -63,10 +59,10 @@ async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const credentials = peerCredentials(call);
   const all = await readRemains(call);
-  terminal.out(remainsText(all));
-  const best = offlineNow(() => mostKnowing(all));
+  const best = offlineNow(() => chooseRecovery(new NodeDisk(), all));
+  terminal.out(remainsText(all, best.members));
   if (!values.bool("force"))
-    await refuseMajority(votersOf(best), best.identity?.cluster, credentials);
+    await refuseMajority(votersOf(best.members), best.source.identity?.cluster, credentials);
   const old = oldMember(best, values.text("name"));
   const request = requestFor(call, old);
   let revision = 0;
@@ -76,8 +72,8 @@ async function run(call: Call): Promise<number> {
   await longWork(call, { isOfEtcd: false, note }, (hooks) =>
     recover(new NodeDisk(), best, request, hooks),
   );
-  const made = `Recovered ${best.dataDir} to ${request.dataDir}, at revision ${revision}.`;
-  terminal.out(`\n${made}\n${lossText(best, all)}\n${nextSteps(best, old, request)}`);
+  const made = `Recovered ${best.source.dataDir} to ${request.dataDir}, at revision ${revision}.`;
+  terminal.out(`\n${made}\n${lossText(best)}\n${nextSteps(best, old, request)}`);
   return ExitCode.success;
 }
 
@@ -142,7 +138,7 @@ async function refuseMajority(
 }
 
 /** The member that the new one continues, if it is known. */
-function oldMember({ members, identity }: Remains, name: string): Member | undefined {
+function oldMember({ members, source: { identity } }: Recovery, name: string): Member | undefined {
   const own = members.find(({ id }) => id === identity?.member);
   const only = members.length === 1 ? members[0] : undefined;
   return own ?? members.find((member) => member.name === name) ?? only;

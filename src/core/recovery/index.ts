@@ -21,6 +21,16 @@ export {
   type RecordedBackup,
   reserveBytes,
 } from "./backups.ts";
+export {
+  compareEnds,
+  type EntryId,
+  type EntryRun,
+  endOf,
+  hasAllCommitted,
+  planRecovery,
+  type RecoveryPlan,
+  type Witness,
+} from "./recovery-plan.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";

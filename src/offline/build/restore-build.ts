@@ -35,6 +35,7 @@ import { systemClock } from "../../platform/system-clock.ts";
 import type { ArchiveSource } from "../archive/choose-history.ts";
 import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
+import type { Plan } from "../recover/choose-recovery.ts";
 import type { Replayed } from "./replay-archive.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
@@ -53,8 +54,8 @@ export interface RestoreJob {
   readonly snapshot: string;
   /** Whether the snapshot is the file of a store of our own instead of a database. */
   readonly isStore: boolean;
-  /** A stopped member, to be restored with its whole log instead of the snapshot. */
-  readonly member?: DataPaths | undefined;
+  /** What to recover of stopped members, instead of the snapshot. */
+  readonly plan?: Plan | undefined;
   /** An archive, to be replayed instead of the snapshot. */
   readonly archive?: ArchiveSource | undefined;
   /** Set if the snapshot is encrypted, or in a bucket. */
@@ -142,7 +143,7 @@ async function databaseOf(
   written: string,
   note: RestoreReport["note"],
 ) {
-  const { snapshot, isStore, member, archive, decryption, paths, storageVersion } = job;
+  const { snapshot, isStore, plan, archive, decryption, paths, storageVersion } = job;
   const directory = join(paths.data, REPLAYED);
   let { salt } = job;
   if (archive !== undefined) {
@@ -152,9 +153,9 @@ async function databaseOf(
     note({ kind: "replayed", ...replayed });
     // Members that reach one entry from different backups have the same state.
     salt = `replayed to ${replayed.term} ${replayed.index}`;
-  } else if (member !== undefined) {
-    const { replayMember } = await import("./replay.ts");
-    writeStoreDatabase(disk, await replayMember(disk, member, directory), written, storageVersion);
+  } else if (plan !== undefined) {
+    const { replayPlan } = await import("./replay.ts");
+    writeStoreDatabase(disk, await replayPlan(disk, plan, directory), written, storageVersion);
   } else if (decryption !== undefined) {
     const { plainSnapshot } = await import("../archive/decryption.ts");
     await plainSnapshot(disk, snapshot, decryption.identities, written);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import {
   type EtcdTable,
@@ -41,24 +41,51 @@ export async function withStore(
   depth: StoreDepth,
   use: (store: StoreRows) => Promise<void>,
 ): Promise<"none" | "found"> {
-  const own = join(snap, "store.lmdb", "data.mdb");
-  const database = join(snap, "db");
   try {
-    const hasOwn = (disk.stat(own)?.size ?? 0) > 0;
-    const path = hasOwn ? own : database;
-    if (!hasOwn && disk.stat(database) === undefined) return "none";
+    const path = storeFileIn(disk, snap);
+    if (path === undefined) return "none";
+    await withStoreFile(disk, path, findings, depth, use);
+  } catch (error) {
+    reportUnreadable(error, findings);
+  }
+  return "found";
+}
+
+/** The file of a member's store: our own, or else etcd's database; undefined if it has neither. */
+export function storeFileIn(disk: Disk, snap: string): string | undefined {
+  const own = join(snap, "store.lmdb", "data.mdb");
+  if ((disk.stat(own)?.size ?? 0) > 0) return own;
+  const database = join(snap, "db");
+  return disk.stat(database) && database;
+}
+
+export function isOwnStore(file: string): boolean {
+  return basename(file) === "data.mdb";
+}
+
+/** Like `withStore`, for a file of either program. */
+export async function withStoreFile(
+  disk: Disk,
+  path: string,
+  findings: Findings,
+  depth: StoreDepth,
+  use: (store: StoreRows) => Promise<void>,
+): Promise<void> {
+  try {
     const file = disk.open(path, "read");
     try {
-      if (hasOwn) await useLmdb(file, findings, depth, use);
-      else await useBolt(file, findings, depth, use);
+      await (isOwnStore(path) ? useLmdb : useBolt)(file, findings, depth, use);
     } finally {
       file.close();
     }
   } catch (error) {
-    if (!(error instanceof DiskError)) throw error;
-    findings.error(error.path, `cannot read it: ${diskCause(error)}`, diskRemedy(error));
+    reportUnreadable(error, findings);
   }
-  return "found";
+}
+
+function reportUnreadable(error: unknown, findings: Findings): void {
+  if (!(error instanceof DiskError)) throw error;
+  findings.error(error.path, `cannot read it: ${diskCause(error)}`, diskRemedy(error));
 }
 
 async function useLmdb(

@@ -2,56 +2,44 @@
 
 import { join } from "node:path";
 import { META_KEYS } from "../../api/storage-schema.ts";
-import { openMemoryBackend } from "../../core/backend/index.ts";
-import { ClusterMembership, type Member } from "../../core/membership/index.ts";
-import { memberChangeOf } from "../../core/replica/index.ts";
-import { type DataPaths, dataPaths } from "../../member/index.ts";
+import type { Disk } from "../../base/contracts/disk.ts";
+import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
+import { type LogRun, readRuns } from "../../core/wal/index.ts";
+import { dataPaths } from "../../member/index.ts";
 import { bigEndian } from "../check/check-position.ts";
-import { withStore } from "../check/check-store.ts";
+import { storeFileIn, withStoreFile } from "../check/check-store.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
 import { Findings } from "../finding.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
-import { surveyWal, type WalSurvey } from "../wal/survey.ts";
+import { surveyWal } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
+
+/** An intact store of etcdx, or database of etcd, with its last applied entry. */
+export interface FoundStore extends EntryId {
+  readonly path: string;
+  readonly memberRows: readonly (readonly [Uint8Array, Uint8Array])[];
+}
 
 /** What the directory of a stopped member still has. */
 export interface Remains {
   /** The directory as given. */
   readonly dataDir: string;
-  readonly paths: DataPaths;
-  /**
-   * What a new cluster can be made of: the store with the WAL applied, or the store alone if the WAL
-   * is corrupt, missing, or adds nothing; undefined if neither is possible.
-   */
-  readonly source: "log" | "store" | undefined;
-  /** The file of etcdx's store, or etcd's database; undefined if it is corrupt or missing. */
-  readonly store: string | undefined;
-  /** Whether everything is there that the member has ever acknowledged. */
-  readonly isWhole: boolean;
-  /** The last entry, and the last one that the member knew to be committed. */
-  readonly term: number;
-  readonly index: number;
-  readonly commit: number;
+  /** The member's store, and those that it has received from a leader and not used yet. */
+  readonly stores: readonly FoundStore[];
+  readonly runs: readonly LogRun[];
+  /** The most up-to-date entry in its stores and runs; undefined if it has none. */
+  readonly last: EntryId | undefined;
+  /** The last entry that the member has acknowledged; undefined if its files do not prove that. */
+  readonly end: EntryId | undefined;
   /** From the WAL; undefined without one. */
   readonly identity: { readonly member: bigint; readonly cluster: bigint } | undefined;
-  /** The members of the cluster at the last entry. */
-  readonly members: readonly Member[];
   /** What is corrupt or missing. */
   readonly problems: readonly string[];
 }
 
-interface StoredState {
-  readonly path: string;
-  readonly index: number;
-  readonly term: number;
-  readonly rows: readonly (readonly [Uint8Array, Uint8Array])[];
-}
-
-const NOTHING: Omit<StoredState, "path"> = { index: 0, term: 0, rows: [] };
-
 /**
- * Reads the WAL and the store of a stopped member; changes nothing. Damage is part of the result.
+ * Reads the WAL and the stores of a stopped member; changes nothing. Corruption is part of the result.
  * Throws an `OfflineError` if there is no such directory, or a process is using it.
  */
 export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Promise<Remains> {
@@ -65,46 +53,46 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
   const segments = listed(findings, places.wal, () => segmentsIn(disk, places.wal));
   await refuseRunning(places, segments);
   const survey = segments.length > 0 ? surveyWal(disk, places.wal, segments, findings) : undefined;
-  let stored: StoredState | undefined;
-  const found = await withStore(disk, paths.snap, findings, "all-pages", async (store) => {
-    const numberAt = (key: Uint8Array): number => bigEndian(store.get("meta", key)) ?? 0;
-    const rows: [Uint8Array, Uint8Array][] = [];
-    store.each("members", (key, value) => {
-      rows.push([Uint8Array.from(key), Uint8Array.from(value)]);
-      return undefined;
-    });
-    const [index, term] = [META_KEYS.consistentIndex, META_KEYS.term].map(numberAt);
-    stored = { path: store.path, index: index ?? 0, term: term ?? 0, rows };
-  });
-  if (found === "none") findings.error(paths.snap, "the store is missing", "");
-  const log = survey?.isWhole === true ? survey.log : undefined;
-  const { index, term } = stored ?? NOTHING;
-  const isLogLonger = log !== undefined && log.lastIndex >= index;
-  const commit = Math.max(log?.hardState.commit ?? 0, index);
-  const end = isLogLonger
-    ? { index: log.lastIndex, term: log.terms.at(log.lastIndex) ?? term }
-    : { index, term };
-  const hasForgotten = disk.stat(join(paths.member, "lost-entries")) !== undefined;
+  const { runs, hasEnd } = survey ? readRuns(disk, paths.wal) : { runs: [], hasEnd: false };
+  const stores = await storesIn(disk, paths.snap, findings);
+  const last = runs.at(-1);
+  const hasForgotten =
+    disk.stat(join(paths.member, "lost-entries")) !== undefined ||
+    stores.some(({ index }) => index > (last?.last ?? 0));
   return {
     dataDir,
-    paths,
-    store: stored?.path,
-    ...end,
-    commit,
-    source:
-      isLogLonger && (stored !== undefined || isFromBeginning(log)) ? "log" : stored && "store",
-    isWhole: isLogLonger && commit <= end.index && !hasForgotten,
+    stores,
+    runs,
+    last: [...stores, ...runs.map(endOf)].sort(compareEnds).at(-1),
+    end: hasEnd && !hasForgotten && last !== undefined ? endOf(last) : undefined,
     identity: survey?.log.metadata,
-    members: await membersAt(stored ?? NOTHING, log),
     problems: findings.list
       .filter(({ severity }) => severity === "error")
       .map(({ file, problem }) => `${file}: ${problem}`),
   };
 }
 
-/** Such a WAL has everything that a store could have. */
-function isFromBeginning({ firstIndex, snapshots }: WalSurvey["log"]): boolean {
-  return firstIndex === 1 && snapshots.every(({ index }) => index === 0);
+async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<FoundStore[]> {
+  const own = attempt(() => storeFileIn(disk, snap));
+  if (own === undefined) findings.error(snap, "the store is missing", "");
+  const received = (attempt(() => disk.list(snap)) ?? []).flatMap((name) => {
+    if (name.endsWith(".snap.db")) return join(snap, name);
+    return name.startsWith("store.received-") ? join(snap, name, "data.mdb") : [];
+  });
+  const stores: FoundStore[] = [];
+  for (const path of own === undefined ? received : [own, ...received]) {
+    await withStoreFile(disk, path, findings, "all-pages", async (store) => {
+      const numberAt = (key: Uint8Array): number => bigEndian(store.get("meta", key)) ?? 0;
+      const memberRows: [Uint8Array, Uint8Array][] = [];
+      store.each("members", (key, value) => {
+        memberRows.push([Uint8Array.from(key), Uint8Array.from(value)]);
+        return undefined;
+      });
+      const [index, term] = [numberAt(META_KEYS.consistentIndex), numberAt(META_KEYS.term)];
+      stores.push({ path, index, term, memberRows });
+    });
+  }
+  return stores;
 }
 
 function listed<T>(findings: Findings, path: string, list: () => readonly T[]): readonly T[] {
@@ -114,25 +102,5 @@ function listed<T>(findings: Findings, path: string, list: () => readonly T[]): 
     if (!(cause instanceof OfflineError)) throw cause;
     findings.error(path, "there is no readable WAL", "");
     return [];
-  }
-}
-
-/** The stored members, after the changes that only the WAL has. */
-async function membersAt(
-  { rows, index }: Omit<StoredState, "path">,
-  log: WalSurvey["log"] | undefined,
-): Promise<readonly Member[]> {
-  const backend = openMemoryBackend();
-  try {
-    for (const [key, value] of rows) backend.put("members", key, value);
-    const membership = new ClusterMembership(backend);
-    for (const made of log?.changes ?? []) {
-      if (made.index <= index || made.change === undefined) continue;
-      const change = memberChangeOf(made.change);
-      if (membership.check(change) === undefined) membership.change(change);
-    }
-    return membership.members();
-  } finally {
-    await backend.close();
   }
 }

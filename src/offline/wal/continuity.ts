@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Metadata } from "../../api/gen/etcdserverpb.ts";
+import { TermRuns } from "../../base/term-runs.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import { changedId, decodeChangeContext } from "../../core/membership/index.ts";
 import {
@@ -19,7 +20,6 @@ import {
   WalValidator,
 } from "../../core/wal/index.ts";
 import { requestProblem } from "./request.ts";
-import { TermRuns } from "./terms.ts";
 
 /** A membership change in the WAL. */
 export interface LoggedChange {

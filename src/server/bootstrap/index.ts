@@ -32,5 +32,5 @@ export {
 export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
-export { EntryReplayer, replayEntries } from "./replay-entries.ts";
+export { EntryReplayer, replayRuns } from "./replay-entries.ts";
 export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";

@@ -3,7 +3,7 @@
 // `etcdx util recover` on directories that no server has written: members of one restored cluster,
 // with more entries in some logs than in others. test/integration/e2e/recover.test.ts has killed servers.
 
-import { readdirSync, readFileSync, renameSync, writeFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
 import { createServer as createSecureServer } from "node:https";
 import { createServer, type Server } from "node:net";
 import { join } from "node:path";
@@ -207,6 +207,19 @@ test("of a damaged log the store is used, of a damaged store nothing", async () 
   const { code, stderr } = await run("recover D/n1 --data-dir D/third");
   expect(code).toBe(1);
   expect(stderr).toMatch(/none of the directories can be recovered: .*; use a copy of one/);
+});
+
+test("the store of one member is continued with the WAL of another", async () => {
+  for (const at of [0, 1]) await makeMember(at, 3, ["new1", "new2"]);
+  await makeMember(2, 3, ["new1"]);
+  for (const name of ["n0", "n1"]) rmSync(join(folder, name, "member/snap"), { recursive: true });
+  const said = await succeed("recover D/n0 D/n1 D/n2 --data-dir D/made");
+  expect(said).toContain(
+    "Used the store D/n2/member/snap/store.lmdb/data.mdb, up to entry 3.\n" +
+      "Applied entries 4 to 5 of D/n0/member/wal.\nNo acknowledged write is missing.\n",
+  );
+  expect(said).not.toContain("are a quorum");
+  expect(await newKeysIn("D/made")).toEqual(["new1", "new2"]);
 });
 
 test("logs outside the data directories are named in the same order", async () => {

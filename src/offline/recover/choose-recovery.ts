@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { Disk } from "../../base/contracts/disk.ts";
+import { majorityOf } from "../../base/majority.ts";
+import { openMemoryBackend } from "../../core/backend/index.ts";
+import { ClusterMembership, formatId, type Member } from "../../core/membership/index.ts";
+import { decodeConfChange, EntryType } from "../../core/raft/index.ts";
+import {
+  compareEnds,
+  endOf,
+  hasAllCommitted,
+  planRecovery,
+  type RecoveryPlan,
+} from "../../core/recovery/index.ts";
+import { memberChangeOf } from "../../core/replica/index.ts";
+import { type LogRun, runEntries } from "../../core/wal/index.ts";
+import { OfflineError } from "../errors.ts";
+import type { FoundStore, Remains } from "./inspect-data-dir.ts";
+
+export type Plan = RecoveryPlan<FoundStore, LogRun>;
+
+/** What a new cluster is made of, and what follows from that. */
+export interface Recovery {
+  readonly plan: Plan;
+  /** The directory with the last entry; the new member continues its member. */
+  readonly source: Remains;
+  /** All directories that the plan reads, in the order of their use. */
+  readonly used: readonly Remains[];
+  readonly members: readonly Member[];
+  /** The last entry that any directory knows to be committed. It may lie after the plan's end. */
+  readonly commit: number;
+  /** Whether it is proven that no acknowledged write is missing. */
+  readonly isComplete: boolean;
+  /** Later entries that cannot be applied, since entries before them are missing. */
+  readonly dropped: readonly { readonly from: number; readonly run: LogRun }[];
+  /** Whether a quorum of the members could start with their directories as they are. */
+  readonly canResume: boolean;
+}
+
+/** Throws an `OfflineError` if nothing can be recovered, or the directories are of several clusters. */
+export function chooseRecovery(disk: Disk, all: readonly Remains[]): Recovery {
+  refuseStrangers(all);
+  const runs = all.flatMap((remains) => remains.runs);
+  // Of equal stores, that of the most up-to-date member is used, so that one directory is enough.
+  const ranked = all.toSorted((a, b) => compareEnds(b.end ?? NO_ENTRY, a.end ?? NO_ENTRY));
+  const stores = ranked.flatMap((remains) => remains.stores);
+  const plan = planRecovery(
+    stores,
+    ranked.flatMap((remains) => remains.runs),
+  );
+  if (plan === undefined) {
+    const problems = all.flatMap((remains) => remains.problems).join("; ");
+    throw new OfflineError(
+      `none of the directories can be recovered: ${problems}; use a copy of one, or restore a backup`,
+    );
+  }
+  const used = usedBy(plan, all);
+  const commit = Math.max(plan.store?.index ?? 0, ...runs.map((run) => run.commit));
+  const { members, configurations } = membersOf(disk, plan, commit);
+  const witnesses = all.flatMap(({ identity, end }) =>
+    identity && end ? { id: identity.member, end } : [],
+  );
+  const voters = votersOf(members);
+  const canStart = ({ id }: Member): boolean =>
+    all.some((each) => each.identity?.member === id && each.end && each.problems.length === 0);
+  return {
+    plan,
+    source: used.at(-1) as Remains,
+    used: [...new Set(used)],
+    members,
+    commit,
+    isComplete: commit <= plan.end.index && hasAllCommitted(plan.end, witnesses, configurations),
+    dropped: runs
+      .filter((run) => run.last > run.base && compareEnds(endOf(run), plan.end) > 0)
+      .map((run) => ({ run, from: Math.min(run.last, Math.max(run.base, plan.end.index) + 1) })),
+    canResume: voters.filter(canStart).length >= majorityOf(voters.length),
+  };
+}
+
+const NO_ENTRY = { index: 0, term: 0 };
+
+export function votersOf(members: readonly Member[]): readonly Member[] {
+  return members.filter(({ isLearner }) => !isLearner);
+}
+
+function usedBy({ store, steps }: Plan, all: readonly Remains[]): Remains[] {
+  return [
+    ...all.filter(({ stores }) => store !== undefined && stores.includes(store)),
+    ...steps.flatMap(({ run }) => all.filter(({ runs }) => runs.includes(run))),
+  ];
+}
+
+function refuseStrangers(all: readonly Remains[]): void {
+  const known = all.filter(({ identity }) => identity !== undefined);
+  const [first] = known;
+  const stranger = known.find(({ identity }) => identity?.cluster !== first?.identity?.cluster);
+  if (first === undefined || stranger === undefined) return;
+  const [one, other] = [first, stranger].map(
+    ({ dataDir, identity }) => `${dataDir} (${formatId(identity?.cluster ?? 0n)})`,
+  );
+  throw new OfflineError(`${one} and ${other} are of different clusters; name those of one`);
+}
+
+/** The members at the plan's end, and the voters before and after each change that may be uncommitted. */
+function membersOf(disk: Disk, { store, steps }: Plan, commit: number) {
+  const backend = openMemoryBackend();
+  for (const [key, value] of store?.memberRows ?? []) backend.put("members", key, value);
+  const membership = new ClusterMembership(backend);
+  const voterIds = (): bigint[] => votersOf(membership.members()).map(({ id }) => id);
+  const configurations: bigint[][] = [];
+  for (const { run, from, to } of steps) {
+    for (const { type, index, data } of runEntries(disk, run, from, to)) {
+      if (type !== EntryType.confChange) continue;
+      if (index > commit) configurations.push(voterIds());
+      const change = memberChangeOf(decodeConfChange(data));
+      if (membership.check(change) === undefined) membership.change(change);
+    }
+  }
+  return { members: membership.members(), configurations: [...configurations, voterIds()] };
+}
