@@ -18,6 +18,7 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import type { Backend, SharedState } from "./backend.ts";
+import { OperationLog } from "./buffer/operation-log.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { openLmdbBackend } from "./lmdb-backend.ts";
 import { PageChecksums } from "./lmdb-checksums.ts";
@@ -38,7 +39,6 @@ import { PageScrub } from "./lmdb-scrub.ts";
 import { LmdbState } from "./lmdb-state.ts";
 import { readStore, returnToChecksums, storedState } from "./lmdb-stored-state.ts";
 import { readOnlyBackend } from "./lmdb-view.ts";
-import { OperationLog } from "./operation-log.ts";
 import { StoreDamageError } from "./store-damage.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 

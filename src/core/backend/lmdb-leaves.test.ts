@@ -8,6 +8,7 @@ import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { type CountedPiece, KEY_BYTES_MAX } from "./backend.ts";
 import type { BaseView } from "./base-store.ts";
+import { OperationLog } from "./buffer/operation-log.ts";
 import { READ_SLICE_MS } from "./limits.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import {
@@ -19,7 +20,6 @@ import {
   PAGE_LOWER,
 } from "./lmdb-format.ts";
 import { LmdbCorruptionError } from "./lmdb-page.ts";
-import { OperationLog } from "./operation-log.ts";
 import { SliceTimer } from "./slice-timer.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 

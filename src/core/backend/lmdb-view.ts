@@ -6,7 +6,7 @@ import type { DiskFile } from "../../base/contracts/disk.ts";
 import { type Backend, BackendError, type PinnedView, type SharedState } from "./backend.ts";
 import type { BaseStore } from "./base-store.ts";
 import { BorrowedValue, lendingRows } from "./borrowed-rows.ts";
-import { BufferedBackend } from "./buffered-backend.ts";
+import { BufferedBackend } from "./buffer/index.ts";
 import { CACHED_PAGES } from "./limits.ts";
 import { PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
 import { descriptorBytes, LeafReader } from "./lmdb-leaves.ts";

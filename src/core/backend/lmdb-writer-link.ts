@@ -7,9 +7,9 @@ import { threadUrl } from "../../base/thread-url.ts";
 import type { ScrubProgress } from "./backend.ts";
 import { BackendError, DefragmentError } from "./backend.ts";
 import type { IndexStep } from "./base-store.ts";
+import type { OperationLog } from "./buffer/operation-log.ts";
+import { OperationPacker, type PackedOperations } from "./buffer/packed-operations.ts";
 import type { IndexProgress, WriterAnswer, WriterData, WriterRequest } from "./lmdb-writer.ts";
-import type { OperationLog } from "./operation-log.ts";
-import { OperationPacker, type PackedOperations } from "./packed-operations.ts";
 import { StoreDamageError } from "./store-damage.ts";
 
 type AnswerOf<Kind> = Extract<WriterAnswer, { kind: Kind }>;

@@ -10,11 +10,11 @@ import { freeBytes } from "../../base/free-bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import type { ScrubProgress } from "./backend.ts";
 import type { IndexStep } from "./base-store.ts";
+import { type PackedOperations, spareOf } from "./buffer/packed-operations.ts";
+import { type RowPosition, SortedOperations } from "./buffer/sorted-operations.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
 import { PageChecksums } from "./lmdb-checksums.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
-import { type PackedOperations, spareOf } from "./packed-operations.ts";
-import { type RowPosition, SortedOperations } from "./sorted-operations.ts";
 import { StoreDamageError } from "./store-damage.ts";
 
 export interface IndexProgress {

@@ -3,10 +3,10 @@
 import { binaryString, bytesOf } from "../../base/binary-string.ts";
 import type { Backend, BackendOptions, RowVisitor } from "./backend.ts";
 import type { BaseStore, BaseView, IndexFlush } from "./base-store.ts";
-import { BufferedBackend } from "./buffered-backend.ts";
-import { type OperationLog, visitOperations } from "./operation-log.ts";
+import { BufferedBackend } from "./buffer/index.ts";
+import { type OperationLog, visitOperations } from "./buffer/operation-log.ts";
+import { SortedOperations } from "./buffer/sorted-operations.ts";
 import { OrderedMap } from "./ordered-map.ts";
-import { SortedOperations } from "./sorted-operations.ts";
 import { TABLES } from "./tables.ts";
 
 const ROW_OVERHEAD_BYTES = 32;

@@ -3,8 +3,8 @@
 // Splits a large flush of the index into key ranges, so that the writer thread holds a copy of only
 // one of them at a time.
 
-import { compareSlices } from "../../base/binary-string.ts";
-import { compareBytes } from "../../base/bytes.ts";
+import { compareSlices } from "../../../base/binary-string.ts";
+import { compareBytes } from "../../../base/bytes.ts";
 import { HEADER_BYTES, type OperationLog, visitOperations } from "./operation-log.ts";
 import type { PackedOperations } from "./packed-operations.ts";
 import type { RowPosition } from "./sorted-operations.ts";

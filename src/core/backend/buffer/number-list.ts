@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes } from "../../base/free-bytes.ts";
+import { freeBytes } from "../../../base/free-bytes.ts";
 
 const FIRST_LENGTH = 8;
 

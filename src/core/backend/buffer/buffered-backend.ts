@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { errorText } from "../../base/error-text.ts";
-import { failpoint } from "../../base/failpoint.ts";
-import { invariant } from "../../base/invariant.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { failpoint } from "../../../base/failpoint.ts";
+import { invariant } from "../../../base/invariant.ts";
 import {
   type Backend,
   BackendError,
@@ -17,19 +17,19 @@ import {
   type PinnedView,
   type RowVisitor,
   type ScrubProgress,
-} from "./backend.ts";
-import type { WritePace } from "./background-scheduler.ts";
-import type { BaseStore } from "./base-store.ts";
-import { BorrowedValue, lendingRows } from "./borrowed-rows.ts";
+} from "../backend.ts";
+import type { WritePace } from "../background-scheduler.ts";
+import type { BaseStore } from "../base-store.ts";
+import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
+import { BUFFER_RESERVE_SHARE } from "../limits.ts";
+import type { SliceTimer } from "../slice-timer.ts";
+import type { StoreDamageError } from "../store-damage.ts";
+import { etcdValue, isIndexTable, TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Committer } from "./committer.ts";
 import type { Lane } from "./generation.ts";
-import { BUFFER_RESERVE_SHARE } from "./limits.ts";
 import { MergedOperations, overlaid } from "./merged-scan.ts";
 import { BELOW_ABSENT, BELOW_PRESENT, BELOW_UNKNOWN } from "./operation-log.ts";
 import { NONE } from "./overlay.ts";
-import type { SliceTimer } from "./slice-timer.ts";
-import type { StoreDamageError } from "./store-damage.ts";
-import { etcdValue, isIndexTable, TABLE_NUMBERS, type Table } from "./tables.ts";
 
 /** Work on the store's file as a whole. One runs at a time; `done` settles when it is idle again. */
 type FileState =

@@ -5,11 +5,11 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { describe, expect, it, onTestFinished, vi } from "vitest";
-import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./index.ts";
-import { INDEX_OPERATIONS } from "./limits.ts";
+import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "../index.ts";
+import { INDEX_OPERATIONS } from "../limits.ts";
+import { TABLE_NUMBERS } from "../tables.ts";
 import { OperationLog } from "./operation-log.ts";
 import { SortedOperations } from "./sorted-operations.ts";
-import { TABLE_NUMBERS } from "./tables.ts";
 
 const ALL = new Uint8Array(0);
 const keyOf = (number: number): Buffer => Buffer.from(`key-${String(number).padStart(6, "0")}`);

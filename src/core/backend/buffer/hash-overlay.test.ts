@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { binaryString } from "../../base/binary-string.ts";
+import { binaryString } from "../../../base/binary-string.ts";
+import { TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Generation } from "./generation.ts";
 import { HashOverlay } from "./hash-overlay.ts";
 import { keyHash } from "./key-hash.ts";
 import { BELOW_ABSENT, OperationLog } from "./operation-log.ts";
 import { NONE } from "./overlay.ts";
-import { TABLE_NUMBERS, type Table } from "./tables.ts";
 
 const KEYS = 5000;
 const keyAt = (at: number): Uint8Array => Buffer.from(`key${(at * 7919) % KEYS}`);

@@ -9,14 +9,13 @@
 // A flush starts only at the end of a commit, so the index on disk is never ahead of the rows. After
 // a failure no commit starts again.
 
-import { META_KEYS } from "../../api/storage-schema.ts";
-import { errorText } from "../../base/error-text.ts";
-import { failpoint } from "../../base/failpoint.ts";
-import { type Backend, BackendError, type Boundary, type IndexUrgency } from "./backend.ts";
-import type { WritePace } from "./background-scheduler.ts";
-import type { BaseStore } from "./base-store.ts";
-import type { FileUsage } from "./file-bound.ts";
-import { type Generation, Lane } from "./generation.ts";
+import { META_KEYS } from "../../../api/storage-schema.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { failpoint } from "../../../base/failpoint.ts";
+import { type Backend, BackendError, type Boundary, type IndexUrgency } from "../backend.ts";
+import type { WritePace } from "../background-scheduler.ts";
+import type { BaseStore } from "../base-store.ts";
+import type { FileUsage } from "../file-bound.ts";
 import {
   BUFFER_BYTES_MAX,
   COMMIT_BYTES,
@@ -28,9 +27,10 @@ import {
   INDEX_SCALE_MAX,
   PRESSURE_BEHIND,
   STEP_PAGES_MAX,
-} from "./limits.ts";
-import { boundaryRows, INDEX_REVISION_KEY, indexRevisionRow } from "./state-rows.ts";
-import { TABLE_NUMBERS, type Table } from "./tables.ts";
+} from "../limits.ts";
+import { boundaryRows, INDEX_REVISION_KEY, indexRevisionRow } from "../state-rows.ts";
+import { TABLE_NUMBERS, type Table } from "../tables.ts";
+import { type Generation, Lane } from "./generation.ts";
 
 type CommitState =
   | { readonly kind: "idle" }

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { freeBytes } from "../../base/free-bytes.ts";
+import { freeBytes } from "../../../base/free-bytes.ts";
 import { keyHash } from "./key-hash.ts";
 import { NumberList } from "./number-list.ts";
 import { BELOW_PRESENT, BELOW_UNKNOWN, type OperationLog } from "./operation-log.ts";

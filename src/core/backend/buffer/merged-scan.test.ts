@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { openLmdbBackend } from "./index.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { openLmdbBackend } from "../index.ts";
 
 const ROWS = 200;
 const name = (row: number): Uint8Array => Buffer.from(String(row).padStart(4, "0"));

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareSlices } from "../../base/binary-string.ts";
+import { compareSlices } from "../../../base/binary-string.ts";
 import type { OperationLog } from "./operation-log.ts";
 
 /** No operation of this key. */

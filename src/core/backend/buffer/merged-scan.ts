@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareSlices } from "../../base/binary-string.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { RowVisitor } from "./backend.ts";
+import { compareSlices } from "../../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import type { RowVisitor } from "../backend.ts";
 import type { Generation } from "./generation.ts";
 import type { OperationLog } from "./operation-log.ts";
 import { NONE, type OverlayCursor } from "./overlay.ts";

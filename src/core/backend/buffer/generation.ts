@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareBytes } from "../../base/bytes.ts";
+import { compareBytes } from "../../../base/bytes.ts";
+import { TABLE_NUMBERS, TABLES } from "../tables.ts";
 import { AppendOverlay } from "./append-overlay.ts";
 import { HashOverlay } from "./hash-overlay.ts";
 import { OperationLog } from "./operation-log.ts";
 import type { Overlay } from "./overlay.ts";
 import type { RowPosition } from "./sorted-operations.ts";
-import { TABLE_NUMBERS, TABLES } from "./tables.ts";
 
 /** Tables that grow at their end. */
 const APPENDED: ReadonlySet<number> = new Set([TABLE_NUMBERS.key]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { invariant } from "../../base/invariant.ts";
+import { invariant } from "../../../base/invariant.ts";
 
 /** Small operations share chunks of up to this size; a larger one has a chunk of its own. */
 export const CHUNK_BYTES = 1 << 20;
