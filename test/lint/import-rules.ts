@@ -326,7 +326,7 @@ export const banRules: readonly BanRule[] = [
     folder,
     names: storeBans,
     foreignImports: true,
-    // The only folder that uses LMDB.
-    except: ["core/backend/lmdb"],
+    // The only folders that use LMDB and its file.
+    except: ["core/backend/lmdb", "core/backend/pages"],
   })),
 ];

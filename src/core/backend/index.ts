@@ -57,17 +57,9 @@ export {
 export * from "./limits.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
 export { compactingDirectory, placeCopy } from "./lmdb-compaction.ts";
-export { LmdbFile } from "./lmdb-file.ts";
-export * as lmdbFormat from "./lmdb-format.ts";
-export { LmdbLoad } from "./lmdb-load.ts";
-export { markStore } from "./lmdb-mark.ts";
-export { LmdbCorruptionError } from "./lmdb-page.ts";
-export { PAGE_FORMAT, PageSnapshot } from "./lmdb-page-snapshot.ts";
-export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
-export { readStore, storedState } from "./lmdb-stored-state.ts";
-export type { LmdbTree } from "./lmdb-tree.ts";
 export { type CommittedView, readOnlyBackend, sharedView } from "./lmdb-view.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
+export * from "./pages/index.ts";
 export { SliceTimer } from "./slice-timer.ts";
 export { boundaryRows, indexRevisionOf, indexRevisionRow } from "./state-rows.ts";
 export {

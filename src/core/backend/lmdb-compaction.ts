@@ -35,9 +35,9 @@ import { invariant } from "../../base/invariant.ts";
 import { OperationLog } from "./buffer/operation-log.ts";
 import type { SortedOperations } from "./buffer/sorted-operations.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
-import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
 import { spaceLeft } from "./lmdb-space.ts";
 import { syncPath } from "./lmdb-sync.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./pages/format.ts";
 import { TABLES } from "./tables.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */

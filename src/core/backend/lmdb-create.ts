@@ -2,16 +2,16 @@
 //
 // A store is created under another name, closed, and renamed when it is complete and durable. LMDB
 // writes a new file in many steps, and a file left between the first two would never be synced
-// again, see lmdb-meta.ts.
+// again, see pages/meta.ts.
 
 import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { DirectoryOps } from "./backend.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
-import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
 import { requireSpace } from "./lmdb-space.ts";
 import { syncPath } from "./lmdb-sync.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./pages/format.ts";
 
 /** The real disk, as used by LMDB. */
 export const NODE_DIRECTORY_OPS: DirectoryOps = {

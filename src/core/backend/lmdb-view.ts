@@ -8,12 +8,12 @@ import type { BaseStore } from "./base-store.ts";
 import { BorrowedValue, lendingRows } from "./borrowed-rows.ts";
 import { BufferedBackend } from "./buffer/index.ts";
 import { CACHED_PAGES } from "./limits.ts";
-import { PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
-import { descriptorBytes, LeafReader } from "./lmdb-leaves.ts";
-import { type Meta, metaOfState } from "./lmdb-meta.ts";
-import type { StoreBytes } from "./lmdb-page.ts";
-import { LmdbState } from "./lmdb-state.ts";
-import { storedState } from "./lmdb-stored-state.ts";
+import { PageChecksums, verifiedFile } from "./pages/checksums.ts";
+import { descriptorBytes, LeafReader } from "./pages/leaves.ts";
+import { type Meta, metaOfState } from "./pages/meta.ts";
+import { LmdbState } from "./pages/state.ts";
+import { storedState } from "./pages/stored-state.ts";
+import type { StoreBytes } from "./pages/tree-page.ts";
 import { TABLE_NUMBERS } from "./tables.ts";
 
 export type CommittedView = Pick<PinnedView, "scan"> & Pick<Backend, "get">;

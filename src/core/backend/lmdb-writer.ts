@@ -13,8 +13,8 @@ import type { IndexStep } from "./base-store.ts";
 import { type PackedOperations, spareOf } from "./buffer/packed-operations.ts";
 import { type RowPosition, SortedOperations } from "./buffer/sorted-operations.ts";
 import { LmdbEnvironment } from "./lmdb.ts";
-import { PageChecksums } from "./lmdb-checksums.ts";
 import { StoreCopy } from "./lmdb-compaction.ts";
+import { PageChecksums } from "./pages/checksums.ts";
 import { StoreDamageError } from "./store-damage.ts";
 
 export interface IndexProgress {

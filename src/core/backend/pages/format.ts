@@ -13,7 +13,7 @@
 
 /** The file's name in a store's directory. */
 export const DATA_FILE = "data.mdb";
-/** Our own file next to it, see lmdb-checksum-file.ts. */
+/** Our own file next to it, see pages/checksum-file.ts. */
 export const CHECKSUM_FILE = "checksums";
 
 export const PAGE_BYTES = 4096;

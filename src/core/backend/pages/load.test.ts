@@ -2,15 +2,15 @@
 
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { isThorough } from "../../../test/support/harness/thorough.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { type Backend, KEY_BYTES_MAX } from "./backend.ts";
-import { LmdbLoad } from "./index.ts";
-import { openLmdbBackend } from "./lmdb-backend.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../../../test/support/harness/thorough.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+import { type Backend, KEY_BYTES_MAX } from "../backend.ts";
+import { LmdbLoad } from "../index.ts";
+import { openLmdbBackend } from "../lmdb-backend.ts";
+import type { Table } from "../tables.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import type { Table } from "./tables.ts";
 
 const disk = new NodeDisk();
 type Rows = ReadonlyMap<string, Buffer>;

@@ -15,14 +15,14 @@
 
 import fs from "node:fs";
 import { join } from "node:path";
-import { crc32c } from "../../base/crc32c.ts";
-import { FILE_MODE } from "../../base/file-modes.ts";
-import { errorCode } from "../../base/system-error.ts";
-import { PageChecksums } from "./lmdb-checksums.ts";
-import { CHECKSUM_FILE, PAGE_BYTES, STATE_BYTES } from "./lmdb-format.ts";
-import { metaOfState } from "./lmdb-meta.ts";
-import type { PageRun } from "./lmdb-page.ts";
-import { syncPath } from "./lmdb-sync.ts";
+import { crc32c } from "../../../base/crc32c.ts";
+import { FILE_MODE } from "../../../base/file-modes.ts";
+import { errorCode } from "../../../base/system-error.ts";
+import { syncPath } from "../lmdb-sync.ts";
+import { PageChecksums } from "./checksums.ts";
+import { CHECKSUM_FILE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
+import { metaOfState } from "./meta.ts";
+import type { PageRun } from "./tree-page.ts";
 
 /** A new format gets another magic number. */
 const MAGIC = 0x78_73_75_32;

@@ -2,11 +2,11 @@
 
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { LmdbFile, openLmdbBackend } from "./index.ts";
-import { accountForPages } from "./lmdb-free-list.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+import { LmdbFile, openLmdbBackend } from "../index.ts";
+import { accountForPages } from "./free-list.ts";
 
 /** Of ten pages, 2, 3 and 9 are in use. */
 function account(...records: number[][]) {

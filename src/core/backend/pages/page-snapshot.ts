@@ -6,18 +6,18 @@
 // their count (4 bytes each, little-endian), and ends with a run of no pages. Free pages are left
 // out.
 
-import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
-import { invariant } from "../../base/invariant.ts";
-import type { PinnedView, SharedState } from "./backend.ts";
-import { LAYOUT } from "./lmdb.ts";
-import { PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
+import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { PinnedView, SharedState } from "../backend.ts";
+import { LAYOUT } from "../lmdb.ts";
+import { PageChecksums, verifiedFile } from "./checksums.ts";
+import { FIRST_TREE_PAGE, LMDB_VERSION, PAGE_BYTES } from "./format.ts";
+import { descriptorBytes } from "./leaves.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { FIRST_TREE_PAGE, LMDB_VERSION, PAGE_BYTES } from "./lmdb-format.ts";
-import { descriptorBytes } from "./lmdb-leaves.ts";
-import { metaPages } from "./lmdb-mark.ts";
-import { metaOfState } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageRun, type StoreBytes } from "./lmdb-page.ts";
-import { runsOf } from "./lmdb-used-pages.ts";
+import { metaPages } from "./mark.ts";
+import { metaOfState } from "./meta.ts";
+import { LmdbCorruptionError, type PageRun, type StoreBytes } from "./tree-page.ts";
+import { runsOf } from "./used-pages.ts";
 
 /**
  * A member that names the same form can use the page snapshot. Releases without checksums name

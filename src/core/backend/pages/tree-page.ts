@@ -3,10 +3,11 @@
 // The parser for pages of the live store's file. LMDB maps its file and trusts every number in it;
 // here every number is checked first, so that a damaged file can be read.
 
-import { compareSlices } from "../../base/binary-string.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import type { DiskFile } from "../../base/contracts/disk.ts";
-import { fromHalves } from "../../base/halves.ts";
+import { compareSlices } from "../../../base/binary-string.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { fromHalves } from "../../../base/halves.ts";
+import { StoreDamageError } from "../store-damage.ts";
 import {
   DEPTH_MAX,
   FIRST_TREE_PAGE,
@@ -26,8 +27,7 @@ import {
   PAGE_LOWER,
   PAGE_RUN,
   PAGE_UPPER,
-} from "./lmdb-format.ts";
-import { StoreDamageError } from "./store-damage.ts";
+} from "./format.ts";
 
 /** A page that LMDB cannot have written. */
 export class LmdbCorruptionError extends StoreDamageError {

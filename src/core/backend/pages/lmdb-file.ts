@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { compareBytes } from "../../base/bytes.ts";
-import { checkBranches } from "./lmdb-branches.ts";
-import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
-import { accountForPages, type PageAccount } from "./lmdb-free-list.ts";
-import { chooseMeta, type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
-import { usedPages } from "./lmdb-used-pages.ts";
-import { describeTable, FREE_LIST, TABLE_LIST } from "./store-damage.ts";
+import { compareBytes } from "../../../base/bytes.ts";
+import { describeTable, FREE_LIST, TABLE_LIST } from "../store-damage.ts";
+import { checkBranches } from "./branches.ts";
+import { FIRST_TREE_PAGE } from "./format.ts";
+import { accountForPages, type PageAccount } from "./free-list.ts";
+import { chooseMeta, type Meta, type Tree, treeOf } from "./meta.ts";
+import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./tree-page.ts";
+import { usedPages } from "./used-pages.ts";
 
 /** Pages cached for lookups: 16 MB. */
 const CACHED_PAGES = 4096;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
-import type { Tree } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageRun, type PageSource, TreePage } from "./lmdb-page.ts";
+import { FIRST_TREE_PAGE } from "./format.ts";
+import type { Tree } from "./meta.ts";
+import { LmdbCorruptionError, type PageRun, type PageSource, TreePage } from "./tree-page.ts";
 
 /**
  * Marks the pages of these trees, one byte for each page of the store. Reads their branches, and

@@ -4,12 +4,12 @@
 // for the disk when it reads them. No transaction is held, so a page may be reused meanwhile. That
 // does no harm: nothing that is read here is served, and the parser rejects what is not a page.
 
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { READ_AHEAD_BYTES_MAX, READ_AHEAD_READS_MAX } from "./limits.ts";
-import { PAGE_BYTES } from "./lmdb-format.ts";
-import { livePages } from "./lmdb-leaves.ts";
-import type { Tree } from "./lmdb-meta.ts";
-import { type PageRun, TreePage } from "./lmdb-page.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { READ_AHEAD_BYTES_MAX, READ_AHEAD_READS_MAX } from "../limits.ts";
+import { PAGE_BYTES } from "./format.ts";
+import { livePages } from "./leaves.ts";
+import type { Tree } from "./meta.ts";
+import { type PageRun, TreePage } from "./tree-page.ts";
 
 /** Fills `target` from a position of the store's file, off the main thread. */
 export type AsyncRead = (target: Uint8Array, position: number) => Promise<unknown>;

@@ -6,16 +6,16 @@
 
 import fs from "node:fs";
 import { join } from "node:path";
-import { errorCode } from "../../base/system-error.ts";
-import type { ScrubProgress } from "./backend.ts";
-import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "./limits.ts";
-import type { PageChecksums } from "./lmdb-checksums.ts";
-import { DATA_FILE, PAGE_BYTES } from "./lmdb-format.ts";
-import { LeafReader } from "./lmdb-leaves.ts";
-import type { TreeShape } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageRun, type PageSource } from "./lmdb-page.ts";
-import type { LmdbState } from "./lmdb-state.ts";
-import { FREE_LIST, TABLE_LIST, withTable } from "./store-damage.ts";
+import { errorCode } from "../../../base/system-error.ts";
+import type { ScrubProgress } from "../backend.ts";
+import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "../limits.ts";
+import { FREE_LIST, TABLE_LIST, withTable } from "../store-damage.ts";
+import type { PageChecksums } from "./checksums.ts";
+import { DATA_FILE, PAGE_BYTES } from "./format.ts";
+import { LeafReader } from "./leaves.ts";
+import type { TreeShape } from "./meta.ts";
+import type { LmdbState } from "./state.ts";
+import { LmdbCorruptionError, type PageRun, type PageSource } from "./tree-page.ts";
 
 const CHUNK_BYTES = 64 * PAGE_BYTES;
 /** V8 takes a resizable buffer from the system in whole pages, so it is aligned as O_DIRECT needs it. */

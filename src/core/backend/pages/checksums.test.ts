@@ -14,14 +14,17 @@ import {
 import { join } from "node:path";
 import { open } from "lmdb";
 import { describe, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import type { Backend, SharedState } from "./backend.ts";
-import { OperationLog } from "./buffer/operation-log.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
-import { openLmdbBackend } from "./lmdb-backend.ts";
-import { PageChecksums } from "./lmdb-checksums.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+import type { Backend, SharedState } from "../backend.ts";
+import { OperationLog } from "../buffer/operation-log.ts";
+import { LmdbEnvironment } from "../lmdb.ts";
+import { openLmdbBackend } from "../lmdb-backend.ts";
+import { readOnlyBackend } from "../lmdb-view.ts";
+import { StoreDamageError } from "../store-damage.ts";
+import { TABLE_NUMBERS } from "../tables.ts";
+import { PageChecksums } from "./checksums.ts";
 import {
   CHECKSUM_FILE,
   DATA_FILE,
@@ -31,16 +34,13 @@ import {
   META_TRANSACTION,
   PAGE_BYTES,
   TABLE_ROOT,
-} from "./lmdb-format.ts";
-import { LeafReader } from "./lmdb-leaves.ts";
-import { newestMeta } from "./lmdb-meta.ts";
-import { PageSnapshot } from "./lmdb-page-snapshot.ts";
-import { PageScrub } from "./lmdb-scrub.ts";
-import { LmdbState } from "./lmdb-state.ts";
-import { readStore, returnToChecksums, storedState } from "./lmdb-stored-state.ts";
-import { readOnlyBackend } from "./lmdb-view.ts";
-import { StoreDamageError } from "./store-damage.ts";
-import { TABLE_NUMBERS } from "./tables.ts";
+} from "./format.ts";
+import { LeafReader } from "./leaves.ts";
+import { newestMeta } from "./meta.ts";
+import { PageSnapshot } from "./page-snapshot.ts";
+import { PageScrub } from "./scrub.ts";
+import { LmdbState } from "./state.ts";
+import { readStore, returnToChecksums, storedState } from "./stored-state.ts";
 
 const disk = new NodeDisk();
 const START = new Uint8Array(0);

@@ -3,16 +3,16 @@
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { createSha256 } from "../../platform/sha256.ts";
-import type { Backend, SharedState } from "./backend.ts";
-import { openLmdbBackend } from "./lmdb-backend.ts";
-import { CHECKSUM_FILE, DATA_FILE } from "./lmdb-format.ts";
-import { PageSnapshot } from "./lmdb-page-snapshot.ts";
-import { PageSnapshotIntake } from "./lmdb-page-snapshot-intake.ts";
-import { readStore } from "./lmdb-stored-state.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+import { createSha256 } from "../../../platform/sha256.ts";
+import type { Backend, SharedState } from "../backend.ts";
+import { openLmdbBackend } from "../lmdb-backend.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "./format.ts";
+import { PageSnapshot } from "./page-snapshot.ts";
+import { PageSnapshotIntake } from "./page-snapshot-intake.ts";
+import { readStore } from "./stored-state.ts";
 
 const disk = new NodeDisk();
 

@@ -5,19 +5,19 @@
 // states. The replaced ones are still in the file, and are verified, since their copies are about to
 // get checksums.
 
-import { compareSlices } from "../../base/binary-string.ts";
-import { equalBytes } from "../../base/bytes.ts";
-import { BackendError, type ScrubProgress } from "./backend.ts";
-import { CACHED_PAGES_OF_WRITER } from "./limits.ts";
-import { ChecksumWriter } from "./lmdb-checksum-file.ts";
-import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
-import { LeafReader, livePages } from "./lmdb-leaves.ts";
-import { metaOfState, newestMeta, type TreeShape } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageRun, type StoreBytes, TreePage } from "./lmdb-page.ts";
-import { PageScrub, readRun } from "./lmdb-scrub.ts";
-import { ALL_KEYS, LmdbState } from "./lmdb-state.ts";
-import { FREE_LIST, TABLE_LIST, withTable } from "./store-damage.ts";
-import { TABLES } from "./tables.ts";
+import { compareSlices } from "../../../base/binary-string.ts";
+import { equalBytes } from "../../../base/bytes.ts";
+import { BackendError, type ScrubProgress } from "../backend.ts";
+import { CACHED_PAGES_OF_WRITER } from "../limits.ts";
+import { FREE_LIST, TABLE_LIST, withTable } from "../store-damage.ts";
+import { TABLES } from "../tables.ts";
+import { ChecksumWriter } from "./checksum-file.ts";
+import { type PageChecksums, verifiedFile } from "./checksums.ts";
+import { LeafReader, livePages } from "./leaves.ts";
+import { metaOfState, newestMeta, type TreeShape } from "./meta.ts";
+import { PageScrub, readRun } from "./scrub.ts";
+import { ALL_KEYS, LmdbState } from "./state.ts";
+import { LmdbCorruptionError, type PageRun, type StoreBytes, TreePage } from "./tree-page.ts";
 
 const NO_TREE: TreeShape = { root: undefined, depth: 0 };
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { CreateDigest, Digest } from "../../base/contracts/digest.ts";
-import type { DiskFile } from "../../base/contracts/disk.ts";
-import { BackendError } from "./backend.ts";
-import { encodeChecksums } from "./lmdb-checksum-file.ts";
-import { ChecksumStream } from "./lmdb-checksums.ts";
-import { PAGE_BYTES } from "./lmdb-format.ts";
-import { newestMeta } from "./lmdb-meta.ts";
-import { RUN_HEAD_BYTES } from "./lmdb-page-snapshot.ts";
+import type { CreateDigest, Digest } from "../../../base/contracts/digest.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { BackendError } from "../backend.ts";
+import { encodeChecksums } from "./checksum-file.ts";
+import { ChecksumStream } from "./checksums.ts";
+import { PAGE_BYTES } from "./format.ts";
+import { newestMeta } from "./meta.ts";
+import { RUN_HEAD_BYTES } from "./page-snapshot.ts";
 
 /** A page snapshot on its way is followed by its SHA-256. */
 export const PAGE_SNAPSHOT_HASH_BYTES = 32;

@@ -4,10 +4,10 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { open } from "lmdb";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { NodeDisk } from "../../platform/node-disk.ts";
-import { type Backend, LmdbCorruptionError, markStore, openLmdbBackend } from "./index.ts";
-import { META_FLAGS, META_NOT_FLUSHED, META_TRANSACTION } from "./lmdb-format.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
+import { type Backend, LmdbCorruptionError, markStore, openLmdbBackend } from "../index.ts";
+import { META_FLAGS, META_NOT_FLUSHED, META_TRANSACTION } from "./format.ts";
 
 const PAGE_BYTES = 4096;
 const NOTE = PAGE_BYTES / 2;

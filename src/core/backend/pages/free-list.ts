@@ -4,8 +4,8 @@
 // allocator, whose records differ from upstream LMDB's: after the number of entries come entries of
 // 8 bytes, where 0 is padding, a positive one is a page, and -n is followed by the first of n pages.
 
-import { FIRST_TREE_PAGE } from "./lmdb-format.ts";
-import type { PageRun } from "./lmdb-page.ts";
+import { FIRST_TREE_PAGE } from "./format.ts";
+import type { PageRun } from "./tree-page.ts";
 
 const ENTRY_BYTES = 8;
 const FREE = 2;

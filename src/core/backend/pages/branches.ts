@@ -4,9 +4,9 @@
 // number in it kills the process without a message. Startup waits for this check, so it reads a
 // limited number of pages.
 
-import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
-import type { TreeShape } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type PageSource, TreePage } from "./lmdb-page.ts";
+import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import type { TreeShape } from "./meta.ts";
+import { LmdbCorruptionError, type PageSource, TreePage } from "./tree-page.ts";
 
 /** Maximum number of pages checked; a million keys have twice as many branches. */
 export const BRANCH_PAGES_MAX = 512;

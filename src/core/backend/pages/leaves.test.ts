@@ -4,13 +4,15 @@ import { closeSync, openSync, readFileSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import fc from "fast-check";
 import { expect, onTestFinished, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { type CountedPiece, KEY_BYTES_MAX } from "./backend.ts";
-import type { BaseView } from "./base-store.ts";
-import { OperationLog } from "./buffer/operation-log.ts";
-import { READ_SLICE_MS } from "./limits.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { type CountedPiece, KEY_BYTES_MAX } from "../backend.ts";
+import type { BaseView } from "../base-store.ts";
+import { OperationLog } from "../buffer/operation-log.ts";
+import { READ_SLICE_MS } from "../limits.ts";
+import { LmdbEnvironment } from "../lmdb.ts";
+import { SliceTimer } from "../slice-timer.ts";
+import { TABLE_NUMBERS } from "../tables.ts";
 import {
   DATA_FILE,
   LMDB_HEADER_BYTES,
@@ -18,10 +20,8 @@ import {
   PAGE_BYTES,
   PAGE_KIND,
   PAGE_LOWER,
-} from "./lmdb-format.ts";
-import { LmdbCorruptionError } from "./lmdb-page.ts";
-import { SliceTimer } from "./slice-timer.ts";
-import { TABLE_NUMBERS } from "./tables.ts";
+} from "./format.ts";
+import { LmdbCorruptionError } from "./tree-page.ts";
 
 const TABLE = TABLE_NUMBERS.auth;
 const START = new Uint8Array(0);

@@ -11,11 +11,11 @@
 // - A page that fails a check throws an `LmdbCorruptionError`.
 
 import { fstatSync, readSync } from "node:fs";
-import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
-import type { PageChecksums } from "./lmdb-checksums.ts";
-import { PAGE_BYTES } from "./lmdb-format.ts";
-import type { TreeShape } from "./lmdb-meta.ts";
-import { type CommonPrefixes, type PageSource, type StoreBytes, TreePage } from "./lmdb-page.ts";
+import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import type { PageChecksums } from "./checksums.ts";
+import { PAGE_BYTES } from "./format.ts";
+import type { TreeShape } from "./meta.ts";
+import { type CommonPrefixes, type PageSource, type StoreBytes, TreePage } from "./tree-page.ts";
 
 /** The size of the file is not known without a system call. No page of a real one has this number. */
 const PAGES_MAX = 2 ** 40;

@@ -4,9 +4,9 @@ import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
-import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { LmdbFile, openLmdbBackend } from "./index.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { LmdbFile, openLmdbBackend } from "../index.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
 
 const PAGE_BYTES = 4096;
 const KIND_AT = 18;

@@ -5,9 +5,9 @@
 // Only the writer thread changes them, and only for pages that no reader's state contains: a page
 // keeps its checksum for as long as it keeps its bytes.
 
-import { xxh64Low } from "../../base/xxh64.ts";
-import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./lmdb-format.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+import { xxh64Low } from "../../../base/xxh64.ts";
+import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
 
 /** Address space is reserved for the checksums of a store of 1 TiB. */
 const PAGES_MAX = 2 ** 28;

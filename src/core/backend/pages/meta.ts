@@ -8,7 +8,7 @@
 // transaction back from the first, so the last transaction's number becomes the maximum, and from
 // then on it assumes that every sync is done. `markStore` repairs such a file before it is opened.
 
-import { IS_LITTLE_ENDIAN } from "../../base/byte-order.ts";
+import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import {
   LMDB_MAGIC,
   LMDB_TABLE_BYTES,
@@ -31,8 +31,8 @@ import {
   TABLE_OVERFLOWS,
   TABLE_ROOT,
   TABLE_ROWS,
-} from "./lmdb-format.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+} from "./format.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
 
 /** Where a tree begins. */
 export interface TreeShape {

@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Repairs a store that LMDB has never synced, see lmdb-meta.ts.
+// Repairs a store that LMDB has never synced, see pages/meta.ts.
 
-import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
-import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
-import { LmdbFile } from "./lmdb-file.ts";
+import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
+import type { Disk, DiskFile } from "../../../base/contracts/disk.ts";
 import {
   FIRST_TREE_PAGE,
   KIND_META,
@@ -17,9 +16,10 @@ import {
   META_TRANSACTION,
   META_VERSION,
   PAGE_KIND,
-} from "./lmdb-format.ts";
-import { chooseMeta, type Meta, unmarkedStates } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+} from "./format.ts";
+import { LmdbFile } from "./lmdb-file.ts";
+import { chooseMeta, type Meta, unmarkedStates } from "./meta.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
 
 /**
  * Syncs a store that was never synced and records that in the file; leaves any other store

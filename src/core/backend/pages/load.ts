@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { dirname } from "node:path";
-import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
-import type { DiskFile } from "../../base/contracts/disk.ts";
-import { invariant } from "../../base/invariant.ts";
-import { BackendError } from "./backend.ts";
-import { ChecksumWriter } from "./lmdb-checksum-file.ts";
-import { ChecksumStream } from "./lmdb-checksums.ts";
+import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { BackendError } from "../backend.ts";
+import type { Table } from "../tables.ts";
+import { ChecksumWriter } from "./checksum-file.ts";
+import { ChecksumStream } from "./checksums.ts";
 import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_LEAF,
@@ -34,11 +35,10 @@ import {
   TABLE_OVERFLOWS,
   TABLE_ROOT,
   TABLE_ROWS,
-} from "./lmdb-format.ts";
-import { noteState } from "./lmdb-mark.ts";
-import { newestMeta } from "./lmdb-meta.ts";
-import { LmdbPages, LmdbTree, type TreeSummary } from "./lmdb-tree.ts";
-import type { Table } from "./tables.ts";
+} from "./format.ts";
+import { noteState } from "./mark.ts";
+import { newestMeta } from "./meta.ts";
+import { LmdbPages, LmdbTree, type TreeSummary } from "./tree-writer.ts";
 
 /**
  * Fills empty tables of a store that nothing has open, by writing their trees directly into its

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { ByteCopier } from "../../base/byte-copier.ts";
-import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../base/byte-order.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { fromHalves } from "../../base/halves.ts";
-import { invariant } from "../../base/invariant.ts";
-import { PageRuns } from "../../base/page-runs.ts";
-import { BackendError, KEY_BYTES_MAX } from "./backend.ts";
+import { ByteCopier } from "../../../base/byte-copier.ts";
+import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
+import { EMPTY_BYTES } from "../../../base/bytes.ts";
+import { fromHalves } from "../../../base/halves.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { PageRuns } from "../../../base/page-runs.ts";
+import { BackendError, KEY_BYTES_MAX } from "../backend.ts";
 import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_BRANCH,
@@ -22,7 +22,7 @@ import {
   PAGE_RUN,
   PAGE_TRANSACTION,
   PAGE_UPPER,
-} from "./lmdb-format.ts";
+} from "./format.ts";
 
 const TWO_32 = 2 ** 32;
 

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { invariant } from "../../base/invariant.ts";
-import type { CountedPiece, RowVisitor } from "./backend.ts";
-import { PAGE_BYTES } from "./lmdb-format.ts";
-import type { KeyRange, LeafReader } from "./lmdb-leaves.ts";
-import { type Meta, type Tree, treeOf } from "./lmdb-meta.ts";
-import type { SliceTimer } from "./slice-timer.ts";
-import { StoreDamageError, TABLE_LIST } from "./store-damage.ts";
-import { TABLES } from "./tables.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { CountedPiece, RowVisitor } from "../backend.ts";
+import type { SliceTimer } from "../slice-timer.ts";
+import { StoreDamageError, TABLE_LIST } from "../store-damage.ts";
+import { TABLES } from "../tables.ts";
+import { PAGE_BYTES } from "./format.ts";
+import type { KeyRange, LeafReader } from "./leaves.ts";
+import { type Meta, type Tree, treeOf } from "./meta.ts";
 
 /** The pages that every store has: two metas and the list of tables. */
 const OWN_PAGES = 3;

@@ -4,16 +4,16 @@
 
 import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { equalBytes } from "../../base/bytes.ts";
-import type { DiskFile } from "../../base/contracts/disk.ts";
-import { readChecksums } from "./lmdb-checksum-file.ts";
-import { type PageChecksums, verifiedFile } from "./lmdb-checksums.ts";
+import { equalBytes } from "../../../base/bytes.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { readChecksums } from "./checksum-file.ts";
+import { type PageChecksums, verifiedFile } from "./checksums.ts";
+import { CHECKSUM_FILE, DATA_FILE, PAGE_BYTES } from "./format.ts";
+import { descriptorBytes } from "./leaves.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { CHECKSUM_FILE, DATA_FILE, PAGE_BYTES } from "./lmdb-format.ts";
-import { descriptorBytes } from "./lmdb-leaves.ts";
-import { markedState, noteState } from "./lmdb-mark.ts";
-import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./lmdb-meta.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./lmdb-page.ts";
+import { markedState, noteState } from "./mark.ts";
+import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./meta.ts";
+import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
 
 /**
  * Its one row has the number of the last transaction of a release that writes checksums. An earlier
