@@ -6,7 +6,7 @@ import { isThorough } from "./test/support/harness/thorough.ts";
 /** Tests next to their source that start servers or other processes. */
 const WITH_PROCESSES = [
   "src/cli/completion/completion-scripts.test.ts",
-  "src/core/backend/{crash,defragment,lmdb-opening}.test.ts",
+  "src/core/backend/lmdb/{crash,defragment,opening}.test.ts",
   "src/platform/{file,foreign}-lock.test.ts",
   "src/server/bootstrap/discovery/discovery.test.ts",
   "src/server/config/load-refusals.test.ts",

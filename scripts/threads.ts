@@ -3,7 +3,7 @@
 /** Modules that run as threads or child processes, by the names that `threadUrl` uses. */
 export const threads: Readonly<Record<string, string>> = {
   /** Writes the store. */
-  "lmdb-writer": "src/core/backend/lmdb-writer.ts",
+  "lmdb-writer": "src/core/backend/lmdb/lmdb-writer.ts",
   /** Writes and syncs the WAL. */
   "write-loop": "src/platform/write-loop.ts",
   /** Exports the store. */

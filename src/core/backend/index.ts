@@ -55,9 +55,7 @@ export {
   needsDefragment,
 } from "./file-bound.ts";
 export * from "./limits.ts";
-export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
-export { compactingDirectory, placeCopy } from "./lmdb-compaction.ts";
-export { type CommittedView, readOnlyBackend, sharedView } from "./lmdb-view.ts";
+export * from "./lmdb/index.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
 export * from "./pages/index.ts";
 export { SliceTimer } from "./slice-timer.ts";

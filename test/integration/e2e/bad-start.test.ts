@@ -18,7 +18,7 @@ import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
 import { afterAll, describe, expect, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
-import { LmdbEnvironment } from "../../../src/core/backend/lmdb.ts";
+import { LmdbEnvironment } from "../../../src/core/backend/lmdb/environment.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";

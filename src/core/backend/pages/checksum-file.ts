@@ -18,7 +18,7 @@ import { join } from "node:path";
 import { crc32c } from "../../../base/crc32c.ts";
 import { FILE_MODE } from "../../../base/file-modes.ts";
 import { errorCode } from "../../../base/system-error.ts";
-import { syncPath } from "../lmdb-sync.ts";
+import { syncPath } from "../lmdb/sync.ts";
 import { PageChecksums } from "./checksums.ts";
 import { CHECKSUM_FILE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
 import { metaOfState } from "./meta.ts";

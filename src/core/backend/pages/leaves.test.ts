@@ -10,7 +10,7 @@ import { type CountedPiece, KEY_BYTES_MAX } from "../backend.ts";
 import type { BaseView } from "../base-store.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import { READ_SLICE_MS } from "../limits.ts";
-import { LmdbEnvironment } from "../lmdb.ts";
+import { LmdbEnvironment } from "../lmdb/environment.ts";
 import { SliceTimer } from "../slice-timer.ts";
 import { TABLE_NUMBERS } from "../tables.ts";
 import {

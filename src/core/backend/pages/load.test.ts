@@ -8,7 +8,7 @@ import { isThorough } from "../../../../test/support/harness/thorough.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { type Backend, KEY_BYTES_MAX } from "../backend.ts";
 import { LmdbLoad } from "../index.ts";
-import { openLmdbBackend } from "../lmdb-backend.ts";
+import { openLmdbBackend } from "../lmdb/lmdb-backend.ts";
 import type { Table } from "../tables.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 

@@ -8,7 +8,7 @@ import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { createSha256 } from "../../../platform/sha256.ts";
 import type { Backend, SharedState } from "../backend.ts";
-import { openLmdbBackend } from "../lmdb-backend.ts";
+import { openLmdbBackend } from "../lmdb/lmdb-backend.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "./format.ts";
 import { PageSnapshot } from "./page-snapshot.ts";
 import { PageSnapshotIntake } from "./page-snapshot-intake.ts";

@@ -9,7 +9,7 @@
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { PinnedView, SharedState } from "../backend.ts";
-import { LAYOUT } from "../lmdb.ts";
+import { LAYOUT } from "../lmdb/environment.ts";
 import { PageChecksums, verifiedFile } from "./checksums.ts";
 import { FIRST_TREE_PAGE, LMDB_VERSION, PAGE_BYTES } from "./format.ts";
 import { descriptorBytes } from "./leaves.ts";

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import { openLmdbBackend } from "../index.ts";
-import { compactingDirectory } from "../lmdb-compaction.ts";
+import { compactingDirectory } from "../lmdb/compaction.ts";
 import { defragmentFaults } from "./defragment-entry.ts";
 
 const CHILD = fileURLToPath(new URL("defragment-child.ts", import.meta.url));

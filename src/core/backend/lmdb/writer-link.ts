@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Worker } from "node:worker_threads";
-import { errorText } from "../../base/error-text.ts";
-import { invariant } from "../../base/invariant.ts";
-import { threadUrl } from "../../base/thread-url.ts";
-import type { ScrubProgress } from "./backend.ts";
-import { BackendError, DefragmentError } from "./backend.ts";
-import type { IndexStep } from "./base-store.ts";
-import type { OperationLog } from "./buffer/operation-log.ts";
-import { OperationPacker, type PackedOperations } from "./buffer/packed-operations.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { invariant } from "../../../base/invariant.ts";
+import { threadUrl } from "../../../base/thread-url.ts";
+import type { ScrubProgress } from "../backend.ts";
+import { BackendError, DefragmentError } from "../backend.ts";
+import type { IndexStep } from "../base-store.ts";
+import type { OperationLog } from "../buffer/operation-log.ts";
+import { OperationPacker, type PackedOperations } from "../buffer/packed-operations.ts";
+import { StoreDamageError } from "../store-damage.ts";
 import type { IndexProgress, WriterAnswer, WriterData, WriterRequest } from "./lmdb-writer.ts";
-import { StoreDamageError } from "./store-damage.ts";
 
 type AnswerOf<Kind> = Extract<WriterAnswer, { kind: Kind }>;
 

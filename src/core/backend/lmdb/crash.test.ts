@@ -8,9 +8,9 @@ import { createInterface } from "node:readline";
 import { fileURLToPath } from "node:url";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { type Backend, openLmdbBackend } from "./index.ts";
+import { type Backend, openLmdbBackend } from "../index.ts";
 
-const CHILD = fileURLToPath(new URL("testing/crash-child.ts", import.meta.url));
+const CHILD = fileURLToPath(new URL("../testing/crash-child.ts", import.meta.url));
 const SECTOR_BYTES = 512;
 const PAGE_BYTES = 4096;
 /** Where the package writes the flushed state after a flush: the second half of the first page. */

@@ -5,9 +5,9 @@
 
 import fs from "node:fs";
 import { join } from "node:path";
-import { errorText } from "../../base/error-text.ts";
-import { BackendError, StoreSpaceError } from "./backend.ts";
-import { DATA_FILE } from "./pages/format.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { BackendError, StoreSpaceError } from "../backend.ts";
+import { DATA_FILE } from "../pages/format.ts";
 
 const LOCK_FILE = "lock.mdb";
 /** A store without rows takes a third of that, with all its tables. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setImmediate as nextTurn } from "node:timers/promises";
-import { errorText } from "../../base/error-text.ts";
+import { errorText } from "../../../base/error-text.ts";
 import {
   type Backend,
   BackendError,
@@ -12,25 +12,25 @@ import {
   type RowVisitor,
   type ScrubProgress,
   StoreSpaceError,
-} from "./backend.ts";
-import type { BaseStore, BaseView, IndexFlush } from "./base-store.ts";
-import { BufferedBackend } from "./buffer/index.ts";
-import { IndexParts } from "./buffer/index-parts.ts";
-import type { OperationLog } from "./buffer/operation-log.ts";
-import type { RowPosition } from "./buffer/sorted-operations.ts";
-import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "./limits.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
-import { removeLeftovers } from "./lmdb-compaction.ts";
-import { ensureStore, NODE_DIRECTORY_OPS } from "./lmdb-create.ts";
-import { requireSpace, writeFailure } from "./lmdb-space.ts";
-import { WriterLink } from "./lmdb-writer-link.ts";
-import { PageChecksums } from "./pages/checksums.ts";
-import { PageReadAhead } from "./pages/read-ahead.ts";
-import type { LmdbState } from "./pages/state.ts";
-import { returnToChecksums } from "./pages/stored-state.ts";
-import type { SliceTimer } from "./slice-timer.ts";
-import { StoreDamageError } from "./store-damage.ts";
-import { nextCommitBytes } from "./write-pace.ts";
+} from "../backend.ts";
+import type { BaseStore, BaseView, IndexFlush } from "../base-store.ts";
+import { BufferedBackend } from "../buffer/index.ts";
+import { IndexParts } from "../buffer/index-parts.ts";
+import type { OperationLog } from "../buffer/operation-log.ts";
+import type { RowPosition } from "../buffer/sorted-operations.ts";
+import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "../limits.ts";
+import { PageChecksums } from "../pages/checksums.ts";
+import { PageReadAhead } from "../pages/read-ahead.ts";
+import type { LmdbState } from "../pages/state.ts";
+import { returnToChecksums } from "../pages/stored-state.ts";
+import type { SliceTimer } from "../slice-timer.ts";
+import { StoreDamageError } from "../store-damage.ts";
+import { nextCommitBytes } from "../write-pace.ts";
+import { removeLeftovers } from "./compaction.ts";
+import { ensureStore, NODE_DIRECTORY_OPS } from "./create.ts";
+import { LmdbEnvironment } from "./environment.ts";
+import { requireSpace, writeFailure } from "./space.ts";
+import { WriterLink } from "./writer-link.ts";
 
 /** An environment to read from, and the number of its open views. */
 interface Reading {

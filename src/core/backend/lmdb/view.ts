@@ -2,19 +2,19 @@
 //
 // Reads of a store that this thread has not opened with LMDB.
 
-import type { DiskFile } from "../../base/contracts/disk.ts";
-import { type Backend, BackendError, type PinnedView, type SharedState } from "./backend.ts";
-import type { BaseStore } from "./base-store.ts";
-import { BorrowedValue, lendingRows } from "./borrowed-rows.ts";
-import { BufferedBackend } from "./buffer/index.ts";
-import { CACHED_PAGES } from "./limits.ts";
-import { PageChecksums, verifiedFile } from "./pages/checksums.ts";
-import { descriptorBytes, LeafReader } from "./pages/leaves.ts";
-import { type Meta, metaOfState } from "./pages/meta.ts";
-import { LmdbState } from "./pages/state.ts";
-import { storedState } from "./pages/stored-state.ts";
-import type { StoreBytes } from "./pages/tree-page.ts";
-import { TABLE_NUMBERS } from "./tables.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { type Backend, BackendError, type PinnedView, type SharedState } from "../backend.ts";
+import type { BaseStore } from "../base-store.ts";
+import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
+import { BufferedBackend } from "../buffer/index.ts";
+import { CACHED_PAGES } from "../limits.ts";
+import { PageChecksums, verifiedFile } from "../pages/checksums.ts";
+import { descriptorBytes, LeafReader } from "../pages/leaves.ts";
+import { type Meta, metaOfState } from "../pages/meta.ts";
+import { LmdbState } from "../pages/state.ts";
+import { storedState } from "../pages/stored-state.ts";
+import type { StoreBytes } from "../pages/tree-page.ts";
+import { TABLE_NUMBERS } from "../tables.ts";
 
 export type CommittedView = Pick<PinnedView, "scan"> & Pick<Backend, "get">;
 

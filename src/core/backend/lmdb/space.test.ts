@@ -3,9 +3,9 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { afterEach, expect, test, vi } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { createLmdbStore, openLmdbBackend, StoreSpaceError } from "./index.ts";
-import { writeFailure } from "./lmdb-space.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { createLmdbStore, openLmdbBackend, StoreSpaceError } from "../index.ts";
+import { writeFailure } from "./space.ts";
 
 const PAGE_BYTES = 4096;
 

@@ -6,8 +6,8 @@ import { spawnSync } from "node:child_process";
 import { mkdirSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { openLmdbBackend } from "./index.ts";
+import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
+import { openLmdbBackend } from "../index.ts";
 
 test("a store whose files cannot be opened is an error", async () => {
   for (const file of ["data.mdb", "lock.mdb"]) {
@@ -21,7 +21,7 @@ test("a store whose files cannot be opened is an error", async () => {
 /** Opens a store, and then again with two files left to open. */
 const FEW_FILES = `
   import { openSync, closeSync } from "node:fs";
-  import { LmdbEnvironment } from "${new URL("./lmdb.ts", import.meta.url)}";
+  import { LmdbEnvironment } from "${new URL("./environment.ts", import.meta.url)}";
   const [store] = process.argv.slice(1);
   await new LmdbEnvironment(store).close();
   const opened = [];

@@ -1,21 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The writer thread: executes the main thread's operations and, in between, makes the copy for a
-// defragmentation, see lmdb-compaction.ts.
+// defragmentation, see lmdb/compaction.ts.
 
 import { type MessagePort, parentPort, workerData } from "node:worker_threads";
-import { errorText } from "../../base/error-text.ts";
-import { failpoint } from "../../base/failpoint.ts";
-import { freeBytes } from "../../base/free-bytes.ts";
-import { invariant } from "../../base/invariant.ts";
-import type { ScrubProgress } from "./backend.ts";
-import type { IndexStep } from "./base-store.ts";
-import { type PackedOperations, spareOf } from "./buffer/packed-operations.ts";
-import { type RowPosition, SortedOperations } from "./buffer/sorted-operations.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
-import { StoreCopy } from "./lmdb-compaction.ts";
-import { PageChecksums } from "./pages/checksums.ts";
-import { StoreDamageError } from "./store-damage.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { failpoint } from "../../../base/failpoint.ts";
+import { freeBytes } from "../../../base/free-bytes.ts";
+import { invariant } from "../../../base/invariant.ts";
+import type { ScrubProgress } from "../backend.ts";
+import type { IndexStep } from "../base-store.ts";
+import { type PackedOperations, spareOf } from "../buffer/packed-operations.ts";
+import { type RowPosition, SortedOperations } from "../buffer/sorted-operations.ts";
+import { PageChecksums } from "../pages/checksums.ts";
+import { StoreDamageError } from "../store-damage.ts";
+import { StoreCopy } from "./compaction.ts";
+import { LmdbEnvironment } from "./environment.ts";
 
 export interface IndexProgress {
   readonly written: number;

@@ -5,7 +5,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
-import { isThorough } from "../../../test/support/harness/thorough.ts";
+import { isThorough } from "../../../../test/support/harness/thorough.ts";
 import {
   type Backend,
   DefragmentError,
@@ -14,9 +14,9 @@ import {
   type PinnedView,
   type SharedState,
   sharedView,
-} from "./index.ts";
-import { defragmentFaults, writeDefragmentEntry } from "./testing/defragment-entry.ts";
-import { killDefragmentations } from "./testing/defragment-kills.ts";
+} from "../index.ts";
+import { defragmentFaults, writeDefragmentEntry } from "../testing/defragment-entry.ts";
+import { killDefragmentations } from "../testing/defragment-kills.ts";
 
 const KILLS = isThorough ? 6 : 2;
 /** The first two pages of a file, which LMDB writes at creation. */

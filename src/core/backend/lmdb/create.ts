@@ -6,12 +6,12 @@
 
 import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { DIRECTORY_MODE } from "../../base/file-modes.ts";
-import type { DirectoryOps } from "./backend.ts";
-import { LmdbEnvironment } from "./lmdb.ts";
-import { requireSpace } from "./lmdb-space.ts";
-import { syncPath } from "./lmdb-sync.ts";
-import { CHECKSUM_FILE, DATA_FILE } from "./pages/format.ts";
+import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
+import type { DirectoryOps } from "../backend.ts";
+import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
+import { LmdbEnvironment } from "./environment.ts";
+import { requireSpace } from "./space.ts";
+import { syncPath } from "./sync.ts";
 
 /** The real disk, as used by LMDB. */
 export const NODE_DIRECTORY_OPS: DirectoryOps = {
