@@ -23,8 +23,8 @@ import {
 } from "../base/contracts/disk.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
 import { invariant } from "../base/invariant.ts";
+import { syncPath, syncPathAsync } from "../base/sync-path.ts";
 import { makeDirectories } from "./make-directories.ts";
-import { syncPath, syncPathAsync } from "./sync-path.ts";
 import { type WriteJob, WriteThread } from "./write-thread.ts";
 
 /** One write call of `fillZeros`; also the size of the shared block of zeros. */

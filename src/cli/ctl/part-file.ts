@@ -3,7 +3,7 @@
 import fs from "node:fs";
 import { dirname } from "node:path";
 import { FILE_MODE } from "../../base/file-modes.ts";
-import { syncOpenFlags } from "../../base/sync-open-flags.ts";
+import { syncPath } from "../../base/sync-path.ts";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
 import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 
@@ -68,7 +68,7 @@ export class PartFile {
       throw failed(`could not rename ${path} to ${target} (${text})`, error);
     }
     this.#isPlaced = true;
-    syncDirectory(dirname(target));
+    syncPath(dirname(target));
   }
 
   /** Removes an incomplete file. */
@@ -80,15 +80,6 @@ export class PartFile {
   #close(): void {
     if (this.#isOpen) fs.closeSync(this.#descriptor);
     this.#isOpen = false;
-  }
-}
-
-function syncDirectory(path: string): void {
-  const descriptor = fs.openSync(path, syncOpenFlags());
-  try {
-    fs.fsyncSync(descriptor);
-  } finally {
-    fs.closeSync(descriptor);
   }
 }
 

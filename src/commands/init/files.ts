@@ -6,9 +6,9 @@ import { randomBytes } from "node:crypto";
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
+import { syncPath } from "../../base/sync-path.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
-import { syncPath } from "../../platform/sync-path.ts";
 
 /** Texts by file name. */
 export type Files = Readonly<Record<string, string>>;

@@ -4,7 +4,7 @@ import { closeSync, openSync, statSync } from "node:fs";
 import { type FileHandle, open, readdir, readFile, rename, rm, writeFile } from "node:fs/promises";
 import { basename, dirname, join } from "node:path";
 import { FILE_MODE } from "../../base/file-modes.ts";
-import { syncOpenFlags } from "../../base/sync-open-flags.ts";
+import { syncPathAsync } from "../../base/sync-path.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import { lastNumberName, rotatedName, rotatedNumbers } from "../../core/audit/index.ts";
 import type { AuditConfig } from "../config/index.ts";
@@ -55,7 +55,7 @@ export class AuditFile {
       if (await endsInsideLine(file, size)) await file.appendFile(NEWLINE);
       await file.appendFile(lines);
       await file.datasync();
-      if (size === 0) await syncDirectory(dirname(path));
+      if (size === 0) await syncPathAsync(dirname(path));
     } catch (error) {
       // If this fails too, the retry repeats some lines, which is better than losing them.
       await file.truncate(size).catch(() => {});
@@ -85,9 +85,4 @@ async function endsInsideLine(file: FileHandle, size: number): Promise<boolean> 
   if (size === 0) return false;
   const { buffer } = await file.read(Buffer.alloc(1), 0, 1, size - 1);
   return !buffer.equals(NEWLINE);
-}
-
-async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, syncOpenFlags());
-  await directory.sync().finally(() => directory.close());
 }

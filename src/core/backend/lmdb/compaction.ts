@@ -32,13 +32,13 @@ import { join } from "node:path";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { syncPath } from "../../../base/sync-path.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { TABLES } from "../tables.ts";
 import { LmdbEnvironment } from "./environment.ts";
 import { spaceLeft } from "./space.ts";
-import { syncPath } from "./sync.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
 const STEP_BYTES = 2 * 1024 * 1024;

@@ -7,11 +7,11 @@
 import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
+import { syncPath } from "../../../base/sync-path.ts";
 import type { DirectoryOps } from "../backend.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { LmdbEnvironment } from "./environment.ts";
 import { requireSpace } from "./space.ts";
-import { syncPath } from "./sync.ts";
 
 /** The real disk, as used by LMDB. */
 export const NODE_DIRECTORY_OPS: DirectoryOps = {

@@ -2,7 +2,7 @@
 
 import fs from "node:fs";
 import { promisify } from "node:util";
-import { syncOpenFlags } from "../base/sync-open-flags.ts";
+import { syncOpenFlags } from "./sync-open-flags.ts";
 
 /** Makes a file's content, or a directory's entries, durable. */
 export function syncPath(path: string): void {
@@ -14,7 +14,7 @@ export function syncPath(path: string): void {
   }
 }
 
-/** The same, with the wait for the disk in the thread pool. */
+/** Like `syncPath`, with the wait for the disk in the thread pool. */
 export async function syncPathAsync(path: string): Promise<void> {
   const descriptor = fs.openSync(path, syncOpenFlags());
   try {
