@@ -2,7 +2,11 @@
 
 import fs from "node:fs";
 import { promisify } from "node:util";
-import { syncOpenFlags } from "./sync-open-flags.ts";
+
+/** Windows flushes only handles with write access; POSIX opens directories only for reading. */
+function syncOpenFlags(): "r" | "r+" {
+  return process.platform === "win32" ? "r+" : "r";
+}
 
 /** Makes a file's content, or a directory's entries, durable. */
 export function syncPath(path: string): void {

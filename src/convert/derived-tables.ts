@@ -8,25 +8,25 @@ import type { Disk, DiskFile } from "../base/contracts/disk.ts";
 import { silentLogger } from "../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import {
+  CorruptionError,
   compactingDirectory,
   lmdbFormat,
   placeCopy,
   readOnlyBackend,
   readStore,
-  StoreDamageError,
 } from "../core/backend/index.ts";
 import { MvccStore } from "../core/mvcc/index.ts";
 import { importStoreRows } from "./import-rows.ts";
 
-/** Reads all pages of a store. Throws a `StoreDamageError`, which `isDerived` only if all damage is. */
+/** Reads all pages of a store. Throws a `CorruptionError`, which `isDerived` only if all corruption is. */
 export function verifyPages(file: DiskFile): void {
-  const found: StoreDamageError[] = [];
-  readStore(file).check((problem, table) => found.push(new StoreDamageError(problem, table)));
-  const damage = found.find(({ isDerived }) => !isDerived) ?? found[0];
-  if (damage !== undefined) throw damage;
+  const found: CorruptionError[] = [];
+  readStore(file).check((problem, table) => found.push(new CorruptionError(problem, table)));
+  const corruption = found.find(({ isDerived }) => !isDerived) ?? found[0];
+  if (corruption !== undefined) throw corruption;
 }
 
-/** Compares the derived tables with the rows. Throws a `StoreDamageError`. */
+/** Compares the derived tables with the rows. Throws a `CorruptionError`. */
 export function checkDerivedTables(file: DiskFile): void {
   // Opening adds, in memory, what the index lacks after a crash.
   const check = new MvccStore(readOnlyBackend(file)).beginIndexCheck();
@@ -41,7 +41,7 @@ export function verifyStore(file: DiskFile): void {
 
 /**
  * Replaces a stopped store by a copy of its rows with new derived tables. A crash leaves one of the
- * two. Rejects with a `StoreDamageError`, and changes nothing, if the rows are damaged.
+ * two. Rejects with a `CorruptionError`, and changes nothing, if the rows are corrupt.
  */
 export async function rebuildDerivedTables(disk: Disk, store: string, clock: Clock): Promise<void> {
   const copy = compactingDirectory(store);

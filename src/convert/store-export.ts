@@ -2,7 +2,7 @@
 
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
-import { type Backend, type PinnedView, storeDamageIn } from "../core/backend/index.ts";
+import { type Backend, corruptionIn, type PinnedView } from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { transferring } from "../platform/call-channel.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
@@ -11,7 +11,7 @@ import type { ExportCalls, ExportChunk, ExportJob, ExportParent } from "./export
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
 
-type ExportedStore = Pick<Backend, "pin" | "reportDamage">;
+type ExportedStore = Pick<Backend, "pin" | "reportCorruption">;
 
 export interface StartedExport {
   readonly export: StoreExport;
@@ -81,8 +81,8 @@ export class StoreExport {
   }
 
   #rethrow(error: unknown): never {
-    const damage = storeDamageIn(error);
-    if (damage !== undefined) this.#store.reportDamage(damage);
+    const corruption = corruptionIn(error);
+    if (corruption !== undefined) this.#store.reportCorruption(corruption);
     throw error;
   }
 

@@ -7,7 +7,7 @@
 import { join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
 import { rebuildDerivedTables } from "../convert/index.ts";
-import { lmdbFormat, StoreDamageError } from "../core/backend/index.ts";
+import { CorruptionError, lmdbFormat } from "../core/backend/index.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import { OfflineError } from "./errors.ts";
@@ -65,7 +65,7 @@ export async function rebuildMemberIndex(
     try {
       await rebuildDerivedTables(disk, paths.store, systemClock);
     } catch (cause) {
-      if (!(cause instanceof StoreDamageError)) throw cause;
+      if (!(cause instanceof CorruptionError)) throw cause;
       const text = `the rows of ${paths.storeFile} are corrupt: ${cause.message}; ${REMEDY_RESTORE}`;
       throw new OfflineError(text, { cause });
     }

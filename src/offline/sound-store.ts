@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// LMDB maps its file and trusts every number in it: damage kills the process without a message. So
+// LMDB maps its file and trusts every number in it: corruption kills the process without a message. So
 // all pages are checked before a tool opens a store.
 
 import type { Disk } from "../base/contracts/disk.ts";
-import { LmdbCorruptionError, readStore } from "../core/backend/index.ts";
+import { CorruptionError, readStore } from "../core/backend/index.ts";
 import { OfflineError } from "./errors.ts";
 import { MeteredDisk } from "./metered-disk.ts";
 import { type ReportProgress, throttleProgress } from "./progress.ts";
@@ -27,16 +27,16 @@ export function requireSoundStore(
   const file = metered.open(path, "read");
   try {
     readStore(file).check((problem) => {
-      throw damaged(path, problem);
+      throw corrupt(path, problem);
     });
   } catch (cause) {
-    if (!(cause instanceof LmdbCorruptionError)) throw cause;
-    throw damaged(path, cause.message);
+    if (!(cause instanceof CorruptionError)) throw cause;
+    throw corrupt(path, cause.message);
   } finally {
     file.close();
   }
 }
 
-function damaged(path: string, problem: string): OfflineError {
+function corrupt(path: string, problem: string): OfflineError {
   return new OfflineError(`the store ${path} is corrupt: ${problem}; ${REMEDY}`);
 }

@@ -6,8 +6,8 @@ import type { Disk } from "../base/contracts/disk.ts";
 import {
   type Backend,
   BackendError,
+  CorruptionError,
   openLmdbBackend,
-  StoreDamageError,
 } from "../core/backend/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
@@ -56,7 +56,7 @@ export async function withStoppedMember<T>(
     }
   } catch (cause) {
     if (cause instanceof BackendError) throw new OfflineError(storeText(cause, request), { cause });
-    if (cause instanceof StoreDamageError) {
+    if (cause instanceof CorruptionError) {
       throw new OfflineError(`the store is corrupt: ${cause.message}; ${remedyFor(cause)}`, {
         cause,
       });

@@ -57,6 +57,7 @@ export const importRules: readonly ImportRule[] = [
   rule(
     "offline/build/replay.ts",
     "offline",
+    "convert",
     "server/bootstrap",
     "member",
     "core",

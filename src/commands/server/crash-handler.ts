@@ -7,7 +7,7 @@ import { errorCode } from "../../base/system-error.ts";
 const CALLER = "server/crash-handler.ts";
 /** Node's own exit code for an exception that nobody caught. */
 const EXIT_CODE = 1;
-/** The code of a `StoreDamageError`; importing that class would load the store for `--help`. */
+/** The code of a `CorruptionError`; importing that class would load the store for `--help`. */
 const STORE_CORRUPT = "ERR_STORE_CORRUPT";
 
 /** The part of `process` that this needs, so that tests can replace it. */

@@ -21,7 +21,7 @@
  * resolved, except for small entries while `hasReserve` is true.
  *
  * Every page that is read from the file is verified against its checksum (ADR 46). Corruption is a
- * `StoreDamageError`, after which all reads and commits fail; see `Backend.onDamage`.
+ * `CorruptionError`, after which all reads and commits fail; see `Backend.onCorruption`.
  *
  * Two implementations pass the same tests: `openLmdbBackend`, whose writes run in a separate thread
  * so that the main thread only copies bytes, and `openMemoryBackend`, whose `MemoryDisk` keeps what
@@ -46,6 +46,7 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
+export { CorruptionError, corruptionIn, FREE_LIST } from "./corruption.ts";
 export {
   type FileRoom,
   fileBoundBytes,
@@ -78,7 +79,6 @@ export {
   unsupportedVersion,
   wholeText,
 } from "./storage-version.ts";
-export { FREE_LIST, StoreDamageError, storeDamageIn } from "./store-damage.ts";
 export {
   ETCD_TABLES,
   type EtcdTable,

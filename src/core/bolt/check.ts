@@ -11,7 +11,7 @@ import { type Report, TreeCheck } from "./tree-check.ts";
 const FINDINGS_MAX = 1000;
 
 export interface BoltFinding {
-  /** The damaged page. */
+  /** The corrupt page. */
   readonly page: number | undefined;
   readonly problem: string;
 }
@@ -34,13 +34,13 @@ export interface BoltCheck {
  * database once; keeps two bits per page.
  */
 export function checkBolt(reader: BoltReader): BoltCheck {
-  const { meta, source, damagedMeta } = reader;
+  const { meta, source, corruptMeta } = reader;
   const findings: BoltFinding[] = [];
   const report: Report = (page, problem) => {
     findings.push({ page, problem });
     return findings.length < FINDINGS_MAX;
   };
-  if (damagedMeta !== undefined) report(damagedMeta.page, damagedMeta.problem);
+  if (corruptMeta !== undefined) report(damagedMeta.page, damagedMeta.problem);
   const reached = new PageSet(meta.highWater);
   const trees = new TreeCheck(source, meta, reached, report);
   trees.run(reader.root.root);

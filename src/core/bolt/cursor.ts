@@ -13,7 +13,7 @@ export type BucketRoot =
 /**
  * A position among the pairs of a bucket, in key order. Moving returns false after the last pair or
  * before the first. `bytes` holds the pair, at the positions returned by the getters, until the
- * cursor moves. A damaged page throws a `BoltError`; damage cannot cause an endless loop: keys have
+ * cursor moves. A corrupt page throws a `BoltError`; corruption cannot cause an endless loop: keys have
  * to ascend from page to page, and a move visits at most as many pages as there are.
  *
  * Memory: one page per level of the tree, up to 256 kB on levels that are read in order.

@@ -4,7 +4,7 @@
 export class BoltError extends Error {
   override readonly name = "BoltError";
   readonly file: string;
-  /** The damaged page; undefined if the error concerns the whole file. */
+  /** The corrupt page; undefined if the error concerns the whole file. */
   readonly page: number | undefined;
   readonly problem: string;
 

@@ -110,11 +110,11 @@ export interface FoundMeta {
   readonly meta: Meta;
   /** Which of the two it is. */
   readonly page: 0 | 1;
-  readonly damaged: { readonly page: number; readonly problem: string } | undefined;
+  readonly corrupt: { readonly page: number; readonly problem: string } | undefined;
 }
 
 /**
- * The current state of the file. A commit writes one of the two metas, so if one is damaged, the
+ * The current state of the file. A commit writes one of the two metas, so if one is corrupt, the
  * other one's commit counts; without a valid one there is no database.
  */
 export function findMeta(source: ByteSource): FoundMeta {
@@ -135,14 +135,14 @@ export function findMeta(source: ByteSource): FoundMeta {
 function chooseMeta(first: Meta | string, second: Meta | string): FoundMeta | undefined {
   if (typeof first === "string") {
     if (typeof second === "string") return undefined;
-    return { meta: second, page: 1, damaged: { page: 0, problem: `meta ${first}` } };
+    return { meta: second, page: 1, corrupt: { page: 0, problem: `meta ${first}` } };
   }
   if (typeof second === "string") {
-    return { meta: first, page: 0, damaged: { page: 1, problem: `meta ${second}` } };
+    return { meta: first, page: 0, corrupt: { page: 1, problem: `meta ${second}` } };
   }
   return second.txid > first.txid
-    ? { meta: second, page: 1, damaged: undefined }
-    : { meta: first, page: 0, damaged: undefined };
+    ? { meta: second, page: 1, corrupt: undefined }
+    : { meta: first, page: 0, corrupt: undefined };
 }
 
 function checkMeta(file: string, size: number, meta: Meta): void {

@@ -75,13 +75,13 @@ test("of two metas the valid one with the higher transaction number counts", () 
   file.bytes[20] = 9;
   const reader = new BoltReader(file);
   expect(reader.meta.txid).toBe(6n);
-  expect(reader.damagedMeta?.page).toBe(0);
+  expect(reader.corruptMeta?.page).toBe(0);
   expect(checkBolt(reader).findings).toEqual([
     { page: 0, problem: "meta has format version 9, expected 2" },
   ]);
   file.write(finished.metaPages, 0);
   file.bytes[4096 + 30] = 1;
-  expect(new BoltReader(file).damagedMeta).toEqual({
+  expect(new BoltReader(file).corruptMeta).toEqual({
     page: 1,
     problem: "meta has the wrong checksum",
   });

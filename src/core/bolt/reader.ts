@@ -78,7 +78,7 @@ export class BoltReader {
   /** The page of the current meta. */
   readonly metaPage: 0 | 1;
   /** The error of the other meta, if it has one. */
-  readonly damagedMeta: FoundMeta["damaged"];
+  readonly corruptMeta: FoundMeta["corrupt"];
   /** The bucket that holds all others. */
   readonly root: BoltBucket;
 
@@ -86,11 +86,11 @@ export class BoltReader {
    * Throws a `BoltError` if the file is not a complete database, or a `DiskError` of the source.
    */
   constructor(source: ByteSource) {
-    const { meta, page, damaged } = findMeta(source);
+    const { meta, page, corrupt } = findMeta(source);
     this.source = source;
     this.metaPage = page;
     this.meta = meta;
-    this.damagedMeta = damaged;
+    this.corruptMeta = corrupt;
     this.root = new BoltBucket(source, meta, { page: meta.rootPage }, meta.rootSequence);
   }
 

@@ -1,22 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Compares the derived tables with the rows. Page checksums show what the disk has changed since
-// they were computed; this finds older damage, and mistakes of our own.
+// they were computed; this finds older corruption, and mistakes of our own.
 
 import { EMPTY_BYTES, equalBytes } from "../../base/bytes.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
 import { WireError } from "../../base/wire-reader.ts";
-import { etcdValue, type RowStore, StoreDamageError, type Table } from "../backend/index.ts";
+import { CorruptionError, etcdValue, type RowStore, type Table } from "../backend/index.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
 import type { KeyTable } from "./key-table.ts";
 import { KvView } from "./kv-view.ts";
 import { missingRow } from "./rows.ts";
-
-/** An intact page of a derived table disagrees with the rows. Either of the two may be wrong. */
-export class IndexMismatchError extends StoreDamageError {
-  override readonly name = "IndexMismatchError";
-}
 
 export interface IndexCheckHost {
   readonly backend: RowStore;
@@ -54,7 +49,7 @@ export class IndexCheck {
     this.#end = encodeRevision(lastRevision + 1, 0, false);
   }
 
-  /** Checks some rows; false at the end of the pass. Throws a `StoreDamageError`. */
+  /** Checks some rows; false at the end of the pass. Throws a `CorruptionError`. */
   step(): boolean {
     const table = PHASES[this.#phase];
     if (table === undefined) return false;
@@ -69,9 +64,9 @@ export class IndexCheck {
       this.#from = last === undefined ? EMPTY_BYTES : Buffer.concat([last.key, Uint8Array.of(0)]);
       return true;
     } catch (error) {
-      const damage = error instanceof WireError ? unreadable(table, error) : error;
-      if (damage instanceof StoreDamageError) backend.reportDamage?.(damage);
-      throw damage;
+      const corruption = error instanceof WireError ? unreadable(table, error) : error;
+      if (corruption instanceof CorruptionError) backend.reportCorruption?.(corruption);
+      throw corruption;
     }
   }
 
@@ -159,7 +154,7 @@ export class IndexCheck {
       if (earlier === undefined) throw missingRow(link.main, link.sub);
       if (equalBytes(earlier.key, key) && (link.main - main || link.sub - sub) < 0) continue;
       const problem = `revision ${main}_${sub} does not follow ${link.main}_${link.sub}`;
-      throw new StoreDamageError(problem).inTable("key");
+      throw new CorruptionError(problem).inTable("key");
     }
   }
 
@@ -200,11 +195,11 @@ function copy(buffer: Uint8Array, start: number, end: number): Uint8Array {
   return Uint8Array.prototype.slice.call(buffer, start, end);
 }
 
-function unreadable(table: Table, { message }: WireError): StoreDamageError {
+function unreadable(table: Table, { message }: WireError): CorruptionError {
   const problem = `a row is no key-value pair (${message})`;
-  return table === "key" ? new StoreDamageError(problem).inTable(table) : mismatch(table, problem);
+  return table === "key" ? new CorruptionError(problem).inTable(table) : mismatch(table, problem);
 }
 
-function mismatch(table: Table, problem: string): StoreDamageError {
-  return new IndexMismatchError(problem).inTable(table);
+function mismatch(table: Table, problem: string): CorruptionError {
+  return Object.assign(new CorruptionError(problem), { isMismatch: true }).inTable(table);
 }

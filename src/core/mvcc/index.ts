@@ -36,7 +36,6 @@ export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";
 export { Head } from "./head.ts";
 export type { HistorySlice } from "./history.ts";
 export { type ImportTarget, KeyRowImporter } from "./import.ts";
-export { IndexMismatchError } from "./index-check.ts";
 export type { PairSink, SliceBudget } from "./key-index.ts";
 export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "../../base/revision-key.ts";
-import { type RowStore, StoreDamageError } from "../backend/index.ts";
+import { CorruptionError, type RowStore } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
 
-export function missingRow(main: number, sub: number): StoreDamageError {
-  return new StoreDamageError(`revision ${main}_${sub} is missing`).inTable("key");
+export function missingRow(main: number, sub: number): CorruptionError {
+  return new CorruptionError(`revision ${main}_${sub} is missing`).inTable("key");
 }
 
 /** Rows of the table `key`, by revision. A missing row that no compaction can have removed is corruption. */
@@ -60,8 +60,8 @@ export class Rows {
   }
 
   #reportMissing(main: number, sub: number): never {
-    const damage = missingRow(main, sub);
-    this.#backend.reportDamage?.(damage);
-    throw damage;
+    const corruption = missingRow(main, sub);
+    this.#backend.reportCorruption?.(corruption);
+    throw corruption;
   }
 }

@@ -5,7 +5,7 @@ import type { DiskFile } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { fromHalves } from "../../base/halves.ts";
 import { WireReader } from "../../base/wire-reader.ts";
-import { FIX_DAMAGE, WalError, type WalErrorPosition } from "./errors.ts";
+import { FIX_CORRUPTION, WalError, type WalErrorPosition } from "./errors.ts";
 import { FRAME_HEADER_BYTES, paddingBytes, RecordType, SECTOR_BYTES } from "./format.ts";
 
 /** Read size. Entries share memory with the bytes read, so each kept entry keeps this much. */
@@ -118,11 +118,11 @@ export class SegmentDecoder {
     try {
       this.#readFields(start, start + recordBytes);
     } catch (cause) {
-      throw this.#damaged(frameBytes, "the record is invalid", cause);
+      throw this.#tornOrCorrupt(frameBytes, "the record is invalid", cause);
     }
     const record = this.#record;
     const crc = this.#recordCrc;
-    if (crc === undefined) throw this.#damaged(frameBytes, "the record has no checksum");
+    if (crc === undefined) throw this.#tornOrCorrupt(frameBytes, "the record has no checksum");
     if (this.#offset === 0 && record.type !== RecordType.crc) {
       throw this.#corrupt(`a WAL file must start with a checksum record, not type ${record.type}`);
     }
@@ -136,7 +136,7 @@ export class SegmentDecoder {
     }
     const sum = crc32c(this.#window, this.#crc, record.start, record.end);
     if (sum !== crc)
-      throw this.#damaged(frameBytes, `wrong checksum: expected ${crc}, found ${sum}`);
+      throw this.#tornOrCorrupt(frameBytes, `wrong checksum: expected ${crc}, found ${sum}`);
     this.#crc = sum;
   }
 
@@ -220,7 +220,7 @@ export class SegmentDecoder {
     return this.#torn(`the record takes ${frameBytes} bytes, the file has ${left} left`);
   }
 
-  #damaged(frameBytes: number, problem: string, cause?: unknown): WalError {
+  #tornOrCorrupt(frameBytes: number, problem: string, cause?: unknown): WalError {
     if (this.#isLast && this.#hasZeroSector(frameBytes) && !this.#hasWholeRecord(frameBytes)) {
       return this.#torn(`${problem}, and one of its sectors is zero`, cause);
     }
@@ -255,7 +255,7 @@ export class SegmentDecoder {
       const crc = reader.uint32();
       return reader.uint32() === 0x1a && crc32c(reader.bytes(), this.#crc) === crc;
     } catch {
-      // Unparsable records are incomplete; the caller reports that as damage of its own kind.
+      // Unparsable records are incomplete; the caller reports that as corruption of its own kind.
       return false;
     }
   }
@@ -291,6 +291,6 @@ export class SegmentDecoder {
   }
 
   #corrupt(problem: string, cause?: unknown): WalError {
-    return new WalError("corrupt", this.#place(), { problem, fix: FIX_DAMAGE }, { cause });
+    return new WalError("corrupt", this.#place(), { problem, fix: FIX_CORRUPTION }, { cause });
   }
 }

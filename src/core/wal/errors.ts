@@ -60,8 +60,8 @@ function placeText({ file, offset, record }: WalErrorPosition): string {
   return `${file}${at}${record === undefined ? "" : ` (record ${record})`}`;
 }
 
-/** The remedy for damage other than a torn tail. */
-export const FIX_DAMAGE =
+/** The remedy for corruption other than a torn tail. */
+export const FIX_CORRUPTION =
   "the WAL was changed after it was written: check the disk, then start the member with " +
   "--rejoin, or remove it and add it again with an empty data directory; without other members, " +
   "restore a backup";

@@ -33,7 +33,7 @@
 
 export type { FirstRecords, WalCreateOptions, WalOptions } from "./creation.ts";
 export type { RecordCursor } from "./decoder.ts";
-export { FIX_DAMAGE, WalError, type WalErrorCode } from "./errors.ts";
+export { FIX_CORRUPTION, WalError, type WalErrorCode } from "./errors.ts";
 export {
   parseSegmentName,
   RecordType,

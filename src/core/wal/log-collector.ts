@@ -3,7 +3,7 @@
 import { WireError } from "../../base/wire-reader.ts";
 import type { Entry, HardState } from "../raft/index.ts";
 import type { RecordCursor } from "./decoder.ts";
-import { FIX_DAMAGE, WalError, type WalErrorPosition } from "./errors.ts";
+import { FIX_CORRUPTION, WalError, type WalErrorPosition } from "./errors.ts";
 import type { SnapshotMark, SnapshotRecord } from "./format.ts";
 import { type WalContents, WalValidator } from "./validator.ts";
 
@@ -11,13 +11,13 @@ function placeOf({ offset, number }: RecordCursor, file: string): WalErrorPositi
   return { file, offset, record: number };
 }
 
-function damage(
+function corruption(
   code: "corrupt" | "inconsistent",
   place: WalErrorPosition,
   problem: string,
   cause?: unknown,
 ): WalError {
-  return new WalError(code, place, { problem, fix: FIX_DAMAGE }, { cause });
+  return new WalError(code, place, { problem, fix: FIX_CORRUPTION }, { cause });
 }
 
 /** Builds the WAL after `start` from its records, in order. */
@@ -54,10 +54,10 @@ export class LogCollector implements WalContents {
     } catch (cause) {
       if (!(cause instanceof WireError)) throw cause;
       const text = `a record of type ${record.type} has invalid data`;
-      throw damage("corrupt", placeOf(record, file), text, cause);
+      throw corruption("corrupt", placeOf(record, file), text, cause);
     }
     if (problem !== undefined) {
-      throw damage("inconsistent", placeOf(record, file), problem);
+      throw corruption("inconsistent", placeOf(record, file), problem);
     }
   }
 

@@ -15,7 +15,7 @@ import { type TermRun, TermRuns, termAt } from "../../base/term-runs.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import { decodeEntry, type Entry } from "../raft/index.ts";
 import { type RecordCursor, SegmentDecoder } from "./decoder.ts";
-import { FIX_DAMAGE, WalError } from "./errors.ts";
+import { FIX_CORRUPTION, WalError } from "./errors.ts";
 import { RecordType, type SegmentName, type SnapshotRecord } from "./format.ts";
 import { listSegments } from "./segments.ts";
 import { lostSyncedRecords } from "./synced-end.ts";
@@ -171,7 +171,7 @@ export function* runEntries(disk: Disk, run: LogRun, from: number, to: number): 
   }
   if (next > to) return;
   const problem = `entry ${next} is missing`;
-  throw new WalError("inconsistent", { file: run.directory }, { problem, fix: FIX_DAMAGE });
+  throw new WalError("inconsistent", { file: run.directory }, { problem, fix: FIX_CORRUPTION });
 }
 
 /** Each record of a segment, with the offset of the next. */

@@ -2,7 +2,7 @@
 
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { invariant } from "../../base/invariant.ts";
-import { FIX_DAMAGE, WalError } from "./errors.ts";
+import { FIX_CORRUPTION, WalError } from "./errors.ts";
 import type { SnapshotMark } from "./format.ts";
 import type { LogCollector } from "./log-collector.ts";
 import { type CollectedLog, collectLog, type ReadEnd, readLog } from "./reader.ts";
@@ -78,7 +78,7 @@ function refuseLoss(
   const problem =
     `${torn.problem}, but entry ${committed} was committed, and without the record the WAL ends ` +
     `at entry ${last}`;
-  const text = { problem, fix: FIX_DAMAGE };
+  const text = { problem, fix: FIX_CORRUPTION };
   throw new WalError("corrupt", { file, offset, record }, text, { cause: torn });
 }
 

@@ -32,7 +32,7 @@ function isTorn(error: unknown): error is WalError {
 
 /**
  * Reads the given segments in order and passes on each record. Returns where it ended; throws a
- * `WalError` at the first damage. `endsLog`: the last of them is the last of the WAL.
+ * `WalError` at the first corruption. `endsLog`: the last of them is the last of the WAL.
  */
 export function readSegments(
   disk: Disk,
@@ -129,7 +129,7 @@ export function readMetadata(disk: Disk, directory: string): Uint8Array | undefi
   }
 }
 
-/** Every record of every segment, in order: for tools. Stops with a `WalError` at damage. */
+/** Every record of every segment, in order: for tools. Stops with a `WalError` at corruption. */
 export function listRecords(disk: Disk, directory: string): WalRecord[] {
   const records: WalRecord[] = [];
   readSegments(disk, directory, listSegments(disk, directory), (record, file) => {

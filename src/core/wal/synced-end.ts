@@ -8,7 +8,7 @@
 import type { Disk, DiskFile, Receipt } from "../../base/contracts/disk.ts";
 import { crc32c } from "../../base/crc32c.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
-import { FIX_DAMAGE, WalError } from "./errors.ts";
+import { FIX_CORRUPTION, WalError } from "./errors.ts";
 import { listSegments } from "./segments.ts";
 
 /** etcd and earlier releases accept no other kind of name next to the segments. */
@@ -71,7 +71,7 @@ export function lostSyncedRecords(
 
 export function lostRecordsError(file: string, offset: number, synced: WalPosition): WalError {
   const problem = `the WAL ends here, but it was synced up to offset ${synced.offset} of file number ${synced.sequence}`;
-  return new WalError("corrupt", { file, offset }, { problem, fix: FIX_DAMAGE });
+  return new WalError("corrupt", { file, offset }, { problem, fix: FIX_CORRUPTION });
 }
 
 /** A file that is missing or invalid says nothing: a power failure may leave it so. */

@@ -16,13 +16,13 @@ export interface SegmentVisit {
   readonly crc: number;
   readonly sizeBytes: number;
   /** The error that stopped the reading, if any; its offset is the start of the next record. */
-  readonly damage: WalError | undefined;
+  readonly corruption: WalError | undefined;
   /** The first byte after the end that is not zero, if any. */
   readonly strayOffset: number | undefined;
 }
 
 /**
- * Passes on the records of one segment with their numbers, from 1, for tools: damage is returned,
+ * Passes on the records of one segment with their numbers, from 1, for tools: corruption is returned,
  * not thrown, and only one record is in memory. Bytes are only valid during the call. `crc` is the
  * checksum at the end of the previous segment, 0 to use the one at the start of this segment.
  */
@@ -36,26 +36,26 @@ export function visitSegment(
   try {
     const decoder = new SegmentDecoder(file, options);
     let records = 0;
-    let damage: WalError | undefined;
+    let corruption: WalError | undefined;
     for (;;) {
-      const record = nextOrDamage(decoder);
-      if (record instanceof WalError) damage = record;
+      const record = nextOrCorruption(decoder);
+      if (record instanceof WalError) corruption = record;
       if (record === undefined || record instanceof WalError) break;
       take(record, ++records);
     }
     const { crc, offset } = decoder;
     const sizeBytes = file.size();
     const strayOffset =
-      damage === undefined
+      corruption === undefined
         ? findNonZero((at) => file.read(at, WINDOW_BYTES), offset, sizeBytes)
         : undefined;
-    return { records, offset, crc, sizeBytes, damage, strayOffset };
+    return { records, offset, crc, sizeBytes, corruption, strayOffset };
   } finally {
     file.close();
   }
 }
 
-function nextOrDamage(decoder: SegmentDecoder): RecordCursor | WalError | undefined {
+function nextOrCorruption(decoder: SegmentDecoder): RecordCursor | WalError | undefined {
   try {
     return decoder.next();
   } catch (error) {

@@ -3,7 +3,7 @@
 // The thread that builds a directory. Its work blocks on the disk, so the main thread stays free
 // for signals and the progress.
 
-import { BackendError, StoreDamageError } from "../../core/backend/index.ts";
+import { BackendError, CorruptionError } from "../../core/backend/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { serveParentThread } from "../../platform/worker-thread.ts";
 import { describeFailure, type Spelling } from "../describe-failure.ts";
@@ -47,7 +47,7 @@ async function build(job: BuildJob): Promise<BuildOutcome> {
     const isForUser =
       failure instanceof OfflineError ||
       failure instanceof BackendError ||
-      failure instanceof StoreDamageError;
+      failure instanceof CorruptionError;
     if (isForUser) return { kind: "rejected", message: failure.message };
     throw failure;
   }

@@ -2,7 +2,7 @@
 
 import type { DiskFile } from "../../base/contracts/disk.ts";
 import { checkDerivedTables } from "../../convert/index.ts";
-import { type LmdbFile, StoreDamageError } from "../../core/backend/index.ts";
+import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { type Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 
 /** Compares our store's derived tables with its rows, up to the first difference, and with its leases. */
@@ -14,7 +14,7 @@ export function checkIndex(
   try {
     checkDerivedTables(file);
   } catch (error) {
-    if (!(error instanceof StoreDamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     findings.error(file.path, error.message, remedyFor(error));
     return;
   }

@@ -3,12 +3,11 @@
 import { basename, join } from "node:path";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import {
+  CorruptionError,
   type EtcdTable,
   etcdValue,
-  LmdbCorruptionError,
   type LmdbFile,
   readStore,
-  StoreDamageError,
 } from "../../core/backend/index.ts";
 import { BoltError, BoltReader, checkBolt } from "../../core/bolt/index.ts";
 import { diskCause, diskRemedy } from "../disk-problem.ts";
@@ -100,7 +99,7 @@ async function useLmdb(
     const before = findings.errors;
     if (depth === "all-pages") {
       lmdb.check((problem, table) => {
-        findings.error(path, problem, remedyFor(new StoreDamageError(problem, table)));
+        findings.error(path, problem, remedyFor(new CorruptionError(problem, table)));
       });
     }
     if (findings.errors > before) return;
@@ -117,7 +116,7 @@ async function useLmdb(
       lmdb: { file, rows: lmdb },
     });
   } catch (error) {
-    if (!(error instanceof LmdbCorruptionError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     findings.error(path, error.message, REMEDY_RESTORE);
   }
 }

@@ -4,7 +4,7 @@ import { resolve } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import { systemText } from "../../base/system-error.ts";
-import { LmdbCorruptionError, type LmdbFile, readStore } from "../../core/backend/index.ts";
+import { CorruptionError, type LmdbFile, readStore } from "../../core/backend/index.ts";
 import { BoltError, BoltReader } from "../../core/bolt/index.ts";
 import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
@@ -122,7 +122,7 @@ function translate(cause: unknown, path: string): unknown {
     const text = `invalid database: ${path}: ${where}${cause.problem}; use another copy of it`;
     return new OfflineError(text, { cause });
   }
-  if (cause instanceof LmdbCorruptionError) {
+  if (cause instanceof CorruptionError) {
     const text = `invalid store: ${path}: ${cause.message}; use another copy of it`;
     return new OfflineError(text, { cause });
   }

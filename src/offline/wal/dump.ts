@@ -2,7 +2,7 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
-import { checkSequence, FIX_DAMAGE, visitSegment, WalError } from "../../core/wal/index.ts";
+import { checkSequence, FIX_CORRUPTION, visitSegment, WalError } from "../../core/wal/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
 import { passes, type WalFilter } from "./filter.ts";
@@ -24,7 +24,7 @@ export interface WalDumpOutput {
 }
 
 /**
- * Passes on the records of a WAL in order, one at a time. Throws an `OfflineError` at damage, after
+ * Passes on the records of a WAL in order, one at a time. Throws an `OfflineError` at corruption, after
  * all earlier records. A member may be writing to the WAL: its last record then looks torn.
  */
 export function dumpWal(options: WalDumpOptions, output: WalDumpOutput): void {
@@ -43,11 +43,11 @@ export function dumpWal(options: WalDumpOptions, output: WalDumpOutput): void {
       }),
     );
     ({ crc } = end);
-    if (end.damage === undefined && end.records === 0) throw emptySegment(file);
-    if (end.damage === undefined) continue;
-    const place = { file, offset: end.damage.offset ?? end.offset, number: end.records + 1 };
-    if (end.damage.code !== "torn") throw refusal(end.damage, place.number);
-    output.torn(place, end.damage.problem, end.damage.fix);
+    if (end.corruption === undefined && end.records === 0) throw emptySegment(file);
+    if (end.corruption === undefined) continue;
+    const place = { file, offset: end.corruption.offset ?? end.offset, number: end.records + 1 };
+    if (end.corruption.code !== "torn") throw refusal(end.corruption, place.number);
+    output.torn(place, end.corruption.problem, end.corruption.fix);
   }
 }
 
@@ -62,10 +62,10 @@ function checkOrder(check: () => void): void {
 
 /** Even a new segment has its checksum and the member's identity. */
 function emptySegment(file: string): OfflineError {
-  return new OfflineError(`${file}: the file has no records; ${FIX_DAMAGE}`);
+  return new OfflineError(`${file}: the file has no records; ${FIX_CORRUPTION}`);
 }
 
-function refusal(damage: WalError, number: number): OfflineError {
-  const at = `${damage.file} at offset ${damage.offset ?? 0} (record ${number})`;
-  return new OfflineError(`${at}: ${damage.problem}; ${damage.fix}`, { cause: damage });
+function refusal(corruption: WalError, number: number): OfflineError {
+  const at = `${corruption.file} at offset ${corruption.offset ?? 0} (record ${number})`;
+  return new OfflineError(`${at}: ${corruption.problem}; ${corruption.fix}`, { cause: corruption });
 }

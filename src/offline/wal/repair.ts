@@ -26,7 +26,7 @@ export type WalRepairOutcome =
       readonly backup: string;
       readonly isDone: boolean;
     }
-  /** There is irreparable damage; nothing was changed. */
+  /** There is irreparable corruption; nothing was changed. */
   | { readonly kind: "refused"; readonly findings: Findings };
 
 /**

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import {
   checkSequence,
-  FIX_DAMAGE,
+  FIX_CORRUPTION,
   lostSyncedRecords,
   type SegmentName,
   type SegmentVisit,
@@ -106,7 +106,7 @@ function visitAll(
       const problem = log.take(cursor);
       if (problem === undefined) return;
       const { offset } = cursor;
-      findings.add({ severity: "error", file, offset, record, problem, remedy: FIX_DAMAGE });
+      findings.add({ severity: "error", file, offset, record, problem, remedy: FIX_CORRUPTION });
     });
   } catch (error) {
     if (!(error instanceof DiskError)) throw error;
@@ -122,10 +122,10 @@ function endOf(
   isLast: boolean,
   findings: Findings,
 ): { readonly isSound: boolean; readonly torn: TornTail | undefined } {
-  const { damage, offset, records, sizeBytes, strayOffset } = visit;
+  const { corruption, offset, records, sizeBytes, strayOffset } = visit;
   const record = records + 1;
-  if (damage?.code === "torn") {
-    const { problem } = damage;
+  if (corruption?.code === "torn") {
+    const { problem } = corruption;
     const text = `the last record is incomplete, as after a crash: ${problem}`;
     findings.add({
       severity: "warning",
@@ -137,14 +137,14 @@ function endOf(
     });
     return { isSound: true, torn: { file, offset, record, bytes: sizeBytes - offset, problem } };
   }
-  if (damage !== undefined) {
-    const { problem, fix } = damage;
+  if (corruption !== undefined) {
+    const { problem, fix } = corruption;
     findings.add({ severity: "error", file, offset, record, problem, remedy: fix });
     return { isSound: false, torn: undefined };
   }
   if (records === 0) {
     const problem = sizeBytes === 0 ? "the file is empty" : "the file has no records";
-    findings.error(file, problem, FIX_DAMAGE);
+    findings.error(file, problem, FIX_CORRUPTION);
     return { isSound: false, torn: undefined };
   }
   if (strayOffset !== undefined) tellStray(file, visit, isLast, findings);
@@ -166,7 +166,7 @@ function tellStray(
   const remedy = isLast
     ? "it is left from a write that a crash interrupted, and the member clears it when it " +
       "starts; if there was no crash, check the disk and restore the file from a copy"
-    : FIX_DAMAGE;
+    : FIX_CORRUPTION;
   const severity = isLast ? "warning" : "error";
   findings.add({ severity, file, offset: strayOffset, problem, remedy });
 }
@@ -195,6 +195,6 @@ function checkEnd({ directory, log, isWhole, torn }: WalSurvey, findings: Findin
   findings.error(
     directory,
     `entry ${hardState.commit} was committed, but the WAL ends at entry ${lastIndex}${lost}`,
-    FIX_DAMAGE,
+    FIX_CORRUPTION,
   );
 }

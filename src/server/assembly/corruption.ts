@@ -13,7 +13,7 @@ const CALLER = "assembly/corruption.ts";
 /** Stops the member when its store is corrupt, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
-  backend.onDamage((damage) => member.fail(damage));
+  backend.onCorruption((corruption) => member.fail(corruption));
   let last = lastCorruption(disk, paths);
   const repaired = (pages: readonly number[]): void => {
     const text =

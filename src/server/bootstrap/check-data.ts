@@ -5,13 +5,13 @@
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
-import { openMemoryBackend } from "../../core/backend/index.ts";
+import { CorruptionError, openMemoryBackend } from "../../core/backend/index.ts";
 import { needsWholeCheck } from "../../core/recovery/index.ts";
 import { WalError, type WalOptions } from "../../core/wal/index.ts";
 import { rescue } from "./check-position.ts";
-import { checkStore, DamagedStoreError, memberIdsIn, type StoredState } from "./check-store.ts";
+import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import { crashCount, resetCrashCount } from "./crash-count.ts";
-import { DamagedDataError, type DataPaths } from "./data-dir.ts";
+import { CorruptDataDirError, type DataPaths } from "./data-dir.ts";
 import { markerText, removeMarker } from "./marker-files.ts";
 import { checkVersions, logStart, type OpenedLog, openLog } from "./member-state.ts";
 
@@ -30,17 +30,17 @@ export interface CheckDataOptions {
 export interface CheckedData {
   readonly log: OpenedLog;
   /** Set if the store is corrupt; the WAL then has every entry to rebuild it. */
-  readonly damage: DamagedStoreError | undefined;
+  readonly corruption: CorruptDataDirError | undefined;
 }
 
 /**
- * Opens the WAL for the store. Throws a `DamagedDataError` if either is corrupt or they do not match,
+ * Opens the WAL for the store. Throws a `CorruptDataDirError` if either is corrupt or they do not match,
  * and other errors if they cannot be read; neither is changed then.
  */
 export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOptions): CheckedData {
   const { mayRejoin, mayHavePeers = mayRejoin, forceNewCluster = false, logger, wal } = options;
   const found = examineStore(disk, paths, options);
-  const needsRebuild = found instanceof DamagedStoreError;
+  const needsRebuild = found instanceof CorruptDataDirError;
   const stored = needsRebuild || found === undefined ? openMemoryBackend() : found;
   const { consistentIndex } = stored.boundary;
   try {
@@ -49,11 +49,11 @@ export function checkData(disk: Disk, paths: DataPaths, options: CheckDataOption
     checkVersions(paths, stored, logger);
     const isAlone = forceNewCluster || (!mayHavePeers && memberIdsIn(stored).length <= 1);
     const log = openLog(disk, paths, { start, consistentIndex, isAlone }, logger, wal);
-    return { log, damage: needsRebuild ? found : undefined };
+    return { log, corruption: needsRebuild ? found : undefined };
   } catch (cause) {
     if (!(cause instanceof WalError) || cause.code === "unusable") throw cause;
     const remedy = consistentIndex > 0 ? `; ${rescue(paths.store)}` : "";
-    throw new DamagedDataError(`${cause.message}${remedy}`, { cause });
+    throw new CorruptDataDirError(`${cause.message}${remedy}`, { cause });
   }
 }
 
@@ -62,9 +62,10 @@ function examineStore(
   disk: Disk,
   paths: DataPaths,
   { mayRejoin, logger }: CheckDataOptions,
-): StoredState | DamagedStoreError | undefined {
+): StoredState | CorruptDataDirError | undefined {
   const report = markerText(disk, paths, "corrupt");
-  if (report !== undefined && mayRejoin) return new DamagedStoreError(report);
+  if (report !== undefined && mayRejoin)
+    return new CorruptDataDirError(report, { cause: new CorruptionError(report) });
   const crashes = crashCount(disk, paths);
   try {
     const storeBytes = crashes === 0 ? 0 : (disk.stat(paths.storeFile)?.size ?? 0);
@@ -78,7 +79,7 @@ function examineStore(
     resetCrashCount(disk, paths);
     return stored;
   } catch (error) {
-    if (error instanceof DamagedStoreError) return error;
+    if (isCorruptStore(error)) return error;
     throw error;
   }
 }

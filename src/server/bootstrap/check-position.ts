@@ -3,7 +3,7 @@
 // Whether a store and a WAL fit together.
 
 import { positionInLog } from "../../member/index.ts";
-import { DamagedDataError, DataDirError, type DataPaths } from "./data-dir.ts";
+import { CorruptDataDirError, DataDirError, type DataPaths } from "./data-dir.ts";
 
 const REJOIN = "start the member with --rejoin";
 
@@ -34,13 +34,13 @@ export function checkPosition(
   const position = positionInLog(applied, { startIndex: start, lastIndex: last });
   if (position === "before") {
     const wayOut = applied === 0 ? "" : `; ${rescue(paths.store)}`;
-    return new DamagedDataError(
+    return new CorruptDataDirError(
       `the store in ${paths.store} ends at entry ${applied}, but the WAL in ${paths.wal} starts ` +
         `after entry ${start}; ${REJOIN}, or restore both from the same backup${wayOut}`,
     );
   }
   if (position === "after") {
-    return new DamagedDataError(
+    return new CorruptDataDirError(
       `the store in ${paths.store} has applied entry ${applied}, but the WAL in ${paths.wal} ` +
         `ends at entry ${last}; the WAL was lost or replaced: ${REJOIN}, or restore both ` +
         `from the same backup; ${rescue(paths.store)}`,
@@ -52,7 +52,7 @@ export function checkPosition(
 /** The WAL must hold all entries that it marks as committed. */
 export function checkEnd(paths: DataPaths, commit: number, last: number): DataDirError | undefined {
   if (commit <= last) return undefined;
-  return new DamagedDataError(
+  return new CorruptDataDirError(
     `the WAL in ${paths.wal} has committed entry ${commit}, but ends at entry ${last}; its ` +
       `end was lost: ${REJOIN}; ${rescue(paths.store)}`,
   );

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// LMDB maps its file and trusts every number in it: damage kills the process without a message. So
+// LMDB maps its file and trusts every number in it: corruption kills the process without a message. So
 // a limited part of the file, the pages that lead to the rows, is checked before it is opened.
 // Opening already changes the file.
 
@@ -9,21 +9,19 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { verifyPages, verifyStore } from "../../convert/index.ts";
 import {
   type Backend,
+  CorruptionError,
+  corruptionIn,
   type LmdbFile,
   openMemoryBackend,
   readStore,
-  storeDamageIn,
 } from "../../core/backend/index.ts";
-import { DamagedDataError, type DataPaths, storeError } from "./data-dir.ts";
-
-/** A store that does not have the bytes that were written. */
-export class DamagedStoreError extends DamagedDataError {}
+import { CorruptDataDirError, type DataPaths, storeError } from "./data-dir.ts";
 
 /** A store's position in the WAL, its storage version and its members. */
 export type StoredState = Pick<Backend, "get" | "forEach" | "boundary">;
 
 /**
- * Refuses a damaged store with a `DamagedStoreError`. Returns undefined for a missing or empty one,
+ * Refuses a corrupt store with a `CorruptDataDirError`. Returns undefined for a missing or empty one,
  * which is to be created. A check of all `pages` reads the file once; a `whole` one also compares the index with the rows.
  */
 export function checkStore(
@@ -45,7 +43,7 @@ export function checkStore(
       file.close();
     }
   } catch (cause) {
-    throw storeDamage(paths, cause) ?? storeError(paths, cause);
+    throw corruptStoreError(paths, cause) ?? storeError(paths, cause);
   }
 }
 
@@ -75,17 +73,25 @@ function stateIn(store: LmdbFile): StoredState {
   return rows;
 }
 
+/** Whether a start was refused for a corrupt store, and not for its WAL. */
+export function isCorruptStore(error: unknown): error is CorruptDataDirError {
+  return error instanceof CorruptDataDirError && error.cause instanceof CorruptionError;
+}
+
 /** The error with file and remedy, if `error` or one of its causes proves that the store is corrupt. */
-export function storeDamage(paths: DataPaths, error: unknown): DamagedStoreError | undefined {
-  if (error instanceof DamagedStoreError) return error;
-  const damage = storeDamageIn(error);
-  if (damage === undefined) return undefined;
-  const remedy = damage.isDerived
+export function corruptStoreError(
+  paths: DataPaths,
+  error: unknown,
+): CorruptDataDirError | undefined {
+  if (isCorruptStore(error)) return error;
+  const corruption = corruptionIn(error);
+  if (corruption === undefined) return undefined;
+  const remedy = corruption.isDerived
     ? "start the member again: it rebuilds this table from the rows"
     : "start the member with --rejoin to replace its data from the other members, or, if there " +
       "are none, restore a backup with etcdx util snapshot restore";
-  damage.report =
-    `the store ${paths.storeFile} is corrupt: ${damage.message}; ${remedy} (for details, run ` +
+  corruption.report =
+    `the store ${paths.storeFile} is corrupt: ${corruption.message}; ${remedy} (for details, run ` +
     `etcdx util check --data-dir ${paths.data})`;
-  return new DamagedStoreError(damage.report, { cause: damage });
+  return new CorruptDataDirError(corruption.report, { cause: corruption });
 }

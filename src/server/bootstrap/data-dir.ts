@@ -29,7 +29,7 @@ export class DataDirError extends Error {
 }
 
 /** Files that were read, and are corrupt or do not match. With `--rejoin`, peers replace them. */
-export class DamagedDataError extends DataDirError {}
+export class CorruptDataDirError extends DataDirError {}
 
 /** Creates the directories, unless another kind of member has left files there. */
 export function prepareDataDir(disk: Disk, paths: DataPaths, logger: Logger): void {

@@ -10,12 +10,12 @@
  * - The store's last applied entry is in the WAL; raft delivers what follows it.
  * - Whatever is interrupted is continued or undone by the next start.
  * - Files that do not fit are left as they are: a `DataDirError` names the cause and the remedy.
- * - Only a `DamagedDataError` leads to a rejoin (ADR 47).
+ * - Only a `CorruptDataDirError` leads to a rejoin (ADR 47).
  *
  * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
-export { checkStore, storeDamage } from "./check-store.ts";
+export { checkStore, corruptStoreError } from "./check-store.ts";
 export { lastCorruption, recordCorruption } from "./corruption-record.ts";
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";

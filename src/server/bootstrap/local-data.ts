@@ -4,33 +4,37 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import { readMetadata, Wal } from "../../core/wal/index.ts";
 import { decodeMetadata } from "../../member/index.ts";
-import { checkStore, DamagedStoreError, memberIdsIn, type StoredState } from "./check-store.ts";
+import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { hasMarker, rejoinMarker } from "./marker-files.ts";
 import { readOrigin } from "./origin-file.ts";
 import { rejoinedIds } from "./rejoined-ids.ts";
 
 /** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
-export type KnownDamage = "none" | "reported" | "proven";
+export type KnownCorruption = "none" | "reported" | "proven";
 
 /**
  * What a member's data and WAL directories contain. Changes nothing, and looks for no backups.
- * Only opening the files shows whether they are damaged, so the caller says that.
+ * Only opening the files shows whether they are corrupt, so the caller says that.
  */
-export function localData(disk: Disk, paths: DataPaths, damage: KnownDamage = "none"): LocalData {
+export function localData(
+  disk: Disk,
+  paths: DataPaths,
+  corruption: KnownCorruption = "none",
+): LocalData {
   const hasWal = Wal.exists(disk, paths.wal);
   const metadata = hasWal ? readMetadata(disk, paths.wal) : undefined;
   const stored = storedState(disk, paths);
-  const isReadable = stored !== undefined && stored !== "damaged";
-  const hasStore = stored === "damaged" || (isReadable && stored.boundary.consistentIndex > 0);
+  const isReadable = stored !== undefined && stored !== "corrupt";
+  const hasStore = stored === "corrupt" || (isReadable && stored.boundary.consistentIndex > 0);
   const state = (): LocalData["state"] => {
-    if (damage !== "none" || hasMarker(disk, paths, "lost-entries")) return "incomplete";
+    if (corruption !== "none" || hasMarker(disk, paths, "lost-entries")) return "incomplete";
     if (hasWal) return "intact";
     return hasStore ? "incomplete" : "empty";
   };
   return {
     state: state(),
-    isUnchecked: damage === "reported",
+    isUnchecked: corruption === "reported",
     identity: metadata
       ? decodeMetadata(metadata)
       : hasStore || hasWal
@@ -43,11 +47,11 @@ export function localData(disk: Disk, paths: DataPaths, damage: KnownDamage = "n
   };
 }
 
-function storedState(disk: Disk, paths: DataPaths): StoredState | "damaged" | undefined {
+function storedState(disk: Disk, paths: DataPaths): StoredState | "corrupt" | undefined {
   try {
     return checkStore(disk, paths);
   } catch (error) {
-    if (error instanceof DamagedStoreError) return "damaged";
+    if (isCorruptStore(error)) return "corrupt";
     throw error;
   }
 }

@@ -13,12 +13,12 @@ import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
-import { checkStore, DamagedStoreError, storeDamage } from "./check-store.ts";
+import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts";
 import { recordCorruption } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
-import { DamagedDataError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
+import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
-import type { KnownDamage } from "./local-data.ts";
+import type { KnownCorruption } from "./local-data.ts";
 import { hasMarker, rejectIfMarked, removeMarker } from "./marker-files.ts";
 import {
   type FoundingOptions,
@@ -37,7 +37,7 @@ import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejo
 import { recordRejoin } from "./rejoined-ids.ts";
 
 const CALLER = "bootstrap/open-member.ts";
-/** The name under which a damaged store is kept after it was rebuilt from the WAL. */
+/** The name under which a corrupt store is kept after it was rebuilt from the WAL. */
 const BROKEN_SUFFIX = ".broken";
 
 export interface OpenedMember {
@@ -73,29 +73,29 @@ export async function openMember(
     if (!forceNewCluster) rejectIfMarked(disk, paths);
     return resume(disk, paths, options, { mayRejoin: false });
   }
-  const start = async (damage: KnownDamage): Promise<OpenedMember> => {
+  const start = async (corruption: KnownCorruption): Promise<OpenedMember> => {
     const { backupDir } = rejoining;
     const backups = backupDir === undefined ? undefined : new BackupProbe(backupDir);
     const plan = await rejoining
-      .plan(localDisk(disk, paths, { backups, damage }))
+      .plan(localDisk(disk, paths, { backups, corruption }))
       .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
     rejectIfMarked(disk, paths, ["lost-entries"]);
-    // Damaged data is resumed only if no peers can replace it.
-    const peers = { mayRejoin: damage === "none", mayHavePeers: damage !== "proven" };
+    // Corrupt data is resumed only if no peers can replace it.
+    const peers = { mayRejoin: corruption === "none", mayHavePeers: corruption !== "proven" };
     return resume(disk, paths, options, peers);
   };
-  const repair = (error: unknown, damage: KnownDamage): Promise<OpenedMember> => {
-    if (!(error instanceof DamagedDataError)) throw error;
+  const repair = (error: unknown, corruption: KnownCorruption): Promise<OpenedMember> => {
+    if (!(error instanceof CorruptDataDirError)) throw error;
     const text = "the data is corrupt; looking for peers to replace it from";
     logger.log("error", CALLER, text, { "data-dir": paths.data, error: error.message });
     recordCorruption(disk, paths, error);
-    return start(damage);
+    return start(corruption);
   };
   return start("none").catch((error: unknown) => {
     const isReported = hasMarker(disk, paths, "corrupt") && !hasMarker(disk, paths, "lost-entries");
-    if (!isReported || !(error instanceof DamagedDataError)) return repair(error, "proven");
+    if (!isReported || !(error instanceof CorruptDataDirError)) return repair(error, "proven");
     return repair(error, "reported").catch((proof: unknown) => repair(proof, "proven"));
   });
 }
@@ -111,7 +111,7 @@ async function resume(
   try {
     return await reopen(disk, paths, reopening);
   } catch (error) {
-    if (!(error instanceof DamagedStoreError)) throw error;
+    if (!isCorruptStore(error)) throw error;
     if (!(await rebuildIfDerived(disk, paths, reopening))) throw error;
     recordCorruption(disk, paths, error);
     forgetFailures(disk, paths);
@@ -176,11 +176,11 @@ async function reopen(
 ): Promise<OpenedMember> {
   const { logger } = options;
   const isAlone = options.forceNewCluster === true;
-  const { log, damage } = checkData(disk, paths, options);
+  const { log, corruption } = checkData(disk, paths, options);
   try {
     const begun = await withFounding(log, options);
-    if (damage !== undefined) {
-      recordCorruption(disk, paths, damage);
+    if (corruption !== undefined) {
+      recordCorruption(disk, paths, corruption);
       setAside(disk, paths, logger);
     }
     return await withStore(disk, paths, logger, (backend) => {
@@ -257,7 +257,7 @@ async function withStore(
     return { backend, state: use(backend) };
   } catch (cause) {
     await backend.close();
-    throw storeDamage(paths, cause) ?? cause;
+    throw corruptStoreError(paths, cause) ?? cause;
   }
 }
 
@@ -278,6 +278,6 @@ async function openStore(disk: Disk, paths: DataPaths): Promise<Backend> {
     if (isThere) markStore(disk, paths.storeFile);
     return await openLmdbBackend(paths.store, { directoryOps: disk });
   } catch (cause) {
-    throw storeDamage(paths, cause) ?? storeError(paths, cause);
+    throw corruptStoreError(paths, cause) ?? storeError(paths, cause);
   }
 }

@@ -5,15 +5,14 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { errorText } from "../../base/error-text.ts";
 import { rebuildDerivedTables, verifyStore } from "../../convert/index.ts";
-import { type StoreDamageError, storeDamageIn } from "../../core/backend/index.ts";
-import { IndexMismatchError } from "../../core/mvcc/index.ts";
+import { type CorruptionError, corruptionIn } from "../../core/backend/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { DataDirError, type DataPaths } from "./data-dir.ts";
 
 const CALLER = "bootstrap/rebuild-derived.ts";
 
 /**
- * Rebuilds the derived tables of a stopped store if nothing else in it is damaged, and returns whether
+ * Rebuilds the derived tables of a stopped store if nothing else in it is corrupt, and returns whether
  * it has. If intact pages disagree, the rows may be the wrong ones, so peers are preferred.
  */
 export async function rebuildIfDerived(
@@ -21,16 +20,16 @@ export async function rebuildIfDerived(
   paths: DataPaths,
   { mayRejoin, logger }: { readonly mayRejoin: boolean; readonly logger: Logger },
 ): Promise<boolean> {
-  const damage = damageOf(disk, paths);
-  if (damage?.isDerived !== true) return false;
-  if (mayRejoin && damage instanceof IndexMismatchError) return false;
-  const fields = { path: paths.storeFile, error: damage.message };
+  const corruption = corruptionOf(disk, paths);
+  if (corruption?.isDerived !== true) return false;
+  if (mayRejoin && corruption.isMismatch) return false;
+  const fields = { path: paths.storeFile, error: corruption.message };
   logger.log("warn", CALLER, "a derived table is corrupt; rebuilding it from the rows", fields);
   const begunMs = performance.now();
   try {
     await rebuildDerivedTables(disk, paths.store, systemClock);
   } catch (cause) {
-    if (storeDamageIn(cause) !== undefined) return false;
+    if (corruptionIn(cause) !== undefined) return false;
     throw new DataDirError(
       `the index in ${paths.storeFile} is corrupt, and rebuilding it failed: ${errorText(cause)}; ` +
         "check that the disk has space for a second copy of the store, and start the member again",
@@ -42,16 +41,16 @@ export async function rebuildIfDerived(
   return true;
 }
 
-function damageOf(disk: Disk, { storeFile }: DataPaths): StoreDamageError | undefined {
+function corruptionOf(disk: Disk, { storeFile }: DataPaths): CorruptionError | undefined {
   if ((disk.stat(storeFile)?.size ?? 0) === 0) return undefined;
   const file = disk.open(storeFile, "read");
   try {
     verifyStore(file);
     return undefined;
   } catch (error) {
-    const damage = storeDamageIn(error);
-    if (damage === undefined) throw error;
-    return damage;
+    const corruption = corruptionIn(error);
+    if (corruption === undefined) throw error;
+    return corruption;
   } finally {
     file.close();
   }

@@ -10,7 +10,7 @@ import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import type { LocalData } from "../../core/recovery/index.ts";
 import type { BackupProbe } from "./backup-probe.ts";
 import { DataDirError, type DataPaths, dataPaths } from "./data-dir.ts";
-import { type KnownDamage, localData } from "./local-data.ts";
+import { type KnownCorruption, localData } from "./local-data.ts";
 import { removeMarker, writeRejoinMarker } from "./marker-files.ts";
 import type { FoundingOptions, Joining } from "./member-state.ts";
 
@@ -41,12 +41,12 @@ export function localDisk(
   paths: DataPaths,
   {
     backups,
-    damage,
-  }: { readonly backups?: BackupProbe | undefined; readonly damage?: KnownDamage } = {},
+    corruption,
+  }: { readonly backups?: BackupProbe | undefined; readonly corruption?: KnownCorruption } = {},
 ): LocalDisk {
   return {
     inspect: async () => {
-      const local = localData(disk, paths, damage);
+      const local = localData(disk, paths, corruption);
       // Backups matter only to a member that could create a new cluster.
       const mayBootstrap = local.state === "empty" && local.marker === undefined;
       return mayBootstrap && backups ? { ...local, hasBackups: await backups.hasBackups() } : local;

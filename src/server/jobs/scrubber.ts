@@ -7,8 +7,8 @@ import { errorText } from "../../base/error-text.ts";
 import {
   type Backend,
   type BackgroundWork,
+  corruptionIn,
   lmdbFormat,
-  storeDamageIn,
 } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 
@@ -31,7 +31,7 @@ export interface ScrubberOptions {
   readonly intervalMs: number;
   readonly backend: Pick<Backend, "hasAllChecksums" | "scrub" | "usedBytes">;
   readonly store: Pick<MvccStore, "beginIndexCheck">;
-  /** Called for damage that the scrubber has repaired by itself. */
+  /** Called for corruption that the scrubber has repaired by itself. */
   readonly repaired: (pages: readonly number[]) => void;
   readonly work: BackgroundWork;
   readonly clock: Clock;
@@ -64,7 +64,7 @@ export class Scrubber {
         await this.#checkIndex();
         await this.#checkPages();
       } catch (error) {
-        if (storeDamageIn(error) !== undefined || work.isStopped) return;
+        if (corruptionIn(error) !== undefined || work.isStopped) return;
         const text = "failed to scrub the store; check its disk";
         logger.log("warn", CALLER, text, { error: errorText(error) });
         await work.pause(RETRY_MS);

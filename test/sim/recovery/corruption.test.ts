@@ -15,7 +15,7 @@ import * as real from "../../../src/core/recovery/index.ts";
 import { segmentName, Wal } from "../../../src/core/wal/index.ts";
 import { dataPaths, encodeMetadata } from "../../../src/member/index.ts";
 import { checkData } from "../../../src/server/bootstrap/check-data.ts";
-import { DamagedDataError } from "../../../src/server/bootstrap/data-dir.ts";
+import { CorruptDataDirError } from "../../../src/server/bootstrap/data-dir.ts";
 import { localData, writeMarker, writeOrigin } from "../../../src/server/bootstrap/index.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -97,7 +97,7 @@ function classify(disk: SimDisk): DiskKind {
     const hasAll = start.index + entries.length === LAST && hardState.term === VOTE.term;
     return hasAll ? "intact" : "rolled back unnoticed";
   } catch (error) {
-    if (!(error instanceof DamagedDataError)) throw error;
+    if (!(error instanceof CorruptDataDirError)) throw error;
     const local = localData(disk, PATHS, "proven");
     expect(local).toMatchObject({ state: "incomplete", identity: IDENTITY });
     return "rolled back";
@@ -164,7 +164,7 @@ test.each([
     throw new DiskError("open", path, Object.assign(new Error(code), { code }));
   };
   expect(() => checkData(disk, PATHS, START)).toThrow(code);
-  expect(() => checkData(disk, PATHS, START)).not.toThrow(DamagedDataError);
+  expect(() => checkData(disk, PATHS, START)).not.toThrow(CorruptDataDirError);
 });
 
 test("a member without peers starts despite a lost WAL end, or a report that its store refutes", async () => {

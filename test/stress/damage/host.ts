@@ -7,7 +7,7 @@ import { once } from "node:events";
 import { readFileSync } from "node:fs";
 import { flushCompileCache } from "node:module";
 import { errorText } from "../../../src/base/error-text.ts";
-import { storeDamageIn } from "../../../src/core/backend/index.ts";
+import { corruptionIn } from "../../../src/core/backend/index.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";
 import { startEtcd } from "../../../src/server/assembly/index.ts";
 import { loadServerConfig } from "../../../src/server/config/index.ts";
@@ -25,7 +25,7 @@ let stop = (): void => {};
 process.on("SIGUSR2", () => stop());
 // A read that meets corruption has already stopped the member. The shipped program exits.
 process.on("uncaughtException", (error) => {
-  if (storeDamageIn(error) === undefined) throw error;
+  if (corruptionIn(error) === undefined) throw error;
 });
 // A listener for a signal does not keep a process alive.
 setInterval(() => {}, 60_000);

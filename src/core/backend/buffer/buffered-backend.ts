@@ -21,9 +21,9 @@ import {
 import type { WritePace } from "../background-scheduler.ts";
 import type { BaseStore } from "../base-store.ts";
 import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
+import type { CorruptionError } from "../corruption.ts";
 import { BUFFER_RESERVE_SHARE } from "../limits.ts";
 import type { SliceTimer } from "../slice-timer.ts";
-import type { StoreDamageError } from "../store-damage.ts";
 import { etcdValue, isIndexTable, TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Committer } from "./committer.ts";
 import type { Lane } from "./generation.ts";
@@ -56,15 +56,15 @@ export class BufferedBackend implements Backend {
   /** The defragmentation that starts when the file is idle. */
   #nextDefragment: Promise<void> | undefined;
   #isClosing = false;
-  #damage: StoreDamageError | undefined;
-  #onDamage: (damage: StoreDamageError) => void = () => {};
+  #corruption: CorruptionError | undefined;
+  #onCorruption: (corruption: CorruptionError) => void = () => {};
   #putTable = 0;
   #putOperation = NONE;
   putBuffer: Uint8Array = EMPTY_BYTES;
 
   constructor(base: BaseStore, options: BackendOptions = {}) {
     this.#committer = new Committer(this, base, options.indexOperations);
-    base.onDamage = (damage) => this.reportDamage(damage);
+    base.onCorruption = (corruption) => this.reportCorruption(corruption);
   }
 
   get #base(): BaseStore {
@@ -168,7 +168,7 @@ export class BufferedBackend implements Backend {
   }
 
   async readAhead(table: Table, keys: readonly Uint8Array[], following: number): Promise<void> {
-    // Damage and disk errors are reported by the read that follows.
+    // Corruption and disk errors are reported by the read that follows.
     await this.#base.readAhead?.(TABLE_NUMBERS[table], keys, following).catch(() => {});
   }
 
@@ -306,7 +306,7 @@ export class BufferedBackend implements Backend {
   }
 
   pin(): PinnedView {
-    if (this.#damage !== undefined) throw this.#damage;
+    if (this.#corruption !== undefined) throw this.#corruption;
     const { contents } = this.#committer;
     const view = contents.base.pin();
     contents.views++;
@@ -340,7 +340,7 @@ export class BufferedBackend implements Backend {
     while (committer.isWriting) await committer.written();
     const before = committer.contents;
     committer.contents = next.#committer.contents;
-    this.#base.onDamage = (damage) => this.reportDamage(damage);
+    this.#base.onCorruption = (corruption) => this.reportCorruption(corruption);
     taken();
     committer.endEntry();
     if (before.views === 0) void before.base.discard();
@@ -379,16 +379,16 @@ export class BufferedBackend implements Backend {
     return done;
   }
 
-  onDamage(listener: (damage: StoreDamageError) => void): void {
-    this.#onDamage = listener;
+  onCorruption(listener: (corruption: CorruptionError) => void): void {
+    this.#onCorruption = listener;
   }
 
-  reportDamage(damage: StoreDamageError): void {
+  reportCorruption(corruption: CorruptionError): void {
     // After `close`, a view in another thread may have read whatever has got the file's descriptor.
-    if (this.#damage !== undefined || this.#isClosing) return;
-    this.#damage = damage;
-    this.#committer.failure ??= damage;
-    this.#onDamage(damage);
+    if (this.#corruption !== undefined || this.#isClosing) return;
+    this.#corruption = corruption;
+    this.#committer.failure ??= corruption;
+    this.#onCorruption(corruption);
   }
 
   get hasAllChecksums(): boolean {
@@ -431,7 +431,7 @@ export class BufferedBackend implements Backend {
   }
 
   #numberOf(table: Table): number {
-    if (this.#damage !== undefined) throw this.#damage;
+    if (this.#corruption !== undefined) throw this.#corruption;
     const number = TABLE_NUMBERS[table];
     if (number === TABLE_NUMBERS.meta) this.#committer.writeBoundary();
     return number;

@@ -28,6 +28,7 @@ import { LayoutError } from "../backend.ts";
 import type { BaseStore, BaseView } from "../base-store.ts";
 import { type OperationVisitor, visitOperations } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
+import type { CorruptionError } from "../corruption.ts";
 import { CACHED_PAGES, FREE_ENTRIES_LOADED_MAX, FREE_ENTRIES_RETAINED_MAX } from "../limits.ts";
 import { ChecksumKeeper } from "../pages/checksum-keeper.ts";
 import { PageChecksums, verifiedFile } from "../pages/checksums.ts";
@@ -38,7 +39,6 @@ import type { AsyncRead } from "../pages/read-ahead.ts";
 import { LmdbState } from "../pages/state.ts";
 import { WRITER_KEY, WRITER_TABLE, writerRow } from "../pages/stored-state.ts";
 import type { StoreBytes } from "../pages/tree-page.ts";
-import type { StoreDamageError } from "../store-damage.ts";
 import { isIndexTable, TABLE_NUMBERS, TABLES } from "../tables.ts";
 
 /** The package's flags for a transaction that is committed and flushed at once. */
@@ -95,7 +95,7 @@ const anyOperation: OperationFilter = () => true;
 export class LmdbEnvironment {
   readonly checksums: PageChecksums;
   /** Called before a read throws. */
-  onDamage: (damage: StoreDamageError) => void = () => {};
+  onCorruption: (corruption: CorruptionError) => void = () => {};
   readonly #root: Root;
   /** Undefined after `close`: the number may belong to another file then. */
   #descriptor: number | undefined;
@@ -202,7 +202,7 @@ export class LmdbEnvironment {
   #snapshot(): Snapshot {
     if (this.#held !== undefined) return this.#held;
     const meta = metaOfState(this.checksums.state);
-    const state = new LmdbState(this.#leaves, meta, (damage) => this.onDamage(damage));
+    const state = new LmdbState(this.#leaves, meta, (corruption) => this.onCorruption(corruption));
     // The package's cached read transaction may be outdated.
     this.#root.resetReadTxn();
     this.#held = { transaction: this.#root.useReadTransaction(), state, users: 1 };

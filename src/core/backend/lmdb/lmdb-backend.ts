@@ -18,13 +18,13 @@ import { BufferedBackend } from "../buffer/index.ts";
 import { IndexParts } from "../buffer/index-parts.ts";
 import type { OperationLog } from "../buffer/operation-log.ts";
 import type { RowPosition } from "../buffer/sorted-operations.ts";
+import { CorruptionError } from "../corruption.ts";
 import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "../limits.ts";
 import { PageChecksums } from "../pages/checksums.ts";
 import { PageReadAhead } from "../pages/read-ahead.ts";
 import type { LmdbState } from "../pages/state.ts";
 import { returnToChecksums } from "../pages/stored-state.ts";
 import type { SliceTimer } from "../slice-timer.ts";
-import { StoreDamageError } from "../store-damage.ts";
 import { nextCommitBytes } from "../write-pace.ts";
 import { removeLeftovers } from "./compaction.ts";
 import { ensureStore, NODE_DIRECTORY_OPS } from "./create.ts";
@@ -40,7 +40,7 @@ interface Reading {
 
 class LmdbBase implements BaseStore {
   commitBytes = COMMIT_BYTES;
-  onDamage: (damage: StoreDamageError) => void = () => {};
+  onCorruption: (corruption: CorruptionError) => void = () => {};
   readonly #directory: string;
   readonly #spareBytes: number;
   readonly #partBytes: number | undefined;
@@ -60,13 +60,13 @@ class LmdbBase implements BaseStore {
     this.#directory = directory;
     this.#reading = this.#beginReading(environment);
     this.#writer = writer;
-    writer.onDamage = (damage) => this.onDamage(damage);
+    writer.onCorruption = (corruption) => this.onCorruption(corruption);
     this.#spareBytes = options.defragmentSpareBytes ?? DEFRAGMENT_SPARE_BYTES;
     this.#partBytes = options.indexPartBytes;
   }
 
   #beginReading(environment: LmdbEnvironment): Reading {
-    environment.onDamage = (damage) => this.onDamage(damage);
+    environment.onCorruption = (corruption) => this.onCorruption(corruption);
     return { environment, views: 0 };
   }
 
@@ -161,7 +161,7 @@ class LmdbBase implements BaseStore {
     return this.#exclusively(async () => {
       this.#environment.hold();
       const result = await write().catch((cause: unknown) => {
-        throw cause instanceof StoreDamageError ? cause : writeFailure(this.#directory, cause);
+        throw cause instanceof CorruptionError ? cause : writeFailure(this.#directory, cause);
       });
       this.#environment.refresh();
       // This writes to the lock file, which blocks on a frozen file system: now it has just worked.

@@ -12,8 +12,8 @@ import type { ScrubProgress } from "../backend.ts";
 import type { IndexStep } from "../base-store.ts";
 import { type PackedOperations, spareOf } from "../buffer/packed-operations.ts";
 import { type RowPosition, SortedOperations } from "../buffer/sorted-operations.ts";
+import { CorruptionError } from "../corruption.ts";
 import { PageChecksums } from "../pages/checksums.ts";
-import { StoreDamageError } from "../store-damage.ts";
 import { StoreCopy } from "./compaction.ts";
 import { LmdbEnvironment } from "./environment.ts";
 
@@ -56,7 +56,7 @@ export type WriterAnswer =
   | { readonly kind: "swapped"; readonly checksums: SharedArrayBuffer }
   | { readonly kind: "scrubbed"; readonly progress: ScrubProgress }
   /** Not awaited; it comes before the answer that reports the failure. */
-  | { readonly kind: "damaged"; readonly message: string; readonly table: string | undefined }
+  | { readonly kind: "corrupt"; readonly message: string; readonly table: string | undefined }
   | { readonly kind: "closed" }
   | { readonly kind: "failed"; readonly message: string };
 
@@ -110,13 +110,13 @@ class WriterThread {
   }
 
   #fail(error: unknown): void {
-    this.#reportDamage(error);
+    this.#reportCorruption(error);
     this.#answer({ kind: "failed", message: errorText(error) });
   }
 
-  #reportDamage(error: unknown): void {
-    if (!(error instanceof StoreDamageError)) return;
-    this.#answer({ kind: "damaged", message: error.message, table: error.table });
+  #reportCorruption(error: unknown): void {
+    if (!(error instanceof CorruptionError)) return;
+    this.#answer({ kind: "corrupt", message: error.message, table: error.table });
   }
 
   #scrub(): void {
@@ -203,7 +203,7 @@ class WriterThread {
   }
 
   #giveUp(error: unknown): void {
-    this.#reportDamage(error);
+    this.#reportCorruption(error);
     const copy = this.#copy;
     this.#copy = undefined;
     const answer = (): void => this.#answer({ kind: "copy-failed", message: errorText(error) });

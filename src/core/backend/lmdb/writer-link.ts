@@ -9,7 +9,7 @@ import { BackendError, DefragmentError } from "../backend.ts";
 import type { IndexStep } from "../base-store.ts";
 import type { OperationLog } from "../buffer/operation-log.ts";
 import { OperationPacker, type PackedOperations } from "../buffer/packed-operations.ts";
-import { StoreDamageError } from "../store-damage.ts";
+import { CorruptionError } from "../corruption.ts";
 import type { IndexProgress, WriterAnswer, WriterData, WriterRequest } from "./lmdb-writer.ts";
 
 type AnswerOf<Kind> = Extract<WriterAnswer, { kind: Kind }>;
@@ -25,7 +25,7 @@ interface Waiting {
  * at most one copy.
  */
 export class WriterLink {
-  onDamage: (damage: StoreDamageError) => void = () => {};
+  onCorruption: (corruption: CorruptionError) => void = () => {};
   readonly #worker: Worker;
   readonly #packer = new OperationPacker();
   #waiting: Waiting | undefined;
@@ -35,7 +35,7 @@ export class WriterLink {
   #copyFailure: DefragmentError | undefined;
   #failure: Error | undefined;
   /** The thread still runs after it, and has to be closed. */
-  #damage: StoreDamageError | undefined;
+  #corruption: CorruptionError | undefined;
 
   constructor(workerData: WriterData) {
     const url = threadUrl("lmdb-writer", import.meta.url);
@@ -133,7 +133,7 @@ export class WriterLink {
   }
 
   #expect<Kind extends WriterAnswer["kind"]>(expected: Kind): Promise<AnswerOf<Kind>> {
-    const failure = this.#failure ?? (expected === "closed" ? undefined : this.#damage);
+    const failure = this.#failure ?? (expected === "closed" ? undefined : this.#corruption);
     if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
       this.#waiting = { expected, resolve: resolve as Waiting["resolve"], reject };
@@ -142,7 +142,7 @@ export class WriterLink {
   }
 
   #expectOfCopy<Kind extends "copied" | "swapped">(expected: Kind): Promise<AnswerOf<Kind>> {
-    const failure = this.#failure ?? this.#damage ?? this.#copyFailure;
+    const failure = this.#failure ?? this.#corruption ?? this.#copyFailure;
     if (failure !== undefined) return Promise.reject(failure);
     return new Promise((resolve, reject) => {
       this.#copying = { expected, resolve: resolve as Waiting["resolve"], reject };
@@ -169,16 +169,16 @@ export class WriterLink {
       case "spare":
         this.#packer.takeBack(answer.memories);
         return;
-      case "damaged": {
-        const damage = new StoreDamageError(answer.message, answer.table);
-        this.onDamage(damage);
-        this.#endRequest()?.reject(damage);
-        this.#endCopyStep()?.reject(damage);
-        this.#damage ??= damage;
+      case "corrupt": {
+        const corruption = new CorruptionError(answer.message, answer.table);
+        this.onCorruption(corruption);
+        this.#endRequest()?.reject(corruption);
+        this.#endCopyStep()?.reject(corruption);
+        this.#corruption ??= corruption;
         break;
       }
       case "failed":
-        if (this.#damage !== undefined) break;
+        if (this.#corruption !== undefined) break;
         if (this.#waiting === undefined) this.#fail(new BackendError(answer.message));
         else this.#endRequest()?.reject(new BackendError(answer.message));
         break;

@@ -5,8 +5,9 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { beforeAll, expect, test } from "vitest";
 import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { CorruptionError } from "../corruption.ts";
 import { LmdbFile, openLmdbBackend } from "../index.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
+import type { StoreBytes } from "./tree-page.ts";
 
 const PAGE_BYTES = 4096;
 const KIND_AT = 18;
@@ -55,12 +56,12 @@ function fileOf(bytes: Uint8Array): StoreBytes {
   };
 }
 
-function damageOf(bytes: Uint8Array): LmdbCorruptionError | undefined {
+function damageOf(bytes: Uint8Array): CorruptionError | undefined {
   try {
     new LmdbFile(fileOf(bytes)).checkBranches();
     return undefined;
   } catch (error) {
-    if (!(error instanceof LmdbCorruptionError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     return error;
   }
 }
@@ -77,7 +78,7 @@ test("a sound store passes", () => {
 });
 
 /** The damage caused by a page of zeros. */
-function withoutPage(page: number): LmdbCorruptionError | undefined {
+function withoutPage(page: number): CorruptionError | undefined {
   const at = page * PAGE_BYTES;
   return damageOf(changed((bytes) => bytes.fill(0, at, at + PAGE_BYTES)));
 }

@@ -5,8 +5,9 @@
 // limited number of pages.
 
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import { corruptPage } from "../corruption.ts";
 import type { TreeShape } from "./meta.ts";
-import { LmdbCorruptionError, type PageSource, TreePage } from "./tree-page.ts";
+import { type PageSource, TreePage } from "./tree-page.ts";
 
 /** Maximum number of pages checked; a million keys have twice as many branches. */
 export const BRANCH_PAGES_MAX = 512;
@@ -21,7 +22,7 @@ interface Level {
  * Checks the root of each tree and the branches below it, level by level: each must be a page as
  * LMDB writes it, of the right kind, and lead to pages within the file. If a level has more pages
  * than `pagesMax` still allows, pages at equal distances are checked. Rows are not checked, except
- * in trees without branches. Throws an `LmdbCorruptionError`.
+ * in trees without branches. Throws a `CorruptionError`.
  */
 export function checkBranches(
   source: PageSource,
@@ -29,7 +30,7 @@ export function checkBranches(
   pagesMax = BRANCH_PAGES_MAX,
 ): void {
   if (source.isLittle !== IS_LITTLE_ENDIAN) {
-    throw new LmdbCorruptionError(0, "was written by a machine with a different byte order");
+    throw corruptPage(0, "was written by a machine with a different byte order");
   }
   const page = new TreePage(source);
   let left = pagesMax;

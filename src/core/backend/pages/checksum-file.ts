@@ -10,7 +10,7 @@
 // The first record has all pages, each later one those of one transaction. A record's CRC continues
 // that of the record before it. When the room is used up, the file is replaced.
 //
-// The header is written after a record's sync, so it may lag. It tells a damaged last record from
+// The header is written after a record's sync, so it may lag. It tells a corrupt last record from
 // one that a crash has torn.
 
 import fs from "node:fs";
@@ -33,7 +33,7 @@ const RUNS_AT = STATE_AT + STATE_BYTES / WORD_BYTES;
 /** The room for records is as large as the first record, and at least this large. */
 const ROOM_BYTES_MIN = 128 * 1024;
 
-/** The checksums in a store's directory; undefined if the file is missing or damaged. */
+/** The checksums in a store's directory; undefined if the file is missing or corrupt. */
 export function readChecksums(directory: string): PageChecksums | undefined {
   const words = wordsOf(join(directory, CHECKSUM_FILE));
   const acknowledged = words[1] ?? 0;

@@ -8,8 +8,8 @@
 import { compareSlices } from "../../../base/binary-string.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import { BackendError, type ScrubProgress } from "../backend.ts";
+import { corruptPage, FREE_LIST, TABLE_LIST, withTable } from "../corruption.ts";
 import { CACHED_PAGES_OF_WRITER } from "../limits.ts";
-import { FREE_LIST, TABLE_LIST, withTable } from "../store-damage.ts";
 import { TABLES } from "../tables.ts";
 import { ChecksumWriter } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
@@ -17,7 +17,7 @@ import { LeafReader, livePages } from "./leaves.ts";
 import { metaOfState, newestMeta, type TreeShape } from "./meta.ts";
 import { PageScrub, readRun } from "./scrub.ts";
 import { ALL_KEYS, LmdbState } from "./state.ts";
-import { LmdbCorruptionError, type PageRun, type StoreBytes, TreePage } from "./tree-page.ts";
+import { type PageRun, type StoreBytes, TreePage } from "./tree-page.ts";
 
 const NO_TREE: TreeShape = { root: undefined, depth: 0 };
 
@@ -71,7 +71,7 @@ export class ChecksumKeeper {
     // Another transaction could overwrite the last state that has durable checksums.
     if (this.#isSaving) throw new BackendError("the checksums of the last commit were not saved");
     if (!equalBytes(newestMeta(this.#file).state, meta.state)) {
-      throw new LmdbCorruptionError(meta.transaction % 2, "is not the meta of the last commit");
+      throw corruptPage(meta.transaction % 2, "is not the meta of the last commit");
     }
     this.#old.clearCache();
     this.#verifiedKeys = undefined;
@@ -80,7 +80,7 @@ export class ChecksumKeeper {
     return meta.transaction + 1;
   }
 
-  /** Verifies the pages that lead to a key before LMDB follows them, which damage could crash. */
+  /** Verifies the pages that lead to a key before LMDB follows them, which corruption could crash. */
   verifyPath(table: number, key: Uint8Array): void {
     const known = this.#verifiedKeys;
     if (known?.table === table && compare(key, known.first) >= 0) {

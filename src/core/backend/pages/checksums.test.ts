@@ -19,10 +19,10 @@ import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import type { Backend, SharedState } from "../backend.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
+import { CorruptionError } from "../corruption.ts";
 import { LmdbEnvironment } from "../lmdb/environment.ts";
 import { openLmdbBackend } from "../lmdb/lmdb-backend.ts";
 import { readOnlyBackend } from "../lmdb/view.ts";
-import { StoreDamageError } from "../store-damage.ts";
 import { TABLE_NUMBERS } from "../tables.ts";
 import { PageChecksums } from "./checksums.ts";
 import {
@@ -91,7 +91,7 @@ function problemsOf(store: string): string[] {
   try {
     withFile(store, (file) => readStore(file).check((problem) => problems.push(problem)));
   } catch (error) {
-    if (!(error instanceof StoreDamageError)) throw error;
+    if (!(error instanceof CorruptionError)) throw error;
     problems.push(error.message);
   }
   return problems;
@@ -176,7 +176,7 @@ test("no damage of a page in use passes the check or changes what is read", asyn
       try {
         expect(withFile(store, (file) => rowsOf(readOnlyBackend(file)))).toEqual(rows);
       } catch (error) {
-        if (!(error instanceof StoreDamageError)) throw error;
+        if (!(error instanceof CorruptionError)) throw error;
       }
     }
     withFile(store, (file) => file.write(right, page * PAGE_BYTES));
@@ -198,7 +198,7 @@ describe("damage while the store is open", () => {
       const snapshot = new PageSnapshot(view.shared as SharedState);
       snapshot.read(new Uint8Array(snapshot.sizeBytes));
     } catch (error) {
-      backend.reportDamage(error as StoreDamageError);
+      backend.reportCorruption(error as CorruptionError);
       throw error;
     } finally {
       view.close();
@@ -216,15 +216,15 @@ describe("damage while the store is open", () => {
   ])("is found by %s, reported once, and never gets a checksum", async (_name, action) => {
     const store = await filled("first");
     await using(store, async (backend) => {
-      const reported: StoreDamageError[] = [];
-      backend.onDamage((damage) => reported.push(damage));
+      const reported: CorruptionError[] = [];
+      backend.onCorruption((damage) => reported.push(damage));
       flipValue(store, 150, "first");
       await expect(async () => action(backend, store)).rejects.toThrow(
         "does not match its checksum",
       );
-      expect(() => backend.get("meta", keyOf(1))).toThrow(StoreDamageError);
+      expect(() => backend.get("meta", keyOf(1))).toThrow(CorruptionError);
       backend.put("lease", keyOf(1), keyOf(1));
-      await expect(backend.commit()).rejects.toThrow(StoreDamageError);
+      await expect(backend.commit()).rejects.toThrow(CorruptionError);
       expect(reported.map(({ isDerived }) => isDerived)).toEqual([false]);
     });
     expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: .* its checksum$/)]);

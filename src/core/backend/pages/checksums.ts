@@ -6,8 +6,9 @@
 // keeps its checksum for as long as it keeps its bytes.
 
 import { xxh64Low } from "../../../base/xxh64.ts";
+import { corruptPage } from "../corruption.ts";
 import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
+import type { StoreBytes } from "./tree-page.ts";
 
 /** Address space is reserved for the checksums of a store of 1 TiB. */
 const PAGES_MAX = 2 ** 28;
@@ -85,7 +86,7 @@ export class PageChecksums {
     return bytes.length === PAGE_BYTES && checksumAt(bytes, 0) === this.checksumOf(page);
   }
 
-  /** Throws an `LmdbCorruptionError` unless these whole pages have their checksums. */
+  /** Throws a `CorruptionError` unless these whole pages have their checksums. */
   verify(first: number, pages: Uint8Array): void {
     for (let at = 0, page = first; at < pages.length; at += PAGE_BYTES, page++) {
       // Read first: a page has its checksum before the flag is set.
@@ -94,7 +95,7 @@ export class PageChecksums {
       // The meta pages change in place; `state` replaces them.
       if (page < FIRST_TREE_PAGE || (expected === UNKNOWN && !isComplete)) continue;
       if (checksumAt(pages, at) === expected) continue;
-      throw new LmdbCorruptionError(page, "does not match its checksum");
+      throw corruptPage(page, "does not match its checksum");
     }
   }
 }

@@ -20,5 +20,4 @@ export { markStore } from "./mark.ts";
 export { PAGE_FORMAT, PageSnapshot } from "./page-snapshot.ts";
 export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./page-snapshot-intake.ts";
 export { readStore, storedState } from "./stored-state.ts";
-export { LmdbCorruptionError } from "./tree-page.ts";
 export type { LmdbTree } from "./tree-writer.ts";

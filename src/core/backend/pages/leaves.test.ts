@@ -9,6 +9,7 @@ import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { type CountedPiece, KEY_BYTES_MAX } from "../backend.ts";
 import type { BaseView } from "../base-store.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
+import { CorruptionError } from "../corruption.ts";
 import { READ_SLICE_MS } from "../limits.ts";
 import { LmdbEnvironment } from "../lmdb/environment.ts";
 import { SliceTimer } from "../slice-timer.ts";
@@ -21,7 +22,6 @@ import {
   PAGE_KIND,
   PAGE_LOWER,
 } from "./format.ts";
-import { LmdbCorruptionError } from "./tree-page.ts";
 
 const TABLE = TABLE_NUMBERS.auth;
 const START = new Uint8Array(0);
@@ -144,7 +144,7 @@ test.each([
   const descriptor = openSync(file, "r+");
   writeSync(descriptor, Buffer.of(0xfe, 0xfe), 0, 2, page * PAGE_BYTES + offset);
   closeSync(descriptor);
-  expect(() => rowsOf(environment.hold())).toThrow(LmdbCorruptionError);
+  expect(() => rowsOf(environment.hold())).toThrow(CorruptionError);
   expect(() => rowsOf(environment.hold())).toThrow(`page ${page}: ${problem}`);
 });
 
@@ -169,7 +169,7 @@ test("any flipped bit in the structure of a page is an error, or leaves the numb
       try {
         expect(rowsOf(environment.hold())).toHaveLength(101);
       } catch (error) {
-        if (!(error instanceof LmdbCorruptionError)) throw error;
+        if (!(error instanceof CorruptionError)) throw error;
         errors++;
       }
     }

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Reads the live store from its file, a page at a time, and never through LMDB's map: each page is
-// verified before it is used, and a damaged one cannot crash the process.
+// verified before it is used, and a corrupt one cannot crash the process.
 //
 // Invariants:
 // - The caller holds a read transaction, and passes a root page from it. LMDB neither changes nor
 //   reuses a page of that state until the transaction ends, and has written it to the file before.
 // - The descriptor is of the file that LMDB has opened.
 // - A cached page is used only while the page has the same version. Walks cache nothing.
-// - A page that fails a check throws an `LmdbCorruptionError`.
+// - A page that fails a check throws a `CorruptionError`.
 
 import { fstatSync, readSync } from "node:fs";
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";

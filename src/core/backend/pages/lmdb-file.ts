@@ -1,12 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { compareBytes } from "../../../base/bytes.ts";
-import { describeTable, FREE_LIST, TABLE_LIST } from "../store-damage.ts";
+import {
+  CorruptionError,
+  corruptPage,
+  describeTable,
+  FREE_LIST,
+  TABLE_LIST,
+} from "../corruption.ts";
 import { checkBranches } from "./branches.ts";
 import { FIRST_TREE_PAGE } from "./format.ts";
 import { accountForPages, type PageAccount } from "./free-list.ts";
 import { chooseMeta, type Meta, type Tree, treeOf } from "./meta.ts";
-import { LmdbCorruptionError, type PageSource, type StoreBytes, TreePage } from "./tree-page.ts";
+import { type PageSource, type StoreBytes, TreePage } from "./tree-page.ts";
 import { usedPages } from "./used-pages.ts";
 
 /** Pages cached for lookups: 16 MB. */
@@ -24,7 +30,7 @@ type Visit = (key: Uint8Array, value: Uint8Array) => boolean | undefined;
 
 /**
  * The live store's file, read as bytes, never mapped or changed, in the state that a member would
- * start from. Throws an `LmdbCorruptionError` for pages that LMDB cannot have written.
+ * start from. Throws a `CorruptionError` for pages that LMDB cannot have written.
  */
 export class LmdbFile {
   readonly #source: PageSource;
@@ -69,10 +75,10 @@ export class LmdbFile {
    */
   scan(visit: (place: LeafPosition, key: Uint8Array, value: Uint8Array) => void): void {
     for (let number = FIRST_TREE_PAGE; number < this.#source.pages; number++) {
-      const page = unlessDamaged(() => new TreePage(this.#source).load(number));
+      const page = unlessCorrupt(() => new TreePage(this.#source).load(number));
       if (page?.isLeaf !== true) continue;
       for (let index = 0; index < page.count; index++) {
-        const value = unlessDamaged(() => page.value(index));
+        const value = unlessCorrupt(() => page.value(index));
         if (value === undefined || page.isTable(index)) continue;
         visit({ page: number, index, count: page.count }, page.key(index), value);
       }
@@ -105,7 +111,7 @@ export class LmdbFile {
 
   /**
    * Reads every page of every tree and checks that each page belongs to one tree, that keys ascend,
-   * and that the counts agree. Reports one line per tree, since damage ends the walk through it.
+   * and that the counts agree. Reports one line per tree, since corruption ends the walk through it.
    */
   check(report: (problem: string, table: string) => void): void {
     const used = new Uint8Array(Math.ceil(this.#source.pages / 8));
@@ -120,7 +126,7 @@ export class LmdbFile {
         const rows = this.#walk(tree, used, () => undefined);
         if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`, table);
       } catch (error) {
-        if (!(error instanceof LmdbCorruptionError)) throw error;
+        if (!(error instanceof CorruptionError)) throw error;
         report(`${name}: ${error.message}`, table);
       }
     }
@@ -168,13 +174,13 @@ export class LmdbFile {
         if (before !== undefined && !this.#isFree(tree)) {
           const order = compareBytes(before, key);
           if (isBackwards ? order <= 0 : order >= 0) {
-            throw new LmdbCorruptionError(number, `the key of node ${at} is out of order`);
+            throw corruptPage(number, `the key of node ${at} is out of order`);
           }
         }
         if (atLeast !== undefined && !this.#isFree(tree)) {
           const isAfter = before === undefined || compareBytes(before, atLeast) < 0;
           if (!isAfter || compareBytes(key, atLeast) < 0) {
-            throw new LmdbCorruptionError(number, "has keys outside the range of its parent page");
+            throw corruptPage(number, "has keys outside the range of its parent page");
           }
         }
         atLeast = undefined;
@@ -198,11 +204,11 @@ export class LmdbFile {
   }
 }
 
-function unlessDamaged<T>(action: () => T): T | undefined {
+function unlessCorrupt<T>(action: () => T): T | undefined {
   try {
     return action();
   } catch (error) {
-    if (error instanceof LmdbCorruptionError) return undefined;
+    if (error instanceof CorruptionError) return undefined;
     throw error;
   }
 }
@@ -212,7 +218,7 @@ function mark(used: Uint8Array, first: number, count: number, pages: number): vo
   for (let page = first; page < Math.min(first + count, pages); page++) {
     const bit = 1 << (page & 7);
     const bits = used[page >>> 3] ?? 0;
-    if ((bits & bit) !== 0) throw new LmdbCorruptionError(page, "is used more than once");
+    if ((bits & bit) !== 0) throw corruptPage(page, "is used more than once");
     used[page >>> 3] = bits | bit;
   }
 }

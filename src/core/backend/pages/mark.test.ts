@@ -6,7 +6,8 @@ import { open } from "lmdb";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
-import { type Backend, LmdbCorruptionError, markStore, openLmdbBackend } from "../index.ts";
+import { CorruptionError } from "../corruption.ts";
+import { type Backend, markStore, openLmdbBackend } from "../index.ts";
 import { META_FLAGS, META_NOT_FLUSHED, META_TRANSACTION } from "./format.ts";
 
 const PAGE_BYTES = 4096;
@@ -125,6 +126,6 @@ test("a store of which no state is whole is refused as it is", async () => {
   const path = await storedThrice(tempDir());
   forgetSync(path, (bytes) => bytes.fill(0, 2 * PAGE_BYTES));
   const before = readFileSync(path);
-  expect(() => markStore(disk, path)).toThrow(LmdbCorruptionError);
+  expect(() => markStore(disk, path)).toThrow(CorruptionError);
   expect(readFileSync(path).equals(before)).toBe(true);
 });

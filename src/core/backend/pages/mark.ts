@@ -4,6 +4,7 @@
 
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
 import type { Disk, DiskFile } from "../../../base/contracts/disk.ts";
+import { CorruptionError, corruptPage } from "../corruption.ts";
 import {
   FIRST_TREE_PAGE,
   KIND_META,
@@ -19,13 +20,13 @@ import {
 } from "./format.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 import { chooseMeta, type Meta, unmarkedStates } from "./meta.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
+import type { StoreBytes } from "./tree-page.ts";
 
 /**
  * Syncs a store that was never synced and records that in the file; leaves any other store
  * unchanged. Call it before the file at `path` is opened for writing. Uses the newest of the last
  * two states that has all its pages. Returns whether there was something to do. Throws an
- * `LmdbCorruptionError` and leaves the file unchanged if neither state is complete.
+ * `CorruptionError` and leaves the file unchanged if neither state is complete.
  */
 export function markStore(disk: Disk, path: string): boolean {
   const states = readingOnly(disk, path, unmarkedStates);
@@ -75,7 +76,7 @@ export function noteState(
   sync();
 }
 
-/** The state that LMDB opens after `markStore`. Throws an `LmdbCorruptionError` if there is none. */
+/** The state that LMDB opens after `markStore`. Throws a `CorruptionError` if there is none. */
 export function markedState(file: StoreBytes): Meta {
   const states = unmarkedStates(file);
   return states.length === 0 ? chooseMeta(file) : newestWhole(file, states);
@@ -91,19 +92,19 @@ function readingOnly<T>(disk: Disk, path: string, use: (file: DiskFile) => T): T
 }
 
 function newestWhole(file: StoreBytes, states: readonly Meta[]): Meta {
-  let first: LmdbCorruptionError | undefined;
+  let first: CorruptionError | undefined;
   for (const state of states) {
     try {
       new LmdbFile(file, state).check((problem) => {
-        throw new LmdbCorruptionError(0, `refers to an incomplete store (${problem})`);
+        throw corruptPage(0, `refers to an incomplete store (${problem})`);
       });
       return state;
     } catch (error) {
-      if (!(error instanceof LmdbCorruptionError)) throw error;
+      if (!(error instanceof CorruptionError)) throw error;
       first ??= error;
     }
   }
-  throw first ?? new LmdbCorruptionError(0, "refers to no store");
+  throw first ?? corruptPage(0, "refers to no store");
 }
 
 /** The fields after the file's own marks in a meta. */

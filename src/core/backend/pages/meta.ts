@@ -9,6 +9,7 @@
 // then on it assumes that every sync is done. `markStore` repairs such a file before it is opened.
 
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import { corruptPage } from "../corruption.ts";
 import {
   LMDB_MAGIC,
   LMDB_TABLE_BYTES,
@@ -32,7 +33,7 @@ import {
   TABLE_ROOT,
   TABLE_ROWS,
 } from "./format.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
+import type { StoreBytes } from "./tree-page.ts";
 
 /** Where a tree begins. */
 export interface TreeShape {
@@ -78,10 +79,7 @@ export function requireRoots(file: StoreBytes, chosen: Meta): Meta {
   const roots = [chosen.free.root ?? 0, chosen.main.root ?? 0];
   const last = Math.max(...roots);
   if ((last + 1) * chosen.pageBytes <= file.size()) return chosen;
-  throw new LmdbCorruptionError(
-    last,
-    `is beyond the end of the file, which has ${file.size()} bytes`,
-  );
+  throw corruptPage(last, `is beyond the end of the file, which has ${file.size()} bytes`);
 }
 
 /** The newest state, whether it is known to be on disk or not. */
@@ -107,9 +105,9 @@ export interface Metas {
 
 export function readMetas(file: StoreBytes): Metas {
   const first = readMeta(file, 0, true);
-  if (first === undefined) throw new LmdbCorruptionError(0, "is not the start of a store of etcdx");
+  if (first === undefined) throw corruptPage(0, "is not the start of a store of etcdx");
   const second = readMeta(file, first.pageBytes, true);
-  if (second === undefined) throw new LmdbCorruptionError(1, "is not a meta page");
+  if (second === undefined) throw corruptPage(1, "is not a meta page");
   const flushed = readMeta(file, first.pageBytes / 2, false);
   return { committed: [first, second], flushed };
 }

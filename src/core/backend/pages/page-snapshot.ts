@@ -9,6 +9,7 @@
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import { invariant } from "../../../base/invariant.ts";
 import type { PinnedView, SharedState } from "../backend.ts";
+import { corruptPage } from "../corruption.ts";
 import { LAYOUT } from "../lmdb/environment.ts";
 import { PageChecksums, verifiedFile } from "./checksums.ts";
 import { FIRST_TREE_PAGE, LMDB_VERSION, PAGE_BYTES } from "./format.ts";
@@ -16,12 +17,12 @@ import { descriptorBytes } from "./leaves.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 import { metaPages } from "./mark.ts";
 import { metaOfState } from "./meta.ts";
-import { LmdbCorruptionError, type PageRun, type StoreBytes } from "./tree-page.ts";
+import type { PageRun, StoreBytes } from "./tree-page.ts";
 import { runsOf } from "./used-pages.ts";
 
 /**
  * A member that names the same form can use the page snapshot. Releases without checksums name
- * another, since they would send a damaged index without noticing.
+ * another, since they would send a corrupt index without noticing.
  */
 export const PAGE_FORMAT = [
   `lmdb=${LMDB_VERSION}`,
@@ -81,10 +82,7 @@ export class PageSnapshot {
   #readPages(): void {
     const part = this.#chunk.subarray(0, this.#left);
     if (this.#file.readInto(part, this.#position) < part.length) {
-      throw new LmdbCorruptionError(
-        Math.floor(this.#position / PAGE_BYTES),
-        "is beyond the end of the file",
-      );
+      throw corruptPage(Math.floor(this.#position / PAGE_BYTES), "is beyond the end of the file");
     }
     this.#head = part;
     this.#position += part.length;

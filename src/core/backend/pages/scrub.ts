@@ -8,14 +8,14 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { errorCode } from "../../../base/system-error.ts";
 import type { ScrubProgress } from "../backend.ts";
+import { CorruptionError, corruptPage, FREE_LIST, TABLE_LIST, withTable } from "../corruption.ts";
 import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "../limits.ts";
-import { FREE_LIST, TABLE_LIST, withTable } from "../store-damage.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { DATA_FILE, PAGE_BYTES } from "./format.ts";
 import { LeafReader } from "./leaves.ts";
 import type { TreeShape } from "./meta.ts";
 import type { LmdbState } from "./state.ts";
-import { LmdbCorruptionError, type PageRun, type PageSource } from "./tree-page.ts";
+import type { PageRun, PageSource } from "./tree-page.ts";
 
 const CHUNK_BYTES = 64 * PAGE_BYTES;
 /** V8 takes a resizable buffer from the system in whole pages, so it is aligned as O_DIRECT needs it. */
@@ -34,7 +34,7 @@ export function readRun(
   for (let page = first; page < first + count; page += CHUNK_BYTES / PAGE_BYTES) {
     const pages = chunk.subarray(0, (first + count - page) * PAGE_BYTES);
     if (file.readInto(pages, page * PAGE_BYTES) < pages.length) {
-      throw new LmdbCorruptionError(page, "is beyond the end of the file");
+      throw corruptPage(page, "is beyond the end of the file");
     }
     use?.(page, pages);
   }
@@ -50,7 +50,7 @@ export class PageScrub {
   #pages = 0;
   #rewritten: number[] = [];
   #path = "";
-  /** During a step: a descriptor that reads from the disk, since the page cache hides damage there. */
+  /** During a step: a descriptor that reads from the disk, since the page cache hides corruption there. */
   #direct: number | undefined;
   #canReadDirectly = fs.constants.O_DIRECT !== undefined;
   #aligned: Uint8Array | undefined;
@@ -62,7 +62,7 @@ export class PageScrub {
     this.#reader = new LeafReader(this.#file, checksums, 0);
   }
 
-  /** `directory` has the store's file. Throws a `StoreDamageError`. */
+  /** `directory` has the store's file. Throws a `CorruptionError`. */
   step(directory: string, { meta, trees }: LmdbState): ScrubProgress {
     const all = [[FREE_LIST, meta.free] as const, [TABLE_LIST, meta.main] as const, ...trees];
     const endMs = performance.now() + SCRUB_STEP_MS;
@@ -117,13 +117,14 @@ export class PageScrub {
     try {
       return this.#readVerified(target, position);
     } catch (error) {
-      if (!(error instanceof LmdbCorruptionError) || !this.#rewrite(error.page)) throw error;
+      const page = error instanceof CorruptionError ? error.page : undefined;
+      if (page === undefined || !this.#rewrite(page)) throw error;
       return this.#read(target, position);
     }
   }
 
   /**
-   * Writes a damaged page again, once, if the page cache has it intact. A stop would not help: the next
+   * Writes a corrupt page again, once, if the page cache has it intact. A stop would not help: the next
    * start would read the cache, and find nothing to repair.
    */
   #rewrite(page: number): boolean {

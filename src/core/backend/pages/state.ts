@@ -2,8 +2,8 @@
 
 import { invariant } from "../../../base/invariant.ts";
 import type { CountedPiece, RowVisitor } from "../backend.ts";
+import { CorruptionError, TABLE_LIST } from "../corruption.ts";
 import type { SliceTimer } from "../slice-timer.ts";
-import { StoreDamageError, TABLE_LIST } from "../store-damage.ts";
 import { TABLES } from "../tables.ts";
 import { PAGE_BYTES } from "./format.ts";
 import type { KeyRange, LeafReader } from "./leaves.ts";
@@ -23,17 +23,17 @@ export class LmdbState {
   readonly trees = new Map<string, Tree>();
   readonly #tables: readonly Tree[];
   readonly #pages: LeafReader;
-  readonly #onDamage: (damage: StoreDamageError) => void;
+  readonly #onCorruption: (corruption: CorruptionError) => void;
 
-  /** `onDamage` is called before a read throws. */
+  /** `onCorruption` is called before a read throws. */
   constructor(
     pages: LeafReader,
     meta: Meta,
-    onDamage: (damage: StoreDamageError) => void = () => {},
+    onCorruption: (corruption: CorruptionError) => void = () => {},
   ) {
     this.meta = meta;
     this.#pages = pages;
-    this.#onDamage = onDamage;
+    this.#onCorruption = onCorruption;
     try {
       pages.walk(meta.main, ALL_KEYS, (leaf) => {
         for (let at = 0; at < leaf.count; at++) {
@@ -110,7 +110,7 @@ export class LmdbState {
 
   #failure(error: unknown, table: string | undefined): unknown {
     invariant(table !== undefined, "a table's number is valid");
-    if (error instanceof StoreDamageError) this.#onDamage(error.inTable(table));
+    if (error instanceof CorruptionError) this.#onCorruption(error.inTable(table));
     return error;
   }
 }

@@ -6,6 +6,7 @@ import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { DiskFile } from "../../../base/contracts/disk.ts";
+import { CorruptionError, corruptPage } from "../corruption.ts";
 import { readChecksums } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
 import { CHECKSUM_FILE, DATA_FILE, PAGE_BYTES } from "./format.ts";
@@ -13,7 +14,7 @@ import { descriptorBytes } from "./leaves.ts";
 import { LmdbFile } from "./lmdb-file.ts";
 import { markedState, noteState } from "./mark.ts";
 import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./meta.ts";
-import { LmdbCorruptionError, type StoreBytes } from "./tree-page.ts";
+import type { StoreBytes } from "./tree-page.ts";
 
 /**
  * Its one row has the number of the last transaction of a release that writes checksums. An earlier
@@ -35,7 +36,7 @@ export interface StoredState {
 
 type StoreFile = StoreBytes & Pick<DiskFile, "path">;
 
-/** The state that a member would start from. Throws an `LmdbCorruptionError` if there is none. */
+/** The state that a member would start from. Throws a `CorruptionError` if there is none. */
 export function storedState(file: StoreFile): StoredState {
   return checkedState(file) ?? { meta: markedState(file), checksums: undefined };
 }
@@ -49,7 +50,7 @@ export function readStore(file: StoreFile): LmdbFile {
 /**
  * Call it before LMDB opens a store. Returns its checksums, if it has any, and makes their state the
  * one that LMDB opens. That discards a transaction that was never acknowledged, and repairs one
- * damaged copy of the meta.
+ * corrupt copy of the meta.
  */
 export function returnToChecksums(directory: string): PageChecksums | undefined {
   const path = join(directory, DATA_FILE);
@@ -88,13 +89,13 @@ function checkedState(file: StoreFile): StoredState | undefined {
 function hasForeignCommit(file: StoreBytes, checked: Meta): boolean {
   const newest = newestMeta(file);
   if (newest.transaction !== checked.transaction + 1) return false;
-  // A commit always moves the list of tables; this is a copy with a damaged number.
+  // A commit always moves the list of tables; this is a copy with a corrupt number.
   if (newest.main.root === checked.main.root) return false;
   try {
     const row = new LmdbFile(file, newest).get(WRITER_TABLE, WRITER_KEY);
     return row === undefined || !equalBytes(row, writerRow(newest.transaction));
   } catch (error) {
-    if (error instanceof LmdbCorruptionError) return false;
+    if (error instanceof CorruptionError) return false;
     throw error;
   }
 }
@@ -110,5 +111,5 @@ function rejectStaleMetas(file: StoreBytes, checksums: PageChecksums): void {
     return;
   // A transaction leaves the state before it intact.
   if (markedState(file).transaction >= transaction - 1) return;
-  throw new LmdbCorruptionError(0, `is older than the file ${CHECKSUM_FILE} next to it`);
+  throw corruptPage(0, `is older than the file ${CHECKSUM_FILE} next to it`);
 }

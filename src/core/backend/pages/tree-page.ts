@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The parser for pages of the live store's file. LMDB maps its file and trusts every number in it;
-// here every number is checked first, so that a damaged file can be read.
+// here every number is checked first, so that a corrupt file can be read.
 
 import { compareSlices } from "../../../base/binary-string.ts";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { DiskFile } from "../../../base/contracts/disk.ts";
 import { fromHalves } from "../../../base/halves.ts";
-import { StoreDamageError } from "../store-damage.ts";
+import { type CorruptionError, corruptPage } from "../corruption.ts";
 import {
   DEPTH_MAX,
   FIRST_TREE_PAGE,
@@ -28,19 +28,6 @@ import {
   PAGE_RUN,
   PAGE_UPPER,
 } from "./format.ts";
-
-/** A page that LMDB cannot have written. */
-export class LmdbCorruptionError extends StoreDamageError {
-  override readonly name = "LmdbCorruptionError";
-  readonly page: number;
-  readonly problem: string;
-
-  constructor(page: number, problem: string) {
-    super(`page ${page}: ${problem}`);
-    this.page = page;
-    this.problem = problem;
-  }
-}
 
 /** The part of the file that is read here. */
 export type StoreBytes = Pick<DiskFile, "read" | "readInto" | "size">;
@@ -96,7 +83,7 @@ export class TreePage {
 
   /**
    * Reads and checks a page. `height` is the number of pages from it to a row, 1 for a leaf; a descent
-   * that passes it cannot follow a cycle. Throws an `LmdbCorruptionError`.
+   * that passes it cannot follow a cycle. Throws a `CorruptionError`.
    */
   load(number: number, height?: number): this {
     const view = this.#view;
@@ -161,7 +148,7 @@ export class TreePage {
   }
 
   #reject(problem: string): never {
-    throw new LmdbCorruptionError(this.number, problem);
+    throw corruptPage(this.number, problem);
   }
 
   select(at: number): void {
@@ -289,7 +276,7 @@ export class TreePage {
     readPages(this.#source, run.first, lender.#run.subarray(0, length), view);
     const kind = view.getUint16(PAGE_KIND, this.#isLittle) & KIND_MASK;
     if (kind !== KIND_OVERFLOW || view.getUint32(PAGE_RUN, this.#isLittle) !== run.count) {
-      throw new LmdbCorruptionError(run.first, "does not have the expected value");
+      throw corruptPage(run.first, "does not have the expected value");
     }
     return lender.#run.subarray(HEADER_BYTES, end);
   }
@@ -299,16 +286,16 @@ export class TreePage {
 function readPages(source: PageSource, first: number, target: Uint8Array, view: DataView): void {
   const { file, pageBytes, pages, isLittle } = source;
   if (first < FIRST_TREE_PAGE || first + target.length / pageBytes > pages) {
-    throw new LmdbCorruptionError(first, `is referred to, but the store has ${pages} pages`);
+    throw corruptPage(first, `is referred to, but the store has ${pages} pages`);
   }
   if (file.readInto(target, first * pageBytes) < target.length) throw beyondEnd(first);
   if (number64(view, 0, isLittle) !== first) {
-    throw new LmdbCorruptionError(first, "has the wrong page number");
+    throw corruptPage(first, "has the wrong page number");
   }
 }
 
-function beyondEnd(page: number): LmdbCorruptionError {
-  return new LmdbCorruptionError(page, "is beyond the end of the file");
+function beyondEnd(page: number): CorruptionError {
+  return corruptPage(page, "is beyond the end of the file");
 }
 
 /** Not exact above 2^53, which is far beyond the end of any file. */

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { corruptPage } from "../corruption.ts";
 import { FIRST_TREE_PAGE } from "./format.ts";
 import type { Tree } from "./meta.ts";
-import { LmdbCorruptionError, type PageRun, type PageSource, TreePage } from "./tree-page.ts";
+import { type PageRun, type PageSource, TreePage } from "./tree-page.ts";
 
 /**
  * Marks the pages of these trees, one byte for each page of the store. Reads their branches, and
- * leaves only in trees that have values on pages of their own. Throws an `LmdbCorruptionError`.
+ * leaves only in trees that have values on pages of their own. Throws a `CorruptionError`.
  */
 export function usedPages(source: PageSource, trees: readonly Tree[]): Uint8Array {
   const used = new Uint8Array(source.pages);
   const levels: TreePage[] = [];
   const take = (first: number, count: number): void => {
     const isInside = first >= FIRST_TREE_PAGE && first + count <= source.pages;
-    if (!isInside || used[first] !== 0)
-      throw new LmdbCorruptionError(first, "does not belong to its tree");
+    if (!isInside || used[first] !== 0) throw corruptPage(first, "does not belong to its tree");
     used.fill(1, first, first + count);
   };
   for (const { root, depth, hasOverflows } of trees) {

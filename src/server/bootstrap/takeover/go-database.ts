@@ -31,12 +31,12 @@ export function openGoDatabase(file: DiskFile): GoDatabase {
     return { reader, path, consistentIndex, term, hasMembership: storageVersion !== undefined };
   } catch (cause) {
     if (!(cause instanceof BoltError)) throw cause;
-    throw damaged(path, cause);
+    throw corrupt(path, cause);
   }
 }
 
 /** The error of a start with an unreadable database. */
-export function damaged(path: string, cause: Error): DataDirError {
+export function corrupt(path: string, cause: Error): DataDirError {
   return new DataDirError(
     `the database ${path} is corrupt (${cause.message}); restore the data directory from a ` +
       "snapshot, or replace this member",

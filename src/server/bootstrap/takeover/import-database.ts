@@ -11,7 +11,7 @@ import { databaseFileName } from "../../../core/snap/index.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import { rescue } from "../check-position.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
-import { damaged, type GoDatabase, openGoDatabase } from "./go-database.ts";
+import { corrupt, type GoDatabase, openGoDatabase } from "./go-database.ts";
 import { type GoLog, keysOfVersion2, readGoLog, rebuildMembership, termAt } from "./go-log.ts";
 import { checkServed } from "./served-directory.ts";
 
@@ -69,7 +69,7 @@ export async function importDatabase(
       logger.log("warn", CALLER, text, { keys: left });
     }
   } catch (cause) {
-    if (cause instanceof BoltError || cause instanceof EtcdDbError) throw damaged(path, cause);
+    if (cause instanceof BoltError || cause instanceof EtcdDbError) throw corrupt(path, cause);
     throw cause;
   } finally {
     file.close();

@@ -8,7 +8,7 @@ import type { BoltReader } from "../../../core/bolt/index.ts";
 import { ClusterMembership, isBefore35, tooOldFor } from "../../../core/membership/index.ts";
 import { type Entry, EntryType } from "../../../core/raft/index.ts";
 import { DataDirError, type DataPaths } from "../data-dir.ts";
-import { damaged, type GoDatabase } from "./go-database.ts";
+import { corrupt, type GoDatabase } from "./go-database.ts";
 import { type GoLog, rebuildMembership } from "./go-log.ts";
 
 /**
@@ -59,7 +59,7 @@ function checkMembership(backend: Backend, path: string): ClusterMembership {
     return membership;
   } catch (cause) {
     if (!(cause instanceof SyntaxError)) throw cause;
-    throw damaged(path, cause);
+    throw corrupt(path, cause);
   }
 }
 

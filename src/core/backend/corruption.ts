@@ -13,11 +13,15 @@ export const TABLE_LIST = "the list of tables";
 const IRREPLACEABLE: ReadonlySet<string> = new Set([...ETCD_TABLES, TABLE_LIST]);
 
 /** Proof that the store does not have the bytes that were written. I/O errors are no such proof. */
-export class StoreDamageError extends Error {
-  override readonly name: string = "StoreDamageError";
+export class CorruptionError extends Error {
+  override readonly name: string = "CorruptionError";
   readonly code = CODE;
-  /** The damaged table, if it is known. */
+  /** The corrupt table, if it is known. */
   table: string | undefined;
+  /** The corrupt page, if it is known. */
+  page: number | undefined;
+  /** Intact pages of the index and of the rows disagree. Either of the two may be wrong. */
+  isMismatch = false;
   /** The message with file and remedy, once the member has reported it. */
   report: string | undefined;
 
@@ -26,7 +30,7 @@ export class StoreDamageError extends Error {
     this.table = table;
   }
 
-  /** Whether the damaged table can be rebuilt from etcd's tables. */
+  /** Whether the corrupt table can be rebuilt from etcd's tables. */
   get isDerived(): boolean {
     return this.table !== undefined && !IRREPLACEABLE.has(this.table);
   }
@@ -40,19 +44,24 @@ export class StoreDamageError extends Error {
   }
 }
 
+/** A page that LMDB cannot have written. */
+export function corruptPage(page: number, problem: string): CorruptionError {
+  return Object.assign(new CorruptionError(`page ${page}: ${problem}`), { page });
+}
+
 export function describeTable(table: string): string {
   return table === FREE_LIST || table === TABLE_LIST ? table : `table ${table}`;
 }
 
-/** The damage that an error or one of its causes reports. */
-export function storeDamageIn(error: unknown): StoreDamageError | undefined {
-  if (error instanceof StoreDamageError) return error;
+/** The corruption that an error or one of its causes reports. */
+export function corruptionIn(error: unknown): CorruptionError | undefined {
+  if (error instanceof CorruptionError) return error;
   if (!(error instanceof Error)) return undefined;
-  if (errorCode(error) === CODE) return new StoreDamageError(error.message);
-  return storeDamageIn(error.cause);
+  if (errorCode(error) === CODE) return new CorruptionError(error.message);
+  return corruptionIn(error.cause);
 }
 
-/** For a `catch` around a read of a table: returns the error, with the table if it reports damage. */
+/** For a `catch` around a read of a table: returns the error, with the table if it reports corruption. */
 export function withTable(error: unknown, table: string): unknown {
-  return error instanceof StoreDamageError ? error.inTable(table) : error;
+  return error instanceof CorruptionError ? error.inTable(table) : error;
 }
