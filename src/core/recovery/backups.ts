@@ -55,10 +55,10 @@ export function reserveBytes(volumeBytes: number, storeBytes: number): number {
 export function expiredBackups(
   own: readonly RecordedBackup[],
   keep: number,
-  hasUploads: boolean,
+  willUpload: (name: string) => boolean,
 ): RecordedBackup[] {
   const surplus = own.slice(0, Math.max(own.length - Math.max(keep, 1), 0));
-  return surplus.filter(({ record }) => !(hasUploads && record.isUploadPending));
+  return surplus.filter(({ name, record }) => !(record.isUploadPending && willUpload(name)));
 }
 
 /**

@@ -101,6 +101,7 @@ export class BackupJobs {
     const pending = () => pendingBackup(directory, otherMemberIds(parts));
     this.#backups = new Backups({
       ...common,
+      recipients,
       memberId: state.identity.memberId,
       history: this.#history,
       others: () =>

@@ -28,7 +28,7 @@ import {
   type SegmentFile,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { pendingDirectory } from "./own-files.ts";
+import { mayUpload, pendingDirectory } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import type { PendingUpload } from "./uploads.ts";
 
@@ -126,7 +126,7 @@ export class ArchiveWriter {
 
   /** Continues after this member's last segment if the WAL has the same entry, else starts now. */
   #resume(): WalTail {
-    const { disk, walDirectory } = this.#options;
+    const { disk, walDirectory, config } = this.#options;
     this.#removeUnfinished();
     const isOfHistory = ({ history }: SegmentFile): boolean => history === this.#history;
     const own = this.#own(this.#path).filter(isOfHistory);
@@ -137,7 +137,11 @@ export class ArchiveWriter {
       const [entry] = tail.read(last.lastIndex, 1);
       if (entry?.index === last.lastIndex && fingerprintOf(entry) === last.fingerprint) {
         this.#last = last;
-        this.chainStart = chainStart(last, own);
+        // The uploaded files need a backup after the last segment that stays on the machine.
+        const uploadable = own.filter(({ path }) => mayUpload(config, path));
+        this.chainStart = mayUpload(config, last.path)
+          ? chainStart(last, uploadable)
+          : last.lastIndex + 1;
         return tail;
       }
       this.#gap(last.lastIndex);
@@ -248,10 +252,10 @@ export class ArchiveWriter {
 
   /** The oldest segment that awaits its upload, among those of the given writers. */
   pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
-    const { disk, identity } = this.#options;
+    const { disk, identity, config } = this.#options;
     for (const pending of this.#listed(this.#pendingPath)) {
       const { path: marker, history, memberId, lastIndex } = pending;
-      if (!isResponsibleFor(memberId)) continue;
+      if (!isResponsibleFor(memberId) || !mayUpload(config, marker)) continue;
       const path = join(this.#path, basename(marker));
       const isOwn = memberId === identity.memberId && history === this.#history;
       const done = (): void => {

@@ -22,6 +22,7 @@ import {
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
+import { mayUpload } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 
 const CALLER = "backups/backup-directory.ts";
@@ -80,12 +81,13 @@ export class BackupDirectory implements BackupStore {
 
   /** Includes the cluster's earlier histories, whose uploads may have been outstanding. */
   async pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined> {
-    const { disk, identity } = this.#options;
+    const { disk, identity, config } = this.#options;
     const backup = this.#list().find(
       (file): file is RecordedBackup =>
         file.record?.isUploadPending === true &&
         file.record.clusterId === identity.clusterId &&
         !file.record.isSuperseded &&
+        mayUpload(config, file.name) &&
         !otherMemberIds.includes(file.record.memberId),
     );
     return backup && { ...backup, uploadName: uploadName(disk, this.#path, backup) };

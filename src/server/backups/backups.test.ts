@@ -51,12 +51,12 @@ class Site {
       .sort();
   }
 
-  member({ history = "1", memberId = 1n, command = "" } = {}) {
+  member({ history = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
     const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
     const files = {
-      config: { ...config, archiveIntervalMs: undefined, recipients: [] },
+      config: { ...config, archiveIntervalMs: undefined, recipients },
       history: () => history,
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       disk: this.disk,
@@ -95,6 +95,7 @@ class Site {
       ...{
         ...common,
         memberId,
+        recipients,
         open,
         timers: systemTimers,
         leader: () => 9n,
@@ -268,4 +269,18 @@ test("a command that hangs is reported, holds up no backup, and is stopped", asy
   await member.pass(3);
   expect([site.files.length, member.status.isFailing]).toEqual([3, true]);
   await member.stop();
+});
+
+test("new recipients cause a backup, and earlier files are not uploaded but expire", async () => {
+  const site = new Site();
+  const first = site.member({ command: "waited for" });
+  first.run = () => Promise.reject(new Error("no network"));
+  await first.pass(2);
+  const uploaded: string[] = [];
+  const second = site.member({ command: "waited for", recipients: ["age1"] });
+  second.run = async (path) => void uploaded.push(basename(path));
+  await second.pass(1, 1000);
+  expect(uploaded).toEqual([expect.stringMatching(/\.age$/)]);
+  await second.pass(1);
+  expect(site.files).toEqual(uploaded);
 });

@@ -14,6 +14,7 @@ import {
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
 import type { MemberHistory } from "./member-history.ts";
+import { mayUpload } from "./own-files.ts";
 import type { Uploads } from "./uploads.ts";
 
 const CALLER = "backups/backups.ts";
@@ -26,6 +27,7 @@ const NEW_CHAIN_PAUSE_SHARE = 0.1;
 
 export interface BackupsOptions {
   readonly intervalMs: number;
+  readonly recipients: readonly string[];
   readonly directory: BackupStore;
   readonly history: Pick<MemberHistory, "check" | "checked">;
   readonly uploads: readonly Pick<Uploads, "added" | "check" | "stop">[];
@@ -55,6 +57,8 @@ export class Backups {
   #history: HistoryId | undefined;
   /** Whether the newest backup is of another history, so that this one would seem to have ended. */
   #isOvertaken = false;
+  /** Whether the newest backup is from before the recipients were set. */
+  #lacksEncrypted = false;
   #dueSinceMs: number | undefined;
   #pauseMs = 0;
   #retryAtMs = 0;
@@ -130,7 +134,9 @@ export class Backups {
     const newest = files.find(({ record }) => record !== undefined)?.record;
     this.#isOvertaken &&= (newest?.history ?? history) !== history;
     const own = ownBackups(files, history);
-    this.#savedIndex = Math.max(this.#savedIndex, own.at(-1)?.record.index ?? 0);
+    const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
+    this.#lacksEncrypted = uploadable !== own.at(-1);
+    this.#savedIndex = Math.max(this.#savedIndex, uploadable?.record.index ?? 0);
     const times = own.map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
     this.#history = history;
@@ -141,7 +147,11 @@ export class Backups {
   get #needsNewChain(): boolean {
     const { status, clock } = this.#options;
     const { chainStart, awaitsBackup } = status.archive;
-    const isNeeded = this.#savedIndex + 1 < chainStart || awaitsBackup || this.#isOvertaken;
+    const isNeeded =
+      this.#savedIndex + 1 < chainStart ||
+      awaitsBackup ||
+      this.#isOvertaken ||
+      this.#lacksEncrypted;
     return isNeeded && clock.monotonicMs() >= this.#newChainAtMs;
   }
 
@@ -181,6 +191,7 @@ export class Backups {
       this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
     this.#savedIndex = source.snapshot.metadata.index;
     this.#isOvertaken = false;
+    this.#lacksEncrypted = false;
     this.#dueSinceMs = undefined;
     this.#pauseMs = 0;
     for (const uploads of this.#options.uploads) uploads.added();

@@ -24,7 +24,7 @@ import type * as s3 from "../../platform/s3.ts";
 import { BucketError } from "../../platform/s3-error.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { type LogEnd, logEnds } from "./log-ends.ts";
-import { backupsOf, segmentsOf } from "./own-files.ts";
+import { backupsOf, mayUpload, segmentsOf } from "./own-files.ts";
 
 const CALLER = "backups/bucket-mirror.ts";
 const DELETES_IN_FLIGHT = 8;
@@ -93,7 +93,8 @@ export class BucketMirror {
       .filter((each) => each >= followed.first && !followed.done.has(each))
       .sort()) {
       const segment = segmentAt(join(directory, name));
-      if (segment !== undefined && isResponsible(own, segment)) return missingSegment(segment);
+      if (segment !== undefined && isResponsible(own, segment) && mayUpload(config, name))
+        return missingSegment(segment);
       followed.done.add(name);
     }
     return undefined;
@@ -104,7 +105,7 @@ export class BucketMirror {
     const { config, disk } = this.#options;
     const stored = await this.#storedBackups(own.history);
     const missing = backupsOf(disk, config.directory, own.history)
-      .filter(({ record }) => isResponsible(own, record))
+      .filter(({ name, record }) => isResponsible(own, record) && mayUpload(config, name))
       .map((backup) => ({
         path: join(config.directory, backup.name),
         name: uploadName(disk, config.directory, backup),
@@ -163,6 +164,7 @@ export class BucketMirror {
     const names = new Set(unwanted.map(({ path }) => basename(path)));
     return local
       .filter((segment) => isResponsible(own, segment) && !names.has(basename(segment.path)))
+      .filter(({ path }) => mayUpload(config, path))
       .map(missingSegment);
   }
 

@@ -8,10 +8,12 @@ import { type HistoryId, withSuperseded } from "../../core/archive/index.ts";
 import { ownBackups, type RecordedBackup } from "../../core/recovery/index.ts";
 import {
   archiveDirectory,
+  isEncrypted,
   listArchive,
   listBackups,
   type SegmentFile,
 } from "../../member/index.ts";
+import type { BackupConfig } from "../config/index.ts";
 
 /** The oldest first. */
 export function backupsOf(disk: Disk, directory: string, history: HistoryId): RecordedBackup[] {
@@ -28,4 +30,9 @@ export function segmentsOf(disk: Disk, directory: string, history: HistoryId): S
 /** Has an empty file for each segment that awaits `--backup-command`. */
 export function pendingDirectory(directory: string): string {
   return join(archiveDirectory(directory), ".pending");
+}
+
+/** With recipients, unencrypted files from before that setting stay on the machine. */
+export function mayUpload({ recipients }: Pick<BackupConfig, "recipients">, name: string): boolean {
+  return recipients.length === 0 || isEncrypted(name);
 }

@@ -8,7 +8,7 @@ import { expiredSegments, type HistoryId } from "../../core/archive/index.ts";
 import { evictionOrder, expiredBackups, type RecordedBackup } from "../../core/recovery/index.ts";
 import { archiveDirectory, recordPath, type SegmentFile } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { backupsOf, pendingDirectory, segmentsOf } from "./own-files.ts";
+import { backupsOf, mayUpload, pendingDirectory, segmentsOf } from "./own-files.ts";
 
 const CALLER = "backups/retention.ts";
 
@@ -37,13 +37,14 @@ export class Retention {
    */
   async removeExpired(): Promise<string[]> {
     const { config, disk } = this.#options;
-    const hasCommand = config.command !== "";
+    const isForCommand = (name: string): boolean =>
+      config.command !== "" && mayUpload(config, name);
     const errors: string[] = [];
     const failed = (error: unknown): void => void errors.push(errorText(error));
-    for (const backup of expiredBackups(this.#backups(), config.keep, hasCommand))
+    for (const backup of expiredBackups(this.#backups(), config.keep, isForCommand))
       await this.#removeBackup(backup).catch(failed);
     try {
-      const pending = new Set(hasCommand ? disk.list(pendingDirectory(config.directory)) : []);
+      const pending = new Set(disk.list(pendingDirectory(config.directory)).filter(isForCommand));
       for (const { path } of this.#segmentsBefore(this.#backups()))
         if (!pending.has(basename(path))) this.#removeSegment(path);
     } catch (error) {
