@@ -40,7 +40,7 @@ export function checkBolt(reader: BoltReader): BoltCheck {
     findings.push({ page, problem });
     return findings.length < FINDINGS_MAX;
   };
-  if (corruptMeta !== undefined) report(damagedMeta.page, damagedMeta.problem);
+  if (corruptMeta !== undefined) report(corruptMeta.page, corruptMeta.problem);
   const reached = new PageSet(meta.highWater);
   const trees = new TreeCheck(source, meta, reached, report);
   trees.run(reader.root.root);
