@@ -2,13 +2,13 @@
 
 import { basename, join } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
-import { HISTORY_PATTERN, type Segment } from "../core/archive/index.ts";
+import { type Segment, TIMELINE_PATTERN } from "../core/archive/index.ts";
 
 /** A subdirectory, so that listing the backups stays fast. */
 export const ARCHIVE_NAME = "archive";
 
 const NAME = new RegExp(
-  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d\.\d{3}Z)-(${HISTORY_PATTERN})-([0-9a-f]+)-(\d+)-(\d+)-(\d+)-([0-9a-f]+)\.seg(?:\.age)?$`,
+  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d\.\d{3}Z)-(${TIMELINE_PATTERN})-([0-9a-f]+)-(\d+)-(\d+)-(\d+)-([0-9a-f]+)\.seg(?:\.age)?$`,
 );
 
 export interface SegmentFile extends Segment {
@@ -21,8 +21,8 @@ export function archiveDirectory(backupDirectory: string): string {
 
 /** Without the suffix of an encrypted file, so that a decrypted copy has the same name. */
 export function archiveSegmentName(segment: Segment): string {
-  const { unixMs, history, memberId, firstIndex, lastIndex, revision, fingerprint } = segment;
-  const ids = `${history}-${memberId.toString(16)}`;
+  const { unixMs, timeline, memberId, firstIndex, lastIndex, revision, fingerprint } = segment;
+  const ids = `${timeline}-${memberId.toString(16)}`;
   return `${segmentNamesFrom(unixMs)}-${ids}-${firstIndex}-${lastIndex}-${revision}-${fingerprint.toString(16)}.seg`;
 }
 
@@ -42,14 +42,25 @@ export function listArchive(disk: Disk, ...directories: readonly string[]): Segm
 
 /** Undefined unless the path or URL ends in the name of a segment. */
 export function segmentAt(path: string): SegmentFile | undefined {
-  const [, day, hours, minutes, seconds, history = "", member, first, last, revision, fingerprint] =
-    NAME.exec(basename(path)) ?? [];
+  const [
+    ,
+    day,
+    hours,
+    minutes,
+    seconds,
+    timeline = "",
+    member,
+    first,
+    last,
+    revision,
+    fingerprint,
+  ] = NAME.exec(basename(path)) ?? [];
   const unixMs = Date.parse(`${day}${hours}:${minutes}:${seconds}`);
   if (fingerprint === undefined || Number.isNaN(unixMs)) return undefined;
   return {
     path,
     unixMs,
-    history,
+    timeline,
     memberId: BigInt(`0x${member}`),
     firstIndex: Number(first),
     lastIndex: Number(last),

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { HISTORY_PATTERN, type HistoryId } from "../core/archive/index.ts";
+import { TIMELINE_PATTERN, type TimelineId } from "../core/archive/index.ts";
 
 const NAME = new RegExp(
-  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z(?:\.db|-(${HISTORY_PATTERN})-(\d+)-(\d+)-(\d+)\.db(?:\.age)?)$`,
+  String.raw`^etcd-(\d{4}-\d\d-\d\dT)(\d\d)(\d\d)(\d\d)Z(?:\.db|-(${TIMELINE_PATTERN})-(\d+)-(\d+)-(\d+)\.db(?:\.age)?)$`,
 );
 
 export const ENCRYPTED_SUFFIX = ".age";
 
 /** What the name of an encrypted or uploaded backup says, so that it can be chosen without reading it. */
 export interface BackupPosition {
-  readonly history: HistoryId;
+  readonly timeline: TimelineId;
   readonly term: number;
   readonly index: number;
   readonly revision: number;
@@ -24,16 +24,16 @@ export function backupName(unixMs: number): string {
 
 /** Without the suffix of an encrypted file. */
 export function backupNameWith(position: BackupPosition, unixMs: number): string {
-  const { history, term, index, revision } = position;
-  return backupName(unixMs).replace(/\.db$/, `-${history}-${term}-${index}-${revision}.db`);
+  const { timeline, term, index, revision } = position;
+  return backupName(unixMs).replace(/\.db$/, `-${timeline}-${term}-${index}-${revision}.db`);
 }
 
 /** Undefined for a name of `backupName`, and for other files. */
 export function positionInName(name: string): BackupPosition | undefined {
-  const [history, ...numbers] = NAME.exec(name)?.slice(5) ?? [];
-  if (history === undefined) return undefined;
+  const [timeline, ...numbers] = NAME.exec(name)?.slice(5) ?? [];
+  if (timeline === undefined) return undefined;
   const [term = 0, index = 0, revision = 0] = numbers.map(Number);
-  return { history, term, index, revision };
+  return { timeline, term, index, revision };
 }
 
 export function isEncrypted(path: string): boolean {

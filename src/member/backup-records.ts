@@ -7,7 +7,7 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
-import { isHistoryId, supersededHistory } from "../core/archive/index.ts";
+import { isTimelineId, supersededTimeline } from "../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
 import { readAppliedEntry, readRevisions, readTrailer } from "../core/etcd-db/index.ts";
 import type { BackupFile, BackupRecord, RecordedBackup } from "../core/recovery/index.ts";
@@ -65,7 +65,8 @@ export function writeRecord(
   writer: bigint,
 ): void {
   const ids = { clusterId: record.clusterId.toString(16), memberId: record.memberId.toString(16) };
-  const text = `${JSON.stringify({ format: FORMAT, ...record, ...ids })}\n`;
+  const { timeline: history, ...rest } = record;
+  const text = `${JSON.stringify({ format: FORMAT, ...rest, history, ...ids })}\n`;
   makeDurableDirectory(disk, recordsDirectory(directory), DIRECTORY_MODE);
   writeSmallFile(disk, recordPath(directory, name), text, `.${writer.toString(16)}.tmp`);
 }
@@ -74,11 +75,11 @@ function decodeRecord(text: string): BackupRecord | undefined {
   const row = JSON.parse(text);
   if (row.format !== FORMAT || !Number.isSafeInteger(row.revision)) return undefined;
   const clusterId = BigInt(`0x${row.clusterId}`);
-  const named = isHistoryId(row.history) ? row.history : clusterId.toString(16);
+  const named = isTimelineId(row.history) ? row.history : clusterId.toString(16);
   const supersededMs = Number.isSafeInteger(row.supersededMs) ? row.supersededMs : 0;
   return {
     clusterId,
-    history: row.isSuperseded === true ? supersededHistory(clusterId, supersededMs) : named,
+    timeline: row.isSuperseded === true ? supersededTimeline(clusterId, supersededMs) : named,
     memberId: BigInt(`0x${row.memberId}`),
     revision: row.revision,
     bytes: Number(row.bytes),
@@ -106,16 +107,16 @@ export function databasePosition(reader: BoltReader) {
   return { ...readAppliedEntry(reader), revision: readRevisions(reader).current };
 }
 
-/** The name of a backup outside its directory, where no record says its history and position. */
+/** The name of a backup outside its directory, where no record says its timeline and position. */
 export function uploadName(disk: Disk, directory: string, backup: RecordedBackup): string {
   const { name, unixMs, record } = backup;
-  const { history, term, index, revision } = record;
+  const { timeline, term, index, revision } = record;
   if (positionInName(name) !== undefined) return name;
   if (term !== undefined && index !== undefined)
-    return backupNameWith({ history, term, index, revision }, unixMs);
+    return backupNameWith({ timeline, term, index, revision }, unixMs);
   const file = disk.open(join(directory, name), "read");
   try {
-    return backupNameWith({ history, ...databasePosition(new BoltReader(file)) }, unixMs);
+    return backupNameWith({ timeline, ...databasePosition(new BoltReader(file)) }, unixMs);
   } finally {
     file.close();
   }

@@ -12,7 +12,7 @@ import {
 } from "../cluster-urls/index.ts";
 import { dataPaths, type InitialMember } from "../member/index.ts";
 import { createHostLookup } from "../platform/host-lookup.ts";
-import type { ArchiveSource } from "./archive/choose-history.ts";
+import type { ArchiveSource } from "./archive/choose-timeline.ts";
 import { type BuildHooks, buildInWorker, StoppedError } from "./build/build-in-worker.ts";
 import type { BuildJob } from "./build/build-thread.ts";
 import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";

@@ -8,17 +8,24 @@ export const identityFlag = textFlag(
   "file or pipe with a private key of age, for encrypted backups; - for standard input",
 );
 
-export const historyFlag = textFlag(
-  "with --from, the history to use if there are several; snapshot list shows them",
-);
+export const timelineFlags = {
+  timeline: textFlag(
+    "with --from, the timeline to use if there are several; snapshot list shows them",
+  ),
+  history: textFlag("another name for --timeline"),
+};
 
-/** The value of `--history`; empty if it is not set. */
-export function wantedHistory(values: FlagValues): string {
-  const history = values.ownText("history");
-  if (history !== "" && values.ownText("from") === "") throw badArguments("--history needs --from");
-  // An unset shell variable must not select another history.
-  if (history === "" && values.changed("history")) throw badArguments("--history needs an ID");
-  return history;
+/** The value of `--timeline` or its alias; empty if neither is set. */
+export function wantedTimeline(values: FlagValues): string {
+  const [flag, alias] = Object.keys(timelineFlags).filter((name) => values.changed(name));
+  if (flag === undefined) return "";
+  if (alias !== undefined)
+    throw badArguments("--history is another name for --timeline; set only one");
+  const timeline = values.ownText(flag);
+  // An unset shell variable must not select another timeline.
+  if (timeline === "") throw badArguments(`--${flag} needs an ID`);
+  if (values.ownText("from") === "") throw badArguments(`--${flag} needs --from`);
+  return timeline;
 }
 
 /** The value of `--to`: a revision, a time, or `latest`. */

@@ -9,7 +9,7 @@ import { join } from "node:path";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { CallOptions, Client } from "../../client/index.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
-import { type ArchiveSource, historyOfCluster } from "../../offline/archive/choose-history.ts";
+import { type ArchiveSource, timelineOfCluster } from "../../offline/archive/choose-timeline.ts";
 import { addChange, type KeyChanges } from "../../offline/archive/key-changes.ts";
 import { pointText, type Target } from "../../offline/archive/target.ts";
 import { runInWorker } from "../../offline/build/build-in-worker.ts";
@@ -49,7 +49,7 @@ export interface HistoryQuery {
   readonly archive:
     | {
         readonly location: string;
-        readonly history: string;
+        readonly timeline: string;
         readonly identities: readonly string[];
       }
     | undefined;
@@ -72,9 +72,9 @@ export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory>
     const advice = "set --from to a backup directory with an archive";
     return liveHistory(query, live, advice);
   }
-  const { location, history, identities } = archive;
+  const { location, timeline, identities } = archive;
   const all = await offline(readCatalog(new NodeDisk(), location));
-  const catalog = offlineNow(() => historyOfCluster(all, clusterId, history));
+  const catalog = offlineNow(() => timelineOfCluster(all, clusterId, timeline));
   const isArchived = catalog.bases.some(({ window }) =>
     target.kind === "time" ? window.unixMs >= target.unixMs : window.revision >= target.revision,
   );
@@ -83,7 +83,7 @@ export async function prefixHistory(query: HistoryQuery): Promise<PrefixHistory>
     return archivedHistory(query, { catalog, identities }, live);
   const [end] = catalog.bases.map(({ window }) => window).sort((a, b) => b.revision - a.revision);
   const extent = end ? `ends at ${pointText(end)}` : "has no backup yet";
-  const advice = catalog.segments.some((each) => each.history === catalog.history)
+  const advice = catalog.segments.some((each) => each.timeline === catalog.timeline)
     ? `${location} ${extent}: try again after the next segment (--archive-interval), or with another member's directory`
     : `${location} ${extent}, and has no segments: try again after the next one if the members have --archive, else load the keys from a backup`;
   return liveHistory(query, live, advice);

@@ -10,7 +10,7 @@ import type { KeyChange } from "../../offline/archive/key-changes.ts";
 import type { Call } from "../command.ts";
 import { commandDeadline, openSession, withClient } from "../connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../failures/exit-code.ts";
-import { recoveryTarget, wantedHistory } from "../flags/recovery-flags.ts";
+import { recoveryTarget, wantedTimeline } from "../flags/recovery-flags.ts";
 import { behind, prefixRange } from "../key-range.ts";
 import { leaseHex } from "../print/lease-hex.ts";
 import { offlineNow } from "../util/database.ts";
@@ -97,7 +97,7 @@ function wantedBy({ values }: Call): Pick<HistoryQuery, "target" | "untilRevisio
   const identity = values.text("identity");
   if (identity !== "" && directory === "") throw badArguments("--identity needs --from");
   const identities = offlineNow(() => readIdentities(identity));
-  const archive = { location: directory, history: wantedHistory(values), identities };
+  const archive = { location: directory, timeline: wantedTimeline(values), identities };
   return { target, untilRevision, archive: directory ? archive : undefined };
 }
 

@@ -7,7 +7,7 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
-import { type ChosenHistory, chooseHistory } from "../../offline/archive/choose-history.ts";
+import { type ChosenTimeline, chooseTimeline } from "../../offline/archive/choose-timeline.ts";
 import { storedBytes, writeCopy } from "../../offline/archive/stored-bytes.ts";
 import type { Target } from "../../offline/archive/target.ts";
 import { newestBackup } from "../../offline/backups.ts";
@@ -15,13 +15,13 @@ import { NodeDisk } from "../../platform/node-disk.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
-import { wantedHistory } from "../flags/recovery-flags.ts";
+import { wantedTimeline } from "../flags/recovery-flags.ts";
 import { offline, offlineNow } from "./database.ts";
 
 const STOP_SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 export interface ChosenBackup {
-  readonly catalog: ChosenHistory;
+  readonly catalog: ChosenTimeline;
   /** Undefined with a target: the replay chooses its backup. */
   readonly path: string | undefined;
 }
@@ -32,7 +32,7 @@ export async function chosenBackup(
   target?: Target,
 ): Promise<ChosenBackup | undefined> {
   const [location, at] = [values.ownText("from"), values.ownText("at")];
-  const wanted = wantedHistory(values);
+  const wanted = wantedTimeline(values);
   if (location === "") {
     if (at === "") return undefined;
     throw badArguments("--at needs --from with a directory");
@@ -41,7 +41,7 @@ export async function chosenBackup(
   const point: Target = target ?? (at === "" ? { kind: "latest" } : { kind: "time", unixMs });
   const all = await offline(readCatalog(new NodeDisk(), location));
   return offlineNow(() => {
-    const catalog = chooseHistory(all, point, wanted);
+    const catalog = chooseTimeline(all, point, wanted);
     const advice = "name the file to restore, or set --at";
     const path = target ? undefined : newestBackup(catalog.backups, location, unixMs, advice);
     return { catalog, path };

@@ -3,7 +3,7 @@
 // What a restore says about its source, so that an incomplete result does not look complete.
 
 import { existsSync } from "node:fs";
-import type { ChosenHistory } from "../../offline/archive/choose-history.ts";
+import type { ChosenTimeline } from "../../offline/archive/choose-timeline.ts";
 import { pointText } from "../../offline/archive/target.ts";
 import { backupsNextTo, describeBackup } from "../../offline/backups.ts";
 import type { Replayed } from "../../offline/build/replay-archive.ts";
@@ -12,16 +12,16 @@ import { NodeDisk } from "../../platform/node-disk.ts";
 import { sourceText } from "./backup-text.ts";
 import type { ChosenBackup } from "./chosen-backup.ts";
 
-/** The default bump: above every revision of the other histories, and of this one. */
+/** The default bump: above every revision of the other timelines, and of this one. */
 export function bumpFor({ catalog, path }: ChosenBackup, request: Pick<RestoreRequest, "archive">) {
   const target = request.archive?.target;
   const named = catalog.bases.find((base) => base.path === path)?.revision;
-  const span = catalog.histories.find(({ history }) => history === catalog.history);
+  const span = catalog.timelines.find(({ timeline }) => timeline === catalog.timeline);
   const revision = named ?? (target?.kind === "revision" ? target.revision : span?.lowestRevision);
   return bumpAbove(revision ?? catalog.bases[0]?.revision ?? 0, catalog.highestRevision);
 }
 
-/** Names the snapshot and its history. */
+/** Names the snapshot and its timeline. */
 export function sourceLines(request: RestoreRequest, chosen: ChosenBackup | undefined): string[] {
   const { snapshot, archive } = request;
   if (chosen === undefined) {
@@ -35,7 +35,7 @@ export function sourceLines(request: RestoreRequest, chosen: ChosenBackup | unde
     return [sourceText(backup), ...bumpWarnings(request, backup.revision, highest)];
   }
   const { catalog, path } = chosen;
-  if (archive !== undefined) return historyWarnings(catalog);
+  if (archive !== undefined) return timelineWarnings(catalog);
   const backup = catalog.backups.find((each) => each.path === path);
   const base = catalog.bases.find((each) => each.path === path);
   const hint = base !== undefined && base.window.revision > base.revision;
@@ -44,21 +44,21 @@ export function sourceLines(request: RestoreRequest, chosen: ChosenBackup | unde
     ...(hint
       ? [`The archive continues it to ${pointText(base.window)}, but is used only with --to`]
       : []),
-    ...historyWarnings(catalog),
+    ...timelineWarnings(catalog),
     ...bumpWarnings(request, backup?.revision, catalog.highestRevision),
   ];
 }
 
 export function replayedLines(request: RestoreRequest, replayed: Replayed): string[] {
-  const { backup, index, entries, history, revision } = replayed;
+  const { backup, index, entries, timeline, revision } = replayed;
   const catalog = request.archive?.catalog;
   const [ignored] = catalog?.ignored ?? [];
-  const why = catalog?.segments.some((each) => each.history === history)
+  const why = catalog?.segments.some((each) => each.timeline === timeline)
     ? "no segment has an entry between the backup and the target"
     : `${request.snapshot} and its subdirectory archive have no segment that continues the backup`;
   return [
     `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
-    `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of history ${history ?? "unknown"}`,
+    `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of timeline ${timeline ?? "unknown"}`,
     ...(entries === 0 ? [`Warning: the result is the backup alone: ${why}`] : []),
     ...(ignored === undefined
       ? []
@@ -69,10 +69,10 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
   ];
 }
 
-function historyWarnings(catalog: ChosenHistory): string[] {
+function timelineWarnings(catalog: ChosenTimeline): string[] {
   if (catalog.unused.length === 0) return [];
   return [
-    `Warning: using history ${catalog.history}; ${catalog.location} also has:`,
+    `Warning: using timeline ${catalog.timeline}; ${catalog.location} also has:`,
     ...catalog.unused.map((text) => `  --history ${text}`),
   ];
 }

@@ -8,7 +8,7 @@ import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
 import { pointInTime } from "../../cli/flags/point-in-time.ts";
-import { historyFlag } from "../../cli/flags/recovery-flags.ts";
+import { timelineFlags, wantedTimeline } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { eachPair, type KeySource } from "../../cli/keys/key-source.ts";
@@ -52,7 +52,7 @@ export const diff = command({
       "directory or s3:// URL of regular backups: read from the newest instead of a named snapshot",
     ),
     at: backupTimeFlag,
-    history: historyFlag,
+    ...timelineFlags,
     values: boolFlag("show old and new values"),
     decode: decodeFlag,
   },
@@ -114,7 +114,7 @@ async function startingPoint(
   const snapshot = values.text("snapshot");
   const revision = values.counter("from-rev");
   const isBackup =
-    values.text("from") !== "" || values.text("at") !== "" || values.changed("history");
+    values.text("from") !== "" || values.text("at") !== "" || wantedTimeline(values) !== "";
   // The revision may be one of the snapshot.
   const ways = [since !== "", isBackup, snapshot !== "" || revision !== 0];
   if (ways.filter(Boolean).length !== 1) {

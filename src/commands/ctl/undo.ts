@@ -8,7 +8,7 @@ import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { restoreFlags } from "../../cli/flags/key-flags.ts";
-import { historyFlag, identityFlag } from "../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlags } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { Records } from "../../cli/keys/records.ts";
 import {
@@ -50,7 +50,7 @@ export const undo = command({
     from: textFlag(
       "with --prefix, a backup directory or s3:// URL with an archive, for compacted history",
     ),
-    history: historyFlag,
+    ...timelineFlags,
     identity: identityFlag,
     yes: boolFlag("with --prefix, write without asking"),
   },
@@ -67,7 +67,7 @@ async function run(call: Call): Promise<number> {
     const { undoPrefix } = await import("../../cli/keys/undo-prefix.ts");
     return undoPrefix(call, word);
   }
-  const stray = ["to", "until", "from", "history", "identity", "yes"].find((name) =>
+  const stray = ["to", "until", "from", "timeline", "history", "identity", "yes"].find((name) =>
     values.changed(name),
   );
   if (stray !== undefined) throw badArguments(`--${stray} needs --prefix`);

@@ -12,12 +12,12 @@ import {
 
 /** Each entry is a put, and takes a millisecond. */
 function segment(firstIndex: number, lastIndex: number, change: Partial<Segment> = {}): Segment {
-  const ids = { history: "1", memberId: 1n, fingerprint: 1 };
+  const ids = { timeline: "1", memberId: 1n, fingerprint: 1 };
   return { ...ids, firstIndex, lastIndex, revision: lastIndex, unixMs: lastIndex, ...change };
 }
 
 const base = (index: number, change: Partial<Base> = {}): Base => ({
-  ...{ history: "1", index, revision: index, unixMs: index },
+  ...{ timeline: "1", index, revision: index, unixMs: index },
   ...change,
 });
 
@@ -25,7 +25,7 @@ test.each([
   ["no segments", [], 10],
   ["adjacent and overlapping ones", [segment(5, 12), segment(11, 20), segment(21, 30)], 30],
   ["a gap", [segment(5, 12), segment(14, 20)], 12],
-  ["another history's", [segment(11, 20, { history: "1.2.a" })], 10],
+  ["another timeline's", [segment(11, 20, { timeline: "1.2.a" })], 10],
   ["a revision that the entries cannot reach", [segment(11, 20, { revision: 21 })], 10],
   ["a revision that went back", [segment(11, 20, { revision: 9 })], 10],
   ["an unknown revision at the end", [segment(11, 20), segment(21, 30, { revision: 0 })], 20],

@@ -2,8 +2,8 @@
 //
 // A chain is a backup and the segments that continue it without a gap. Only file names are used here.
 
-import type { HistoryId } from "./history-id.ts";
 import type { Segment } from "./segment.ts";
+import type { TimelineId } from "./timeline-id.ts";
 
 /** The state after an entry. */
 export interface Position {
@@ -14,7 +14,7 @@ export interface Position {
 /** A backup as the start of a chain. */
 export interface Base extends Position {
   /** Undefined for a backup without a record that no segments continue. */
-  readonly history: HistoryId | undefined;
+  readonly timeline: TimelineId | undefined;
   readonly unixMs: number;
 }
 
@@ -28,7 +28,7 @@ export function hasNext(index: number, { firstIndex, lastIndex }: Segment): bool
   return firstIndex <= index + 1 && lastIndex > index;
 }
 
-/** Whether a segment has the entry after this position, and can be of the same history. */
+/** Whether a segment has the entry after this position, and can be of the same timeline. */
 export function continues(position: Position, segment: Segment): boolean {
   return hasNext(position.index, segment) && canReachEnd(position, segment);
 }
@@ -46,7 +46,7 @@ export function windowOf(base: Base, segments: readonly Segment[]): Window {
   for (const segment of segments) {
     if (segment.firstIndex > reached + 1) break;
     const { lastIndex: index, revision, unixMs } = segment;
-    if (segment.history !== base.history || index <= reached) continue;
+    if (segment.timeline !== base.timeline || index <= reached) continue;
     if (!canReachEnd(end, segment)) continue;
     reached = index;
     if (revision !== 0) end = { index, revision, unixMs };
@@ -63,7 +63,7 @@ export function chainStart(last: Segment, segments: readonly Segment[]): number 
   );
 }
 
-/** The segments of a history that none of its kept backups needs; none if it has no backups. */
+/** The segments of a timeline that none of its kept backups needs; none if it has no backups. */
 export function expiredSegments<S extends Segment>(
   segments: readonly S[],
   kept: readonly Pick<Base, "index" | "unixMs">[],

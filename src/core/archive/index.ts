@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The archive of committed entries: the format of its segments, which of them continue a backup,
-// which are no longer needed, and which history a restore means. ADR 39 and 48 have the invariants.
+// which are no longer needed, and which timeline a restore means. ADR 39 and 48 have the invariants.
 //
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).
@@ -17,26 +17,6 @@ export {
   windowOf,
 } from "./chains.ts";
 export {
-  bumpAbove,
-  type HistorySpan,
-  historiesFor,
-  historySpans,
-  REVISIONS_AHEAD,
-  type Target,
-} from "./histories.ts";
-export {
-  clusterOf,
-  EMPTY_GENERATION,
-  HISTORY_PATTERN,
-  type HistoryId,
-  highestHistory,
-  historyId,
-  isHistoryId,
-  nextHistory,
-  supersededHistory,
-  withSuperseded,
-} from "./history-id.ts";
-export {
   decodeSegment,
   encodeSegment,
   fingerprintOf,
@@ -46,3 +26,23 @@ export {
   SegmentError,
 } from "./segment.ts";
 export { type TimeMark, TimeMarks } from "./time-marks.ts";
+export {
+  clusterOf,
+  EMPTY_GENERATION,
+  highestTimeline,
+  isTimelineId,
+  nextTimeline,
+  supersededTimeline,
+  TIMELINE_PATTERN,
+  type TimelineId,
+  timelineId,
+  withSuperseded,
+} from "./timeline-id.ts";
+export {
+  bumpAbove,
+  REVISIONS_AHEAD,
+  type Target,
+  type TimelineSpan,
+  timelineSpans,
+  timelinesFor,
+} from "./timelines.ts";

@@ -14,8 +14,8 @@ import {
   encodeEntry,
   entrySize,
 } from "../raft/index.ts";
-import type { HistoryId } from "./history-id.ts";
 import type { TimeMark } from "./time-marks.ts";
+import type { TimelineId } from "./timeline-id.ts";
 
 const FORMAT = "etcdx archive 1";
 const HASH_BYTES = 32;
@@ -23,7 +23,7 @@ const HASH_BYTES = 32;
 /** What the name of a segment says. Time, revision and fingerprint are those of its last entry. */
 export interface Segment {
   readonly unixMs: number;
-  readonly history: HistoryId;
+  readonly timeline: TimelineId;
   readonly memberId: bigint;
   readonly firstIndex: number;
   readonly lastIndex: number;
@@ -44,7 +44,7 @@ export class SegmentError extends Error {
   override readonly name = "SegmentError";
 }
 
-/** Tells apart entries of two histories at one index, without revealing their contents. Never 0. */
+/** Tells apart entries of two timelines at one index, without revealing their contents. Never 0. */
 export function fingerprintOf(entry: Entry): number {
   const writer = new WireWriter();
   writer.number64(entry.term);

@@ -14,7 +14,7 @@ const CLOCK_SKEW_MS_MAX = 60_000;
 export interface BackupRecord {
   readonly clusterId: bigint;
   readonly memberId: bigint;
-  readonly history: string;
+  readonly timeline: string;
   readonly revision: number;
   /** The last Raft entry that it includes. */
   readonly index?: number;
@@ -24,7 +24,7 @@ export interface BackupRecord {
   readonly sha256: string;
   /** Whether `--backup-command` has yet to succeed for it. */
   readonly isUploadPending: boolean;
-  /** Set by 0.2.0 for an earlier history with the same cluster ID. */
+  /** Set by 0.2.0 for an earlier timeline with the same cluster ID. */
   readonly isSuperseded: boolean;
 }
 
@@ -37,9 +37,9 @@ export interface BackupFile {
 
 export type RecordedBackup = BackupFile & { readonly record: BackupRecord };
 
-/** The backups of a history, oldest first. Revisions order them even if a clock was wrong. */
-export function ownBackups(files: readonly BackupFile[], history: string): RecordedBackup[] {
-  const isOwn = (file: BackupFile): file is RecordedBackup => file.record?.history === history;
+/** The backups of a timeline, oldest first. Revisions order them even if a clock was wrong. */
+export function ownBackups(files: readonly BackupFile[], timeline: string): RecordedBackup[] {
+  const isOwn = (file: BackupFile): file is RecordedBackup => file.record?.timeline === timeline;
   return files
     .filter(isOwn)
     .sort((a, b) => a.record.revision - b.record.revision || a.unixMs - b.unixMs);

@@ -8,10 +8,10 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import {
   type Base,
   continues,
-  type HistoryId,
-  type HistorySpan,
-  historySpans,
   type Position,
+  type TimelineId,
+  type TimelineSpan,
+  timelineSpans,
   type Window,
   windowOf,
   withSuperseded,
@@ -43,10 +43,10 @@ export interface Catalog {
   readonly backups: readonly BackupInfo[];
   /** The readable backups, the newest first. */
   readonly bases: readonly ChainBase[];
-  /** Of all histories, by their first index. */
+  /** Of all timelines, by their first index. */
   readonly segments: readonly SegmentFile[];
-  readonly histories: readonly HistorySpan[];
-  /** Of all files, whatever their history is. */
+  readonly timelines: readonly TimelineSpan[];
+  /** Of all files, whatever their timeline is. */
   readonly highestRevision: number;
   /** Files that look like segments, but have another name. */
   readonly ignored: readonly string[];
@@ -60,7 +60,7 @@ export async function readCatalog(disk: Disk, location: string): Promise<Catalog
   const { backups, paths } = listing;
   const segments = withSuperseded(
     paths.flatMap((path) => segmentAt(path) ?? []).sort((a, b) => a.firstIndex - b.firstIndex),
-    backups.flatMap(({ record }) => record?.history ?? []),
+    backups.flatMap(({ record }) => record?.timeline ?? []),
   );
   const bases: ChainBase[] = [];
   for (const backup of backups.filter(({ revision }) => revision !== undefined)) {
@@ -68,18 +68,20 @@ export async function readCatalog(disk: Disk, location: string): Promise<Catalog
     const position =
       positionInName(basename(path)) ??
       (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
-    const base = { ...position, history: record?.history ?? position.history, path, unixMs };
+    const base = { ...position, timeline: record?.timeline ?? position.timeline, path, unixMs };
     bases.push({ ...base, window: windowOf(base, segments) });
   }
-  const assigned = bases.flatMap(({ history, ...rest }) => (history ? { ...rest, history } : []));
-  const histories = historySpans([...assigned, ...segments]);
+  const assigned = bases.flatMap(({ timeline, ...rest }) =>
+    timeline ? { ...rest, timeline } : [],
+  );
+  const timelines = timelineSpans([...assigned, ...segments]);
   const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
   const revisions = [
-    ...histories.map((span) => span.highestRevision),
+    ...timelines.map((span) => span.highestRevision),
     ...bases.map((base) => base.revision),
   ];
   const highestRevision = revisions.reduce((a, b) => Math.max(a, b), 0);
-  return { location, backups, bases, segments, histories, highestRevision, ignored };
+  return { location, backups, bases, segments, timelines, highestRevision, ignored };
 }
 
 function directoryListing(disk: Disk, directory: string): Listing {
@@ -102,29 +104,29 @@ function directoryListing(disk: Disk, directory: string): Listing {
 function positionInFile(file: ByteSource, backup: BackupInfo, segments: Catalog["segments"]) {
   const reader = new BoltReader(file);
   const position = databasePosition(reader);
-  if (backup.record !== undefined) return { ...position, history: backup.record.history };
+  if (backup.record !== undefined) return { ...position, timeline: backup.record.timeline };
   const members = reader.bucket("members");
   const isMember = (id: bigint): boolean =>
     members?.get(Buffer.from(id.toString(16))) !== undefined;
-  return { ...position, history: historyOf(position, backup.unixMs ?? 0, isMember, segments) };
+  return { ...position, timeline: timelineOf(position, backup.unixMs ?? 0, isMember, segments) };
 }
 
-/** A snapshot does not name its history. It is that of its members' segments, if only one fits. */
-function historyOf(
+/** A snapshot does not name its timeline. It is that of its members' segments, if only one fits. */
+function timelineOf(
   position: Position,
   unixMs: number,
   isMember: (id: bigint) => boolean,
   segments: Catalog["segments"],
-): HistoryId | undefined {
+): TimelineId | undefined {
   const fits = (each: SegmentFile): boolean =>
     continues(position, each) ||
     (each.lastIndex === position.index && each.revision === position.revision);
   const fitting = segments.filter((each) => fits(each) && isMember(each.memberId));
-  const candidates = new Set(fitting.map(({ history }) => history));
+  const candidates = new Set(fitting.map(({ timeline }) => timeline));
   if (candidates.size < 2) return [...candidates][0];
-  const [running, other] = historySpans(segments).filter(
-    ({ history, firstMs, lastMs }) =>
-      candidates.has(history) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
+  const [running, other] = timelineSpans(segments).filter(
+    ({ timeline, firstMs, lastMs }) =>
+      candidates.has(timeline) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
   );
-  return other === undefined ? running?.history : undefined;
+  return other === undefined ? running?.timeline : undefined;
 }

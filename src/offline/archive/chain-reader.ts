@@ -13,11 +13,11 @@ import type { Entry } from "../../core/raft/index.ts";
 import type { SegmentFile } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
-import type { ChosenHistory } from "./choose-history.ts";
+import type { ChosenTimeline } from "./choose-timeline.ts";
 import { SegmentCache } from "./segment-cache.ts";
 import { pointText } from "./target.ts";
 
-const OTHER_HISTORY = "is of another history of this cluster ID";
+const OTHER_TIMELINE = "is of another timeline of this cluster ID";
 
 /** The last entry that was applied. */
 export interface Applied extends Position {
@@ -50,12 +50,12 @@ export class ChainReader {
   /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
   #isInBranch = false;
 
-  constructor(disk: Disk, catalog: ChosenHistory, base: ChainBase, identities: readonly string[]) {
+  constructor(disk: Disk, catalog: ChosenTimeline, base: ChainBase, identities: readonly string[]) {
     this.#base = base;
     this.#all = catalog.segments;
     this.#branch = catalog.branch;
     this.#own = catalog.segments.filter(
-      ({ history, lastIndex }) => history === base.history && lastIndex >= base.index,
+      ({ timeline, lastIndex }) => timeline === base.timeline && lastIndex >= base.index,
     );
     this.#cache = new SegmentCache(disk, this.#own, identities);
   }
@@ -71,14 +71,14 @@ export class ChainReader {
       const { unixMs: appliedMs } = body.marks.find((each) => each.index >= index) ?? file;
       found.push({ file, fingerprint: fingerprintIn(body, file, index), appliedMs });
     }
-    const histories = (): number[] => [...new Set(found.flatMap((each) => each.fingerprint || []))];
-    // An earlier history had ended before the backup was saved.
+    const timelines = (): number[] => [...new Set(found.flatMap((each) => each.fingerprint || []))];
+    // An earlier timeline had ended before the backup was saved.
     const later = found.filter(({ file }) => file.unixMs >= start.unixMs);
-    if (histories().length > 1 && later.length > 0) found = later;
-    const [fingerprint = 0, other] = histories();
+    if (timelines().length > 1 && later.length > 0) found = later;
+    const [fingerprint = 0, other] = timelines();
     if (other !== undefined) {
       throw new OfflineError(
-        `${path} is continued by two histories with the same cluster ID; move the segments of the ` +
+        `${path} is continued by two timelines with the same cluster ID; move the segments of the ` +
           `wrong one away: ${found.map(({ file }) => file.path).join(", ")}`,
       );
     }
@@ -97,7 +97,7 @@ export class ChainReader {
     for (const file of following.sort((a, b) => b.lastIndex - a.lastIndex)) {
       const body = await this.#read(file, at);
       if (typeof body === "string") {
-        if (!this.#isInBranch || !body.endsWith(OTHER_HISTORY)) problem ??= body;
+        if (!this.#isInBranch || !body.endsWith(OTHER_TIMELINE)) problem ??= body;
         continue;
       }
       const marks = body.marks.filter(({ index }) => index > at.index);
@@ -148,7 +148,7 @@ export class ChainReader {
     const first = entries[0]?.index ?? 0;
     for (const rival of this.#isInBranch ? [] : this.#own) {
       if (rival.firstIndex > (entries.at(-1)?.index ?? 0)) break;
-      // An earlier history had ended before the backup was saved.
+      // An earlier timeline had ended before the backup was saved.
       if (rival === part.file || rival.lastIndex < first || rival.unixMs < this.#base.unixMs)
         continue;
       const body = await this.#cache.read(rival);
@@ -172,10 +172,10 @@ export class ChainReader {
     if (unwanted === undefined || other !== undefined) {
       const lines = branches.map(
         ({ file, fingerprint }) =>
-          `\n  --history ${file.history}/${fingerprint.toString(16)}  (${file.path})`,
+          `\n  --history ${file.timeline}/${fingerprint.toString(16)}  (${file.path})`,
       );
       throw new OfflineError(
-        `the history has two branches from entry ${ours.index} on; select one:${lines.join("")}`,
+        `the timeline has two branches from entry ${ours.index} on; select one:${lines.join("")}`,
       );
     }
     for (const file of this.#own.filter((each) => hasNext(ours.index - 1, each))) {
@@ -187,15 +187,15 @@ export class ChainReader {
     return undefined;
   }
 
-  /** Why no segment of the history has the entry after this one. */
+  /** Why no segment of the timeline has the entry after this one. */
   lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "broken"; reason: string } {
     const isAhead = ({ lastIndex, unixMs }: SegmentFile): boolean =>
       lastIndex > at.index && unixMs >= at.unixMs;
     const resumed = this.#own.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
     const foreign = this.#all.find(
-      (each) => each.history !== this.#base.history && hasNext(at.index, each),
+      (each) => each.timeline !== this.#base.timeline && hasNext(at.index, each),
     );
-    const other = foreign === undefined ? "" : ` (${foreign.path} is of another history)`;
+    const other = foreign === undefined ? "" : ` (${foreign.path} is of another timeline)`;
     if (resumed === undefined)
       return { kind: "end", reason: `the archive ends at entry ${at.index}${other}` };
     const gap = `entries ${at.index + 1} to ${resumed.firstIndex - 1}`;
@@ -205,8 +205,8 @@ export class ChainReader {
   /** The contents of a segment, or why it cannot continue this position. */
   async #read(file: SegmentFile, at: Applied): Promise<SegmentBody | string> {
     const body = await this.#cache.read(file);
-    if (typeof body === "string" || isOfHistory(body, file, at)) return body;
-    return `${file.path} ${OTHER_HISTORY}`;
+    if (typeof body === "string" || isOfTimeline(body, file, at)) return body;
+    return `${file.path} ${OTHER_TIMELINE}`;
   }
 }
 
@@ -226,7 +226,7 @@ function fingerprintIn({ entries, previous }: SegmentBody, file: SegmentFile, in
   return entry === undefined ? previous : fingerprintOf(entry);
 }
 
-function isOfHistory(body: SegmentBody, file: SegmentFile, at: Applied): boolean {
+function isOfTimeline(body: SegmentBody, file: SegmentFile, at: Applied): boolean {
   const term = body.entries[at.index - file.firstIndex]?.term ?? at.term;
   const fingerprint = fingerprintIn(body, file, at.index) || at.fingerprint;
   // An entry adds at most one revision.

@@ -6,7 +6,7 @@ import { newestBackup } from "../backups.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
-import type { ArchiveSource } from "./choose-history.ts";
+import type { ArchiveSource } from "./choose-timeline.ts";
 import { pointText, type Target, targetText } from "./target.ts";
 
 /** Unless a segment says when, a backup may have writes until this long after the time in its name. */
@@ -73,7 +73,7 @@ function basesFor(
 
 /** The error for a target that cannot be restored; `before` is the last point that can. */
 export function unreachable(
-  { bases, histories }: Catalog,
+  { bases, timelines }: Catalog,
   target: Target,
   reason: string,
   before: Window | undefined,
@@ -86,6 +86,6 @@ export function unreachable(
   const points = [before, after].flatMap((point) => (point ? [pointText(point)] : []));
   const nearest = `the nearest recoverable ${points.length > 1 ? "points are" : "point is"}`;
   const advice = points.length === 0 ? "" : `; ${nearest} ${points.join(" and ")}`;
-  const others = histories.length > 1 ? "; snapshot list shows other histories for --history" : "";
+  const others = timelines.length > 1 ? "; snapshot list shows other timelines for --timeline" : "";
   return new OfflineError(`cannot restore to ${targetText(target)}: ${reason}${advice}${others}`);
 }

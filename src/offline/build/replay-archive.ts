@@ -7,7 +7,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../../base/file-modes.ts";
 import { importRows } from "../../convert/index.ts";
-import { fingerprintOf, type HistoryId } from "../../core/archive/index.ts";
+import { fingerprintOf, type TimelineId } from "../../core/archive/index.ts";
 import { type Backend, lmdbFormat, openLmdbBackend } from "../../core/backend/index.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import type { StoredEvent } from "../../core/mvcc/index.ts";
@@ -17,7 +17,7 @@ import { EntryReplayer } from "../../server/bootstrap/index.ts";
 import type { ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";
 import { type Chain, chooseChain, unreachable } from "../archive/choose-base.ts";
-import type { ArchiveSource } from "../archive/choose-history.ts";
+import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { plainSnapshot } from "../archive/decryption.ts";
 import { addChange, type KeyChanges } from "../archive/key-changes.ts";
 import type { Target } from "../archive/target.ts";
@@ -31,7 +31,7 @@ const BUFFER_BYTES_MAX = 32 * 1024 * 1024;
 /** The state that a replay has reached. */
 export interface Replayed extends Applied {
   readonly backup: string;
-  readonly history: HistoryId | undefined;
+  readonly timeline: TimelineId | undefined;
   /** How many were applied to the backup. */
   readonly entries: number;
 }
@@ -155,9 +155,9 @@ class Replay {
 
   get reached(): Replayed {
     const { index, term, revision, fingerprint, unixMs } = this.#at;
-    const { path: backup, history } = this.#chain.base;
+    const { path: backup, timeline } = this.#chain.base;
     const entries = index - this.#chain.base.index;
-    return { index, term, revision, fingerprint, unixMs, backup, history, entries };
+    return { index, term, revision, fingerprint, unixMs, backup, timeline, entries };
   }
 
   /** Returns why the target was not reached, if it was not. */

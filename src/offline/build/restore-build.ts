@@ -32,7 +32,7 @@ import {
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import type { ArchiveSource } from "../archive/choose-history.ts";
+import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
 import type { Plan } from "../recover/choose-recovery.ts";

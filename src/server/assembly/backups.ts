@@ -6,12 +6,12 @@ import {
   BackupVolume,
   BucketUploads,
   commandUploads,
-  MemberHistory,
+  MemberTimeline,
   pendingBackup,
   Uploads,
 } from "../backups/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { fetchHistory, fetchLastBackup } from "../peers/index.ts";
+import { fetchLastBackup, fetchTimeline } from "../peers/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Peers } from "./peers.ts";
 
@@ -23,7 +23,7 @@ export class BackupJobs {
   readonly #config: BackupConfig;
   readonly #volume: BackupVolume;
   readonly #bucket: BucketUploads | undefined;
-  readonly #history: MemberHistory;
+  readonly #timeline: MemberTimeline;
   #archive: Archive | undefined;
   #backups: Backups | undefined;
 
@@ -36,28 +36,28 @@ export class BackupJobs {
       ...common,
       job: { config, identity: state.identity, paths },
       storeBytes: () => storage.sizeInUseBytes(),
-      history: () => parts.history.id,
+      timeline: () => parts.timeline.id,
     });
     const uploading = {
       config,
-      history: () => this.#history,
+      timeline: () => this.#timeline,
       otherMemberIds: () => otherMemberIds(parts),
     };
     const bucket =
       config.bucket === "" ? undefined : new BucketUploads({ ...common, ...uploading });
     this.#volume = volume;
     this.#bucket = bucket;
-    this.#history = new MemberHistory({
+    this.#timeline = new MemberTimeline({
       ...common,
-      file: parts.history,
-      ofPeers: () => askPeers(parts, (urls) => fetchHistory(parts.client, urls, state.identity)),
+      file: parts.timeline,
+      ofPeers: () => askPeers(parts, (urls) => fetchTimeline(parts.client, urls, state.identity)),
       applied: () => readLinearizably(parts),
       ofDirectory: async () =>
         (await volume.scan(clock.unixMs(), false)).flatMap(({ record }) =>
-          record === undefined || record.isSuperseded ? [] : record.history,
+          record === undefined || record.isSuperseded ? [] : record.timeline,
         ),
-      directoryEnds: (history) => volume.logEnds(history),
-      bucketEnds: bucket && ((history) => bucket.logEnds(history)),
+      directoryEnds: (timeline) => volume.logEnds(timeline),
+      bucketEnds: bucket && ((timeline) => bucket.logEnds(timeline)),
       hasEnds: (ends, applied) => volume.hasEnds(ends, applied),
       firstRequestTag: () => volume.firstRequestTag(backend.boundary.consistentIndex),
       changed: () => this.#archive?.writeNow(),
@@ -65,19 +65,19 @@ export class BackupJobs {
   }
 
   startArchive(): void {
-    const { backend, engines, history, clock, timers, logger } = this.#parts;
+    const { backend, engines, timeline, clock, timers, logger } = this.#parts;
     const intervalMs = this.#config.archiveIntervalMs;
     if (intervalMs === undefined) return;
-    // What was committed before this start belongs to the stored history, whatever follows.
+    // What was committed before this start belongs to the stored timeline, whatever follows.
     const { commit } = this.#parts.state.storage.initialState().hardState;
-    const unchecked = history.id === undefined ? 0 : commit;
+    const unchecked = timeline.id === undefined ? 0 : commit;
     this.#archive = new Archive({
       intervalMs,
       send: (request) => this.#volume.archive(request),
       appliedIndex: () => backend.boundary.consistentIndex,
       revision: () => engines.store.currentRevision,
-      lastIndexAllowed: () => (this.#history.checked === undefined ? unchecked : Infinity),
-      historyChecked: () => this.#history.idle(),
+      lastIndexAllowed: () => (this.#timeline.checked === undefined ? unchecked : Infinity),
+      timelineChecked: () => this.#timeline.idle(),
       responded: (hasNewSegments) => this.#bucket?.checkSegments(hasNewSegments),
       otherMemberIds: () => otherMemberIds(this.#parts),
       status: this.#parts.backupStatus,
@@ -103,7 +103,7 @@ export class BackupJobs {
       ...common,
       recipients,
       memberId: state.identity.memberId,
-      history: this.#history,
+      timeline: this.#timeline,
       others: () =>
         askPeers(parts, async (urls, id) => {
           const last = await fetchLastBackup(client, urls);

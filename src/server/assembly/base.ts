@@ -3,7 +3,7 @@
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import type { AuditWriter } from "../audit/index.ts";
-import { BackupStatus, HistoryFile } from "../backups/index.ts";
+import { BackupStatus, TimelineFile } from "../backups/index.ts";
 import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
@@ -65,7 +65,7 @@ export interface MemberBase extends Opened {
   readonly hashes: HashJobs;
   readonly renewals: LeaseRenewals;
   readonly backupStatus: BackupStatus;
-  readonly history: HistoryFile;
+  readonly timeline: TimelineFile;
   readonly exportStore: ReturnType<typeof storeExporter>;
   readonly requestTimes: RequestTimes;
   readonly leaseExpired: () => void;
@@ -123,17 +123,17 @@ export function buildBase(opened: Opened): MemberBase {
     hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     backupStatus: new BackupStatus(),
-    history: openHistory(opened, engines),
+    timeline: openTimeline(opened, engines),
     exportStore: timedExports(metrics, clock, storeExporter(paths, member, backend)),
     requestTimes: requests,
     leaseExpired: leases.expired,
   };
 }
 
-function openHistory({ config, state, disk, paths, random }: Opened, { store }: Engines) {
+function openTimeline({ config, state, disk, paths, random }: Opened, { store }: Engines) {
   // The removals of a forced cluster are not applied yet.
   const isForced = config.forceNewCluster && state.membership.members().length !== 1;
-  return new HistoryFile(disk, paths, {
+  return new TimelineFile(disk, paths, {
     clusterId: state.identity.clusterId,
     term: state.storage.initialState().hardState.term,
     revision: store.currentRevision,

@@ -80,7 +80,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     changes,
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
-    history: () => base.history.id,
+    timeline: () => base.timeline.id,
     lastBackup: () =>
       backupStatus.isEnabled
         ? { lastMs: backupStatus.ownMs, isFailing: backupStatus.isFailing }

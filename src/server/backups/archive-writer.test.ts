@@ -29,7 +29,7 @@ function walOf(count: number, term = 1, disk = new SimDisk()): SimDisk {
   return disk;
 }
 
-function writerOn(disk: SimDisk, spareBytes = () => 1e9, storeBytes = 0, history = () => "1") {
+function writerOn(disk: SimDisk, spareBytes = () => 1e9, storeBytes = 0, timeline = () => "1") {
   const config = {
     directory: "/backups",
     intervalMs: 1000,
@@ -39,7 +39,7 @@ function writerOn(disk: SimDisk, spareBytes = () => 1e9, storeBytes = 0, history
   };
   const files = {
     config: { ...config, archiveIntervalMs: 100, recipients: [] },
-    history,
+    timeline,
     disk,
     logger: silentLogger,
   };
@@ -163,7 +163,7 @@ test("a full volume loses nothing until the WAL is purged; then a new chain star
 });
 
 test.each([5, 50])(
-  "a WAL of another history, with %i entries, starts a new chain",
+  "a WAL of another timeline, with %i entries, starts a new chain",
   async (count) => {
     const disk = walOf(10);
     await writerOn(disk).write(10);
@@ -174,21 +174,21 @@ test.each([5, 50])(
   },
 );
 
-test("a new history starts a new chain, and continues with the next entry", async () => {
+test("a new timeline starts a new chain, and continues with the next entry", async () => {
   const disk = walOf(30);
-  let history = "1";
-  const { writer, write } = writerOn(disk, undefined, 0, () => history);
+  let timeline = "1";
+  const { writer, write } = writerOn(disk, undefined, 0, () => timeline);
   for (const index of [1, 10]) await write(index);
-  history = "1.2.a";
+  timeline = "1.2.a";
   await write(20);
   expect([archived(disk), writer.gaps, writer.chainStart]).toEqual([upTo(20), 0, 11]);
-  expect(listArchive(disk, ARCHIVE).at(-1)?.history).toBe("1.2.a");
+  expect(listArchive(disk, ARCHIVE).at(-1)?.timeline).toBe("1.2.a");
 });
 
 const BACKUP_BYTES = 5000;
 
 function placeBackup(disk: SimDisk, index: number): void {
-  const position = { history: "1", term: 1, index, revision: index };
+  const position = { timeline: "1", term: 1, index, revision: index };
   const name = `${backupNameWith(position, 1000 * index)}.age`;
   disk.placeFile(`/backups/${name}`, new Uint8Array(BACKUP_BYTES));
   const file = { clusterId: 1n, memberId: 2n, bytes: BACKUP_BYTES, sha256: "" };

@@ -13,7 +13,7 @@ import {
   clusterOf,
   encodeSegment,
   fingerprintOf,
-  type HistoryId,
+  type TimelineId,
   type TimeMark,
   TimeMarks,
 } from "../../core/archive/index.ts";
@@ -40,7 +40,7 @@ export interface ArchiveWriterOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
   readonly walDirectory: string;
-  readonly history: () => HistoryId;
+  readonly timeline: () => TimelineId;
   readonly retention: Pick<Retention, "makeSpaceForSegment">;
   readonly encrypt: (bytes: Uint8Array) => AsyncIterable<Uint8Array>;
   readonly digest: CreateDigest;
@@ -69,7 +69,7 @@ export class ArchiveWriter {
   /** Read from the WAL, but not yet in a segment. */
   #entries: readonly Entry[] = [];
   /** Of `#last`. */
-  #history: HistoryId | undefined;
+  #timeline: TimelineId | undefined;
 
   constructor(options: ArchiveWriterOptions) {
     this.#options = options;
@@ -105,9 +105,9 @@ export class ArchiveWriter {
     const { disk } = this.#options;
     makeDurableDirectory(disk, this.#pendingPath, DIRECTORY_MODE);
     if (this.#marks.lastIndex === 0) return;
-    const history = this.#options.history();
-    if (history !== this.#history) {
-      this.#history = history;
+    const timeline = this.#options.timeline();
+    if (timeline !== this.#timeline) {
+      this.#timeline = timeline;
       this.#last = undefined;
       this.chainStart = 0;
     }
@@ -117,7 +117,7 @@ export class ArchiveWriter {
         this.#entries = this.#tail.read(this.#marks.lastIndex, SEGMENT_BYTES_MAX);
       const [first, last] = [this.#entries[0], this.#entries.at(-1)];
       if (first === undefined || last === undefined) return;
-      await this.#writeSegment(history, first, last);
+      await this.#writeSegment(timeline, first, last);
       this.#entries = [];
       // The process also serves backups, and must notice that its member has exited.
       await setImmediate();
@@ -128,9 +128,9 @@ export class ArchiveWriter {
   #resume(): WalTail {
     const { disk, walDirectory, config } = this.#options;
     this.#removeUnfinished();
-    const isOfHistory = ({ history }: SegmentFile): boolean => history === this.#history;
-    const own = this.#own(this.#path).filter(isOfHistory);
-    const written = [...this.#own(this.#movedPath).filter(isOfHistory), ...own];
+    const isOfTimeline = ({ timeline }: SegmentFile): boolean => timeline === this.#timeline;
+    const own = this.#own(this.#path).filter(isOfTimeline);
+    const written = [...this.#own(this.#movedPath).filter(isOfTimeline), ...own];
     const last = written.sort((a, b) => a.unixMs - b.unixMs || a.lastIndex - b.lastIndex).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
@@ -165,12 +165,12 @@ export class ArchiveWriter {
     this.#options.logger.log("warn", CALLER, text, { "last-archived-index": lastIndex });
   }
 
-  async #writeSegment(history: HistoryId, first: Entry, last: Entry): Promise<void> {
+  async #writeSegment(timeline: TimelineId, first: Entry, last: Entry): Promise<void> {
     const { identity, digest } = this.#options;
     const all = this.#marks.all;
     const end = all.find(({ index }) => index >= last.index);
     const segment = {
-      history,
+      timeline,
       memberId: identity.memberId,
       unixMs: end?.unixMs ?? 0,
       firstIndex: first.index,
@@ -227,11 +227,11 @@ export class ArchiveWriter {
     }
   }
 
-  /** Of all histories of the cluster, whose uploads may have been outstanding. */
+  /** Of all timelines of the cluster, whose uploads may have been outstanding. */
   #listed(path: string): SegmentFile[] {
     const { disk, identity } = this.#options;
     return listArchive(disk, path).filter(
-      ({ history }) => clusterOf(history) === identity.clusterId,
+      ({ timeline }) => clusterOf(timeline) === identity.clusterId,
     );
   }
 
@@ -254,10 +254,10 @@ export class ArchiveWriter {
   pendingUpload(isResponsibleFor: (memberId: bigint) => boolean): PendingUpload | undefined {
     const { disk, identity, config } = this.#options;
     for (const pending of this.#listed(this.#pendingPath)) {
-      const { path: marker, history, memberId, lastIndex } = pending;
+      const { path: marker, timeline, memberId, lastIndex } = pending;
       if (!isResponsibleFor(memberId) || !mayUpload(config, marker)) continue;
       const path = join(this.#path, basename(marker));
-      const isOwn = memberId === identity.memberId && history === this.#history;
+      const isOwn = memberId === identity.memberId && timeline === this.#timeline;
       const done = (): void => {
         if (isOwn && disk.stat(path) === undefined) this.#noteMoved(basename(path));
         disk.removeTree(marker);

@@ -21,10 +21,10 @@ export interface ArchiveOptions {
   readonly send: (request: ArchiveRequest) => Promise<ArchiveResponse>;
   readonly appliedIndex: () => number;
   readonly revision: () => number;
-  /** Later entries wait, because the history that they belong to is not known yet. */
+  /** Later entries wait, because the timeline that they belong to is not known yet. */
   readonly lastIndexAllowed: () => number;
-  /** Resolves when no check of the history is running. */
-  readonly historyChecked: () => Promise<void>;
+  /** Resolves when no check of the timeline is running. */
+  readonly timelineChecked: () => Promise<void>;
   /** Called after each response of the backup process. */
   readonly responded: (hasNewSegments: boolean) => void;
   readonly otherMemberIds: () => readonly bigint[];
@@ -70,7 +70,7 @@ export class Archive {
     for (const cancel of this.#cancels) cancel();
     this.#isStopping = true;
     const finish = async (): Promise<void> => {
-      await this.#options.historyChecked();
+      await this.#options.timelineChecked();
       await this.#request?.done;
       this.#send("last");
       await this.#request?.done;

@@ -6,7 +6,7 @@ import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import type { HistoryId } from "../../core/archive/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
 import {
   backupName,
@@ -40,7 +40,7 @@ const LEFTOVER_MS = 3_600_000;
 export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
-  readonly history: () => HistoryId;
+  readonly timeline: () => TimelineId;
   readonly retention: Retention;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
@@ -79,7 +79,7 @@ export class BackupDirectory implements BackupStore {
     return listBackups(disk, this.#path);
   }
 
-  /** Includes the cluster's earlier histories, whose uploads may have been outstanding. */
+  /** Includes the cluster's earlier timelines, whose uploads may have been outstanding. */
   async pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined> {
     const { disk, identity, config } = this.#options;
     const backup = this.#list().find(
@@ -135,7 +135,7 @@ export class BackupDirectory implements BackupStore {
   ): Promise<RecordedBackup | undefined> {
     const { disk, identity, config } = this.#options;
     const { index, term } = source.snapshot.metadata;
-    const position = { history: this.#options.history(), term, index, revision: source.revision };
+    const position = { timeline: this.#options.timeline(), term, index, revision: source.revision };
     const isPlain = config.recipients.length === 0;
     const name = isPlain ? backupName(unixMs) : backupNameWith(position, unixMs) + ENCRYPTED_SUFFIX;
     const path = this.pathOf(name);

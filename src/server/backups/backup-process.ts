@@ -3,7 +3,7 @@
 // The process that owns the backup directory: backups and archive.
 
 import { invariant } from "../../base/invariant.ts";
-import type { HistoryId } from "../../core/archive/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import type { DataPaths, Identity } from "../../member/index.ts";
 import type { CallChannel } from "../../platform/call-channel.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -39,28 +39,28 @@ export type BackupCalls = ReturnType<typeof backupCalls>;
 function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel<BackupParent>) {
   const logger = parentLogger(parent);
   let storeBytes = 0;
-  let knownHistory: HistoryId | undefined;
+  let knownTimeline: TimelineId | undefined;
   const spareBytes = (): number => {
     const space = backupSpace(config.directory, paths, storeBytes);
     parent.notify("sharesVolumeWith", space.sharedWith);
     return space.spareBytes;
   };
   const disk = new NodeDisk();
-  const history = (): HistoryId => {
-    invariant(knownHistory !== undefined, "files are written and deleted under a known history");
-    return knownHistory;
+  const timeline = (): TimelineId => {
+    invariant(knownTimeline !== undefined, "files are written and deleted under a known timeline");
+    return knownTimeline;
   };
-  const base = { config, identity, history, spareBytes, logger, digest: createSha256, disk };
+  const base = { config, identity, timeline, spareBytes, logger, digest: createSha256, disk };
   const common = { ...base, retention: new Retention({ ...base, storeBytes: () => storeBytes }) };
   const progress = (): void => parent.notify("progress");
   const store: BackupStore = new BackupDirectory({ ...common, progress, timers: systemTimers });
   const archive = new ArchiveService({ ...common, walDirectory: paths.wal });
   const stopping = new AbortController();
   return {
-    setState: (bytes: number, id: HistoryId | undefined): void => {
-      [storeBytes, knownHistory] = [bytes, id];
+    setState: (bytes: number, id: TimelineId | undefined): void => {
+      [storeBytes, knownTimeline] = [bytes, id];
     },
-    logEnds: (id: HistoryId): LogEnd[] => {
+    logEnds: (id: TimelineId): LogEnd[] => {
       const newest = backupsOf(disk, config.directory, id).at(-1);
       const backup = newest && { ...newest.record, unixMs: newest.unixMs };
       return logEnds(backup, segmentsOf(disk, config.directory, id));

@@ -16,7 +16,7 @@ export interface BackupSource {
 }
 
 export interface PendingBackup extends RecordedBackup {
-  /** A name with its history and position. */
+  /** A name with its timeline and position. */
   readonly uploadName: string;
 }
 

@@ -33,7 +33,7 @@ function hungVolume() {
       paths: dataPaths(directory, undefined),
     },
     storeBytes: () => 0,
-    history: () => "1",
+    timeline: () => "1",
     status,
     timers: { after, every: after, soon: (run) => after(0, run) },
     logger: silentLogger,

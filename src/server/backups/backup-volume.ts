@@ -5,7 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { type Cancel, settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { HistoryId } from "../../core/archive/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import type { RecordedBackup } from "../../core/recovery/index.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
@@ -30,7 +30,7 @@ const IDLE_MS = 5000;
 export interface BackupVolumeOptions {
   readonly job: BackupJob;
   readonly storeBytes: () => number;
-  readonly history: () => HistoryId | undefined;
+  readonly timeline: () => TimelineId | undefined;
   readonly status: BackupStatus;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -86,8 +86,8 @@ export class BackupVolume implements BackupStore {
     return this.#call("scan", nowMs, isAlone);
   }
 
-  logEnds(history: HistoryId) {
-    return this.#call("logEnds", history);
+  logEnds(timeline: TimelineId) {
+    return this.#call("logEnds", timeline);
   }
 
   hasEnds(ends: readonly LogEnd[], applied: Applied) {
@@ -141,9 +141,9 @@ export class BackupVolume implements BackupStore {
   }
 
   #sendState(): void {
-    const { storeBytes, history } = this.#options;
+    const { storeBytes, timeline } = this.#options;
     // The operation that follows fails for the same cause.
-    this.#worker.call("setState", storeBytes(), history()).catch(() => {});
+    this.#worker.call("setState", storeBytes(), timeline()).catch(() => {});
   }
 
   /** A late operation is reported but not repeated: its result still counts when it arrives. */

@@ -51,20 +51,20 @@ class Site {
       .sort();
   }
 
-  member({ history = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
+  member({ timeline = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
     const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
     const files = {
       config: { ...config, archiveIntervalMs: undefined, recipients },
-      history: () => history,
+      timeline: () => timeline,
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       disk: this.disk,
       logger: silentLogger,
     };
     const directory = new BackupDirectory({
       ...files,
-      identity: { clusterId: clusterOf(history), memberId },
+      identity: { clusterId: clusterOf(timeline), memberId },
       retention: new Retention({ ...files, storeBytes: () => SNAPSHOT.length }),
       progress: () => {},
       digest: createSha256,
@@ -103,7 +103,7 @@ class Site {
       },
       uploads: command === "" ? [] : [uploads],
       others: async () => member.peers,
-      history: { check: async () => {}, checked: history },
+      timeline: { check: async () => {}, checked: timeline },
       isCurrent: async () => true,
     });
     return member;
@@ -137,8 +137,8 @@ test("with an archive, each directory gets backups, and a gap gets one without w
 });
 
 test.each([
-  ["another cluster", { history: "2" }],
-  ["an earlier history with the same cluster ID", { history: "1.2.a" }],
+  ["another cluster", { timeline: "2" }],
+  ["an earlier timeline with the same cluster ID", { timeline: "1.2.a" }],
 ])("backups of %s are never deleted", async (_, successor) => {
   const site = new Site();
   await site.member().pass(2);
@@ -150,10 +150,10 @@ test.each([
   expect(site.files.slice(0, -1)).toEqual(old);
 });
 
-test("a history that runs again after another one saves a backup without waiting", async () => {
+test("a timeline that runs again after another one saves a backup without waiting", async () => {
   const site = new Site();
   await site.member().pass(1);
-  await site.member({ history: "2" }).pass(1, 1000);
+  await site.member({ timeline: "2" }).pass(1, 1000);
   await site.member().pass(3, 1000);
   await site.member().pass(3, 1000);
   expect(site.files).toHaveLength(3);

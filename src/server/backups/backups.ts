@@ -4,7 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import type { HistoryId } from "../../core/archive/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import {
   type BackupMember,
   backupDelayMs,
@@ -13,7 +13,7 @@ import {
 } from "../../core/recovery/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
-import type { MemberHistory } from "./member-history.ts";
+import type { MemberTimeline } from "./member-timeline.ts";
 import { mayUpload } from "./own-files.ts";
 import type { Uploads } from "./uploads.ts";
 
@@ -29,7 +29,7 @@ export interface BackupsOptions {
   readonly intervalMs: number;
   readonly recipients: readonly string[];
   readonly directory: BackupStore;
-  readonly history: Pick<MemberHistory, "check" | "checked">;
+  readonly timeline: Pick<MemberTimeline, "check" | "checked">;
   readonly uploads: readonly Pick<Uploads, "added" | "check" | "stop">[];
   readonly status: BackupStatus;
   readonly memberId: bigint;
@@ -53,9 +53,9 @@ export class Backups {
   readonly #abort = new AbortController();
   #cancel: Cancel = () => {};
   #running: Promise<void> | undefined;
-  /** The history for which the directory was read. */
-  #history: HistoryId | undefined;
-  /** Whether the newest backup is of another history, so that this one would seem to have ended. */
+  /** The timeline for which the directory was read. */
+  #timeline: TimelineId | undefined;
+  /** Whether the newest backup is of another timeline, so that this one would seem to have ended. */
   #isOvertaken = false;
   /** Whether the newest backup is from before the recipients were set. */
   #lacksEncrypted = false;
@@ -95,7 +95,7 @@ export class Backups {
       .finally(() => {
         this.#running = undefined;
         // A command that hangs must not hold up the next backup.
-        if (this.#history === undefined) return;
+        if (this.#timeline === undefined) return;
         for (const uploads of this.#options.uploads)
           uploads.check().catch((error: unknown) => this.#failed(error));
       });
@@ -103,16 +103,16 @@ export class Backups {
   }
 
   async #checkOnce(): Promise<void> {
-    const { directory, history, status, others, clock, intervalMs } = this.#options;
+    const { directory, timeline, status, others, clock, intervalMs } = this.#options;
     const peers = await others();
     const mayRetry = clock.monotonicMs() >= this.#retryAtMs;
     // The archive waits for this too, so it does not pause after a failure.
-    await history.check().catch((error: unknown) => mayRetry && Promise.reject(error));
-    if (mayRetry && this.#history !== history.checked)
+    await timeline.check().catch((error: unknown) => mayRetry && Promise.reject(error));
+    if (mayRetry && this.#timeline !== timeline.checked)
       await this.#readDirectory(peers.length === 0);
     const times = [status.ownMs, status.latestMs, ...peers.map(({ lastMs }) => lastMs)];
     status.latestMs = latestBackupMs(times, clock.unixMs(), intervalMs);
-    if (this.#history === undefined || this.#abort.signal.aborted) return;
+    if (this.#timeline === undefined || this.#abort.signal.aborted) return;
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
@@ -122,28 +122,28 @@ export class Backups {
   /** False without a quorum. */
   async #readDirectory(isAlone: boolean): Promise<boolean> {
     const { directory, status, isCurrent, clock, intervalMs } = this.#options;
-    const history = this.#options.history.checked;
-    if (history === undefined) return false;
+    const timeline = this.#options.timeline.checked;
+    if (timeline === undefined) return false;
     const files = await directory.scan(clock.unixMs(), isAlone);
     if (!(await isCurrent())) return false;
     await directory.makeSpace(0);
-    if (history !== this.#history) {
+    if (timeline !== this.#timeline) {
       [status.ownMs, status.latestMs, this.#savedIndex, this.#newChainAtMs] = [0, 0, 0, 0];
       this.#isOvertaken = true;
     }
     const newest = files.find(({ record }) => record !== undefined)?.record;
-    this.#isOvertaken &&= (newest?.history ?? history) !== history;
-    const own = ownBackups(files, history);
+    this.#isOvertaken &&= (newest?.timeline ?? timeline) !== timeline;
+    const own = ownBackups(files, timeline);
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
     this.#savedIndex = Math.max(this.#savedIndex, uploadable?.record.index ?? 0);
     const times = own.map(({ unixMs }) => unixMs);
     status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
-    this.#history = history;
+    this.#timeline = timeline;
     return true;
   }
 
-  /** Whether the history or its archive has no backup that it can continue. */
+  /** Whether the timeline or its archive has no backup that it can continue. */
   get #needsNewChain(): boolean {
     const { status, clock } = this.#options;
     const { chainStart, awaitsBackup } = status.archive;
@@ -200,7 +200,8 @@ export class Backups {
       path: directory.pathOf(saved.name),
       bytes,
       revision,
-      history: saved.record.history,
+      timeline: saved.record.timeline,
+      history: saved.record.timeline,
     });
     // Not a failure to save, which would be retried with another backup at every check.
     for (const error of await directory.removeExpired()) {

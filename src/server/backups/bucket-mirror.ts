@@ -7,7 +7,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorCode } from "../../base/system-error.ts";
-import { expiredSegments, type HistoryId } from "../../core/archive/index.ts";
+import { expiredSegments, type TimelineId } from "../../core/archive/index.ts";
 import { expiredUploads } from "../../core/recovery/index.ts";
 import {
   ARCHIVE_NAME,
@@ -39,7 +39,7 @@ export interface MissingFile {
 
 /** The files that a member uploads. */
 export interface Responsibility {
-  readonly history: HistoryId;
+  readonly timeline: TimelineId;
   /** In a shared directory, these members upload their files themselves. */
   readonly otherMemberIds: readonly bigint[];
 }
@@ -59,7 +59,9 @@ export interface BucketMirrorOptions {
 export class BucketMirror {
   readonly #options: BucketMirrorOptions;
   /** What `nextSegment` looks at: the names from `first` on that are not `done`. */
-  #followed: { readonly history: HistoryId; readonly first: string; done: Set<string> } | undefined;
+  #followed:
+    | { readonly timeline: TimelineId; readonly first: string; done: Set<string> }
+    | undefined;
   /** The segments that the last comparison has found missing. */
   #backlog: MissingFile[] | undefined;
   /** The uploads whose last attempt has failed, though it may have created the object. */
@@ -70,20 +72,20 @@ export class BucketMirror {
     this.#options = options;
   }
 
-  async logEnds(history: HistoryId): Promise<LogEnd[]> {
-    const newest = (await this.#storedBackups(history)).at(-1);
-    return logEnds(newest, await this.#storedSegments(history, newest?.unixMs ?? 0));
+  async logEnds(timeline: TimelineId): Promise<LogEnd[]> {
+    const newest = (await this.#storedBackups(timeline)).at(-1);
+    return logEnds(newest, await this.#storedSegments(timeline, newest?.unixMs ?? 0));
   }
 
   /** The oldest new segment. Those before the newest backup at the first call are left to `nextBackup`. */
   async nextSegment(own: Responsibility): Promise<MissingFile | undefined> {
     const { config, disk } = this.#options;
-    const { history } = own;
-    if (this.#followed?.history !== history) {
-      const sinceMs = backupsOf(disk, config.directory, history).at(-1)?.unixMs ?? 0;
-      const stored = await this.#storedSegments(history, sinceMs);
+    const { timeline } = own;
+    if (this.#followed?.timeline !== timeline) {
+      const sinceMs = backupsOf(disk, config.directory, timeline).at(-1)?.unixMs ?? 0;
+      const stored = await this.#storedSegments(timeline, sinceMs);
       const done = new Set(stored.map(({ path }) => basename(path)));
-      this.#followed = { history, first: segmentNamesFrom(sinceMs), done };
+      this.#followed = { timeline, first: segmentNamesFrom(sinceMs), done };
     }
     const followed = this.#followed;
     const directory = archiveDirectory(config.directory);
@@ -103,8 +105,8 @@ export class BucketMirror {
   /** The newest missing backup. Once there is none, applies retention, and returns the missing segments. */
   async nextBackup(own: Responsibility): Promise<MissingFile | undefined> {
     const { config, disk } = this.#options;
-    const stored = await this.#storedBackups(own.history);
-    const missing = backupsOf(disk, config.directory, own.history)
+    const stored = await this.#storedBackups(own.timeline);
+    const missing = backupsOf(disk, config.directory, own.timeline)
       .filter(({ name, record }) => isResponsible(own, record) && mayUpload(config, name))
       .map((backup) => ({
         path: join(config.directory, backup.name),
@@ -149,8 +151,8 @@ export class BucketMirror {
     backups: readonly StoredBackup[],
   ): Promise<MissingFile[]> {
     const { config, disk, s3, clock } = this.#options;
-    const local = segmentsOf(disk, config.directory, own.history);
-    const stored = await this.#storedSegments(own.history, 0);
+    const local = segmentsOf(disk, config.directory, own.timeline);
+    const stored = await this.#storedSegments(own.timeline, 0);
     const expired = this.#expired(backups);
     const kept = backups.filter((backup) => !expired.includes(backup));
     const segments = expiredSegments(stored, kept).map(({ path }) => path);
@@ -158,7 +160,7 @@ export class BucketMirror {
       ...expired.map(({ name }) => joinBucketUrl(config.bucket, name)),
       ...segments,
     ]);
-    const isOwn = (key: string): boolean => key.includes(`-${own.history}-`);
+    const isOwn = (key: string): boolean => key.includes(`-${own.timeline}-`);
     await s3.abortUploads(joinBucketUrl(config.bucket, ""), clock.unixMs() - ABANDONED_MS, isOwn);
     const unwanted = [...stored, ...expiredSegments(local, kept)];
     const names = new Set(unwanted.map(({ path }) => basename(path)));
@@ -186,25 +188,25 @@ export class BucketMirror {
   }
 
   /** The oldest first. */
-  async #storedBackups(history: HistoryId): Promise<StoredBackup[]> {
+  async #storedBackups(timeline: TimelineId): Promise<StoredBackup[]> {
     const { config, s3 } = this.#options;
     const objects = await s3.listObjects(config.bucket);
     return objects
       .flatMap(({ name }) => {
         const position = positionInName(name);
-        return position?.history === history
+        return position?.timeline === timeline
           ? [{ ...position, name, unixMs: backupTime(name) ?? 0 }]
           : [];
       })
       .sort(byPosition);
   }
 
-  async #storedSegments(history: HistoryId, sinceMs: number): Promise<SegmentFile[]> {
+  async #storedSegments(timeline: TimelineId, sinceMs: number): Promise<SegmentFile[]> {
     const { config, s3 } = this.#options;
     const url = joinBucketUrl(config.bucket, ARCHIVE_NAME);
     const objects = await s3.listObjects(url, { after: segmentNamesFrom(sinceMs) });
     const segments = objects.flatMap(({ name }) => segmentAt(joinBucketUrl(url, name)) ?? []);
-    return segments.filter((segment) => segment.history === history);
+    return segments.filter((segment) => segment.timeline === timeline);
   }
 }
 
@@ -215,8 +217,8 @@ function byPosition(a: Pick<StoredBackup, "index" | "unixMs">, b: typeof a): num
   return a.index - b.index || a.unixMs - b.unixMs;
 }
 
-function isResponsible(own: Responsibility, file: Pick<SegmentFile, "history" | "memberId">) {
-  return file.history === own.history && !own.otherMemberIds.includes(file.memberId);
+function isResponsible(own: Responsibility, file: Pick<SegmentFile, "timeline" | "memberId">) {
+  return file.timeline === own.timeline && !own.otherMemberIds.includes(file.memberId);
 }
 
 function missingSegment({ path }: SegmentFile): MissingFile {

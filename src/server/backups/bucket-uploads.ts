@@ -4,13 +4,13 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { HistoryId } from "../../core/archive/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BucketCalls } from "./bucket-process.ts";
 import type { LogEnd } from "./log-ends.ts";
-import type { MemberHistory } from "./member-history.ts";
+import type { MemberTimeline } from "./member-timeline.ts";
 import type { LoggingParent } from "./parent-logger.ts";
 import { Uploads } from "./uploads.ts";
 
@@ -25,7 +25,7 @@ const IDLE_MS = 5000;
 
 export interface BucketUploadsOptions {
   readonly config: BackupConfig;
-  readonly history: () => Pick<MemberHistory, "checked" | "checkBucket">;
+  readonly timeline: () => Pick<MemberTimeline, "checked" | "checkBucket">;
   readonly otherMemberIds: () => readonly bigint[];
   readonly status: BackupStatus;
   readonly clock: Clock;
@@ -55,8 +55,8 @@ export class BucketUploads {
     this.#segments = this.#uploads("nextSegment", segments, config.archiveIntervalMs ?? 0);
   }
 
-  logEnds(history: HistoryId): Promise<LogEnd[]> {
-    return this.#worker.call("logEnds", history);
+  logEnds(timeline: TimelineId): Promise<LogEnd[]> {
+    return this.#worker.call("logEnds", timeline);
   }
 
   /** To be called often, so that failures are retried and late uploads reported. */
@@ -67,7 +67,7 @@ export class BucketUploads {
   /** A failed upload is logged and retried, so this does not reject. */
   async #checkSegments(hasNew: boolean): Promise<void> {
     if (hasNew) this.#segments.added();
-    if (this.#options.history().checked !== undefined) await this.#segments.check();
+    if (this.#options.timeline().checked !== undefined) await this.#segments.check();
   }
 
   /** What is not uploaded by then follows after the next start. */
@@ -85,14 +85,14 @@ export class BucketUploads {
     status: BackupStatus["bucket"]["backups"],
     intervalMs: number,
   ) {
-    const { history, otherMemberIds, clock, logger } = this.#options;
+    const { timeline, otherMemberIds, clock, logger } = this.#options;
     return new Uploads({
       pending: async () => {
-        await history().checkBucket();
-        const { checked } = history();
+        await timeline().checkBucket();
+        const { checked } = timeline();
         if (checked === undefined) return undefined;
         const file = await this.#worker.call(next, {
-          history: checked,
+          timeline: checked,
           otherMemberIds: otherMemberIds(),
         });
         return file && { ...file, done: () => {} };

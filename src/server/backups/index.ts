@@ -2,7 +2,7 @@
 /**
  * Scheduled backups. Each member with `--backup-dir` asks the others for their last backup, and saves
  * one when it is due and this member is first in the order. With `--archive`, committed entries are also
- * copied from the WAL into segments. `MemberHistory` finds the history that these files name.
+ * copied from the WAL into segments. `MemberTimeline` finds the timeline that these files name.
  * `Uploads` runs `--backup-command` for each, and `BucketUploads` copies them to `--backup-to`.
  *
  * Only the backup process changes the directory (`BackupDirectory`, `ArchiveService`, `ArchiveWriter`,
@@ -17,6 +17,6 @@ export { BackupStatus } from "./backup-status.ts";
 export { BackupVolume } from "./backup-volume.ts";
 export { Backups } from "./backups.ts";
 export { BucketUploads } from "./bucket-uploads.ts";
-export { HistoryFile } from "./history-file.ts";
-export { MemberHistory } from "./member-history.ts";
+export { MemberTimeline } from "./member-timeline.ts";
+export { TimelineFile } from "./timeline-file.ts";
 export { commandUploads, pendingBackup, Uploads } from "./uploads.ts";

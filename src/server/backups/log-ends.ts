@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The evidence for a member's history: what its files say about the log, and what its WAL has.
+// The evidence for a member's timeline: what its files say about the log, and what its WAL has.
 
 import type { Disk } from "../../base/contracts/disk.ts";
 import { fingerprintOf, requestIdOf, type Segment } from "../../core/archive/index.ts";
@@ -23,7 +23,7 @@ export interface Applied {
   readonly revision: number;
 }
 
-/** The last entry of a history's newest backup, and of the segments that were written since. */
+/** The last entry of a timeline's newest backup, and of the segments that were written since. */
 export function logEnds(
   newest: (LogEnd & { readonly unixMs: number }) | undefined,
   segments: readonly Segment[],

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The files of one history in a backup directory, which other histories may share.
+// The files of one timeline in a backup directory, which other timelines may share.
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
-import { type HistoryId, withSuperseded } from "../../core/archive/index.ts";
+import { type TimelineId, withSuperseded } from "../../core/archive/index.ts";
 import { ownBackups, type RecordedBackup } from "../../core/recovery/index.ts";
 import {
   archiveDirectory,
@@ -16,15 +16,15 @@ import {
 import type { BackupConfig } from "../config/index.ts";
 
 /** The oldest first. */
-export function backupsOf(disk: Disk, directory: string, history: HistoryId): RecordedBackup[] {
-  return ownBackups(listBackups(disk, directory), history);
+export function backupsOf(disk: Disk, directory: string, timeline: TimelineId): RecordedBackup[] {
+  return ownBackups(listBackups(disk, directory), timeline);
 }
 
 /** By their first index. */
-export function segmentsOf(disk: Disk, directory: string, history: HistoryId): SegmentFile[] {
-  const histories = listBackups(disk, directory).flatMap(({ record }) => record?.history ?? []);
-  const segments = withSuperseded(listArchive(disk, archiveDirectory(directory)), histories);
-  return segments.filter((segment) => segment.history === history);
+export function segmentsOf(disk: Disk, directory: string, timeline: TimelineId): SegmentFile[] {
+  const timelines = listBackups(disk, directory).flatMap(({ record }) => record?.timeline ?? []);
+  const segments = withSuperseded(listArchive(disk, archiveDirectory(directory)), timelines);
+  return segments.filter((segment) => segment.timeline === timeline);
 }
 
 /** Has an empty file for each segment that awaits `--backup-command`. */

@@ -4,7 +4,7 @@ import { basename, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import { expiredSegments, type HistoryId } from "../../core/archive/index.ts";
+import { expiredSegments, type TimelineId } from "../../core/archive/index.ts";
 import { evictionOrder, expiredBackups, type RecordedBackup } from "../../core/recovery/index.ts";
 import { archiveDirectory, recordPath, type SegmentFile } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
@@ -14,7 +14,7 @@ const CALLER = "backups/retention.ts";
 
 export interface RetentionOptions {
   readonly config: BackupConfig;
-  readonly history: () => HistoryId;
+  readonly timeline: () => TimelineId;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
   /** The size of the next backup. */
@@ -117,17 +117,17 @@ export class Retention {
   }
 
   #backups(): RecordedBackup[] {
-    const { disk, config, history } = this.#options;
-    return backupsOf(disk, config.directory, history());
+    const { disk, config, timeline } = this.#options;
+    return backupsOf(disk, config.directory, timeline());
   }
 
   #segmentsBefore(kept: readonly RecordedBackup[]): SegmentFile[] {
-    const { disk, config, history } = this.#options;
+    const { disk, config, timeline } = this.#options;
     if (disk.stat(archiveDirectory(config.directory)) === undefined) return [];
     const bases = kept.flatMap(({ unixMs, record: { index } }) =>
       index === undefined ? [] : [{ index, unixMs }],
     );
-    return expiredSegments(segmentsOf(disk, config.directory, history()), bases);
+    return expiredSegments(segmentsOf(disk, config.directory, timeline()), bases);
   }
 
   #sizeOf(path: string): number {

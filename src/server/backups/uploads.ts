@@ -16,7 +16,7 @@ const SLOW_MS_MIN = 10_000;
 
 export interface PendingUpload {
   readonly path: string;
-  /** A name with its history and position. */
+  /** A name with its timeline and position. */
   readonly name: string;
   /** Records the success. */
   done(): void | Promise<void>;

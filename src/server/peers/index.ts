@@ -42,8 +42,8 @@ export {
   fetchCluster,
   fetchDefragmentation,
   fetchHash,
-  fetchHistory,
   fetchLastBackup,
+  fetchTimeline,
   fetchVersions,
   readsLinearizably,
 } from "./remote-cluster.ts";

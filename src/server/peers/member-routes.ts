@@ -50,16 +50,16 @@ export function defragmentationRoute(isBusy: () => boolean): Http1Endpoint {
   };
 }
 
-/** The history of a member's backups, followed by the IDs of its cluster's members. */
-export const HISTORY_PATH = "/members/history";
+/** The timeline of a member's backups, followed by the IDs of its cluster's members. */
+export const TIMELINE_PATH = "/members/history";
 
-export function historyRoute(
-  history: () => string | undefined,
+export function timelineRoute(
+  timeline: () => string | undefined,
   members: () => readonly Member[],
 ): Http1Endpoint {
   return (request, response) => {
     if (!allowOnly("GET", request, response)) return;
-    const words = [history() ?? "unknown", ...members().map(({ id }) => hexId(id))];
+    const words = [timeline() ?? "unknown", ...members().map(({ id }) => hexId(id))];
     respond(response, 200, "text/plain", words.join(" "));
   };
 }

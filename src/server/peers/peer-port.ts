@@ -25,11 +25,11 @@ import {
   DOWNGRADE_PATH,
   defragmentationRoute,
   downgradeRoute,
-  HISTORY_PATH,
-  historyRoute,
   type LastBackup,
   membersRoute,
   probingRoute,
+  TIMELINE_PATH,
+  timelineRoute,
 } from "./member-routes.ts";
 import { PROBING_PATH } from "./prober.ts";
 import { PROMOTE_PATH, promoteRoute } from "./promotion.ts";
@@ -55,7 +55,7 @@ export interface PeerPortOptions {
   readonly lastBackup: () => LastBackup | undefined;
   readonly isDefragmenting: () => boolean;
   /** Of its backups; undefined while it is not known. */
-  readonly history: () => string | undefined;
+  readonly timeline: () => string | undefined;
   readonly clock: Clock;
   readonly logger: Logger;
 }
@@ -88,7 +88,7 @@ export class PeerPort {
       [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
       [BACKUP_PATH, backupRoute(options.lastBackup)],
       [DEFRAGMENTATION_PATH, defragmentationRoute(options.isDefragmenting)],
-      [HISTORY_PATH, historyRoute(options.history, () => membership.members())],
+      [TIMELINE_PATH, timelineRoute(options.timeline, () => membership.members())],
       [DOWNGRADE_PATH, downgradeRoute(own, () => isDowngrading(loop, membership))],
       ["/version", createVersionEndpoint(options.health)],
       ...leaseRoutes(options),

@@ -3,7 +3,7 @@
 import { setMaxListeners } from "node:events";
 import { setTimeout as delay } from "node:timers/promises";
 import { errorText } from "../../base/error-text.ts";
-import { clusterOf, type HistoryId, isHistoryId } from "../../core/archive/index.ts";
+import { clusterOf, isTimelineId, type TimelineId } from "../../core/archive/index.ts";
 import { decodeMember, type Member } from "../../core/membership/index.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import { remoteRejection } from "../tls/index.ts";
@@ -12,8 +12,8 @@ import {
   BACKUP_PATH,
   DEFRAGMENTATION_PATH,
   DOWNGRADE_PATH,
-  HISTORY_PATH,
   type LastBackup,
+  TIMELINE_PATH,
 } from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
 
@@ -152,16 +152,16 @@ export async function fetchDefragmentation(
   return "unreachable";
 }
 
-/** Undefined unless the peer knows its history, and lists this member: a forced cluster does not. */
-export function fetchHistory(
+/** Undefined unless the peer knows its timeline, and lists this member: a forced cluster does not. */
+export function fetchTimeline(
   client: PeerClient,
   urls: readonly string[],
   own: Pick<PeerIdentity, "clusterId" | "memberId">,
-): Promise<HistoryId | undefined> {
-  return ask(client, urls, { path: HISTORY_PATH, timeoutMs: SHORT_TIMEOUT_MS }, (body) => {
-    const [history, ...members] = body.split(" ");
-    const isOfCluster = isHistoryId(history) && clusterOf(history) === own.clusterId;
-    return isOfCluster && members.includes(hexId(own.memberId)) ? history : undefined;
+): Promise<TimelineId | undefined> {
+  return ask(client, urls, { path: TIMELINE_PATH, timeoutMs: SHORT_TIMEOUT_MS }, (body) => {
+    const [timeline, ...members] = body.split(" ");
+    const isOfCluster = isTimelineId(timeline) && clusterOf(timeline) === own.clusterId;
+    return isOfCluster && members.includes(hexId(own.memberId)) ? timeline : undefined;
   });
 }
 

@@ -88,16 +88,16 @@ test("what cannot be restored is an error that names the nearest point", async (
   const other = await fourSegments("--initial-cluster-token=other");
   const foreign = join(directory, "archive", basename(other.third));
   cpSync(other.third, foreign);
-  expect(await to("5")).toContain(`(${foreign} is of another history)${nearest(3)}`);
+  expect(await to("5")).toContain(`(${foreign} is of another timeline)${nearest(3)}`);
   renameSync(foreign, third);
   expect(await to("5")).toContain(`it was written as ${basename(foreign)}${nearest(3)}`);
   rmSync(third);
 
   const twin = await fourSegments();
-  const clusterIn = (path: string) => segmentsIn(path)[0]?.history.split(".")[0];
+  const clusterIn = (path: string) => segmentsIn(path)[0]?.timeline.split(".")[0];
   expect(clusterIn(twin.directory)).toBe(clusterIn(directory));
   cpSync(twin.third, join(directory, "archive", basename(twin.third)));
-  expect(await to("5")).toContain(`is of another history)${nearest(3)}`);
+  expect(await to("5")).toContain(`is of another timeline)${nearest(3)}`);
 });
 
 test("uploaded files restore without records, and retention keeps every window", async () => {

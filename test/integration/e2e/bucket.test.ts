@@ -181,7 +181,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     expect(diff.stdout, diff.stderr).toContain("+ k\n");
   });
 
-  test("shows a rollback of the whole machine, which then starts a history", async () => {
+  test("shows a rollback of the whole machine, which then starts a timeline", async () => {
     const { s3, backups, uploaded } = await bucket();
     const { directory, dataDir, archiving, etcd, stop } = await archivedMember(TO_BUCKET);
     await uploaded(await etcd.put("k", "common"));

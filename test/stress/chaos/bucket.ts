@@ -63,11 +63,11 @@ export class Bucket {
     }
   }
 
-  /** Waits until a segment of this history has the revision. */
-  async caughtUp(history: string, revision: number): Promise<void> {
+  /** Waits until a segment of this timeline has the revision. */
+  async caughtUp(timeline: string, revision: number): Promise<void> {
     const endMs = performance.now() + CATCH_UP_MS_MAX;
     const has = (key: string): boolean =>
-      key.includes(`-${history}-`) && Number(/-(\d+)-\w+\.seg$/.exec(key)?.[1]) >= revision;
+      key.includes(`-${timeline}-`) && Number(/-(\d+)-\w+\.seg$/.exec(key)?.[1]) >= revision;
     while (!this.server.keys(BUCKET_URL).some(has)) {
       if (performance.now() > endMs) throw new Violation(`the bucket lacks revision ${revision}`);
       await delay(POLL_MS);

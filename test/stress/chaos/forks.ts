@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Events that end a history. They break the guarantees that the clients check, so they follow the run.
+// Events that end a timeline. They break the guarantees that the clients check, so they follow the run.
 
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
@@ -95,11 +95,11 @@ export class Forks {
     }
   }
 
-  /** The history in the member's own file must lead to its last write. */
+  /** The timeline in the member's own file must lead to its last write. */
   async #untilRestorable({ dataDir, values, lastRevision }: Life): Promise<void> {
     let found = "";
     for (const endMs = performance.now() + UPLOAD_MS_MAX; performance.now() < endMs; ) {
-      const result = await this.#restore("--to=latest", `--history=${historyOf(dataDir)}`);
+      const result = await this.#restore("--to=latest", `--history=${timelineOf(dataDir)}`);
       if (result.value === values.get(lastRevision)) return;
       found = result.value ?? result.stderr;
     }
@@ -108,12 +108,12 @@ export class Forks {
 
   async #restored(): Promise<string> {
     const dataDir = join(this.#directory, "restored-cluster");
-    const history = `--history=${historyOf(this.#lives.at(-1)?.dataDir ?? "")}`;
+    const timeline = `--history=${timelineOf(this.#lives.at(-1)?.dataDir ?? "")}`;
     const { isDone, stderr } = await restore(
       dataDir,
       `--from=${BUCKET_URL}`,
       "--to=latest",
-      history,
+      timeline,
     );
     if (!isDone) throw new Violation(stderr);
     return dataDir;
@@ -137,7 +137,7 @@ export class Forks {
       const isShared = this.#lives.some(
         (life) => (life.values.get(revision) ?? expected) !== expected,
       );
-      // A write may precede the first backup of its history.
+      // A write may precede the first backup of its timeline.
       const isTooEarly = target === revision && stderr.includes("no backup is that old");
       if (offered.length > 1 || isTooEarly) this.#rejected++;
       else if (isDone && value === expected && !(target === revision && isShared)) this.#exact++;
@@ -146,6 +146,6 @@ export class Forks {
   }
 }
 
-function historyOf(dataDir: string): string {
+function timelineOf(dataDir: string): string {
   return readFileSync(join(dataDir, "member/history"), "utf8").trim();
 }

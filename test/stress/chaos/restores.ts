@@ -19,17 +19,17 @@ export interface Backups {
   readonly from: string;
   readonly directory: string;
   /** Of the cluster under test. */
-  readonly history: string;
+  readonly timeline: string;
 }
 
-/** No fault forks the log, so the members must have stayed in one history. */
-export function onlyHistory(directory: string): string {
-  const histories = new Set(
-    listArchive(disk, join(directory, "archive")).map((each) => each.history),
+/** No fault forks the log, so the members must have stayed in one timeline. */
+export function onlyTimeline(directory: string): string {
+  const timelines = new Set(
+    listArchive(disk, join(directory, "archive")).map((each) => each.timeline),
   );
-  const [history, other] = histories;
-  if (history !== undefined && other === undefined) return history;
-  throw new Violation(`the cluster's segments have the histories ${[...histories].join(", ")}`);
+  const [timeline, other] = timelines;
+  if (timeline !== undefined && other === undefined) return timeline;
+  throw new Violation(`the cluster's segments have the timelines ${[...timelines].join(", ")}`);
 }
 
 /** Runs `snapshot restore`; `offered` has the values of `--history` in its error. */
@@ -75,9 +75,9 @@ export async function checkRestores(
     const revision = 2 + random.intBelow(done === 0 ? 1 : log.seenByAll - 1);
     const flags = [`--from=${backups.from}`, `--to=${revision}`, ...READABLE];
     let result = await restore(scratch, ...flags);
-    if (result.offered.includes(backups.history)) {
+    if (result.offered.includes(backups.timeline)) {
       doubts++;
-      result = await restore(scratch, ...flags, `--history=${backups.history}`);
+      result = await restore(scratch, ...flags, `--history=${backups.timeline}`);
     }
     const { isDone, stderr } = result;
     if (isDone) await checkState(scratch, revision, log);
@@ -99,13 +99,13 @@ async function checkState(dataDir: string, revision: number, log: EventLog): Pro
 }
 
 /** Whether the files have every entry from some backup to the revision. */
-function isArchived({ directory, history }: Backups, revision: number): boolean {
+function isArchived({ directory, timeline }: Backups, revision: number): boolean {
   const segments = listArchive(disk, join(directory, "archive")).filter(
-    (each) => each.history === history,
+    (each) => each.timeline === timeline,
   );
   return listBackups(disk, directory).some(({ name, record }) => {
     const backup = record ?? positionInName(name);
-    if (backup?.history !== history || backup.revision > revision) return false;
+    if (backup?.timeline !== timeline || backup.revision > revision) return false;
     let { index = 0, revision: reached } = backup;
     for (const segment of segments) {
       if (segment.firstIndex > index + 1) break;

@@ -17,7 +17,7 @@ import { holdLeases, LeaseBook } from "./leases.ts";
 import { takeLocks } from "./locks.ts";
 import { Members } from "./members.ts";
 import { type FaultKind, type PlannedFault, planRounds } from "./plan.ts";
-import { checkRestores, onlyHistory } from "./restores.ts";
+import { checkRestores, onlyTimeline } from "./restores.ts";
 import { tryDoors } from "./rights.ts";
 import type { Stage } from "./stage.ts";
 import { Tally } from "./tally.ts";
@@ -107,8 +107,8 @@ async function checkBackups(
   log: EventLog,
   { seed, say }: ChaosOptions,
 ): Promise<void> {
-  const history = onlyHistory(archive.directory);
-  await bucket?.caughtUp(history, log.seenByAll);
+  const timeline = onlyTimeline(archive.directory);
+  await bucket?.caughtUp(timeline, log.seenByAll);
   for (const at of hosts.keys()) await cluster.kill(at);
   const [random, scratch] = [new SeededRandom(seed), join(directory, "restored")];
   const sources = [
@@ -117,7 +117,7 @@ async function checkBackups(
   ];
   const count = bucket ? RESTORES.withBucket : RESTORES.withoutBucket;
   for (const source of sources)
-    say(await checkRestores({ ...source, history }, count, scratch, log, random));
+    say(await checkRestores({ ...source, timeline }, count, scratch, log, random));
   if (bucket) say(await new Forks(directory, random).run(cluster.member(0).dataDir, say));
 }
 

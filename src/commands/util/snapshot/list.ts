@@ -17,7 +17,7 @@ const TITLES = [
   "file",
   "saved",
   "age",
-  "history",
+  "timeline",
   "revision",
   "size",
   "sha256",
@@ -29,11 +29,11 @@ const HASH_DIGITS = 12;
 export const list = command({
   words: ["snapshot", "list"],
   isOwn: true,
-  summary: "Lists the backups in a directory or bucket with their history, revision and hash",
+  summary: "Lists the backups in a directory or bucket with their timeline, revision and hash",
   description: `Lists the backups that --backup-dir saved in a directory, or that were uploaded to an
-s3:// URL, the newest first. The table shows the history of each, which begins with its cluster ID.
+s3:// URL, the newest first. The table shows the timeline of each, which begins with its cluster ID.
 
-The state is ok, upload pending, superseded (an earlier history with the same cluster ID), no record
+The state is ok, upload pending, superseded (an earlier timeline with the same cluster ID), no record
 (saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
@@ -70,7 +70,7 @@ async function run(call: Call): Promise<number> {
 }
 
 interface Listed extends BackupInfo {
-  readonly history: string | undefined;
+  readonly timeline: string | undefined;
   /** The end of its chain; undefined if the archive does not continue it. */
   readonly window: { readonly revision: number; readonly unixMs: number } | undefined;
 }
@@ -79,25 +79,25 @@ function listed({ backups, bases }: Catalog): Listed[] {
   return backups.map((backup) => {
     const base = bases.find(({ path }) => path === backup.path);
     const window = base && base.window.index > base.index ? base.window : undefined;
-    return { ...backup, window, history: backup.record?.history ?? base?.history };
+    return { ...backup, window, timeline: backup.record?.timeline ?? base?.timeline };
   });
 }
 
-function clusterText({ history }: Listed): string | undefined {
-  return history?.split(".")[0];
+function clusterText({ timeline }: Listed): string | undefined {
+  return timeline?.split(".")[0];
 }
 
-function stateOf({ path, revision, record, history }: Listed): string {
+function stateOf({ path, revision, record, timeline }: Listed): string {
   if (revision === undefined) return "unreadable";
-  if (record === undefined) return isBucketUrl(path) && history !== undefined ? "ok" : "no record";
+  if (record === undefined) return isBucketUrl(path) && timeline !== undefined ? "ok" : "no record";
   if (record.isSuperseded) return "superseded";
   return record.isUploadPending ? "upload pending" : "ok";
 }
 
-/** Scripts read the simple format, so only the table shows the whole history ID. */
+/** Scripts read the simple format, so only the table shows the whole timeline ID. */
 function cellsOf(backup: Listed, format: string): string[] {
   const { path, unixMs = 0, window, revision, bytes, sha256 } = backup;
-  const cluster = (format === "table" ? backup.history : clusterText(backup)) ?? "-";
+  const cluster = (format === "table" ? backup.timeline : clusterText(backup)) ?? "-";
   const hash = sha256.slice(0, HASH_DIGITS) || "-";
   const when = [utcText(unixMs), ageText(unixMs)];
   return [
@@ -119,7 +119,8 @@ function objectOf(backup: Listed) {
     path,
     saved: utcText(unixMs),
     clusterId,
-    history: backup.history ?? null,
+    timeline: backup.timeline ?? null,
+    history: backup.timeline ?? null,
     revision,
     bytes,
     sha256,

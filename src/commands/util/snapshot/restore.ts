@@ -7,7 +7,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import type { FlagValues } from "../../../cli/flags/flag.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
 import { backupTimeFlag } from "../../../cli/flags/key-flags.ts";
-import { historyFlag, identityFlag, recoveryTarget } from "../../../cli/flags/recovery-flags.ts";
+import { identityFlag, recoveryTarget, timelineFlags } from "../../../cli/flags/recovery-flags.ts";
 import { isPersonHelped } from "../../../cli/terminal/interactive.ts";
 import type { Terminal } from "../../../cli/terminal/terminal.ts";
 import { type ChosenBackup, chosenBackup } from "../../../cli/util/chosen-backup.ts";
@@ -80,7 +80,7 @@ of a snapshot, with --skip-hash-check.`,
     to: textFlag(
       "with --from, replay the archive to a revision, a time such as 2027-01-31T23:59, or latest",
     ),
-    history: historyFlag,
+    ...timelineFlags,
     identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the revision by this amount, so that clients that saw later revisions get a " +

@@ -5,7 +5,7 @@ import { errorText } from "../../../base/error-text.ts";
 import { type Call, command } from "../../../cli/command.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/exit-code.ts";
 import { boolFlag, textFlag, uintFlag } from "../../../cli/flags/flag.ts";
-import { historyFlag, identityFlag } from "../../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlags } from "../../../cli/flags/recovery-flags.ts";
 import { UtilGroup } from "../../../cli/help/command-groups.ts";
 import { REVISIONS_AHEAD } from "../../../offline/restore.ts";
 
@@ -27,7 +27,7 @@ const listenUrlFlag = (description: string) =>
   textFlag(description, { value: "http://127.0.0.1:2382" });
 
 /** Flags of `prepare` that it passes to `snapshot restore`. */
-const RESTORE_FLAGS = ["from", "to", "history", "identity"] as const;
+const RESTORE_FLAGS = ["from", "to", "timeline", "history", "identity"] as const;
 
 export const statefulSet = command({
   words: ["statefulset"],
@@ -54,7 +54,7 @@ export const statefulSetPrepare = command({
     snapshot: textFlag("create the cluster from this snapshot; waits until the file exists"),
     from: textFlag("create the cluster from the backups in this directory or s3:// URL"),
     to: textFlag("with --from, replay the archive to a revision, a time, or latest"),
-    history: historyFlag,
+    ...timelineFlags,
     identity: identityFlag,
     "bump-revision": uintFlag(
       "increase the snapshot's revision by this amount",

@@ -3,27 +3,27 @@
 import { expect, test } from "vitest";
 import {
   bumpAbove,
-  highestHistory,
-  historiesFor,
-  historySpans,
-  nextHistory,
-  supersededHistory,
+  highestTimeline,
+  nextTimeline,
+  supersededTimeline,
   type Target,
+  timelineSpans,
+  timelinesFor,
   withSuperseded,
 } from "./index.ts";
 
 const BUMP = 1_000_000_000;
 const DAY = 86_400;
 
-/** A history, its first and last second, and its revisions then. */
+/** A timeline, its first and last second, and its revisions then. */
 type Life = readonly [string, number, number, number, number];
 
 function meant(target: Target, ...lives: readonly Life[]): string[] {
-  const files = lives.flatMap(([history, first, last, lowest, highest]) => [
-    { history, unixMs: 1000 * first, revision: lowest },
-    { history, unixMs: 1000 * last, revision: highest },
+  const files = lives.flatMap(([timeline, first, last, lowest, highest]) => [
+    { timeline, unixMs: 1000 * first, revision: lowest },
+    { timeline, unixMs: 1000 * last, revision: highest },
   ]);
-  return historiesFor(historySpans(files), target).map(({ history }) => history);
+  return timelinesFor(timelineSpans(files), target).map(({ timeline }) => timeline);
 }
 
 const OLD: Life = ["a.1.1", 0, 100, 1, 50];
@@ -46,14 +46,14 @@ test.each<[string, Life]>([
   ["a forced cluster", ["a.2.7", 48, 49.5, 2, 3]],
   ["a forced cluster with only its backup", ["a.2.7", 48, 48, 2, 2]],
   ["an empty cluster", ["b.1.1", 48, 49.5, 1, 3]],
-])("%s replaces an unused history that began in the same second", (_, next) => {
+])("%s replaces an unused timeline that began in the same second", (_, next) => {
   // A segment has milliseconds, and the later backup does not.
   const unused: Life = ["a.1.1", 48.125, 48.125, 1, 1];
   expect(meant({ kind: "latest" }, unused, next)).toEqual([next[0]]);
   expect(meant({ kind: "latest" }, next, unused)).toEqual([next[0]]);
 });
 
-test("a higher generation does not make a history the later one", () => {
+test("a higher generation does not make a timeline the later one", () => {
   const forced: Life = ["a.3.1", 48, 48, 50, 50];
   const after = (next: Life) => meant({ kind: "latest" }, forced, next);
   expect(after(["b.2.1", 48.75, 48.75, 30, 30])).toEqual(["a.3.1", "b.2.1"]);
@@ -61,7 +61,7 @@ test("a higher generation does not make a history the later one", () => {
   expect(after(["b.2.1", 48.75, 60, BUMP + 30, BUMP + 40])).toEqual(["b.2.1"]);
 });
 
-test("a time means the history that ran then", () => {
+test("a time means the timeline that ran then", () => {
   const at = (second: number, life: Life) =>
     meant({ kind: "time", unixMs: 1000 * second }, OLD, life);
   const forced: Life = ["a.2.7", 110, 200, 20, 30];
@@ -69,7 +69,7 @@ test("a time means the history that ran then", () => {
   expect(at(80, ["b.2.1", 60, 70, BUMP, BUMP])).toHaveLength(2);
 });
 
-test("a revision means every history that had it, also where retention has deleted it", () => {
+test("a revision means every timeline that had it, also where retention has deleted it", () => {
   const at = (revision: number, life: Life) => meant({ kind: "revision", revision }, OLD, life);
   const forced: Life = ["a.2.7", 110, 200, 20, 60];
   expect(at(55, forced)).toEqual(["a.2.7"]);
@@ -89,16 +89,16 @@ test("each restore starts far above all earlier revisions", () => {
 });
 
 test("members converge on the same ID after a fork", () => {
-  const next = nextHistory("a.1.ff");
+  const next = nextTimeline("a.1.ff");
   expect(next).toMatch(/^a\.2\.[0-9a-f]+$/);
-  expect(highestHistory(["a.1.ff", next, "a"])).toBe(nextHistory("a.1.ff"));
-  expect(highestHistory(["a.10.1", "a.9.1"])).toBe("a.10.1");
+  expect(highestTimeline(["a.1.ff", next, "a"])).toBe(nextTimeline("a.1.ff"));
+  expect(highestTimeline(["a.10.1", "a.9.1"])).toBe("a.10.1");
 });
 
 test("segments from before a detection by 0.2.0 belong to the superseded backups", () => {
-  const superseded = supersededHistory(10n, 50);
-  const segments = [40, 60].map((unixMs) => ({ history: "a", unixMs }));
-  expect(withSuperseded(segments, [superseded, "a"]).map(({ history }) => history)).toEqual([
+  const superseded = supersededTimeline(10n, 50);
+  const segments = [40, 60].map((unixMs) => ({ timeline: "a", unixMs }));
+  expect(withSuperseded(segments, [superseded, "a"]).map(({ timeline }) => timeline)).toEqual([
     superseded,
     "a",
   ]);

@@ -4,22 +4,22 @@ import { expect, test } from "vitest";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { nextHistory } from "../../core/archive/index.ts";
+import { nextTimeline } from "../../core/archive/index.ts";
 import { dataPaths } from "../../member/index.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
-import { HistoryFile, type LogAtStart } from "./history-file.ts";
-import { MemberHistory, type MemberHistoryOptions } from "./member-history.ts";
+import { MemberTimeline, type MemberTimelineOptions } from "./member-timeline.ts";
+import { type LogAtStart, TimelineFile } from "./timeline-file.ts";
 
 const paths = dataPaths("/data", undefined);
 
-/** A member's disk. A history's files end at the revision in `ends`, and the member has revision 10. */
+/** A member's disk. A timeline's files end at the revision in `ends`, and the member has revision 10. */
 function site() {
   const [disk, clock] = [new SimDisk(), new SimClock()];
   disk.makeDirectory(paths.member, 0o700);
   const ends = new Map<string, number>();
-  const start = (log: Partial<LogAtStart>, options: Partial<MemberHistoryOptions> = {}) =>
-    new MemberHistory({
-      file: new HistoryFile(disk, paths, {
+  const start = (log: Partial<LogAtStart>, options: Partial<MemberTimelineOptions> = {}) =>
+    new MemberTimeline({
+      file: new TimelineFile(disk, paths, {
         clusterId: 10n,
         term: 5,
         revision: 1,
@@ -29,8 +29,8 @@ function site() {
       ofPeers: async () => [],
       ofDirectory: async () => ["b.5.5", "a.1.7"],
       applied: async () => ({ index: 10, revision: 10 }),
-      directoryEnds: async (history) =>
-        ends.has(history) ? [{ revision: ends.get(history) ?? 0 }] : [],
+      directoryEnds: async (timeline) =>
+        ends.has(timeline) ? [{ revision: ends.get(timeline) ?? 0 }] : [],
       bucketEnds: undefined,
       hasEnds: async (all, { revision }) => all.every((end) => end.revision <= revision),
       firstRequestTag: async () => 0xff,
@@ -41,14 +41,14 @@ function site() {
       ...options,
     });
   const checked = async (...given: Parameters<typeof start>) => {
-    const history = start(...given);
-    await history.check();
-    return history.checked;
+    const timeline = start(...given);
+    await timeline.check();
+    return timeline.checked;
   };
   return { clock, ends, start, checked };
 }
 
-test("a bootstrap, a restore and a forced cluster each start a history, which a restart keeps", async () => {
+test("a bootstrap, a restore and a forced cluster each start a timeline, which a restart keeps", async () => {
   const { checked } = site();
   expect(await checked({})).toBe("a");
   expect([await checked({ term: 1 }), await checked({})]).toEqual(["a.1.ff", "a.1.ff"]);
@@ -59,29 +59,29 @@ test("a bootstrap, a restore and a forced cluster each start a history, which a 
 test("a member that has joined takes the ID of its peers, and waits only a while for one", async () => {
   const { clock, start, checked } = site();
   expect(await checked({ term: 0 }, { ofPeers: async () => ["a.1.5", "a.2.1"] })).toBe("a.2.1");
-  const history = start({ term: 0 });
-  await history.check();
-  expect(history.checked).toBeUndefined();
+  const timeline = start({ term: 0 });
+  await timeline.check();
+  expect(timeline.checked).toBeUndefined();
   clock.advance(10_000);
-  await history.check();
-  expect(history.checked).toBe("a.1.7");
+  await timeline.check();
+  expect(timeline.checked).toBe("a.1.7");
 });
 
-test("a disk that was rolled back twice continues neither of the abandoned histories", async () => {
+test("a disk that was rolled back twice continues neither of the abandoned timelines", async () => {
   const { ends, checked } = site();
-  ends.set("a", 11).set(nextHistory("a"), 12);
+  ends.set("a", 11).set(nextTimeline("a"), 12);
   expect(await checked({}, { applied: async () => undefined })).toBeUndefined();
-  expect(await checked({})).toBe(nextHistory(nextHistory("a")));
+  expect(await checked({})).toBe(nextTimeline(nextTimeline("a")));
 });
 
 test("an unreachable bucket delays nothing, and its evidence counts when it arrives", async () => {
   let isReachable = false;
-  const bucketEnds = async (history: string) =>
-    isReachable ? [{ revision: history === "a" ? 11 : 0 }] : Promise.reject(new Error("down"));
-  const history = site().start({}, { bucketEnds });
-  await history.check();
-  expect(history.checked).toBe("a");
+  const bucketEnds = async (timeline: string) =>
+    isReachable ? [{ revision: timeline === "a" ? 11 : 0 }] : Promise.reject(new Error("down"));
+  const timeline = site().start({}, { bucketEnds });
+  await timeline.check();
+  expect(timeline.checked).toBe("a");
   isReachable = true;
-  await history.checkBucket();
-  expect(history.checked).toBe(nextHistory("a"));
+  await timeline.checkBucket();
+  expect(timeline.checked).toBe(nextTimeline("a"));
 });

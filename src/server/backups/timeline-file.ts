@@ -1,11 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `member/history` is one line: a history ID, or how the log began if the ID is not known yet.
+// `member/history` is one line: a timeline ID, or how the log began if the ID is not known yet.
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { readSmallFile, writeSmallFile } from "../../base/small-file.ts";
-import { clusterOf, type HistoryId, isHistoryId, nextHistory } from "../../core/archive/index.ts";
+import {
+  clusterOf,
+  isTimelineId,
+  nextTimeline,
+  type TimelineId,
+} from "../../core/archive/index.ts";
 import type { DataPaths } from "../../member/index.ts";
 
 const BEGINNINGS = ["bootstrapped", "restored", "joined"] as const;
@@ -21,8 +26,8 @@ export interface LogAtStart {
   readonly forcedTag: number | undefined;
 }
 
-/** The history of a member's log. Every member keeps it, since backups may be enabled later. */
-export class HistoryFile {
+/** The timeline of a member's log. Every member keeps it, since backups may be enabled later. */
+export class TimelineFile {
   readonly clusterId: bigint;
   readonly #disk: Disk;
   readonly #path: string;
@@ -37,11 +42,11 @@ export class HistoryFile {
     if (term === 0) this.set("joined");
     else if (term === 1) this.set(revision > 1 ? "restored" : "bootstrapped");
     if (forcedTag !== undefined)
-      this.set(nextHistory(this.id ?? clusterId.toString(16), forcedTag));
+      this.set(nextTimeline(this.id ?? clusterId.toString(16), forcedTag));
   }
 
   /** Undefined until the ID of a new log is known. */
-  get id(): HistoryId | undefined {
+  get id(): TimelineId | undefined {
     return this.beginning === undefined ? this.#text : undefined;
   }
 
@@ -49,7 +54,7 @@ export class HistoryFile {
     return BEGINNINGS.find((each) => each === this.#text);
   }
 
-  set(text: HistoryId | Beginning): void {
+  set(text: TimelineId | Beginning): void {
     if (text === this.#text) return;
     writeSmallFile(this.#disk, this.#path, `${text}\n`);
     this.#text = text;
@@ -57,7 +62,7 @@ export class HistoryFile {
 
   #read(): string | undefined {
     const text = this.#disk.stat(this.#path) && readSmallFile(this.#disk, this.#path).trim();
-    if (isHistoryId(text)) return clusterOf(text) === this.clusterId ? text : undefined;
+    if (isTimelineId(text)) return clusterOf(text) === this.clusterId ? text : undefined;
     return BEGINNINGS.find((each) => each === text);
   }
 }

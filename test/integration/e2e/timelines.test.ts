@@ -17,11 +17,11 @@ const BUMP = 1_000_000_000;
 
 const segmentsIn = (directory: string) => listArchive(new NodeDisk(), join(directory, "archive"));
 
-async function historiesIn(directory: string): Promise<string[]> {
-  const listed: { history: string }[] = JSON.parse(
+async function timelinesIn(directory: string): Promise<string[]> {
+  const listed: { timeline: string }[] = JSON.parse(
     (await snapshot("list", directory, "-w", "json")).stdout,
   );
-  return [...new Set(listed.map(({ history }) => history))].reverse();
+  return [...new Set(listed.map(({ timeline }) => timeline))].reverse();
 }
 
 const restore = (...words: readonly string[]) =>
@@ -31,17 +31,17 @@ const restore = (...words: readonly string[]) =>
 async function offered(...words: readonly string[]): Promise<string[]> {
   const { code, stderr } = await restore(...words);
   expect(code, stderr).toBe(1);
-  return [...stderr.matchAll(/^ {2}--history (\S+)/gm)].map(([, history = ""]) => history);
+  return [...stderr.matchAll(/^ {2}--history (\S+)/gm)].map(([, timeline = ""]) => timeline);
 }
 
 const valueAfter = async (...words: readonly string[]) => (await restored(...words)).values("k");
 
-/** Starts a member on a data directory, waits for so many histories, writes, and stops it. */
-async function runOn(dataDir: string, directory: string, histories: number, ...values: string[]) {
+/** Starts a member on a data directory, waits for so many timelines, writes, and stops it. */
+async function runOn(dataDir: string, directory: string, timelines: number, ...values: string[]) {
   const archiving = [`--backup-dir=${directory}`, "--archive", "--archive-interval=100ms"];
   const member = await connected(`--data-dir=${dataDir}`, ...archiving);
   await vi.waitFor(
-    async () => expect(await historiesIn(directory)).toHaveLength(histories),
+    async () => expect(await timelinesIn(directory)).toHaveLength(timelines),
     PATIENCE,
   );
   let revision = 0;
@@ -66,9 +66,9 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   const second = join(tempDir(), "second");
   await snapshot("restore", ...from, "--to=2", "--data-dir", second);
   expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 3);
-  const [old = "", next = ""] = await historiesIn(directory);
+  const [old = "", next = ""] = await timelinesIn(directory);
   expect((await restore(...from, "--to=latest")).stderr).toMatch(
-    new RegExp(`Warning: using history ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),
+    new RegExp(`Warning: using timeline ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),
   );
   expect(await (await restored(...from, "--to=2")).etcd.put("k", "")).toBe(2 * BUMP + 3);
   expect((await restore(...from, "--to=2", `--bump-revision=${BUMP}`)).stderr).toContain(
@@ -87,7 +87,7 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   expect(await valueAfter(...from, "--to=latest", `--history=${next}`)).toBe("k=restored");
 });
 
-test("a disk that was rolled back starts a history; without that, the replay stops at the fork", async () => {
+test("a disk that was rolled back starts a timeline; without that, the replay stops at the fork", async () => {
   const { etcd, directory, dataDir, stop } = await archivedMember();
   await etcd.put("k", "common");
   await stop();
@@ -95,7 +95,7 @@ test("a disk that was rolled back starts a history; without that, the replay sto
   cpSync(dataDir, copy, { recursive: true });
   await runOn(dataDir, directory, 1, "abandoned 1", "abandoned 2");
   await runOn(copy, directory, 2, "current");
-  const [old = "", next = ""] = await historiesIn(directory);
+  const [old = "", next = ""] = await timelinesIn(directory);
   const from = ["--from", directory];
   for (const to of ["latest", "3"])
     expect(await offered(...from, `--to=${to}`)).toEqual([old, next]);
@@ -103,7 +103,7 @@ test("a disk that was rolled back starts a history; without that, the replay sto
 
   // As an earlier release would have written it.
   for (const file of segmentsIn(directory))
-    if (file.history === next) rewrite(file, { history: old });
+    if (file.timeline === next) rewrite(file, { timeline: old });
   for (const name of globSync("*.db", { cwd: directory }).sort().slice(1))
     rmSync(join(directory, name));
   const branches = await offered(...from, "--to=latest");
@@ -129,9 +129,11 @@ test("an empty cluster with the same ID and a higher revision is not taken for t
   expect(await valueAfter("--from", uploaded, "--to=latest", `--history=${old}`)).toBe("k=old");
 });
 
-test("the members of a cluster name one history, and a forced member another", async () => {
+test("the members of a cluster name one timeline, and a forced member another", async () => {
   const { cluster, backups } = await archivedCluster();
-  const named = (at: number) => [...new Set(segmentsIn(backups(at)).map(({ history }) => history))];
+  const named = (at: number) => [
+    ...new Set(segmentsIn(backups(at)).map(({ timeline }) => timeline)),
+  ];
   await vi.waitFor(() => expect([0, 1, 2].flatMap(named)).toHaveLength(3), PATIENCE);
   expect([named(1), named(2)]).toEqual([named(0), named(0)]);
   for (const at of [0, 1, 2]) await cluster.kill(at);
@@ -140,7 +142,7 @@ test("the members of a cluster name one history, and a forced member another", a
     const member = await connected(`--data-dir=${cluster.member(0).dataDir}`, ...flags);
     await member.etcd.put("k", value);
     await vi.waitFor(
-      async () => expect((await historiesIn(backups(0))).at(-1)).toMatch(/\.2\./),
+      async () => expect((await timelinesIn(backups(0))).at(-1)).toMatch(/\.2\./),
       PATIENCE,
     );
     await member.stop();
@@ -208,8 +210,8 @@ test("undo reaches a mistake before a restore with --history, and warns of a tim
   );
   await stop();
   const next = await restored("--from", directory, "--to=latest");
-  const history = /--history (\S+)/.exec((await next.ctl(...undo, "--to=4", "--yes")).stderr)?.[1];
-  const { code, stderr } = await next.ctl(...undo, "--to=4", "--yes", `--history=${history}`);
+  const timeline = /--history (\S+)/.exec((await next.ctl(...undo, "--to=4", "--yes")).stderr)?.[1];
+  const { code, stderr } = await next.ctl(...undo, "--to=4", "--yes", `--history=${timeline}`);
   expect([code, await next.values("/app/")], stderr).toEqual([0, "/app/a=1 /app/b=1 /app/good=1"]);
 });
 

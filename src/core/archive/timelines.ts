@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Which history a restore means, judged by the names of the files.
+// Which timeline a restore means, judged by the names of the files.
 
-import { EMPTY_GENERATION, generationOf, type HistoryId } from "./history-id.ts";
+import { EMPTY_GENERATION, generationOf, type TimelineId } from "./timeline-id.ts";
 
 /** More than a cluster writes between a backup and its end. */
 export const REVISIONS_AHEAD = 1_000_000_000;
@@ -16,9 +16,9 @@ export type Target =
   | { readonly kind: "time"; readonly unixMs: number }
   | { readonly kind: "latest" };
 
-/** What the files show of one history. */
-export interface HistorySpan {
-  readonly history: HistoryId;
+/** What the files show of one timeline. */
+export interface TimelineSpan {
+  readonly timeline: TimelineId;
   readonly firstMs: number;
   readonly lastMs: number;
   /** Both are 0 if no file has a revision. */
@@ -27,8 +27,8 @@ export interface HistorySpan {
 }
 
 /** A backup or a segment. */
-interface HistoryFile {
-  readonly history: HistoryId;
+interface TimelineFile {
+  readonly timeline: TimelineId;
   readonly unixMs: number;
   /** 0 if unknown. */
   readonly revision: number;
@@ -39,18 +39,18 @@ function secondOf(unixMs: number): number {
   return Math.floor(unixMs / 1000);
 }
 
-function isUnused({ highestRevision }: HistorySpan): boolean {
+function isUnused({ highestRevision }: TimelineSpan): boolean {
   return highestRevision === 1;
 }
 
 /** In the order in which they began. Within a second an unused one is first, so that it is replaced. */
-export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
-  const spans = new Map<HistoryId, HistorySpan>();
-  for (const { history, unixMs, revision } of files) {
-    const known = spans.get(history);
+export function timelineSpans(files: readonly TimelineFile[]): TimelineSpan[] {
+  const spans = new Map<TimelineId, TimelineSpan>();
+  for (const { timeline, unixMs, revision } of files) {
+    const known = spans.get(timeline);
     const lowest = known?.lowestRevision || revision;
-    spans.set(history, {
-      history,
+    spans.set(timeline, {
+      timeline,
       firstMs: Math.min(known?.firstMs ?? unixMs, unixMs),
       lastMs: Math.max(known?.lastMs ?? unixMs, unixMs),
       lowestRevision: Math.min(lowest, revision || lowest),
@@ -65,12 +65,12 @@ export function historySpans(files: readonly HistoryFile[]): HistorySpan[] {
   );
 }
 
-/** The histories that a target could mean. A restore needs exactly one. */
-export function historiesFor(spans: readonly HistorySpan[], target: Target): HistorySpan[] {
+/** The timelines that a target could mean. A restore needs exactly one. */
+export function timelinesFor(spans: readonly TimelineSpan[], target: Target): TimelineSpan[] {
   if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
   const isLatest = target.kind === "latest";
   const begun = spans.filter(({ firstMs }) => isLatest || firstMs <= target.unixMs);
-  const isReplaced = (old: HistorySpan, at: number): boolean =>
+  const isReplaced = (old: TimelineSpan, at: number): boolean =>
     begun
       .slice(at + 1)
       .some(
@@ -79,15 +79,15 @@ export function historiesFor(spans: readonly HistorySpan[], target: Target): His
   return begun.filter((span, at) => !isReplaced(span, at));
 }
 
-/** The files do not show where a history began: retention deletes the first ones. Only a bump does. */
-function had({ lowestRevision, highestRevision }: HistorySpan, revision: number): boolean {
+/** The files do not show where a timeline began: retention deletes the first ones. Only a bump does. */
+function had({ lowestRevision, highestRevision }: TimelineSpan, revision: number): boolean {
   const first = lowestRevision - (lowestRevision % REVISIONS_AHEAD);
   return first <= revision && revision <= highestRevision;
 }
 
-function replaces(next: HistorySpan, old: HistorySpan): boolean {
+function replaces(next: TimelineSpan, old: TimelineSpan): boolean {
   const hasEnded = secondOf(old.lastMs) <= secondOf(next.firstMs);
-  const generation = generationOf(next.history);
+  const generation = generationOf(next.timeline);
   const beganWithState =
     generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
   const hasOutlived = next.lastMs - old.lastMs > ACCEPTED_AFTER_MS;

@@ -1,0 +1,70 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { crc32c } from "../../base/crc32c.ts";
+
+/**
+ * Identifies one Raft log: `CLUSTER.GENERATION.TAG`. The logs of earlier releases have only the
+ * cluster ID, which counts as generation 0.
+ */
+export type TimelineId = string;
+
+/** A regular expression without groups. */
+export const TIMELINE_PATTERN = String.raw`[0-9a-f]{1,16}(?:\.\d{1,9}\.[0-9a-f]{1,16})?`;
+/** The generation of a cluster that began empty. Higher ones began with the state of another timeline. */
+export const EMPTY_GENERATION = 1;
+
+const TIMELINE = new RegExp(`^${TIMELINE_PATTERN}$`);
+
+export function isTimelineId(text: unknown): text is TimelineId {
+  return typeof text === "string" && TIMELINE.test(text);
+}
+
+export function timelineId(clusterId: bigint, generation: number, tag: number): TimelineId {
+  return `${clusterId.toString(16)}.${generation}.${tag.toString(16)}`;
+}
+
+export function clusterOf(timeline: TimelineId): bigint {
+  return BigInt(`0x${timeline.split(".")[0]}`);
+}
+
+export function generationOf(timeline: TimelineId): number {
+  return Number(timeline.split(".")[1] ?? 0);
+}
+
+/** The timeline that branches off this one. Without a tag, every member computes the same. */
+export function nextTimeline(
+  timeline: TimelineId,
+  tag = crc32c(new TextEncoder().encode(timeline)),
+): TimelineId {
+  const generation = Math.max(generationOf(timeline), EMPTY_GENERATION) + 1;
+  return timelineId(clusterOf(timeline), generation, tag);
+}
+
+/** The ID on which the members of one cluster converge. */
+export function highestTimeline(timelines: readonly TimelineId[]): TimelineId | undefined {
+  return timelines.toSorted((a, b) => generationOf(a) - generationOf(b) || (a < b ? -1 : 1)).at(-1);
+}
+
+/** 0.2.0 marked the backups of an earlier log with the same cluster ID by the time of its detection. */
+export function supersededTimeline(clusterId: bigint, supersededMs: number): TimelineId {
+  return timelineId(clusterId, 0, supersededMs);
+}
+
+/** Assigns the segments that were written before such a detection to the superseded timeline. */
+export function withSuperseded<
+  S extends { readonly timeline: TimelineId; readonly unixMs: number },
+>(segments: readonly S[], ofBackups: readonly TimelineId[]): readonly S[] {
+  const superseded = [...new Set(ofBackups)]
+    .map((timeline) => ({ timeline, parts: timeline.split(".") }))
+    .filter(({ parts }) => parts[1] === "0")
+    .map(({ timeline, parts: [of, , tag = ""] }) => ({
+      timeline,
+      of,
+      ms: Number.parseInt(tag, 16),
+    }))
+    .sort((a, b) => a.ms - b.ms);
+  return segments.map((segment) => {
+    const found = superseded.find(({ of, ms }) => of === segment.timeline && segment.unixMs <= ms);
+    return found === undefined ? segment : { ...segment, timeline: found.timeline };
+  });
+}

@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import {
+  clusterOf,
+  type Target,
+  type TimelineId,
+  type TimelineSpan,
+  timelinesFor,
+} from "../../core/archive/index.ts";
+import { OfflineError } from "../errors.ts";
+import type { Catalog, ChainBase } from "./catalog.ts";
+import { targetText } from "./target.ts";
+
+/** A catalog whose backups are those of one timeline. */
+export interface ChosenTimeline extends Catalog {
+  /** Undefined if no timeline fits the target, or the files name none. */
+  readonly timeline: TimelineId | undefined;
+  /** The descriptions of the other timelines; none if the user has selected this one. */
+  readonly unused: readonly string[];
+  /** If the timeline has forked, the fingerprint of the first entry of the wanted branch. */
+  readonly branch: number | undefined;
+}
+
+export interface ArchiveSource {
+  readonly catalog: ChosenTimeline;
+  readonly target: Target;
+  /** Private keys of age. */
+  readonly identities: readonly string[];
+}
+
+/**
+ * @param wanted the value of `--timeline`; empty to accept the only timeline that the target can mean
+ * @throws {OfflineError} with a list of the timelines
+ */
+export function chooseTimeline(catalog: Catalog, target: Target, wanted: string): ChosenTimeline {
+  const [, name = "", branch] = /^(.*?)(?:\/([0-9a-f]{1,8}))?$/s.exec(wanted) ?? [];
+  const [span, ...others] =
+    wanted === "" ? timelinesFor(relevantTimelines(catalog), target) : named(catalog, name);
+  if (span !== undefined && others.length > 0) {
+    const what = target.kind === "latest" ? "the latest state" : targetText(target);
+    const problem = `${catalog.location} has ${others.length + 1} timelines that ${what} could mean`;
+    throw timelineError(catalog, problem, [span, ...others]);
+  }
+  if (span === undefined && wanted !== "")
+    throw timelineError(catalog, `${catalog.location} has no timeline ${name}`, catalog.timelines);
+  // Backups of an unknown timeline may be the chosen one's, but must not hide its later segments.
+  const mayBelong = ({ revision }: ChainBase): boolean =>
+    wanted === "" && (target.kind !== "latest" || revision >= (span?.highestRevision ?? 0));
+  const own = catalog.bases.filter(({ timeline }) => timeline === span?.timeline);
+  const bases = catalog.bases.filter(
+    (base) =>
+      span === undefined ||
+      own.includes(base) ||
+      (base.timeline === undefined && (mayBelong(base) || (wanted === "" && own.length === 0))),
+  );
+  if (span !== undefined && bases.length === 0 && catalog.bases.length > 0)
+    throw timelineError(catalog, `timeline ${span.timeline} has no backup`, catalog.timelines);
+  const isListed = (among: readonly ChainBase[], path: string): boolean =>
+    among.some((base) => base.path === path);
+  return {
+    ...catalog,
+    bases,
+    // An unreadable backup may be the newest one.
+    backups: catalog.backups.filter(
+      ({ path, revision }) => revision === undefined || isListed(bases, path),
+    ),
+    timeline: span?.timeline,
+    unused: catalog.timelines
+      .filter((each) => wanted === "" && span !== undefined && each !== span)
+      .map((each) => timelineText(catalog, each)),
+    branch: branch === undefined ? undefined : Number.parseInt(branch, 16),
+  };
+}
+
+/**
+ * The timeline that a running cluster continues. Its clients do not see the timeline ID, so it must be
+ * the only one with that cluster ID, or replace the others.
+ */
+export function timelineOfCluster(catalog: Catalog, clusterId: bigint, wanted: string) {
+  const latest = { kind: "latest" } as const;
+  const timelines = catalog.timelines.filter(({ timeline }) => clusterOf(timeline) === clusterId);
+  if (wanted !== "") return chooseTimeline(catalog, latest, wanted);
+  const cluster = clusterId.toString(16);
+  const last = catalog.timelines.at(-1);
+  if (timelines.length === 0 && last !== undefined) {
+    const problem =
+      `${catalog.location} is of cluster ${clusterOf(last.timeline).toString(16)}, but this is cluster ${cluster}: ` +
+      "check --endpoints and --from. After a restore or a recovery, an earlier timeline works too";
+    throw timelineError(catalog, problem, catalog.timelines);
+  }
+  if (timelines.length < 2) return chooseTimeline(catalog, latest, timelines[0]?.timeline ?? "");
+  const problem = `${catalog.location} has ${timelines.length} timelines of cluster ${cluster}`;
+  const [current, other] = timelinesFor(timelines, latest);
+  if (current === undefined || other !== undefined)
+    throw timelineError(catalog, problem, timelines);
+  return chooseTimeline(catalog, latest, current.timeline);
+}
+
+/** Segments whose backups were deleted matter only if their cluster may have run last. */
+function relevantTimelines({ timelines, bases }: Catalog): TimelineSpan[] {
+  const hasBackup = (span: TimelineSpan): boolean =>
+    bases.some((base) => base.timeline === span.timeline);
+  const lastStartMs = timelines.findLast(hasBackup)?.firstMs ?? 0;
+  return timelines.filter((span) => hasBackup(span) || span.lastMs >= lastStartMs);
+}
+
+/** A cluster ID stands for its timelines. */
+function named({ timelines }: Catalog, name: string): TimelineSpan[] {
+  const exact = timelines.filter(({ timeline }) => timeline === name);
+  if (exact.length > 0) return exact;
+  return timelines.filter(({ timeline }) => clusterOf(timeline).toString(16) === name);
+}
+
+/** Scripts read the list, so it keeps the earlier name of `--timeline`. */
+function timelineError(catalog: Catalog, problem: string, spans: readonly TimelineSpan[]) {
+  const lines = spans.map((span) => `\n  --history ${timelineText(catalog, span)}`);
+  return new OfflineError(
+    lines.length === 0 ? problem : `${problem}; select one:${lines.join("")}`,
+  );
+}
+
+function timelineText({ bases }: Catalog, span: TimelineSpan): string {
+  const [first, last] = [span.firstMs, span.lastMs].map((ms) => new Date(ms).toISOString());
+  const count = bases.filter(({ timeline }) => timeline === span.timeline).length;
+  const revisions = `revisions ${span.lowestRevision} to ${span.highestRevision}`;
+  return `${span.timeline}  (${first} to ${last}, ${revisions}, ${count} backup${count === 1 ? "" : "s"})`;
+}
