@@ -3,6 +3,7 @@
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
 import { KVService } from "../api/gen/etcdserverpb.ts";
 import { Client } from "./client.ts";
+import { PENDING_MAX } from "./dialler.ts";
 import type { Transport } from "./transport.ts";
 
 let pending: number;
@@ -37,9 +38,13 @@ async function callFor(ms: number): Promise<void> {
   await Promise.all([expect(call).rejects.toThrow("deadline"), vi.advanceTimersByTimeAsync(ms)]);
 }
 
-test("while a call waits, a dial gets 6 s, then 12 s, then 20 s", async () => {
-  await callFor(37_000);
-  expect(dials).toBe(2 * 3);
+test("while a call waits, attempts overlap, up to a limit, and become rarer", async () => {
+  await callFor(4000);
+  expect(dials).toBeGreaterThanOrEqual(2 * 3);
+  expect(pending).toBe(dials);
+  await callFor(56_000);
+  expect(pending).toBeLessThanOrEqual(2 * PENDING_MAX);
+  expect(dials).toBeLessThanOrEqual(2 * 19);
 });
 
 test("without a call, the dials of all clients pause together, so that the process can exit", async () => {

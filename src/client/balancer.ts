@@ -62,6 +62,11 @@ export class Balancer {
     return undefined;
   }
 
+  /** Dials more often for a few seconds, unless a connection is healthy. */
+  hurry(): void {
+    if (!this.hasHealthy) for (const connection of this.#connections) connection.hurry();
+  }
+
   /** Dials, and waits until a connection changes its state or the call's time is up. */
   async stateChange({ signal, deadlineMs = Infinity, isBackground }: CallOptions): Promise<void> {
     if (signal?.aborted === true || this.#connections.some(isReady)) return;
@@ -72,7 +77,8 @@ export class Balancer {
     // It also keeps the process alive, which attempts to connect do not.
     const timer = timerAt(Math.min(deadlineMs, Date.now() + STATE_WAIT_MS), wake);
     if (isBackground === true) timer?.unref();
-    for (const connection of this.#connections) connection.connect();
+    for (const connection of this.#connections)
+      connection.connect({ isNeeded: true, isAwaited: true });
     this.#waiters++;
     await promise;
     this.#waiters--;
@@ -115,25 +121,22 @@ export class Balancer {
       return;
     }
     if (isPaused) return;
-    const needsMember = !this.hasHealthy;
-    for (const connection of connections) {
-      connection.connect(this.#waiters > 0);
-      connection.searchMember(needsMember);
-    }
+    const demand = { isNeeded: !this.hasHealthy, isAwaited: this.#waiters > 0 };
+    for (const connection of connections) connection.connect(demand);
   }
 
   /** A client that searches for a healthy member may lose its leases, and continues at its next tick. */
   #pauseDials(): void {
     if (this.#waiters > 0) return;
     this.#spareDialMs = this.hasHealthy || !this.#connections.some(isReady) ? -SPARE_DIAL_MS : 0;
-    for (const connection of this.#connections) connection.cancelDial();
+    for (const connection of this.#connections) connection.pauseDials();
   }
 
   #stopTicker(): void {
     clearInterval(this.#ticker);
     this.#ticker = undefined;
     Balancer.#ticking.delete(this);
-    for (const connection of this.#connections) connection.searchMember(false);
+    for (const connection of this.#connections) connection.pauseDials();
   }
 
   close(): void {

@@ -100,6 +100,14 @@ export class Client {
   }
 
   /**
+   * Looks for a healthy member more often for a few seconds, because a lease is about to expire.
+   * @internal
+   */
+  hurry(): void {
+    this.#balancer.hurry();
+  }
+
+  /**
    * Calls a unary method. A read is retried while servers are unavailable; a write only if it
    * cannot have reached one.
    * @throws {RpcError} if the call failed

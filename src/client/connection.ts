@@ -1,38 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { GrpcCode } from "../api/rpc-errors.ts";
-import { timerDelay } from "../base/timer-delay.ts";
 import { builtinTransport } from "./builtin-transport.ts";
 import { timerAt } from "./deadline.ts";
+import { type Demand, Dialler } from "./dialler.ts";
 import type { Endpoint } from "./endpoint.ts";
-import { EndpointAddresses } from "./endpoint-addresses.ts";
 import { RpcError, sizeProblem } from "./errors.ts";
 import type { ConnectionOptions } from "./login.ts";
-import { MemberSearch } from "./member-search.ts";
 import { MessageQueue } from "./message-queue.ts";
-import { dropped, type HealthLimits, MonitoredLink } from "./monitored-link.ts";
+import { dropped, type HealthLimits, type MonitoredLink } from "./monitored-link.ts";
 import {
   type CallOptions,
-  HANDSHAKE_TIMEOUT_MAX_MS,
   KEEPALIVE_TIME_MIN_MS,
   KEEPALIVE_TIMEOUT_DEFAULT_MS,
   RECEIVE_BYTES_MAX_DEFAULT,
-  RECONNECT_BACKOFF_MAX_MS,
-  RECONNECT_BACKOFF_MIN_MS,
   SEND_BYTES_MAX_DEFAULT,
-  SILENCE_TIMEOUT_DEFAULT_MS,
 } from "./options.ts";
 import type { Route } from "./socket.ts";
-import type {
-  CallEnd,
-  CallRequest,
-  LinkCall,
-  LinkEvents,
-  LinkSettings,
-  ResponseSink,
-} from "./transport.ts";
+import type { CallEnd, CallRequest, LinkCall, LinkSettings, ResponseSink } from "./transport.ts";
 
-const BACKOFF_FACTOR = 1.6;
 const TIMEOUT_DIGITS_MAX = 8;
 
 /** The properties of a method that a call needs: a descriptor, or less if messages stay encoded. */
@@ -63,50 +49,50 @@ export interface DuplexStream extends MessageStream {
 export class Connection {
   readonly endpoint: Endpoint;
   readonly secure: boolean;
-  readonly #route: Route;
   readonly #options: ConnectionOptions;
-  readonly #settings: LinkSettings;
   readonly #sendBytesMax: number;
   /** The link for new calls. */
   #link: MonitoredLink | undefined;
   /** Earlier links that still have calls in flight. */
   readonly #draining = new Set<MonitoredLink>();
-  #ready = false;
   #isClosed = false;
-  #problem = "";
-  #backoffMs = RECONNECT_BACKOFF_MIN_MS;
-  #backoff: NodeJS.Timeout | undefined;
-  #handshake: NodeJS.Timeout | undefined;
-  #handshakeTimeouts = 0;
+  /** The last link stopped responding, so whatever is behind the endpoint may do that again. */
+  #wasSilent = false;
   readonly #observers = new Set<() => void>();
-  readonly #addresses = new EndpointAddresses();
-  readonly #search = new MemberSearch({
-    addresses: this.#addresses,
-    dial: (events) => this.#dial(false, events),
-    onFound: (link) => this.#switchTo(link),
-  });
+  readonly #dialler: Dialler;
 
   constructor(route: Route, options: ConnectionOptions) {
     this.endpoint = route.endpoint;
     this.secure = route.tls !== undefined;
-    this.#route = route;
     this.#options = options;
     this.#sendBytesMax = options.sendBytesMax || SEND_BYTES_MAX_DEFAULT;
-    this.#settings = {
+    const settings: LinkSettings = {
       receiveBytesMax: options.receiveBytesMax || RECEIVE_BYTES_MAX_DEFAULT,
       keepaliveTimeMs: Math.max(options.keepaliveTimeMs ?? 0, KEEPALIVE_TIME_MIN_MS),
       keepaliveTimeoutMs: options.keepaliveTimeoutMs ?? KEEPALIVE_TIMEOUT_DEFAULT_MS,
       keepaliveWithoutCalls: options.keepaliveWithoutCalls === true,
     };
+    const transport = options.dialer ?? builtinTransport;
+    this.#dialler = new Dialler({
+      dialTimeoutMs: options.dialTimeoutMs ?? 0,
+      open: (lookUp, events) => transport({ ...route, lookUp }, settings, events),
+      needsCheck: () => this.ready || this.#wasSilent,
+      hasLink: () => this.ready,
+      onFound: (link) => this.#switchTo(link),
+      onLost: (link) => {
+        if (this.#link === link) this.#switchTo(undefined);
+      },
+      onChange: () => this.#changed(),
+    });
   }
 
   get ready(): boolean {
-    return this.#ready;
+    return this.#link !== undefined;
   }
 
   /** Ready, and not known to be unresponsive, without a leader, stalled or a learner. */
   get healthy(): boolean {
-    return this.#ready && this.#link?.isSuspect === false && this.#link.problem === undefined;
+    return this.#link?.isSuspect === false && this.#link.problem === undefined;
   }
 
   get leaderless(): boolean {
@@ -115,7 +101,7 @@ export class Connection {
 
   /** Whether an attempt to connect is still waiting for TCP or TLS. */
   get dialling(): boolean {
-    return this.#link?.hasSocket === false || this.#search.isDialling;
+    return this.#dialler.isDialling;
   }
 
   /** Whether calls are in flight. */
@@ -128,7 +114,7 @@ export class Connection {
    * reason.
    */
   get failing(): boolean {
-    return this.#backoff !== undefined;
+    return !this.ready && this.#dialler.isFailing;
   }
 
   /** `host:port` of this end; undefined while there is no connection. */
@@ -141,7 +127,7 @@ export class Connection {
     const { promise, resolve } = Promise.withResolvers<void>();
     const timer = timerAt(deadlineMs, resolve)?.unref();
     const stop = this.observe(resolve);
-    this.connect();
+    this.connect({ isNeeded: true, isAwaited: true });
     await promise;
     stop();
     clearTimeout(timer);
@@ -159,7 +145,7 @@ export class Connection {
     request: Uint8Array,
     options: CallOptions,
   ): Promise<Attempt<Response>> {
-    if (!this.#ready) return { kind: "unconnected", problem: this.#problem };
+    if (!this.ready) return { kind: "unconnected", problem: this.#dialler.problem };
     const problem = sizeProblem(request, this.#sendBytesMax);
     if (problem !== undefined) return this.#failed(problem);
     let response: Buffer | undefined;
@@ -169,7 +155,7 @@ export class Connection {
       };
       this.#start("unary", method.path, request, options, { message, end: resolve });
     });
-    if (end === "unsent") return { kind: "unconnected", problem: this.#problem };
+    if (end === "unsent") return { kind: "unconnected", problem: this.#dialler.problem };
     if (end !== undefined) return this.#failed(end);
     if (response === undefined) {
       return this.#failed(new RpcError(GrpcCode.internal, "the server sent no response"));
@@ -253,7 +239,7 @@ export class Connection {
     options: CallOptions,
     sink: ResponseSink,
   ): LinkCall | undefined {
-    if (!this.#ready || this.#link === undefined) return void sink.end("unsent");
+    if (this.#link === undefined) return void sink.end("unsent");
     const metadata: Record<string, string> = {};
     if (options.deadlineMs !== undefined) {
       const timeout = String(Math.max(Math.ceil(options.deadlineMs - Date.now()), 0));
@@ -271,113 +257,49 @@ export class Connection {
     return { kind: "failed", error, peer: this.endpoint.address };
   }
 
-  /**
-   * Dials, unless there is a link or the backoff has not elapsed.
-   * @param isAwaited whether a call waits for the connection
-   */
-  connect(isAwaited = true): void {
-    if (this.#link !== undefined || this.#backoff !== undefined || this.#isClosed) return;
-    const link: MonitoredLink = this.#dial(isAwaited, {
-      onReady: () => {
-        if (this.#link === link) this.#connected();
-      },
-      onEnd: () => {},
-    });
-    this.#link = link;
-    this.#handshake = setTimeout(() => {
-      this.#handshakeTimeouts++;
-      this.#addresses.avoid(link.remoteAddress);
-      this.#retire(link);
-    }, timerDelay(this.#handshakeMs)).unref();
+  /** Dials while there is no link, or while the client needs a healthy one and this one is not. */
+  connect(demand: Demand): void {
+    if (this.#isClosed) return;
+    const link = this.#link;
+    const isWanted = link === undefined || (demand.isNeeded && (link.isUnfit || link.isSuspect));
+    if (isWanted) this.#dialler.run(demand);
+    else this.#dialler.stop();
   }
 
-  #dial(isAwaited: boolean, { onReady, onEnd }: LinkEvents): MonitoredLink {
-    const transport = this.#options.dialer ?? builtinTransport;
-    const over = new AbortController();
-    const lookUp = (host: string) => this.#addresses.find(host, isAwaited, over.signal);
-    const link: MonitoredLink = new MonitoredLink(
-      transport({ ...this.#route, lookUp }, this.#settings, {
-        onReady,
-        onEnd: (problem) => {
-          if (this.#link !== link) return onEnd(problem);
-          if (!this.#ready) this.#backOff(problem);
-          this.#retire(link);
-        },
-      }),
-      () => over.abort(),
-    );
-    return link;
+  /** Dials more often for a few seconds, because a lease is about to expire. */
+  hurry(): void {
+    this.#dialler.hurry();
   }
 
-  /** One tick of the search for another member, which runs while the current one cannot serve. */
-  searchMember(isNeeded: boolean): void {
-    if (!isNeeded || !this.#ready || this.#link?.isUnfit !== true) return this.#search.stop();
-    this.#addresses.avoid(this.#link.remoteAddress);
-    this.#search.tick();
+  /** Cancels the attempts that keep the process alive, and starts none until the next `connect`. */
+  pauseDials(): void {
+    this.#dialler.pause();
   }
 
-  #switchTo(link: MonitoredLink): void {
+  /** The earlier link gets no new calls. Writes in flight stay on it: the server may only be slow. */
+  #switchTo(link: MonitoredLink | undefined): void {
     const earlier = this.#link;
-    if (earlier !== undefined) this.#retire(earlier);
     this.#link = link;
-    this.#connected();
-    earlier?.moveCalls();
-  }
-
-  cancelDial(): void {
-    if (this.#search.isDialling) this.#search.cancelTrial();
-    if (this.#link?.hasSocket === false) this.#retire(this.#link);
-  }
-
-  /** Doubles with each timeout, so that a slow network gets its connection in the end. */
-  get #handshakeMs(): number {
-    const { dialTimeoutMs = 0, silenceTimeoutMs = SILENCE_TIMEOUT_DEFAULT_MS } = this.#options;
-    const grown = silenceTimeoutMs * 2 ** (this.#handshakeTimeouts + 1);
-    return Math.max(dialTimeoutMs, Math.min(grown, HANDSHAKE_TIMEOUT_MAX_MS));
-  }
-
-  #connected(): void {
-    clearTimeout(this.#handshake);
-    this.#ready = true;
-    this.#problem = "";
-    this.#backoffMs = RECONNECT_BACKOFF_MIN_MS;
-    this.#handshakeTimeouts = 0;
+    this.#wasSilent = link === undefined && earlier?.isSilent === true;
+    if (earlier !== undefined) {
+      this.#draining.add(earlier);
+      earlier.drain(() => this.#draining.delete(earlier));
+    }
     this.#changed();
-  }
-
-  #backOff(problem: string): void {
-    this.#problem = problem;
-    this.#backoff = setTimeout(() => {
-      this.#backoff = undefined;
-      this.#changed();
-    }, this.#backoffMs).unref();
-    this.#backoffMs = Math.min(this.#backoffMs * BACKOFF_FACTOR, RECONNECT_BACKOFF_MAX_MS);
-  }
-
-  /** The link gets no new calls. Writes in flight stay on it: the server may only be slow. */
-  #retire(link: MonitoredLink): void {
-    clearTimeout(this.#handshake);
-    this.#search.stop();
-    this.#link = undefined;
-    this.#ready = false;
-    this.#draining.add(link);
-    link.drain(() => this.#draining.delete(link));
-    this.#changed();
+    if (link !== undefined) earlier?.moveCalls();
+    if (link !== undefined && this.healthy) this.moveCalls();
   }
 
   /** One tick of the health check. A silent link is replaced. */
   check(limits: HealthLimits): void {
     for (const link of this.#draining) link.check(limits);
-    const link = this.#ready ? this.#link : undefined;
-    link?.check(limits);
-    if (link?.isSilent !== true) return;
-    this.#addresses.avoid(link.remoteAddress);
-    this.#retire(link);
+    this.#link?.check(limits);
+    if (this.#link?.isSilent === true) this.#switchTo(undefined);
   }
 
   /** Takes the connection out of rotation until the endpoint responds again. */
   suspect(): void {
-    if (this.#ready) this.#link?.suspect();
+    this.#link?.suspect();
   }
 
   /** Ends the repeatable calls on links that are silent, or whose member cannot serve. */
@@ -395,11 +317,8 @@ export class Connection {
   close(): void {
     const links = [this.#link, ...this.#draining];
     this.#isClosed = true;
-    this.#ready = false;
     this.#link = undefined;
-    this.#search.stop();
-    clearTimeout(this.#backoff);
-    clearTimeout(this.#handshake);
+    this.#dialler.stop();
     for (const link of links) link?.destroy();
     this.#changed();
   }

@@ -4,11 +4,10 @@ import { systemText } from "../base/system-error.ts";
 import { type Endpoint, parseEndpoint } from "./endpoint.ts";
 import type { Route } from "./socket.ts";
 
-/** Why a route could not be dialled. Node collects the errors of all addresses; Go names the first. */
+/** Why a route could not be dialled. */
 export function dialProblem(error: Error, { endpoint, proxy }: Route): string {
-  const [first = error] = "errors" in error && Array.isArray(error.errors) ? error.errors : [];
   const dialled = proxy === undefined ? endpoint : parseEndpoint(proxy.address);
-  return connectionProblem(String(first.message), dialled);
+  return connectionProblem(error.message, dialled);
 }
 
 /**
@@ -34,8 +33,15 @@ function lookup(endpoint: Endpoint): string {
   return `lookup ${host}: no such host`;
 }
 
+const WHILE_DIALLING = 'connection error: desc = "transport: Error while dialing: ';
+
 function wrap(problem: string): string {
-  return `connection error: desc = "transport: Error while dialing: ${problem}"`;
+  return `${WHILE_DIALLING}${problem}"`;
+}
+
+/** Whether the attempt that had this problem reached no server. */
+export function isDialProblem(problem: string): boolean {
+  return problem.startsWith(WHILE_DIALLING);
 }
 
 // Go's texts where OpenSSL and Node have different ones.

@@ -48,7 +48,7 @@ class GrpcLink implements Link {
   readonly #events: LinkEvents;
   readonly #hasInterceptors: boolean;
   readonly #closing = new AbortController();
-  /** TCP sockets, one for each address that grpc-js has tried. */
+  /** The TCP sockets that grpc-js has opened. */
   readonly #dialled = new Set<Socket>();
   #client: Grpc.Client | undefined;
   #stopCapture = (): void => {};

@@ -21,6 +21,8 @@ const RENEWALS_PER_TTL = 3;
 /** A renewal without a response after this share of the lease's rest also goes elsewhere. */
 const PATIENCE_SHARE = 1 / 4;
 const PATIENCE_MS_MAX = 2000;
+/** With less time left, a late renewal makes the client dial more often. */
+const URGENT_MS = 10_000;
 /** Time limit for the first answer, in addition to the connect timeout. */
 const FIRST_ANSWER_MS = 1000;
 /** The total limit if there is no connect timeout. */
@@ -110,6 +112,7 @@ async function renewBefore(
   const restMs = (): number => expiresMs - performance.now();
   const patienceMs = Math.min(restMs() * PATIENCE_SHARE, PATIENCE_MS_MAX);
   const attempts = new Map<KeepAliveStream, Promise<Renewal | Failure>>();
+  let hasFailed = false;
   try {
     while (restMs() > 0 && options.signal?.aborted !== true && !client.isClosed) {
       const stream = streams.current;
@@ -125,12 +128,17 @@ async function renewBefore(
       if (outcome === undefined) {
         // A stream that responds for other leases is only busy.
         if (stream.responses === responses && !options.signal?.aborted) stream.retire();
+        if (restMs() < URGENT_MS) client.hurry();
       } else if ("response" in outcome) return outcome;
       else {
         attempts.delete(outcome.stream);
         if (outcome.error instanceof BystanderError) continue;
         if (!(outcome.error instanceof RpcError)) throw outcome.error;
-        await within(Math.min(REOPEN_PAUSE_MS, patienceMs, restMs()), options);
+        if (outcome.stream !== stream) continue;
+        // The first failure is often the move to a healthy member, which needs no pause.
+        if (hasFailed || !client.hasHealthyEndpoint)
+          await within(Math.min(REOPEN_PAUSE_MS, patienceMs, restMs()), options);
+        hasFailed = true;
       }
     }
     return undefined;

@@ -77,10 +77,6 @@ export class MonitoredLink {
     return this.#reports >= LEADERLESS_REPORTS_TO_LEAVE;
   }
 
-  get remoteAddress(): string | undefined {
-    return this.#link.socket?.remoteAddress;
-  }
-
   get isBusy(): boolean {
     return this.#calls.size > 0;
   }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { LookupAddress } from "node:dns";
-import type { LookupFunction, Socket } from "node:net";
+import type { LookupFunction, OnReadOpts, Socket } from "node:net";
 import { reclaim } from "../base/borrowed-bytes.ts";
 import type { Endpoint, TlsOptions } from "./endpoint.ts";
 import type { HttpProxy } from "./proxy.ts";
@@ -15,7 +15,7 @@ export interface Route {
   /** Undefined for a connection without TLS. */
   readonly tls: TlsOptions | undefined;
   readonly proxy: HttpProxy | undefined;
-  /** By default, the addresses are tried in the resolver's order. */
+  /** The dialler gives each link one address of a name. */
   readonly lookUp?: LookUp;
 }
 
@@ -32,7 +32,7 @@ export interface Dialling {
 }
 
 /** Passes on what a socket receives, without memory of its own for each read. */
-export function reader(to: Dialling) {
+export function reader(to: Dialling): OnReadOpts {
   const buffer = Buffer.allocUnsafeSlow(READ_BYTES);
   const callback = (bytes: number): boolean => {
     const received = buffer.subarray(0, bytes);

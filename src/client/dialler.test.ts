@@ -2,12 +2,20 @@
 
 import type { Socket } from "node:net";
 import { afterEach, beforeEach, expect, onTestFinished, test, vi } from "vitest";
-import { KVService, WatchResponse } from "../api/gen/etcdserverpb.ts";
+import { SeededRandom } from "../../test/support/harness/seeded-random.ts";
+import {
+  KVService,
+  LeaseKeepAliveResponse,
+  LeaseService,
+  WatchResponse,
+} from "../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../api/rpc-errors.ts";
 import { stallErrors } from "../api/stall-errors.ts";
 import { Client } from "./client.ts";
+import { PENDING_MAX } from "./dialler.ts";
 import { EndpointAddresses } from "./endpoint-addresses.ts";
 import { RpcError } from "./errors.ts";
+import { leaseRenewals } from "./lease-keep-alive.ts";
 import type { CallEnd, Transport } from "./transport.ts";
 import { WatchStream } from "./watch-stream.ts";
 
@@ -18,7 +26,9 @@ const ERRORS = {
 };
 
 interface Member {
-  state: "healthy" | keyof typeof ERRORS;
+  /** A frozen member responds to nothing. Behind a proxy, it is mute: its handshake succeeds. */
+  state: "healthy" | "frozen" | "mute" | "refusing" | keyof typeof ERRORS;
+  handshakeMs?: number;
   puts: number;
   watches: number;
 }
@@ -26,20 +36,28 @@ interface Member {
 const member = (state: Member["state"] = "healthy"): Member => ({ state, puts: 0, watches: 0 });
 let openLinks = 0;
 let dials = 0;
+const RENEWED = Buffer.from(LeaseKeepAliveResponse.encode({ ID: 1n, TTL: 10 }));
 
-/** A client whose dials of an endpoint reach the member that `choose` returns. */
+/** A client whose dials of an endpoint, or of an address of `name`, reach the member that `choose` returns. */
 function clientOf(
   endpoints: string[],
   choose: (endpoint: string) => Member,
   seeksLeader = false,
 ): Client {
-  const dialer: Transport = ({ endpoint }, _settings, events) => {
-    const reached = choose(endpoint.text);
+  const dialer: Transport = ({ endpoint, lookUp }, _settings, events) => {
+    let reached = member("frozen");
     const socket = { bytesRead: 0 };
     let isOpen = true;
     dials++;
     openLinks++;
-    queueMicrotask(events.onReady);
+    const reach = (address: string): void => {
+      reached = choose(address);
+      if (reached.state === "refusing") queueMicrotask(() => events.onEnd(`${address} refused`));
+      else if (reached.handshakeMs) setTimeout(events.onReady, reached.handshakeMs);
+      else if (reached.state !== "frozen") queueMicrotask(events.onReady);
+    };
+    if (endpoint.host !== "name") reach(endpoint.text);
+    else void lookUp?.("name").then((found) => reach(found.map(({ address }) => address).join()));
     return {
       socket: socket as Socket,
       setRef: () => {},
@@ -47,13 +65,21 @@ function clientOf(
         if (isOpen) openLinks--;
         isOpen = false;
       },
-      start: ({ kind, metadata }, sink) => {
+      start: ({ kind, path, metadata }, sink) => {
         let isOver = false;
         const end = (how: CallEnd): void => {
           if (!isOver) queueMicrotask(() => sink.end(how));
           isOver = true;
         };
+        const renew = (): void => {
+          if (reached.state !== "healthy" || isOver) return;
+          socket.bytesRead++;
+          sink.message(RENEWED, true);
+        };
+        const call = { write: () => queueMicrotask(renew), buffered: () => {}, end };
         const { state } = reached;
+        if (state === "frozen" || state === "mute" || state === "refusing") return call;
+        if (path === LeaseService.leaseKeepAlive.path) return call;
         socket.bytesRead++;
         queueMicrotask(() => {
           // Unless it asks for a leader, a write waits for one.
@@ -77,7 +103,7 @@ function clientOf(
           }
           end(undefined);
         });
-        return { write: () => {}, buffered: () => {}, end };
+        return { ...call, write: () => {} };
       },
     };
   };
@@ -92,9 +118,11 @@ async function watch(client: Client): Promise<void> {
 
 beforeEach(() => {
   vi.useFakeTimers();
+  const random = new SeededRandom(1);
+  vi.spyOn(Math, "random").mockImplementation(() => random.intBelow(2 ** 30) / 2 ** 30);
   [openLinks, dials] = [0, 0];
 });
-afterEach(() => void vi.useRealTimers());
+afterEach(() => void vi.useRealTimers().restoreAllMocks());
 
 const PROBLEMS = ["leaderless", "stalled", "learner"] as const;
 
@@ -160,7 +188,90 @@ test("while no member has a leader, a watch keeps its connection, and the search
   await vi.advanceTimersByTimeAsync(60_000);
   const before = dials;
   await vi.advanceTimersByTimeAsync(60_000);
-  expect([dials - before, only.watches, openLinks]).toEqual([12, 1, 1]);
+  expect(Math.abs(dials - before - 12)).toBeLessThanOrEqual(2);
+  expect([only.watches, openLinks]).toEqual([1, 1]);
+});
+
+test.each(["frozen", "mute"] as const)(
+  "behind one address, none of 100 clients loses a lease to a %s member",
+  async (state) => {
+    const [bad, good] = [member(), member()];
+    let lost = 0;
+    for (let count = 0; count < 100; count++) {
+      // The load balancer chooses the bad member at first, and five more times.
+      let chosen = 0;
+      const client = clientOf(["service:1"], () => (chosen++ <= 5 ? bad : good));
+      const renewing = async (): Promise<void> => {
+        for await (const _ of leaseRenewals(client, 1n, performance.now() + 10_000, {}));
+        lost++;
+      };
+      void renewing();
+      await vi.advanceTimersByTimeAsync(35);
+    }
+    bad.state = state;
+    await vi.advanceTimersByTimeAsync(20_000);
+    expect([lost, openLinks]).toEqual([0, 100]);
+  },
+);
+
+test("a slow handshake is not canceled for the attempts that follow it", async () => {
+  const slow = { ...member(), handshakeMs: 15_000 };
+  const put = clientOf(["only:1"], () => (dials === 1 ? slow : member("frozen"))).call(
+    KVService.put,
+    {},
+  );
+  await vi.advanceTimersByTimeAsync(14_900);
+  expect(openLinks).toBe(PENDING_MAX);
+  await vi.advanceTimersByTimeAsync(200);
+  await put;
+  expect([slow.puts, openLinks]).toEqual([1, 1]);
+});
+
+test("while one endpoint serves, a frozen one gets few attempts", async () => {
+  const client = clientOf(["bad:1", "good:1"], (to) =>
+    member(to === "bad:1" ? "frozen" : "healthy"),
+  );
+  watch(client).catch(() => {});
+  await vi.advanceTimersByTimeAsync(60_000);
+  expect(dials).toBeLessThanOrEqual(8);
+});
+
+test("clients that are refused together do not return together", async () => {
+  const times: number[] = [];
+  const refuse = (): Member => {
+    times.push(Date.now());
+    return member("refusing");
+  };
+  for (let count = 0; count < 100; count++) watch(clientOf(["only:1"], refuse)).catch(() => {});
+  await vi.advanceTimersByTimeAsync(10_000);
+  const retries = times.slice(100);
+  const most = Math.max(...retries.map((ms) => retries.filter((other) => other === ms).length));
+  expect(most).toBeLessThan(10);
+  expect(retries.length).toBeLessThan(100 * 9);
+});
+
+async function nameWith(states: Record<string, Member["state"]>): Promise<Client> {
+  const resolver = await import("../platform/name-resolver.ts");
+  const found = Object.keys(states).map((address) => ({ address, family: 4 }));
+  vi.spyOn(resolver, "addressesOf").mockResolvedValue(found);
+  return clientOf(["name:1"], (address) => member(states[address] ?? expect.unreachable()));
+}
+
+test("each attempt has one address, and the next address does not wait for a frozen one", async () => {
+  const client = await nameWith({ a: "frozen", b: "refusing", c: "frozen", d: "healthy" });
+  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 700, failsFast: true });
+  for (let step = 0; step < 4; step++) {
+    await vi.dynamicImportSettled();
+    await vi.advanceTimersByTimeAsync(step % 2 === 0 ? 320 : 0);
+  }
+  await put;
+  expect([dials, openLinks]).toEqual([4, 1]);
+});
+
+test("a call that fails fast does so after every address has refused", async () => {
+  const client = await nameWith({ a: "refusing", b: "refusing" });
+  await expect(client.call(KVService.put, {}, { failsFast: true })).rejects.toThrow("b refused");
+  expect(dials).toBe(2);
 });
 
 test("the addresses of a name are tried in turn, and a lookup that timed out is not left pending", async () => {
@@ -168,14 +279,10 @@ test("the addresses of a name are tried in turn, and a lookup that timed out is 
   const found = ["10.0.0.1", "10.0.0.2", "10.0.0.3"].map((address) => ({ address, family: 4 }));
   const system = vi.spyOn(resolver, "addressesOf").mockResolvedValue(found);
   const direct = vi.spyOn(resolver, "directAddressesOf").mockResolvedValue(found);
-  onTestFinished(() => void vi.restoreAllMocks());
   const addresses = new EndpointAddresses();
-  const find = () => addresses.find("name", false, new AbortController().signal);
+  const find = () => addresses.next("name", false, new AbortController().signal);
   const firsts = [];
-  for (let count = 0; count < 4; count++) {
-    firsts.push((await find())[0]?.address);
-    addresses.avoid(firsts.at(-1));
-  }
+  for (let count = 0; count < 4; count++) firsts.push((await find()).address);
   expect(firsts).toEqual(["10.0.0.1", "10.0.0.2", "10.0.0.3", "10.0.0.1"]);
   system.mockRejectedValueOnce(Object.assign(new Error("timeout"), { code: "EAI_AGAIN" }));
   await expect(find()).rejects.toThrow("timeout");
