@@ -15,7 +15,6 @@ function loader(filter: RegExp, path: string): Plugin {
 }
 
 export const grpcLoader = loader(/^\.\/load-grpc\.ts$/, "./load-grpc.cjs");
-const x509Loader = loader(/\/x509-library\.ts$/, "./load-x509.cjs");
 
 /** The first import of each ES module that users import. */
 export const VERSION_CHECK = 'import "./node-version.cjs";';
@@ -30,7 +29,7 @@ export async function buildLibrary(
     minifySyntax: false,
     minifyWhitespace: false,
     sourcemap: false,
-    plugins: [grpcLoader, x509Loader],
+    plugins: [grpcLoader],
   };
   const [{ metafile }] = await Promise.all([
     build({ ...options, format: "esm", banner: { js: VERSION_CHECK } }),

@@ -193,7 +193,7 @@ async function buildOclif(): Promise<Metafile> {
 /** Libraries that `platform/tls/x509-library.ts` and `base/text-width.ts` load on demand. */
 const ON_DEMAND: Readonly<Record<string, string>> = {
   "x509.cjs": `require("reflect-metadata");
-    module.exports = { x509: require("@peculiar/x509"), asn1: require("asn1js") };`,
+    module.exports = require("@peculiar/x509");`,
   "string-width.cjs": 'module.exports = require("string-width");',
 };
 

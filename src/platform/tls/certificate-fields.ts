@@ -2,11 +2,23 @@
 //
 // The fields of a certificate that decide about a chain and that `node:crypto` does not expose.
 
+import { isAscii } from "node:buffer";
 import type { X509Certificate } from "node:crypto";
-import type { AsnType } from "asn1js";
-import { asn1Library, x509Library } from "./x509-library.ts";
+import {
+  contentOf,
+  countOf,
+  DerError,
+  idOf,
+  itemsOf,
+  onlyValueIn,
+  TAG_NUMBER,
+  Tag,
+  type Value,
+} from "./der.ts";
+import { type SignatureAlgorithm, signatureAlgorithmOf } from "./signature-algorithm.ts";
 
-const EXTENSIONS = {
+/** The extensions that may be critical. */
+export const EXTENSIONS = {
   keyUsage: "2.5.29.15",
   alternativeNames: "2.5.29.17",
   basicConstraints: "2.5.29.19",
@@ -21,7 +33,8 @@ const EXTENSIONS = {
 const ANY_POLICY = "2.5.29.32.0";
 /** `keyCertSign`, in the first byte of the key usage. */
 const SIGNS_CERTIFICATES = 0x04;
-const CONTEXT_CLASS = 3;
+/** The value of the version field, which counts from 0. */
+const VERSION_3 = 2;
 
 export type NameKind = "email" | "dns" | "uri" | "ip";
 /** By their tags. Go ignores all other kinds of names. */
@@ -43,10 +56,10 @@ export interface NameConstraints {
 }
 
 export interface CertificateFields {
-  /** DER. */
+  /** The content of the encoded name. */
   readonly subject: Buffer;
   readonly issuer: Buffer;
-  readonly signature: { name?: string; hash?: { name?: string }; saltLength?: number };
+  readonly signature: SignatureAlgorithm;
   /** Earlier versions cannot mark a CA. */
   readonly isVersion3: boolean;
   readonly isCa: boolean;
@@ -65,118 +78,108 @@ export interface CertificateFields {
 
 const parsed = new WeakMap<X509Certificate, CertificateFields>();
 
-/** @throws {Error} if the certificate is malformed */
+/** @throws {DerError} if the certificate is malformed */
 export function fieldsOf(certificate: X509Certificate): CertificateFields {
-  const fields = parsed.get(certificate) ?? parse(certificate);
+  const fields = parsed.get(certificate) ?? parseFields(certificate.raw);
   parsed.set(certificate, fields);
   return fields;
 }
 
-function parse({ raw }: X509Certificate): CertificateFields {
-  // The library's classes for extensions drop or reject the kinds of names that they do not know.
-  class Certificate extends x509Library().X509Certificate {
-    readonly body = this.asn.tbsCertificate;
-  }
-  const { body, subjectName, issuerName, signatureAlgorithm } = new Certificate(
-    new Uint8Array(raw),
-  );
-  const isVersion3 = body.version === 2;
-  const extensions = [...(body.extensions ?? [])];
-  const values = new Map(extensions.map(({ extnID, extnValue }) => [extnID, extnValue.buffer]));
-  if (values.size < extensions.length) throw new Error("an extension occurs twice");
-  const read = <T>(id: string, convert: (value: AsnType) => T): T | undefined => {
+/** @throws {DerError} */
+export function parseFields(certificate: Buffer): CertificateFields {
+  const [signed, algorithm] = itemsOf(onlyValueIn(certificate));
+  const body = itemsOf(signed);
+  const version = body[0]?.tag === Tag.constructed ? body.shift() : undefined;
+  const [_serial, _algorithm, issuer, _validity, subject, _key, ...optional] = body;
+  const list = optional.find(({ tag }) => tag === Tag.constructed + 3);
+  const extensions = list === undefined ? [] : itemsOf(onlyValueIn(list.content)).map(extensionOf);
+  const values = new Map(extensions.map(({ id, value }) => [id, value]));
+  if (values.size < extensions.length) throw new DerError("an extension occurs twice");
+  const read = <T>(id: string, convert: (value: Value) => T): T | undefined => {
     const bytes = values.get(id);
-    return bytes && convert(decode(bytes));
+    return bytes && convert(onlyValueIn(bytes));
   };
-  const names = read(EXTENSIONS.alternativeNames, (list) => itemsOf(list).map(nameOf)) ?? [];
+  const names = read(EXTENSIONS.alternativeNames, (each) => itemsOf(each).map(nameOf)) ?? [];
   const constraints = read(EXTENSIONS.nameConstraints, constraintsOf);
   const subtrees = [...(constraints?.permitted ?? []), ...(constraints?.excluded ?? [])];
   const known = new Set<string>(Object.values(EXTENSIONS));
   if (names.every(({ kind }) => kind === "other")) known.delete(EXTENSIONS.alternativeNames);
   if (subtrees.some(({ kind }) => kind === "other")) known.delete(EXTENSIONS.nameConstraints);
-  const mapped = read(EXTENSIONS.policyMappings, (list) => itemsOf(list).flatMap(idsOf)) ?? [];
+  const mapped = read(EXTENSIONS.policyMappings, (each) => itemsOf(each).flatMap(idsOf)) ?? [];
   const policyRules = read(EXTENSIONS.policyConstraints, itemsOf) ?? [];
   return {
-    subject: Buffer.from(subjectName.toArrayBuffer()),
-    issuer: Buffer.from(issuerName.toArrayBuffer()),
-    signature: signatureAlgorithm,
-    isVersion3,
+    subject: contentOf(subject, Tag.sequence),
+    issuer: contentOf(issuer, Tag.sequence),
+    signature: signatureAlgorithmOf(algorithm),
+    isVersion3: version !== undefined && countOf(onlyValueIn(version.content)) === VERSION_3,
     ...basicConstraintsOf(read(EXTENSIONS.basicConstraints, itemsOf) ?? []),
     maySign: read(EXTENSIONS.keyUsage, allowsSigning) ?? true,
     usages: read(EXTENSIONS.extendedKeyUsage, idsOf) ?? [],
     names,
     constraints,
-    needsPolicies: mapped.includes(ANY_POLICY) || policyRules.some((rule) => hasTag(rule, 0)),
-    unknownCritical: extensions.find(({ critical, extnID }) => critical && !known.has(extnID))
-      ?.extnID,
+    needsPolicies: mapped.includes(ANY_POLICY) || policyRules.some((rule) => numberOf(rule) === 0),
+    unknownCritical: extensions.find(({ isCritical, id }) => isCritical && !known.has(id))?.id,
   };
 }
 
-function basicConstraintsOf(items: readonly AsnType[]): { isCa: boolean; pathLengthMax: number } {
-  const asn1 = asn1Library();
-  const [flag] = items;
-  const length = items.find((item) => item instanceof asn1.Integer)?.toBigInt();
-  if (length !== undefined && length < 0n) throw new Error("the path length is negative");
+export function extensionOf(extension: Value): { id: string; isCritical: boolean; value: Buffer } {
+  const [id, ...rest] = itemsOf(extension);
   return {
-    isCa: flag instanceof asn1.Boolean && flag.getValue(),
-    pathLengthMax: length === undefined ? Number.POSITIVE_INFINITY : Number(length),
+    id: idOf(id),
+    isCritical: isTrue(rest[0]),
+    value: contentOf(rest.at(-1), Tag.octetString),
+  };
+}
+
+function isTrue(value: Value | undefined): boolean {
+  return value?.tag === Tag.boolean && value.content.some((byte) => byte !== 0);
+}
+
+function basicConstraintsOf(items: readonly Value[]): { isCa: boolean; pathLengthMax: number } {
+  const length = items.find(({ tag }) => tag === Tag.integer);
+  return {
+    isCa: isTrue(items[0]),
+    pathLengthMax: length === undefined ? Number.POSITIVE_INFINITY : countOf(length),
   };
 }
 
 /** As in Go, a key usage without any bit restricts nothing. */
-function allowsSigning(value: AsnType): boolean {
-  if (!(value instanceof asn1Library().BitString)) throw new Error("invalid key usage");
-  const bits = contentOf(value).subarray(1);
+function allowsSigning(value: Value): boolean {
+  const bits = contentOf(value, Tag.bitString).subarray(1);
   return bits.every((byte) => byte === 0) || ((bits[0] ?? 0) & SIGNS_CERTIFICATES) !== 0;
 }
 
-function constraintsOf(value: AsnType): NameConstraints {
+function constraintsOf(value: Value): NameConstraints {
   const lists = itemsOf(value);
-  const subtrees = (tag: number): GeneralName[] =>
+  const subtrees = (number: number): GeneralName[] =>
     lists
-      .filter((list) => hasTag(list, tag))
-      .flatMap(itemsOf)
+      .filter((list) => numberOf(list) === number)
+      .flatMap((list) => itemsOf(list, Tag.constructed + number))
       .map((subtree) => nameOf(itemsOf(subtree)[0]));
   const [permitted, excluded] = [subtrees(0), subtrees(1)];
-  const isKnown = lists.every((list) => hasTag(list, 0) || hasTag(list, 1));
+  const isKnown = lists.every((list) => numberOf(list) === 0 || numberOf(list) === 1);
   if (!isKnown || permitted.length + excluded.length === 0) {
-    throw new Error("invalid name constraints");
+    throw new DerError("invalid name constraints");
   }
   return { permitted, excluded };
 }
 
-function nameOf(value: AsnType | undefined): GeneralName {
-  if (value?.idBlock.tagClass !== CONTEXT_CLASS) throw new Error("invalid name");
-  const kind = NAME_KINDS[value.idBlock.tagNumber] ?? "other";
-  const bytes = contentOf(value);
-  const isText = kind !== "ip" && kind !== "other";
-  if (kind !== "other" && value.idBlock.isConstructed) throw new Error("invalid name");
-  if (isText && bytes.some((byte) => byte > 0x7f)) throw new Error("a name is not ASCII");
+function nameOf(value: Value | undefined): GeneralName {
+  const number = value && numberOf(value);
+  if (value === undefined || number === undefined) throw new DerError("invalid name");
+  const kind = NAME_KINDS[number] ?? "other";
+  if (kind === "other") return { kind, bytes: value.content };
+  const bytes = contentOf(value, Tag.primitive + number);
+  if (kind !== "ip" && !isAscii(bytes)) throw new DerError("a name is not ASCII");
   return { kind, bytes };
 }
 
-function decode(bytes: ArrayBuffer): AsnType {
-  const { offset, result } = asn1Library().fromBER(bytes);
-  if (offset !== bytes.byteLength) throw new Error("an extension is not valid DER");
-  return result;
+function idsOf(list: Value): string[] {
+  return itemsOf(list).map(idOf);
 }
 
-function itemsOf(value: AsnType): AsnType[] {
-  if (!(value instanceof asn1Library().Constructed)) throw new Error("expected a sequence");
-  return value.valueBlock.value;
-}
-
-function idsOf(list: AsnType): string[] {
-  return itemsOf(list).map((item) => {
-    if (!(item instanceof asn1Library().ObjectIdentifier)) throw new Error("expected an ID");
-    return item.getValue();
-  });
-}
-
-function hasTag({ idBlock }: AsnType, tag: number): boolean {
-  return idBlock.tagClass === CONTEXT_CLASS && idBlock.tagNumber === tag;
-}
-
-function contentOf({ valueBeforeDecodeView, idBlock, lenBlock }: AsnType): Buffer {
-  return Buffer.from(valueBeforeDecodeView.subarray(idBlock.blockLength + lenBlock.blockLength));
+/** The number of a context-specific tag; undefined for any other tag. */
+function numberOf({ tag }: Value): number | undefined {
+  const kind = tag & ~TAG_NUMBER;
+  return kind === Tag.primitive || kind === Tag.constructed ? tag & TAG_NUMBER : undefined;
 }

@@ -17,12 +17,6 @@ export const NOT_YET_VALID = "is not valid yet";
 /** Extended key usages. */
 const USAGES = { server: "1.3.6.1.5.5.7.3.1", client: "1.3.6.1.5.5.7.3.2" } as const;
 const ANY_USAGE = "2.5.29.37.0";
-/** Go rejects signatures with MD5 and SHA-1. */
-const HASH_BYTES: ReadonlyMap<unknown, number> = new Map([
-  ["SHA-256", 32],
-  ["SHA-384", 48],
-  ["SHA-512", 64],
-]);
 const RSA_BITS_MIN = 1024;
 const KEY_TYPES: ReadonlySet<unknown> = new Set([
   "rsa",
@@ -84,9 +78,8 @@ export function pathProblem(path: Path, side: Side, nowMs: number): string | und
 }
 
 function issuedProblem({ signature, needsPolicies }: CertificateFields): string | undefined {
-  const { name, hash } = signature;
-  if (name !== "Ed25519" && !HASH_BYTES.has(hash?.name)) {
-    return `is signed with an insecure or unsupported algorithm (${hash?.name ?? name})`;
+  if (!signature.isSecure) {
+    return `is signed with an insecure or unsupported algorithm (${signature.hash})`;
   }
   return needsPolicies ? "requires certificate policies, which are not supported" : undefined;
 }
@@ -127,12 +120,7 @@ export function formProblem(path: Path, sent: Path): string | undefined {
     const { issuer, signature } = fieldsOf(certificate);
     const parent = path[at + 1];
     if (parent === undefined) return undefined;
-    if (
-      signature.name === "RSA-PSS" &&
-      signature.saltLength !== HASH_BYTES.get(signature.hash?.name)
-    ) {
-      return "is signed with an unsupported RSA-PSS salt length";
-    }
+    if (signature.hasUnusualPss) return "is signed with an unsupported RSA-PSS salt length or mask";
     if (!issuer.equals(fieldsOf(parent).subject))
       return "encodes its CA's name differently than the CA";
     const isRepeated = path.slice(at + 1).some((above) => isSameSubject(above, certificate));

@@ -1,44 +1,43 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The syntax of a certificate (RFC 5280, 4.1) in DER. The parser of `certificate-fields.ts` accepts
-// any BER and skips what it does not need, whereas Go rejects a certificate for any malformed field.
+// The syntax of a certificate (RFC 5280, 4.1), as a grammar of rules. `certificate-fields.ts` skips what
+// it does not need, whereas Go rejects a certificate for any malformed field.
 
 import { isAscii, isUtf8 } from "node:buffer";
 import { isIP } from "node:net";
-import { NAME_KINDS } from "./certificate-fields.ts";
+import { EXTENSIONS, extensionOf, NAME_KINDS } from "./certificate-fields.ts";
+import {
+  DerError,
+  idNumbers,
+  idOf,
+  isNegative,
+  itemsOf,
+  onlyValueIn,
+  Tag,
+  type Value,
+  valuesIn,
+} from "./der.ts";
 import { isValidSubtree } from "./name-constraints.ts";
-
-interface Value {
-  readonly tag: number;
-  readonly content: Buffer;
-}
+import { ED25519, RSA_PSS } from "./signature-algorithm.ts";
 
 type Rule = ((value: Value) => boolean) & { readonly isOptional?: boolean };
 
-const [BOOLEAN, INTEGER, BIT_STRING, OCTET_STRING, NULL, OID] = [1, 2, 3, 4, 5, 6];
-const [SEQUENCE, SET] = [0x30, 0x31];
-/** Context-specific tags are these plus a number. */
-const [PRIMITIVE, CONSTRUCTED] = [0x80, 0xa0];
-const LONG_TAG = 0x1f;
-const LONG_LENGTH = 0x80;
-const LENGTH_BYTES_MAX = 3;
+const { primitive: PRIMITIVE, constructed: CONSTRUCTED } = Tag;
+const RSA = "1.2.840.113549.1.1.1";
+const ELLIPTIC_CURVE = "1.2.840.10045.2.1";
+const SUBJECT_KEY_ID = "2.5.29.14";
+const AUTHORITY_KEY_ID = "2.5.29.35";
+const AUTHORITY_ACCESS = "1.3.6.1.5.5.7.1.1";
+/** Go limits each number of an ID to 31 bits, except in the ID of a policy. */
+const ID_NUMBER_MAX = 2n ** 31n - 1n;
+const COUNT_BYTES_MAX = 8;
+const UNCOMPRESSED_POINT = 4;
 
-/** @throws {Error} unless the bytes are a series of DER values */
-function valuesIn(bytes: Buffer): Value[] {
-  const values: Value[] = [];
-  for (let at = 0; at < bytes.length; ) {
-    const [tag, first] = [bytes.readUInt8(at), bytes.readUInt8(at + 1)];
-    const size = first < LONG_LENGTH ? 0 : first - LONG_LENGTH;
-    const length = size === 0 || size > LENGTH_BYTES_MAX ? first : bytes.readUIntBE(at + 2, size);
-    const shortest = length < LONG_LENGTH ? 0 : Math.ceil(length.toString(16).length / 2);
-    const start = at + 2 + size;
-    at = start + length;
-    if ((tag & LONG_TAG) === LONG_TAG || size !== shortest || at > bytes.length) {
-      throw new Error("not DER");
-    }
-    values.push({ tag, content: bytes.subarray(start, at) });
-  }
-  return values;
+/** @throws {DerError} also for a length that is not in its shortest form */
+function strictValuesIn(bytes: Buffer): Value[] {
+  const values = valuesIn(bytes);
+  if (values.every(({ isShortest }) => isShortest)) return values;
+  throw new DerError("a length is not in its shortest form");
 }
 
 const any: Rule = () => true;
@@ -51,17 +50,15 @@ const tagged =
   (tag: number, isValid: (content: Buffer) => boolean = () => true): Rule =>
   (value) =>
     value.tag === tag && isValid(value.content);
-const inHex = (tag: number, pattern: RegExp): Rule =>
-  tagged(tag, (content) => pattern.test(content.toString("hex")));
 const inText = (tag: number, pattern: RegExp): Rule =>
   tagged(tag, (content) => pattern.test(content.toString("latin1")));
-const listOf = (rule: Rule, tag = SEQUENCE): Rule =>
-  tagged(tag, (content) => valuesIn(content).every(rule));
-const fields = (rules: readonly Rule[], tag = SEQUENCE): Rule =>
+const listOf = (rule: Rule, tag: number = Tag.sequence): Rule =>
+  tagged(tag, (content) => strictValuesIn(content).every(rule));
+const fields = (rules: readonly Rule[], tag: number = Tag.sequence): Rule =>
   tagged(tag, (content) => consistsOf(content, rules));
 
 function consistsOf(bytes: Buffer, rules: readonly Rule[]): boolean {
-  const values = valuesIn(bytes);
+  const values = strictValuesIn(bytes);
   for (const rule of rules) {
     if (values[0] !== undefined && rule(values[0])) values.shift();
     else if (rule.isOptional !== true) return false;
@@ -69,31 +66,58 @@ function consistsOf(bytes: Buffer, rules: readonly Rule[]): boolean {
   return values.length === 0;
 }
 
-const boolean = inHex(BOOLEAN, /^(?:00|ff)$/);
-/** Not negative, and without needless leading zeros. */
-const natural = inHex(INTEGER, /^(?!00[0-7])[0-7]./);
-/** Also less than 2^63. */
-const count = (tag: number): Rule => inHex(tag, /^(?!00[0-7])[0-7].(?:..){0,7}$/);
-const bits = tagged(BIT_STRING, (content) => {
+function isBoolean(content: Buffer): boolean {
+  return content.length === 1 && (content[0] === 0 || content[0] === 0xff);
+}
+
+/** Not negative, and without a needless leading zero. */
+function isNatural(content: Buffer): boolean {
+  const isPadded = content.length > 1 && content[0] === 0 && !isNegative(content.subarray(1));
+  return content.length > 0 && !isNegative(content) && !isPadded;
+}
+
+/** The first byte counts the unused bits at the end, which must be zero. */
+function isBitString(content: Buffer): boolean {
   const [unused = 8] = content;
   return unused < 8 && (content.length > 1 ? (content.at(-1) ?? 0) % 2 ** unused : unused) === 0;
-});
-/** Go limits each number to 31 bits, except in the ID of a policy. */
-const id = inHex(OID, /^(?:(?!80)(?:8[1-7](?:[89a-f].){3}|(?:[89a-f].){0,3})[0-7].)+$/);
-const policyId = inHex(OID, /^(?:(?!80)(?:[89a-f].)*[0-7].)+$/);
-const idOf = (hex: string): Rule => tagged(OID, (content) => content.toString("hex") === hex);
-const time = oneOf(inText(0x17, /^\d{12}Z$/), inText(0x18, /^\d{14}Z$/));
+}
 
-/** UTF8String, NumericString, PrintableString, T61String, IA5String and BMPString. */
+/** UTF-16 without surrogates and noncharacters. */
+function isBmpString(content: Buffer): boolean {
+  if (content.length % 2 !== 0) return false;
+  for (let at = 0; at < content.length; at += 2) {
+    const unit = content.readUInt16BE(at);
+    const isSurrogate = unit >= 0xd800 && unit <= 0xdfff;
+    if (isSurrogate || (unit >= 0xfdd0 && unit <= 0xfdef) || unit >= 0xfffe) return false;
+  }
+  return true;
+}
+
+const boolean = tagged(Tag.boolean, isBoolean);
+const natural = tagged(Tag.integer, isNatural);
+const count = (tag: number): Rule =>
+  tagged(tag, (content) => isNatural(content) && content.length <= COUNT_BYTES_MAX);
+const bits = tagged(Tag.bitString, isBitString);
+/** A bit string without unused bits. */
+const bytesOf = (isValid: (bytes: Buffer) => boolean): Rule =>
+  tagged(Tag.bitString, (content) => content[0] === 0 && isValid(content.subarray(1)));
+const id = tagged(Tag.id, (content) => idNumbers(content).every((each) => each <= ID_NUMBER_MAX));
+const policyId = tagged(Tag.id, (content) => idNumbers(content).length > 0);
+const exactId =
+  (wanted: string): Rule =>
+  (value) =>
+    value.tag === Tag.id && idOf(value) === wanted;
+const time = oneOf(inText(Tag.utcTime, /^\d{12}Z$/), inText(Tag.generalizedTime, /^\d{14}Z$/));
+
 const text = oneOf(
-  tagged(0x0c, isUtf8),
-  inText(0x12, /^[\d ]*$/),
-  inText(0x13, /^[a-z\d '()+,./:=?*&-]*$/i),
-  tagged(0x14),
-  tagged(0x16, isAscii),
-  inHex(0x1e, /^(?:(?!d[89a-f]|fd[de]|fff[ef]).{4})*$/),
+  tagged(Tag.utf8String, isUtf8),
+  inText(Tag.numericString, /^[\d ]*$/),
+  inText(Tag.printableString, /^[a-z\d '()+,./:=?*&-]*$/i),
+  tagged(Tag.t61String),
+  tagged(Tag.ia5String, isAscii),
+  tagged(Tag.bmpString, isBmpString),
 );
-const distinguishedName = listOf(listOf(fields([id, text]), SET));
+const distinguishedName = listOf(listOf(fields([id, text]), Tag.set));
 
 const URI_AUTHORITY = /^([a-z][a-z\d+.-]*:)(?:\/\/([^/?#]*))?(.*)$/is;
 const URI_USER_AND_HOST = /^(?:[\w.~:-]*@)?(?:[\w*~-]+(?:\.[\w*~-]+)*|\[(.*)\])?(?::\d*)?$/;
@@ -120,7 +144,7 @@ const subtree: Rule = ({ tag, content }) =>
   isValidSubtree({ kind: NAME_KINDS[tag - PRIMITIVE] ?? "other", bytes: content });
 const subtrees = (number: number): Rule =>
   tagged(CONSTRUCTED + number, (content) => {
-    const items = valuesIn(content);
+    const items = strictValuesIn(content);
     return items.length > 0 && items.every(fields([subtree, optional(any), optional(any)]));
   });
 const nameConstraints = oneOf(fields([subtrees(0), optional(subtrees(1))]), fields([subtrees(1)]));
@@ -131,64 +155,57 @@ const distributionPoint = fields([
 ]);
 const policies: Rule = (list) => {
   if (!listOf(fields([policyId, optional(any)]))(list)) return false;
-  const ids = valuesIn(list.content).map((each) => valuesIn(each.content)[0]?.content.join());
+  const ids = itemsOf(list).map((each) => idOf(itemsOf(each)[0]));
   return new Set(ids).size === ids.length;
 };
 const authorityKey = fields(
   [PRIMITIVE, CONSTRUCTED + 1, PRIMITIVE + 2].map((tag) => optional(tagged(tag))),
 );
 
-/** The extensions that Go parses, by their encoded IDs. */
-const EXTENSION_VALUES: ReadonlyMap<string | undefined, Rule> = new Map([
-  ["551d0e", tagged(OCTET_STRING)], // subject key identifier
-  ["551d0f", bits], // key usage
-  ["551d11", listOf(generalName)], // alternative names
-  ["551d13", fields([optional(boolean), optional(count(INTEGER))])], // basic constraints
-  ["551d1e", nameConstraints],
-  ["551d1f", listOf(distributionPoint)],
-  ["551d20", policies],
-  ["551d21", listOf(fields([policyId, policyId]))], // policy mappings
-  ["551d23", authorityKey],
-  ["551d24", fields([0, 1].map((n) => optional(count(PRIMITIVE + n))))], // policy constraints
-  ["551d25", listOf(id)], // extended key usage
-  ["551d36", count(INTEGER)], // inhibit any policy
-  ["2b06010505070101", listOf(fields([id, any]))], // authority information access
+/** The extensions that Go parses. */
+const EXTENSION_VALUES: ReadonlyMap<string, Rule> = new Map([
+  [SUBJECT_KEY_ID, tagged(Tag.octetString)],
+  [AUTHORITY_KEY_ID, authorityKey],
+  [AUTHORITY_ACCESS, listOf(fields([id, any]))],
+  [EXTENSIONS.keyUsage, bits],
+  [EXTENSIONS.alternativeNames, listOf(generalName)],
+  [EXTENSIONS.basicConstraints, fields([optional(boolean), optional(count(Tag.integer))])],
+  [EXTENSIONS.nameConstraints, nameConstraints],
+  [EXTENSIONS.distributionPoints, listOf(distributionPoint)],
+  [EXTENSIONS.policies, policies],
+  [EXTENSIONS.policyMappings, listOf(fields([policyId, policyId]))],
+  [EXTENSIONS.policyConstraints, fields([0, 1].map((n) => optional(count(PRIMITIVE + n))))],
+  [EXTENSIONS.extendedKeyUsage, listOf(id)],
+  [EXTENSIONS.inhibitAnyPolicy, count(Tag.integer)],
 ]);
 
-const NEVER_CRITICAL: ReadonlySet<unknown> = new Set(["551d0e", "551d23", "2b06010505070101"]);
+const NEVER_CRITICAL = [SUBJECT_KEY_ID, AUTHORITY_KEY_ID, AUTHORITY_ACCESS];
+const extensionFields = fields([id, optional(boolean), tagged(Tag.octetString)]);
 
-const extension: Rule = (value) => {
-  if (!fields([id, optional(boolean), tagged(OCTET_STRING)])(value)) return false;
-  const parts = valuesIn(value.content).map(({ content }) => content);
-  const name = parts[0]?.toString("hex");
-  if (parts.length === 3 && parts[1]?.[0] !== 0 && NEVER_CRITICAL.has(name)) return false;
+const extension: Rule = (each) => {
+  if (!extensionFields(each)) return false;
+  const { id: name, isCritical, value } = extensionOf(each);
+  if (isCritical && NEVER_CRITICAL.includes(name)) return false;
   const rule = EXTENSION_VALUES.get(name);
-  return rule === undefined || consistsOf(parts.at(-1) ?? Buffer.of(), [rule]);
+  return rule === undefined || consistsOf(value, [rule]);
 };
 
-const RSA_PSS = "2a864886f70d01010a";
-/** The mask function must use the signature's hash. */
-const pssParameters = tagged(SEQUENCE, (content) => {
-  const hashes = content.toString("hex").match(/6086480165030402../g) ?? [];
-  const isComplete = consistsOf(
-    content,
-    [0, 1, 2].map((n) => tagged(CONSTRUCTED + n)),
-  );
-  return isComplete && hashes.length === 2 && hashes[0] === hashes[1];
-});
-const nothing = tagged(NULL, ({ length }) => length === 0);
-const algorithm = oneOf(fields([id, optional(nothing)]), fields([idOf(RSA_PSS), pssParameters]));
+const nothing = tagged(Tag.null, ({ length }) => length === 0);
+const plainAlgorithm = fields([id, optional(nothing)]);
+/** The hash, the mask function with its hash, and the length of the salt. */
+const pssParameters = fields([
+  fields([plainAlgorithm], CONSTRUCTED),
+  fields([fields([id, plainAlgorithm])], CONSTRUCTED + 1),
+  fields([count(Tag.integer)], CONSTRUCTED + 2),
+]);
+const algorithm = oneOf(plainAlgorithm, fields([exactId(RSA_PSS), pssParameters]));
 
-const rsaKey = tagged(
-  BIT_STRING,
-  (content) =>
-    content[0] === 0 && consistsOf(content.subarray(1), [fields([natural, count(INTEGER)])]),
-);
-/** RSA, an uncompressed point on a named curve, or Ed25519. */
+const rsaKey = bytesOf((key) => consistsOf(key, [fields([natural, count(Tag.integer)])]));
+const point = bytesOf((key) => key[0] === UNCOMPRESSED_POINT);
 const publicKey = oneOf(
-  fields([fields([idOf("2a864886f70d010101"), nothing]), rsaKey]),
-  fields([fields([idOf("2a8648ce3d0201"), id]), inHex(BIT_STRING, /^0004/)]),
-  fields([fields([idOf("2b6570")]), inHex(BIT_STRING, /^00/)]),
+  fields([fields([exactId(RSA), nothing]), rsaKey]),
+  fields([fields([exactId(ELLIPTIC_CURVE), id]), point]),
+  fields([fields([exactId(ED25519)]), bytesOf(() => true)]),
 );
 
 const COMMON_FIELDS = [
@@ -199,21 +216,27 @@ const COMMON_FIELDS = [
   distinguishedName,
   publicKey,
 ];
-const version = (hex: RegExp): Rule => fields([inHex(INTEGER, hex)], CONSTRUCTED);
+/** The field counts from 0. */
+const version = (...numbers: number[]): Rule =>
+  fields(
+    [tagged(Tag.integer, (content) => numbers.some((n) => content.equals(Buffer.of(n - 1))))],
+    CONSTRUCTED,
+  );
 const uniqueIds = [1, 2].map((number) => optional(tagged(PRIMITIVE + number)));
 const extensions = optional(fields([listOf(extension)], CONSTRUCTED + 3));
 const body = oneOf(
-  fields([version(/^02$/), ...COMMON_FIELDS, ...uniqueIds, extensions]),
-  fields([optional(version(/^0[01]$/)), ...COMMON_FIELDS, ...uniqueIds]),
+  fields([version(3), ...COMMON_FIELDS, ...uniqueIds, extensions]),
+  fields([optional(version(1, 2)), ...COMMON_FIELDS, ...uniqueIds]),
 );
 
 export function isWellFormed(certificate: Buffer): boolean {
   try {
     if (!consistsOf(certificate, [fields([body, algorithm, bits])])) return false;
-    const [signed, outer] = valuesIn(certificate).flatMap(({ content }) => valuesIn(content));
-    const inner = signed && valuesIn(signed.content).find(({ tag }) => tag === SEQUENCE);
+    const [signed, outer] = itemsOf(onlyValueIn(certificate));
+    const inner = itemsOf(signed).find(({ tag }) => tag === Tag.sequence);
     return outer !== undefined && inner?.content.equals(outer.content) === true;
-  } catch {
-    return false;
+  } catch (error) {
+    if (error instanceof DerError) return false;
+    throw error;
   }
 }

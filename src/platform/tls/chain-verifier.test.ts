@@ -2,7 +2,7 @@
 
 import { webcrypto, X509Certificate } from "node:crypto";
 import type { Extension } from "@peculiar/x509";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { ChainVerifier, UNKNOWN_CA } from "./chain-verifier.ts";
 import { x509Library } from "./x509-library.ts";
 
@@ -118,6 +118,23 @@ test("the length of a chain and its signature checks are limited", async () => {
   const ca = await make({ extensions: [isCa] });
   const { certificate } = await make({}, (await make({})).key);
   const verifier = verifierOf(ca, ca, ca, ca);
-  expect(verifier.problem(Array(33).fill(certificate))).toContain("more than 32 certificates");
-  expect(verifier.problem(Array(32).fill(certificate))).toContain("more than 100 signature checks");
+  const forged = await Promise.all(
+    Array.from({ length: 32 }, async () => (await make({})).certificate),
+  );
+  expect(verifier.problem([certificate, ...forged])).toContain("more than 32 certificates");
+  expect(verifier.problem([certificate, ...forged.slice(1)])).toContain(
+    "more than 100 signature checks",
+  );
+});
+
+test("repeated certificates, and those that the leaf does not name, cost no signature check", async () => {
+  const ca = await make({ extensions: [isCa] });
+  const stranger = await make({});
+  const { certificate } = await make({}, stranger.key);
+  const unrelated = (await make({}, ca.key)).certificate;
+  const copies = Array.from({ length: 30 }, () => new X509Certificate(stranger.certificate.raw));
+  const verify = vi.spyOn(X509Certificate.prototype, "verify");
+  expect(verifierOf(ca).problem([certificate, unrelated, ...copies])).toBe(UNKNOWN_CA);
+  expect(verify).toHaveBeenCalledTimes(2);
+  verify.mockRestore();
 });

@@ -15,6 +15,7 @@ import {
   pathProblem,
   type Side,
 } from "./certificate-path.ts";
+import { hasInexactName, mayEscapeExclusion } from "./excluded-wildcards.ts";
 
 export const UNKNOWN_CA = "is signed by an unknown CA";
 
@@ -71,7 +72,7 @@ export class ChainVerifier {
   /** Undefined if the chain is accepted, else a phrase that continues "the certificate …". */
   problem(presented: Path, handshake: Handshake = {}): string | undefined {
     const { code, isResumed = false, nowMs = Date.now() } = handshake;
-    const [leaf, ...rest] = presented;
+    const [leaf] = presented;
     if (leaf === undefined) return "is missing";
     if (presented.length > CERTIFICATES_MAX) {
       return `has a chain of more than ${CERTIFICATES_MAX} certificates`;
@@ -79,26 +80,46 @@ export class ChainVerifier {
     if (presented.some(({ raw }) => raw.length > CERTIFICATE_BYTES_MAX)) {
       return `or one of its CAs is larger than ${CERTIFICATE_BYTES_MAX} bytes`;
     }
-    const others = rest.map(({ fingerprint256 }) => fingerprint256).join();
+    const distinct = new Map(presented.map((each) => [each.fingerprint256, each]));
+    const rest = [...distinct.values()].slice(1);
+    const others = [...distinct.keys()].slice(1).join();
     const known = this.#accepted.get(leaf.fingerprint256);
     const isCurrent = known !== undefined && known.fromMs <= nowMs && nowMs <= known.toMs;
-    if (isCurrent && (isResumed || known.others === others)) return this.#remember(leaf, known);
+    if (isCurrent && (isResumed || known.others === others))
+      return this.#remember(leaf.fingerprint256, known);
     try {
       const found = datesProblem(leaf, nowMs) ?? this.#findPath(leaf, rest, code, nowMs);
       if (typeof found === "string") return found;
       const fromMs = Math.max(...found.map(({ validFrom }) => Date.parse(validFrom)));
       const toMs = Math.min(...found.map(({ validTo }) => Date.parse(validTo)));
-      return this.#remember(leaf, { others, fromMs, toMs });
+      return this.#remember(leaf.fingerprint256, { others, fromMs, toMs });
     } catch (error) {
       return `cannot be verified: ${errorText(error)}`;
     }
   }
 
-  #remember({ fingerprint256 }: X509Certificate, accepted: Accepted): undefined {
-    this.#accepted.delete(fingerprint256);
+  /**
+   * The problem of a chain that OpenSSL has accepted. OpenSSL lets a wildcard stand for a name that a
+   * CA excludes, so a chain in which that may happen gets the verdict of `problem`.
+   */
+  problemDespiteOpenSsl(presented: Path, handshake: Handshake = {}): string | undefined {
+    const [leaf, ...rest] = presented;
+    if (leaf === undefined || !hasInexactName(leaf.subjectAltName)) return undefined;
+    // OpenSSL also resumes a session that we rejected, and then the CAs are not presented again.
+    const key = `wildcard ${leaf.fingerprint256}`;
+    this.#trusted ??= this.#readTrusted();
+    const isDoubtful = handshake.isResumed
+      ? !this.#accepted.has(key)
+      : mayEscapeExclusion(leaf, [...rest, ...this.#trusted]);
+    const problem = isDoubtful ? this.problem(presented, handshake) : undefined;
+    return problem ?? this.#remember(key, { others: "", fromMs: 0, toMs: 0 });
+  }
+
+  #remember(key: string, accepted: Accepted): undefined {
+    this.#accepted.delete(key);
     const [oldest = ""] = this.#accepted.keys();
     if (this.#accepted.size >= ACCEPTED_MAX) this.#accepted.delete(oldest);
-    this.#accepted.set(fingerprint256, accepted);
+    this.#accepted.set(key, accepted);
   }
 
   /** A valid path, or the problem of the first one that was tried. */
@@ -137,6 +158,20 @@ function wasAcceptedBefore(path: Path, code: unknown): boolean {
   return ca.ca && leaf.checkIssued(ca) && path.every((each) => !fieldsOf(each).constraints);
 }
 
+function namesAsIssuer(child: X509Certificate, issuer: X509Certificate): boolean {
+  return child.issuer === issuer.subject || child.checkIssued(issuer);
+}
+
+/** The leaf, and the certificates that its issuers' names lead to. No other can be in a path. */
+function namedFrom(leaf: X509Certificate, others: Path): ReadonlySet<X509Certificate> {
+  const named = new Set([leaf]);
+  for (const child of named) {
+    for (const other of others)
+      if (!named.has(other) && namesAsIssuer(child, other)) named.add(other);
+  }
+  return named;
+}
+
 /**
  * The paths to `leaf` in which each certificate is signed by the next, a CA. They grow from the
  * trusted certificates, so that a stranger cannot choose a key that is slow to verify with.
@@ -149,12 +184,13 @@ function* signedPaths(
   obstacles: string[],
 ): Generator<Path> {
   let checks = 0;
+  const candidates = namedFrom(leaf, others);
   // Breadth first: the loop also visits the paths that it appends.
   const open = trusted.map((issuer) => ({ issuer, path: [issuer] }));
   for (const { issuer, path } of open) {
-    for (const child of [leaf, ...others]) {
+    for (const child of candidates) {
       const isInPath = path.some(({ raw }) => raw.equals(child.raw));
-      if (isInPath || (child.issuer !== issuer.subject && !child.checkIssued(issuer))) continue;
+      if (isInPath || !namesAsIssuer(child, issuer)) continue;
       if (++checks > SIGNATURE_CHECKS_MAX) {
         throw new Error(`its chain needs more than ${SIGNATURE_CHECKS_MAX} signature checks`);
       }

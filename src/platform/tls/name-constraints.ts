@@ -79,10 +79,10 @@ function isInNetwork(address: Buffer, network: Buffer): boolean {
   return network.length === 2 * address.length && address.every(isEqual);
 }
 
-/** `*.example.com` is excluded together with `a.example.com`. */
+/** `*.example.com` is excluded together with `a.example.com`, and so is `a*.example.com`. */
 function mayStandFor(name: GeneralName, subtree: GeneralName): boolean {
   if (name.kind === "ip") return false;
-  const parent = /^\*[^.]*(\..*)$/.exec(domainOf(name))?.[1];
+  const parent = /^[^.*]*\*[^.]*(\..*)$/.exec(domainOf(name))?.[1];
   return (
     parent ===
     subtree.bytes

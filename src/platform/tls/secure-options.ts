@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { X509Certificate } from "node:crypto";
 import { type ConnectionOptions, DEFAULT_CIPHERS } from "node:tls";
-import { pemBlocks } from "../../base/pem.ts";
 import { serverNameProblem } from "./server-name.ts";
-import { systemAuthorities } from "./system-authorities.ts";
+import { authoritiesIn, clientAuthorities } from "./system-authorities.ts";
 
 /** PEM bytes. */
 interface ClientFiles {
@@ -20,7 +18,7 @@ interface ClientFiles {
  */
 export function secureOptions(tls: ClientFiles = {}): ConnectionOptions {
   const given = tls.authorities && authoritiesIn(tls.authorities).map(String);
-  const ca = given ?? systemAuthorities();
+  const ca = given ?? clientAuthorities();
   return {
     allowPartialTrustChain: true,
     rejectUnauthorized: tls.insecureSkipVerify !== true,
@@ -30,18 +28,6 @@ export function secureOptions(tls: ClientFiles = {}): ConnectionOptions {
     ...(tls.certificate === undefined ? {} : { cert: Buffer.from(tls.certificate) }),
     ...(tls.key === undefined ? {} : { key: Buffer.from(tls.key) }),
   };
-}
-
-/** The certificates of a file, with any label, as Go reads them; what is none is skipped. */
-export function authoritiesIn(file: Uint8Array): X509Certificate[] {
-  return pemBlocks(file).flatMap(({ bytes }) => {
-    try {
-      const certificate = new X509Certificate(bytes);
-      return certificate.raw.length < bytes.length ? [] : [certificate];
-    } catch {
-      return [];
-    }
-  });
 }
 
 /**

@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync, readFileSync } from "node:fs";
+import { X509Certificate } from "node:crypto";
+import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { delimiter, join } from "node:path";
 import tls from "node:tls";
+import { pemBlocks } from "../../base/pem.ts";
+
+type Environment = Readonly<Record<string, string | undefined>>;
 
 /** Where systems store their trusted authorities, in the order in which Go checks. */
 const PLACES = [
@@ -13,13 +18,56 @@ const PLACES = [
   "/etc/ssl/cert.pem",
 ];
 
+/** The certificates of a file, with any label, as Go reads them; what is none is skipped. */
+export function authoritiesIn(file: Uint8Array): X509Certificate[] {
+  return pemBlocks(file).flatMap(({ bytes }) => {
+    try {
+      const certificate = new X509Certificate(bytes);
+      return certificate.raw.length < bytes.length ? [] : [certificate];
+    } catch {
+      return [];
+    }
+  });
+}
+
 /**
- * The system's trusted authorities, or those in `SSL_CERT_FILE`; by default Node only uses its own
- * list. Undefined if the system has no such file.
+ * The system's trusted authorities, or those in `SSL_CERT_FILE`, and those in the directories of
+ * `SSL_CERT_DIR`. By default Node only uses its own list. Undefined if there are none.
  */
-export function systemAuthorities(
-  environment: Readonly<Record<string, string | undefined>> = process.env,
-): Buffer | undefined {
+export function systemAuthorities(environment: Environment = process.env): Buffer | undefined {
+  const directories = environment["SSL_CERT_DIR"]?.split(delimiter).filter(Boolean) ?? [];
+  const files = directories.flatMap((directory) =>
+    orNone(() => readdirSync(directory)).map((name) => join(directory, name)),
+  );
+  return withFiles(mainAuthorities(environment), files);
+}
+
+/**
+ * The authorities that verify servers by default: the system's, and those in `NODE_EXTRA_CA_CERTS`.
+ * Undefined for Node's own list, which includes the latter.
+ */
+export function clientAuthorities(environment: Environment = process.env): Buffer | undefined {
+  const system = systemAuthorities(environment);
+  const extra = environment["NODE_EXTRA_CA_CERTS"];
+  return system && extra ? withFiles(system, [extra]) : system;
+}
+
+/** As in Go and Node, a file that cannot be read is skipped. */
+function withFiles(authorities: Buffer | undefined, paths: readonly string[]): Buffer | undefined {
+  const read = (path: string) => (statSync(path).isFile() ? authoritiesIn(readFileSync(path)) : []);
+  const added = new Set(paths.flatMap((path) => orNone(() => read(path))).map(String));
+  return added.size === 0 ? authorities : Buffer.from([...added, authorities ?? ""].join(""));
+}
+
+function orNone<T>(list: () => T[]): T[] {
+  try {
+    return list();
+  } catch {
+    return [];
+  }
+}
+
+function mainAuthorities(environment: Environment): Buffer | undefined {
   const named = environment["SSL_CERT_FILE"];
   if (named !== undefined && named !== "") return readFileSync(named);
   const path = PLACES.find((place) => existsSync(place));

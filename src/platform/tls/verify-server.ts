@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gives the chain of a server that OpenSSL has rejected to the verifier (ADR 25).
+// Gives a server's chain to the verifier, where OpenSSL's verdict may differ from Go's (ADR 25).
 
 import type { ConnectionOptions, PeerCertificate, TLSSocket } from "node:tls";
 import { errorCode } from "../../base/system-error.ts";
 import { EXPIRED, NOT_YET_VALID } from "./certificate-path.ts";
 import { ChainVerifier, presentedWith, UNKNOWN_CA } from "./chain-verifier.ts";
-import { authoritiesIn } from "./secure-options.ts";
+import { hasInexactName } from "./excluded-wildcards.ts";
 import { serverNameProblem } from "./server-name.ts";
-import { systemAuthorities } from "./system-authorities.ts";
+import { authoritiesIn, systemAuthorities } from "./system-authorities.ts";
 
 /** Go's words, which scripts look for. */
 const GO_TEXTS: ReadonlyMap<string, string> = new Map([
@@ -30,7 +30,7 @@ export function verifyServer(socket: TLSSocket, options: ConnectionOptions, host
 }
 
 /**
- * Replaces a rejection by OpenSSL with the verifier's verdict, before Node acts on it. Node then
+ * Replaces OpenSSL's verdict with the verifier's, before Node acts on it. Node then
  * calls `checkServerIdentity` as usual.
  */
 export function verifyServerWith(
@@ -44,12 +44,18 @@ export function verifyServerWith(
     if (typeof handle.verifyError !== "function") return;
     const error: unknown = handle.verifyError();
     // Node does not check the names of a resumed session.
-    if (!(error instanceof Error) || socket.isSessionReused()) return;
+    if (socket.isSessionReused()) return;
     // Before Node 26, `getPeerX509Certificate` leaves no certificate for Node's check of the names.
     const peer = socket.getPeerCertificate(true);
     socket.getPeerCertificate = () => peer;
-    const code = errorCode(error);
-    const problem = verifier.problem(presentedWith(socket.getPeerX509Certificate()), { code });
+    const isAccepted = !(error instanceof Error);
+    if (isAccepted && !hasInexactName(peer.subjectaltname)) return;
+    const code = isAccepted ? "EXCLUDED_VIOLATION" : errorCode(error);
+    const chain = presentedWith(socket.getPeerX509Certificate());
+    const problem = isAccepted
+      ? verifier.problemDespiteOpenSsl(chain)
+      : verifier.problem(chain, { code });
+    if (isAccepted && problem === undefined) return;
     const verdict = problem === undefined ? nameProblem?.(peer) : rejection(problem, code);
     handle.verifyError = () => verdict ?? null;
   });

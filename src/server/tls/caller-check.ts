@@ -11,7 +11,6 @@ import type { TlsConfig } from "../config/index.ts";
 import { unmappedAddress } from "../net/index.ts";
 import type { Identity } from "./identity-files.ts";
 import { remoteRejection } from "./remote-alert.ts";
-import { serialText } from "./revocation-list.ts";
 
 export type CallerRules = Pick<
   TlsConfig,
@@ -51,7 +50,7 @@ export function handshakeProblem(error: HandshakeError, socket: TLSSocket): stri
 export async function refusalOfCaller(
   socket: TLSSocket,
   rules: CallerRules,
-  { revoked, verifiers, sessions }: Pick<Identity, "revoked" | "verifiers" | "sessions">,
+  { isRevoked, verifiers, sessions }: Pick<Identity, "isRevoked" | "verifiers" | "sessions">,
 ): Promise<string | undefined> {
   const certificate = socket.getPeerX509Certificate();
   if (certificate === undefined) {
@@ -60,14 +59,16 @@ export async function refusalOfCaller(
   const chain = presentedWith(certificate);
   if (demandsCertificate(rules)) {
     const handshake = { code: socket.authorizationError, isResumed: socket.isSessionReused() };
-    const problem = socket.authorized ? undefined : verifiers.client.problem(chain, handshake);
+    const problem = socket.authorized
+      ? verifiers.client.problemDespiteOpenSsl(chain, handshake)
+      : verifiers.client.problem(chain, handshake);
     if (problem !== undefined) return `${WHOSE} certificate ${problem}`;
     // OpenSSL does not verify a resumed session again.
     if (Date.parse(certificate.validTo) < Date.now()) return `${WHOSE} certificate ${EXPIRED}`;
     sessions.dependOn(chain.slice(1));
   }
   return (
-    refusalOfSerials(chain, revoked, WHOSE) ??
+    refusalOfSerials(chain, isRevoked, WHOSE) ??
     refusalOfNames(certificate, rules, WHOSE) ??
     (await refusalOfAddress(socket, certificate, rules))
   );
@@ -76,10 +77,10 @@ export async function refusalOfCaller(
 /** As in etcd, a revocation list applies to every certificate that was sent. */
 export function refusalOfSerials(
   chain: readonly X509Certificate[],
-  revoked: ReadonlySet<string>,
+  isRevoked: Identity["isRevoked"],
   whose: string,
 ): string | undefined {
-  const found = chain.find(({ serialNumber }) => revoked.has(serialText(serialNumber)));
+  const found = chain.find((certificate, at) => isRevoked(certificate, at === 0));
   if (found === undefined) return undefined;
   return found === chain[0]
     ? `${whose} certificate is revoked`

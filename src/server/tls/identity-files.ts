@@ -6,12 +6,13 @@ import { errorText } from "../../base/error-text.ts";
 import { type PemBlock, pemBlocks } from "../../base/pem.ts";
 import { systemErrorText } from "../../base/system-error.ts";
 import type { ReadFile } from "../../platform/renewed-files.ts";
+import { fieldsOf } from "../../platform/tls/certificate-fields.ts";
 import type { Side } from "../../platform/tls/certificate-path.ts";
 import { ChainVerifier } from "../../platform/tls/chain-verifier.ts";
-import { authoritiesIn, cipherList } from "../../platform/tls/secure-options.ts";
-import { systemAuthorities } from "../../platform/tls/system-authorities.ts";
+import { cipherList } from "../../platform/tls/secure-options.ts";
+import { authoritiesIn, systemAuthorities } from "../../platform/tls/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";
-import { revokedSerials } from "./revocation-list.ts";
+import { RevocationList } from "./revocation-list.ts";
 import { SessionDeadline } from "./session-deadline.ts";
 
 const SESSIONS = "etcdx";
@@ -26,7 +27,8 @@ export interface Identity {
   readonly context: SecureContext;
   /** The expiry of the own certificate, in Unix milliseconds. */
   readonly notAfterMs: number;
-  readonly revoked: ReadonlySet<string>;
+  /** @param isLeaf whether it is the first certificate of its chain */
+  readonly isRevoked: (certificate: X509Certificate, isLeaf: boolean) => boolean;
   readonly sessions: SessionDeadline;
   /** The own certificate and those that are sent with it. */
   readonly chain: readonly X509Certificate[];
@@ -39,6 +41,8 @@ export interface TlsFiles
     Pick<TlsConfig, "ciphers" | "minVersion" | "maxVersion"> {
   /** Whether the other side needs a certificate, even without configured authorities. */
   readonly clientCertAuth: boolean;
+  /** Whether the files are for the connections that a member opens. */
+  readonly isOutgoing?: boolean;
 }
 
 /**
@@ -75,9 +79,16 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
   const system = isBySystem ? systemAuthorities() : undefined;
   const ca = system ?? authorities.map(String);
   const trusted = (): X509Certificate[] => (system ? authoritiesIn(system) : authorities);
+  const revoked = crlFile === "" ? undefined : readRevoked(crlFile, read);
+  // OpenSSL completes a lone certificate from the trusted CAs, unless a second one follows it. An etcd
+  // member would reject such a CA if its serial number is in the list, whoever issued that.
+  const staysAlone =
+    files.isOutgoing === true &&
+    own?.chain.length === 1 &&
+    authorities.some((each) => revoked?.has(each.serialNumber) && !isIssuerOf(revoked, each));
   return {
     context: createSecureContext({
-      ...(own === undefined ? {} : { cert: own.cert, key: own.key }),
+      ...(own === undefined ? {} : { cert: own.cert.repeat(staysAlone ? 2 : 1), key: own.key }),
       ...(ca.length === 0 ? {} : { ca, allowPartialTrustChain: true }),
       ciphers: cipherList(files.ciphers),
       minVersion: files.minVersion,
@@ -89,7 +100,12 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
       ...(crlFile === "" ? {} : { secureOptions: constants.SSL_OP_NO_TICKET }),
     }),
     notAfterMs: own?.notAfterMs ?? Number.POSITIVE_INFINITY,
-    revoked: crlFile === "" ? new Set() : readRevoked(crlFile, read),
+    isRevoked: (certificate, isLeaf) => {
+      if (revoked?.has(certificate.serialNumber) !== true) return false;
+      // A peer that uses OpenSSL may send a trusted CA that its certificate file does not hold.
+      const isTrustedCa = !isLeaf && authorities.some(({ raw }) => raw.equals(certificate.raw));
+      return !isTrustedCa || isIssuerOf(revoked, certificate);
+    },
     sessions: new SessionDeadline(authorities),
     chain: own?.chain ?? [],
     verifiers: {
@@ -97,6 +113,15 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
       server: new ChainVerifier("server", trusted),
     },
   };
+}
+
+/** Serial numbers are unique only among the certificates of one issuer. True in doubt. */
+function isIssuerOf(list: RevocationList, certificate: X509Certificate): boolean {
+  try {
+    return fieldsOf(certificate).issuer.equals(list.issuer);
+  } catch {
+    return true;
+  }
 }
 
 /** As in Go, every block has to be a certificate, whatever its label is. */
@@ -123,10 +148,10 @@ function readPair(certFile: string, keyFile: string, read: ReadFile) {
   return { chain, cert: chain.join(""), key, notAfterMs: Date.parse(first?.validTo ?? "") };
 }
 
-function readRevoked(path: string, read: ReadFile): ReadonlySet<string> {
+function readRevoked(path: string, read: ReadFile): RevocationList {
   const list = read(path);
   try {
-    return revokedSerials(list);
+    return new RevocationList(list);
   } catch (error) {
     const hint = list.includes("-----BEGIN")
       ? "expected DER, found PEM: convert it with openssl crl -outform DER"

@@ -58,7 +58,7 @@ export function outgoingFiles(tls: TlsConfig): TlsFiles {
     ...tls,
     certFile: hasOwn ? tls.clientCertFile : tls.certFile,
     keyFile: hasOwn ? tls.clientKeyFile : tls.keyFile,
-    crlFile: "",
+    isOutgoing: true,
     // The server always presents a certificate.
     clientCertAuth: true,
   };

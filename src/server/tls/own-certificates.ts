@@ -28,7 +28,7 @@ export function peerCertificateProblems(tls: TlsConfig, hosts: readonly string[]
   ];
   const asClient = [
     chainProblem(dialer, port.verifiers.client),
-    refusalOfSerials(dialer.chain, port.revoked, WHOSE),
+    refusalOfSerials(dialer.chain, port.isRevoked, WHOSE),
     dialer.chain[0] && refusalOfNames(dialer.chain[0], tls, WHOSE),
   ];
   return [

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readFileSync } from "node:fs";
-import type { AsnType } from "asn1js";
 import { expect, test } from "vitest";
-import { TestAuthority } from "../../../test/support/harness/certificates.ts";
+import { revocationListOf, TestAuthority } from "../../../test/support/harness/certificates.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
-import { asn1Library } from "../../platform/tls/x509-library.ts";
-import { revokedSerials } from "./revocation-list.ts";
+import { RevocationList } from "./revocation-list.ts";
 
 async function listOf(serials: readonly string[]): Promise<Buffer> {
   const authority = await TestAuthority.create("ca", tempDir());
@@ -14,18 +12,27 @@ async function listOf(serials: readonly string[]): Promise<Buffer> {
 }
 
 test("serial numbers are read as certificates show them", async () => {
-  expect([...revokedSerials(await listOf(["02", "80ff", "0abc"]))]).toEqual(["2", "80FF", "ABC"]);
-  expect(revokedSerials(await listOf([])).size).toBe(0);
+  const list = new RevocationList(await listOf(["02", "80ff", "0abc"]));
+  const asked = ["02", "80FF", "0ABC", "03", "FF", "0200", "00"];
+  expect(asked.filter((serial) => list.has(serial))).toEqual(["02", "80FF", "0ABC"]);
+  expect(new RevocationList(await listOf([])).has("02")).toBe(false);
+  const odd = new RevocationList(
+    revocationListOf([Buffer.of(0xff, 0x7f), Buffer.of(0x80), Buffer.of(0)]),
+  );
+  expect(["-81", "-80", "0", "-7F"].map((serial) => odd.has(serial))).toEqual([
+    true,
+    true,
+    true,
+    false,
+  ]);
 });
 
-test("a list with a date after 2049 and thousands of entries is read whole", async () => {
-  const { GeneralizedTime, Integer, Sequence, UTCTime } = asn1Library();
-  const sequence = (...value: AsnType[]) => new Sequence({ value });
-  const now = new UTCTime({ valueDate: new Date() });
-  const entries = Array.from({ length: 4000 }, (_, value) => sequence(new Integer({ value }), now));
-  const nextUpdate = new GeneralizedTime({ valueDate: new Date("2060-01-01") });
-  const list = sequence(sequence(sequence(), sequence(), now, nextUpdate, sequence(...entries)));
-  expect(revokedSerials(new Uint8Array(list.toBER())).size).toBe(4000);
+test("a list with a date after 2049 and many entries has each of them, and no other", () => {
+  const serialOf = (number: number): string => `1a${number.toString(16).padStart(30, "0")}`;
+  const even = Array.from({ length: 20_000 }, (_, at) => Buffer.from(serialOf(2 * at), "hex"));
+  const list = new RevocationList(revocationListOf(even));
+  const numbers = Array.from({ length: 40_000 }, (_, at) => at);
+  expect(numbers.filter((at) => list.has(serialOf(at)) !== (at % 2 === 0))).toEqual([]);
 });
 
 test("a truncated list, a certificate and other bytes are rejected", async () => {
@@ -34,6 +41,6 @@ test("a truncated list, a certificate and other bytes are rejected", async () =>
   const certificate = Buffer.from(readFileSync(caFile, "utf8").replace(/-----.*/g, ""), "base64");
   const base64 = Buffer.from(list.toString("base64"));
   for (const bytes of [list.subarray(0, -9), certificate, base64, Buffer.alloc(0)]) {
-    expect(() => revokedSerials(bytes)).toThrow("not a certificate revocation list");
+    expect(() => new RevocationList(bytes)).toThrow("not a certificate revocation list");
   }
 });

@@ -335,6 +335,65 @@ test("who is refused is told apart in the log", async () => {
   expect(addresses.every((address) => /^127\.0\.0\.1:\d+$/.test(String(address)))).toBe(true);
 });
 
+/** The same files, with these certificates after the first. */
+function withChain(files: CertificateFiles, ...authorities: TestAuthority[]): CertificateFiles {
+  const paths = [files.certFile, ...authorities.map(({ caFile }) => caFile)];
+  writeFileSync(files.certFile, paths.map((path) => readFileSync(path)).join("\n"));
+  return files;
+}
+
+test.each([
+  ["*.corp.test", false],
+  ["e*.corp.test", false],
+  ["etcd.corp.test.", false],
+  ["*.other.corp.test", true],
+])("under a CA that excludes etcd.corp.test, %s is accepted: %j", async (host, isAccepted) => {
+  const ca = await authority.intermediate("constrained", "7001", DAY_MS, "etcd.corp.test");
+  const files = withChain(await ca.issue("wild", { hosts: [host, "127.0.0.1"] }), ca);
+  const [cert, key] = [readFileSync(files.certFile), readFileSync(files.keyFile)];
+  // A peer port completes the handshake of a client that it rejects, which gives that a session.
+  const port = await open(configOf(), false, undefined, "peer");
+  let session: Buffer | undefined;
+  for (const isResumed of [false, true]) {
+    const options = { port, host: "127.0.0.1", cert, key, rejectUnauthorized: false };
+    const socket = connectSecurely({
+      ...options,
+      maxVersion: "TLSv1.2",
+      ...(session && { session }),
+    });
+    await once(socket, "secureConnect");
+    session = socket.getSession();
+    expect(socket.isSessionReused()).toBe(isResumed);
+    const chunks = await socket.toArray().catch(() => []);
+    expect(chunks.join("")).toBe(isAccepted ? "hello wild" : String(REJECTION_NOTICE));
+  }
+  const shown = await open(tlsConfigOf(files, "", { clientCertAuth: false }));
+  const { options, watch } = outgoingTls(configOf(), logger)();
+  const socket = connectSecurely({ ...options, port: shown, host: "127.0.0.1" });
+  watch(socket);
+  const greeting = await socket.toArray().then(String, String);
+  expect(greeting).toContain(isAccepted ? "hello" : "(name constraints)");
+});
+
+test("a list applies to a trusted CA only if that CA's issuer has made it", async () => {
+  const issuing = await authority.intermediate("issuing", "1000");
+  const member = await issuing.issue("member");
+  const caFile = join(directory, "issuing-and-root.pem");
+  writeFileSync(caFile, [issuing, authority].map((ca) => readFileSync(ca.caFile)).join("\n"));
+  const tls = tlsConfigOf(member, caFile, { crlFile: await issuing.revoke(["1000"]) });
+  const byRoot = { ...tls, crlFile: await authority.revoke(["1000"]) };
+  const [own, revoking] = [await open(tls), await open(byRoot)];
+  const greetWith = async (port: number, options: ConnectionOptions): Promise<string> =>
+    connectSecurely({ ...options, port, host: "127.0.0.1" })
+      .toArray()
+      .then(String, () => "");
+  const completing = outgoingTls({ ...tls, crlFile: "" }, logger)().options;
+  expect(await greetWith(own, completing)).toBe("hello member");
+  expect(await greetWith(revoking, completing)).toBe("");
+  // Like an etcd member, this port rejects the CA's serial number, so the CA must not be sent.
+  expect(await greetWith(revoking, outgoingTls(tls, logger)().options)).toBe("hello member");
+});
+
 test("a client that has no certificate hears that it needs one", async () => {
   const ca = readFileSync(authority.caFile);
   const socket = connectSecurely({ port: await open(configOf()), host: "127.0.0.1", ca });

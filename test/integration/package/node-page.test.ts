@@ -66,7 +66,6 @@ test("importing the client loads neither the server nor a package", async () => 
   expect(files.map((url) => url.split("/").slice(-2).join("/")).sort()).toEqual([
     "dist/client.js",
     "dist/load-grpc.cjs",
-    "dist/load-x509.cjs",
     "dist/node-version.cjs",
   ]);
 });

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { callTarget } from "./call-target.ts";
+import { DerTarget } from "./der-target.ts";
 import { H2Target } from "./h2-target.ts";
 import { HpackTarget } from "./hpack-target.ts";
 import { MessageTarget } from "./message-target.ts";
@@ -14,6 +15,7 @@ export const fuzzTargets: ReadonlyMap<string, FuzzTargetFactory> = new Map<
   string,
   FuzzTargetFactory
 >([
+  ["der", async () => ({ target: new DerTarget(), close: nothing })],
   ["h2", async () => ({ target: new H2Target(), close: nothing })],
   ["hpack", async () => ({ target: new HpackTarget(), close: nothing })],
   ["messages", async () => ({ target: new MessageTarget(), close: nothing })],

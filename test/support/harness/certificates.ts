@@ -89,7 +89,12 @@ export class TestAuthority {
   }
 
   /** An intermediate CA that this one has signed. */
-  async intermediate(name: string, serialNumber: string, lifeMs = DAY_MS): Promise<TestAuthority> {
+  async intermediate(
+    name: string,
+    serialNumber: string,
+    lifeMs = DAY_MS,
+    excludedHost?: string,
+  ): Promise<TestAuthority> {
     const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ["sign", "verify"]);
     const authority = new TestAuthority(name, this.#directory, keys);
     const certificate = await x509.X509CertificateGenerator.create({
@@ -100,7 +105,10 @@ export class TestAuthority {
       publicKey: keys.publicKey,
       signingKey: this.#keys.privateKey,
       signingAlgorithm: ALGORITHM,
-      extensions: [new x509.BasicConstraintsExtension(true, undefined, true)],
+      extensions: [
+        new x509.BasicConstraintsExtension(true, undefined, true),
+        ...(excludedHost === undefined ? [] : [excluding(excludedHost)]),
+      ],
     });
     writeFileSync(authority.caFile, certificate.toString("pem"));
     return authority;
@@ -153,6 +161,28 @@ export class TestAuthority {
     writeFileSync(path, new Uint8Array(list.rawData));
     return path;
   }
+}
+
+/** One DER value. */
+export function der(tag: number, ...content: readonly Uint8Array[]): Buffer<ArrayBuffer> {
+  const bytes = Buffer.concat(content);
+  const length: number[] = [];
+  for (let rest = bytes.length; rest > 0; rest >>>= 8) length.unshift(rest & 0xff);
+  const header = bytes.length < 0x80 ? [bytes.length] : [0x80 + length.length, ...length];
+  return Buffer.concat([Buffer.of(tag, ...header), bytes]);
+}
+
+/** An unsigned revocation list, which is much faster to make than a signed one. */
+export function revocationListOf(serials: readonly Uint8Array[]): Buffer {
+  const now = der(0x17, Buffer.from("250101000000Z"));
+  const nextUpdate = der(0x18, Buffer.from("20600101000000Z"));
+  const entries = Buffer.concat(serials.map((serial) => der(0x30, der(2, serial), now)));
+  return der(0x30, der(0x30, der(0x30), der(0x30), now, nextUpdate, der(0x30, entries)));
+}
+
+function excluding(host: string): x509.Extension {
+  const constraints = der(0x30, der(0xa1, der(0x30, der(0x82, Buffer.from(host)))));
+  return new x509.Extension("2.5.29.30", true, constraints);
 }
 
 function rsaOf(modulusLength: number): webcrypto.RsaHashedKeyGenParams {
