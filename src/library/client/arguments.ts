@@ -172,7 +172,3 @@ export function checkObject<T>(name: string, object: T, rules: Rules, misleads: 
   }
   return checkProperties(name, object, rules, misleads);
 }
-
-export function checkLimits<T>(limits: T, misleads?: Misleads): T {
-  return checkProperties("the options", limits, LIMITS, misleads);
-}

@@ -5,6 +5,7 @@ import { AuthService } from "../../api/gen/etcdserverpb.ts";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { aString, check, checkObject, rule, standsFor } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
+import { asksFor, type CallRules, checkOptions, WRITE } from "./options.ts";
 import { checkNamed, keyRange, type Range } from "./ranges.ts";
 import { isKey, type Key, keyBytes } from "./values.ts";
 
@@ -24,6 +25,9 @@ const USER = {
       [...value].every((role) => typeof role === "string"),
   ),
 };
+
+const namesUserField = standsFor({ password: ["pass", "pwd"], roles: [] });
+const PERMISSION: CallRules = { ...WRITE, effects: [...WRITE.effects, "namespace", "range"] };
 
 /** Role-based access control: users have roles, and roles have permissions on keys. */
 export class Auth {
@@ -50,7 +54,12 @@ export class Auth {
     user: { password?: string; roles?: readonly string[] },
     limits?: Limits,
   ): Promise<void> {
-    checkObject("the user", user, USER, standsFor({ password: ["pass", "pwd"], roles: [] }));
+    checkObject(
+      "the user",
+      user,
+      USER,
+      (...found) => namesUserField(...found) || asksFor(WRITE.effects)(...found),
+    );
     const { password = "", roles = [] } = user;
     const options = { noPassword: password === "" };
     await this.#calls.write(AuthService.userAdd, { name, password, options }, limits);
@@ -107,13 +116,21 @@ export class Auth {
   async allow(role: string, access: Access, keys: Key | Range, limits?: Limits): Promise<void> {
     check("the access", access, anAccess);
     const perm = { permType: permTypes[access], ...rangeOf(keys) };
-    await this.#calls.write(AuthService.roleGrantPermission, { name: role, perm }, limits);
+    await this.#calls.write(
+      AuthService.roleGrantPermission,
+      { name: role, perm },
+      checkOptions(limits, PERMISSION),
+    );
   }
 
   /** Revokes a role's permission on exactly this key or range. */
   async forbid(role: string, keys: Key | Range, limits?: Limits): Promise<void> {
     const request = { role, ...rangeOf(keys) };
-    await this.#calls.write(AuthService.roleRevokePermission, request, limits);
+    await this.#calls.write(
+      AuthService.roleRevokePermission,
+      request,
+      checkOptions(limits, PERMISSION),
+    );
   }
 }
 

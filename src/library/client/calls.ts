@@ -11,8 +11,8 @@ import {
   WANTS_LEADER,
   WatchSession,
 } from "../../client/index.ts";
-import { checkLimits } from "./arguments.ts";
 import { explained } from "./errors.ts";
+import { checkOptions, READ, WRITE } from "./options.ts";
 
 export const LEADERLESS_PAUSE_MS = 100;
 
@@ -57,17 +57,18 @@ export class Calls {
   }
 
   /** For a write: it is executed at most once. */
-  write<Request, Response>(
+  async write<Request, Response>(
     method: MethodDescriptor<Request, Response>,
     request: Init<Request>,
     limits: Limits = {},
   ): Promise<Response> {
-    return this.run(limits, (options) => this.client.call(method, request, options));
+    const checked = checkOptions(limits, WRITE);
+    return this.run(checked, (options) => this.client.call(method, request, options));
   }
 
   /** @throws {EtcdError} or the reason of the signal */
   async run<T>(limits: Limits, work: (options: CallOptions) => Promise<T>): Promise<T> {
-    const { signal, timeoutMs = this.timeoutMs } = checkLimits(limits);
+    const { signal, timeoutMs = this.timeoutMs } = checkOptions(limits, READ);
     signal?.throwIfAborted();
     const startMs = Date.now();
     const deadlineMs = startMs + timeoutMs;

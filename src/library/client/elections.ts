@@ -2,10 +2,11 @@
 
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { createdAt, firstIn, queueRange } from "../../concurrency/key-queue.ts";
-import { aSignal, checkProperties } from "./arguments.ts";
+import { aSignal } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { LostError } from "./errors.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
+import { checkOptions } from "./options.ts";
 import type { FirstKey } from "./queue.ts";
 import { Entry, type Value, valueBytes } from "./values.ts";
 import { Watch } from "./watches.ts";
@@ -65,7 +66,7 @@ export class Election {
     first?: HoldOptions | ((leadership: Leadership) => T),
     second?: HoldOptions,
   ): Promise<Leadership | Awaited<T>> {
-    const options = holdOptionsOf(first, second);
+    const options = holdOptionsOf(first, second, arguments);
     const own = await waitInQueue(this.#calls, this.#name, valueBytes(value), options);
     const leadership = new Leadership(this.#calls, own);
     return typeof first === "function" ? Hold.during(leadership, first) : leadership;
@@ -87,7 +88,7 @@ export class Election {
    * when the last candidate resigns.
    */
   async *observe(options: Pick<Limits, "signal"> = {}): AsyncGenerator<Entry> {
-    const { signal } = checkProperties("the options", options, { signal: aSignal });
+    const { signal } = checkOptions(options, { rules: { signal: aSignal }, effects: [] });
     let { leader, revision } = await this.#read({ signal });
     if (leader !== undefined) yield leader;
     const request = { ...queueRange(this.#name), startRevision: revision + 1 };

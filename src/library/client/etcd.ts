@@ -22,12 +22,13 @@ import { Calls, type Limits } from "./calls.ts";
 import { Keys } from "./keys.ts";
 import { Lease } from "./leases.ts";
 import { Maintenance } from "./maintenance.ts";
+import { asksFor } from "./options.ts";
 import { type TransportOptions, transportOptions } from "./transport.ts";
 
 /** PEM, as text or bytes: the content of a file, not its name. */
 type Pem = string | Uint8Array;
 
-/** Options of a client. An unknown option is ignored with a warning. */
+/** Options of a client. An unknown option throws if it asks for a namespace or TLS, and otherwise warns. */
 export interface EtcdOptions extends TransportOptions {
   /** Calls run as this user, even if `tls` has a client certificate. */
   readonly user?: string | undefined;
@@ -135,7 +136,15 @@ export class Etcd extends Keys implements AsyncDisposable {
 
 function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions): Calls {
   const endpoints = endpointsOf(to);
-  const options = checkProperties("the client's options", given, OPTIONS);
+  if (typeof given === "bigint") throw new TypeError("the client's options must be an object");
+  const options = checkProperties("the client's options", given, OPTIONS, (property, object) => {
+    // `grpc.credentials` replaces `tls`.
+    const tls = given.tls ?? given.grpc?.credentials;
+    return (
+      isPrefix(property, object) ||
+      asksFor(["namespace", "tls"], OPTIONS)(property, { ...object, tls })
+    );
+  });
   const { silenceTimeoutMs, sendBytesMax, receiveBytesMax } = options;
   const client = new Client({
     endpoints,
@@ -147,6 +156,11 @@ function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions
     ...transportOptions(options, { ...options, endpoints }),
   });
   return new Calls(client, options.timeoutMs ?? TIMEOUT_MS);
+}
+
+/** For a client, a prefix can only mean a namespace. */
+function isPrefix(property: string, options: Record<string, unknown>): boolean {
+  return property === "prefix" && Boolean(options[property]);
 }
 
 function endpointsOf(to: string | readonly string[] | EtcdServer): readonly string[] {
@@ -171,7 +185,12 @@ function loginOptions({ user, password }: EtcdOptions) {
 
 function tlsOptions(options: EtcdOptions, [first = ""]: readonly string[]) {
   if (!options.tls) return {};
-  const tls = checkProperties("`tls`", options.tls, TLS);
+  const tls = checkProperties(
+    "`tls`",
+    options.tls,
+    TLS,
+    asksFor(["authorities", "verification"], TLS),
+  );
   if ((tls.certificate === undefined) !== (tls.key === undefined)) {
     warn("`tls` needs both `certificate` and `key`, or neither");
   }

@@ -4,10 +4,11 @@ import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { timerDelay } from "../../base/timer-delay.ts";
 import { within } from "../../client/index.ts";
 import { untilDeleted } from "../../concurrency/key-queue.ts";
-import { aTtl, checkProperties, describe, LIMITS } from "./arguments.ts";
+import { aTtl, describe, LIMITS } from "./arguments.ts";
 import type { Calls } from "./calls.ts";
 import { EtcdError, explained, LostError, TimeoutError } from "./errors.ts";
 import { Lease } from "./leases.ts";
+import { type CallRules, checkOptions } from "./options.ts";
 import { polledSignal } from "./polled-signal.ts";
 import { enqueueAndWait, type FirstKey, RetryingCalls } from "./queue.ts";
 
@@ -22,7 +23,11 @@ export interface HoldOptions {
 }
 
 const TTL_DEFAULT = 10;
-const HOLD_OPTIONS = { ttl: aTtl, ...LIMITS };
+const HOLD: CallRules = {
+  rules: { ttl: aTtl, ...LIMITS },
+  effects: ["namespace", "lease", "wait"],
+  number: "{ ttl } or { timeoutMs }",
+};
 /** Before a holder whose watch was rejected reads its key and watches again. */
 const REWATCH_PAUSE_MS = 1000;
 const KEY_DELETED = "the key of the lock or election was deleted";
@@ -34,12 +39,13 @@ const KEY_DELETED = "the key of the lock or election was deleted";
 export function holdOptionsOf(
   first: HoldOptions | ((hold: never) => unknown) | undefined,
   second: HoldOptions | undefined,
+  all: ArrayLike<unknown>,
 ): HoldOptions {
   if (typeof first !== "function" && typeof second === "function") {
     throw new TypeError(`the work must be a function before the options, not ${describe(first)}`);
   }
   const options = typeof first === "function" ? second : first;
-  return checkProperties("the options", options, HOLD_OPTIONS) ?? {};
+  return checkOptions(options, HOLD, all) ?? {};
 }
 
 /**

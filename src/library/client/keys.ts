@@ -9,12 +9,9 @@ import {
   anArray,
   anything,
   check,
-  checkLimits,
   checkObject,
-  checkProperties,
   isObject,
   LIMITS,
-  type Misleads,
   numeric,
   optional,
   standsFor,
@@ -22,7 +19,8 @@ import {
 import type { Calls, Limits } from "./calls.ts";
 import { Election } from "./elections.ts";
 import { Hold, type HoldOptions, holdOptionsOf, waitInQueue } from "./holds.ts";
-import { type Lease, leaseIdOf, namesLease } from "./leases.ts";
+import { type Lease, leaseIdOf } from "./leases.ts";
+import { asksFor, type CallRules, checkOptions, rejectOptions } from "./options.ts";
 import { checkNamed, checkRange, keyRange, RANGE, type Range } from "./ranges.ts";
 import { Attempt, repeatedly } from "./transact.ts";
 import {
@@ -68,28 +66,45 @@ interface Limited {
 
 const aLimit = numeric((value) => (value === Infinity ? undefined : aCount(value)));
 const LIMITED_RANGE = { ...RANGE, limit: optional(aLimit) };
-const READ = { revision: optional(aCount), ...LIMITS };
-const PUT = { lease: anything, ...LIMITS };
-const WATCH = { after: aCount, previous: aBoolean, ...LIMITS };
 const TRANSACTION = { when: anArray, do: anArray, otherwise: anArray };
+const namesBranch = standsFor({
+  when: ["if", "compare", "conditions"],
+  do: ["then", "success", "steps"],
+  otherwise: ["else", "failure"],
+});
 
-/** As other clients ask for a range. A prefix that is text belongs to another call's arguments. */
-const asksForRange: Misleads = (property, options) =>
-  property === "prefix" ? options[property] === true : /^range_?end$/i.test(property);
-const namesRevision = standsFor({ revision: ["rev"] });
-const MISLEADS = {
-  range: standsFor({ limit: [] }),
-  get: (property, options) => namesRevision(property, options) || asksForRange(property, options),
-  watch: standsFor({
-    after: ["revision", "rev", "startRevision", "start_revision", "since"],
-    previous: ["prevKv", "prev_kv"],
-  }),
-  transaction: standsFor({
-    when: ["if", "compare", "conditions"],
-    do: ["then", "success", "steps"],
-    otherwise: ["else", "failure"],
-  }),
-} satisfies Record<string, Misleads>;
+const READ = { revision: optional(aCount), ...LIMITS };
+const CALLS = {
+  put: {
+    rules: { lease: anything, ...LIMITS },
+    effects: ["namespace", "condition", "expiry"],
+    number: "{ lease }",
+  },
+  get: { rules: READ, effects: ["namespace", "range", "revision"], number: "{ revision }" },
+  getAll: {
+    rules: READ,
+    effects: ["namespace", "bounds", "limit", "filter", "revision"],
+    number: "{ revision }",
+  },
+  count: {
+    rules: READ,
+    effects: ["namespace", "bounds", "filter", "revision"],
+    number: "{ revision }",
+  },
+  delete: { rules: LIMITS, effects: ["namespace", "range", "condition"], number: "{ timeoutMs }" },
+  deleteAll: {
+    rules: LIMITS,
+    effects: ["namespace", "bounds", "limit", "filter", "condition"],
+    number: "{ timeoutMs }",
+  },
+  transaction: { rules: LIMITS, effects: ["namespace", "condition", "expiry"] },
+  watch: {
+    rules: { after: aCount, previous: aBoolean, ...LIMITS },
+    effects: ["namespace", "range", "filter", "start", "previous"],
+    number: "{ after }",
+  },
+  election: { rules: {}, effects: ["namespace", "lease", "wait"] },
+} as const satisfies Record<string, CallRules>;
 
 /** The key-value API of a cluster, or of one namespace in it. */
 export class Keys {
@@ -113,7 +128,7 @@ export class Keys {
 
   /** Stores a value, and returns the new revision. */
   async put(key: Key, value: Value, options: PutOptions = {}): Promise<number> {
-    const { lease, ...limits } = checkProperties("the options", options, PUT, namesLease);
+    const { lease, ...limits } = checkOptions(options, CALLS.put, arguments);
     const request = { key: this.#at(key), value: valueBytes(value), lease: leaseIdOf(lease) };
     const { header } = await this.calls.write(KVService.put, request, limits);
     return header?.revision ?? 0;
@@ -121,7 +136,7 @@ export class Keys {
 
   /** Reads a key; undefined if it does not exist. */
   async get(key: Key, options: ReadOptions = {}): Promise<Entry | undefined> {
-    const { revision, limits } = readOptions(options, MISLEADS.get);
+    const { revision, ...limits } = checkOptions(options, CALLS.get, arguments);
     const request = { key: this.#at(key), revision };
     const { kvs } = await this.calls.read(KVService.range, request, limits);
     return kvs[0] && new Entry(kvs[0], this.#namespace.length);
@@ -134,7 +149,7 @@ export class Keys {
   ): Promise<Entry[] & { readonly revision: number }> {
     const found: Entry[] = [];
     let revision = 0;
-    for await (const page of this.#pages(range, options)) {
+    for await (const page of this.#pages(range, options, arguments)) {
       revision = page.revision;
       for (const entry of page.entries) found.push(entry);
     }
@@ -143,15 +158,15 @@ export class Keys {
 
   /** Iterates over a range of any size at one revision, with one page in memory at a time. */
   async *entries(range: Range & Limited = {}, options?: ReadOptions): AsyncGenerator<Entry> {
-    for await (const { entries } of this.#pages(range, options)) yield* entries;
+    for await (const { entries } of this.#pages(range, options, arguments)) yield* entries;
   }
 
-  async *#pages(given: Range & Limited, options: ReadOptions = {}) {
-    const { revision = 0, limits } = readOptions(options);
+  async *#pages(given: Range & Limited, options: ReadOptions | undefined, all: ArrayLike<unknown>) {
+    const { revision = 0, ...limits } = checkOptions(options, CALLS.getAll, all) ?? {};
     const range = checkRange(
-      withoutShared(given, options, "revision"),
+      withoutShared(given, options ?? {}, "revision"),
       LIMITED_RANGE,
-      MISLEADS.range,
+      standsFor({ limit: [] }),
     );
     const request = { ...keyRange(range, this.#namespace, LIMITED_RANGE), revision };
     let rest = range.limit ?? Infinity;
@@ -173,7 +188,7 @@ export class Keys {
 
   /** Counts the keys in a range. */
   async count(range: Range = {}, options: ReadOptions = {}): Promise<number> {
-    const { revision, limits } = readOptions(options);
+    const { revision, ...limits } = checkOptions(options, CALLS.count, arguments);
     const bounds = withoutShared(range, options, "revision");
     const request = { ...keyRange(bounds, this.#namespace), revision, countOnly: true };
     return (await this.calls.read(KVService.range, request, limits)).count;
@@ -182,7 +197,7 @@ export class Keys {
   /** Deletes a key, and returns whether it existed. */
   async delete(key: Key, limits?: Limits): Promise<boolean> {
     const request = { key: this.#at(key) };
-    const checked = checkLimits(limits, asksForRange);
+    const checked = checkOptions(limits, CALLS.delete, arguments);
     return (await this.calls.write(KVService.deleteRange, request, checked)).deleted > 0;
   }
 
@@ -190,7 +205,8 @@ export class Keys {
   async deleteAll(range: Range, limits?: Limits): Promise<number> {
     checkNamed(range);
     const request = keyRange(range, this.#namespace);
-    return (await this.calls.write(KVService.deleteRange, request, limits)).deleted;
+    const checked = checkOptions(limits, CALLS.deleteAll, arguments);
+    return (await this.calls.write(KVService.deleteRange, request, checked)).deleted;
   }
 
   /** Atomically runs `do` if all conditions hold, and `otherwise` if not. */
@@ -198,14 +214,20 @@ export class Keys {
     const Do extends readonly Step[] = [],
     const Otherwise extends readonly Step[] = [],
   >(transaction: Transaction<Do, Otherwise>, limits?: Limits): Promise<Outcome<Do, Otherwise>> {
-    checkObject("the transaction", transaction, TRANSACTION, MISLEADS.transaction);
+    checkObject(
+      "the transaction",
+      transaction,
+      TRANSACTION,
+      (...found) => namesBranch(...found) || asksFor(CALLS.transaction.effects)(...found),
+    );
+    const checked = checkOptions(limits, CALLS.transaction);
     const { when = [], do: steps = [], otherwise = [] } = transaction;
     const request = {
       compare: when.flatMap((condition) => comparesOf(condition, this.#namespace)),
       success: steps.map((step) => requestOf(step, this.#namespace)),
       failure: otherwise.map((step) => requestOf(step, this.#namespace)),
     };
-    const answer = await this.calls.write(KVService.txn, request, limits);
+    const answer = await this.calls.write(KVService.txn, request, checked);
     const { succeeded, responses } = answer;
     const results = (succeeded ? steps : otherwise).map((step, at) =>
       resultOf(step, responses[at], this.#namespace.length),
@@ -222,19 +244,14 @@ export class Keys {
    */
   async transact<T>(work: (tx: Attempt) => T, options: Limits = {}): Promise<Awaited<T>> {
     check("the work", work, aFunction);
-    const limits = checkLimits(options);
+    const limits = checkOptions(options, CALLS.transaction);
     const begin = (): Attempt => new Attempt(this.calls, this.#namespace, limits);
     return await repeatedly(work, begin, limits);
   }
 
   /** Watches a key or a range. Leave the loop, or close the watch, to cancel it. */
   watch(keys: Key | Range, options: WatchOptions = {}): Watch {
-    const { after, previous, ...limits } = checkProperties(
-      "the options",
-      options,
-      WATCH,
-      MISLEADS.watch,
-    );
+    const { after, previous, ...limits } = checkOptions(options, CALLS.watch, arguments);
     const request = {
       ...(isKey(keys)
         ? { key: this.#at(keys) }
@@ -262,7 +279,7 @@ export class Keys {
     first?: HoldOptions | ((lock: Hold) => T),
     second?: HoldOptions,
   ): Promise<Hold | Awaited<T>> {
-    const options = holdOptionsOf(first, second);
+    const options = holdOptionsOf(first, second, arguments);
     const own = await waitInQueue(this.calls, this.#at(name), new Uint8Array(), options);
     const lock = new Hold(this.calls, own);
     return typeof first === "function" ? Hold.during(lock, first) : lock;
@@ -270,13 +287,9 @@ export class Keys {
 
   /** The leader election under the key prefix `name/`. */
   election(name: Key): Election {
+    rejectOptions(arguments[1], CALLS.election);
     return new Election(this.calls, this.#at(name));
   }
-}
-
-function readOptions(options: ReadOptions, misleads = namesRevision) {
-  const { revision, ...limits } = checkProperties("the options", options, READ, misleads);
-  return { revision, limits };
 }
 
 /** One object may be both the range and the options, so that an option in the range has its effect. */

@@ -2,9 +2,10 @@
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
 import { leaseRenewals } from "../../client/index.ts";
-import { aTtl, check, checkLimits, describe, isObject, standsFor, warn } from "./arguments.ts";
+import { aTtl, check, describe, isObject, warn } from "./arguments.ts";
 import type { Calls, Limits } from "./calls.ts";
 import { ClosedError, LostError, NotFoundError, TimeoutError, UnavailableError } from "./errors.ts";
+import { checkOptions, READ } from "./options.ts";
 import { polledSignal } from "./polled-signal.ts";
 
 /** A grant that took longer than this share of the TTL is renewed before it is handed out. */
@@ -45,7 +46,7 @@ export class Lease implements AsyncDisposable {
   /** @internal */
   static async grant(calls: Calls, seconds: number, options?: Limits): Promise<Lease> {
     const ttl = check("the TTL", seconds, aTtl);
-    const limits = checkLimits(options);
+    const limits = checkOptions(options, READ);
     let sentMs = performance.now();
     // A retry may leave an unused lease behind, which expires.
     const { ID, TTL } = await calls.read(LeaseService.leaseGrant, { TTL: ttl }, limits);
@@ -101,9 +102,6 @@ export class Lease implements AsyncDisposable {
     }
   }
 }
-
-/** Without its lease, a key would never expire. */
-export const namesLease = standsFor({ lease: ["ttl", "TTL", "leaseId", "leaseID"] });
 
 /**
  * The ID of a `lease` option; undefined for none.

@@ -2,6 +2,7 @@
 
 import { prefixEnd, ZERO_BYTE } from "../../base/prefix-end.ts";
 import { anything, checkObject, type Misleads, type Rules, standsFor } from "./arguments.ts";
+import { asksFor } from "./options.ts";
 import { isKey, type Key, keyBytes } from "./values.ts";
 
 /** A key range: the keys that match all given bounds; all keys if there is none. */
@@ -23,11 +24,15 @@ const namesBound = standsFor({
   "": ["revision", "rev", "offset", "reverse", "sort", "order", "sortOrder", "sortTarget"],
 });
 
+const narrows = asksFor(["namespace", "filter"]);
+
 /** In a range with an open end, any other key may be meant as that bound. */
 const misleadsRange: Misleads = (property, range) => {
   const { prefix, from, to } = range;
   const isOpen = prefix === undefined && (from === undefined || to === undefined);
-  return namesBound(property, range) || (isOpen && isKey(range[property]));
+  return (
+    namesBound(property, range) || narrows(property, range) || (isOpen && isKey(range[property]))
+  );
 };
 
 /**
@@ -41,7 +46,7 @@ export function checkRange<T extends Range>(range: T, rules = RANGE, misleads?: 
 }
 
 /** For a call that returns or changes all keys of its range. */
-export const namesLimit: Misleads = standsFor({ "": ["limit"] });
+export const namesLimit: Misleads = asksFor(["limit"]);
 
 /** As the protocol has it: an end of one zero byte means that there is none. */
 export interface KeyRange {
@@ -79,7 +84,7 @@ function later(one: Uint8Array, other: Uint8Array): Uint8Array {
  * @throws {TypeError}
  */
 export function checkNamed(range: Range): void {
-  const { prefix, from, to } = checkRange(range, RANGE, namesLimit) ?? {};
+  const { prefix, from, to } = checkRange(range, RANGE, asksFor(["limit", "condition"])) ?? {};
   if (prefix !== undefined || from !== undefined || to !== undefined) return;
   throw new TypeError('name a prefix, or `from` and `to`; { prefix: "" } means every key');
 }

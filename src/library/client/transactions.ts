@@ -9,7 +9,8 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { aBoolean, aCount, anything, checkObject, converting, standsFor } from "./arguments.ts";
-import { type Lease, leaseIdOf, namesLease } from "./leases.ts";
+import { type Lease, leaseIdOf } from "./leases.ts";
+import { asksFor } from "./options.ts";
 import { checkNamed, checkRange, keyRange, namesLimit, RANGE, type Range } from "./ranges.ts";
 import { Entry, type Key, keyBytes, type Value, valueBytes } from "./values.ts";
 
@@ -86,7 +87,7 @@ export function comparesOf(condition: Condition, namespace: Uint8Array): Init<Co
     "a condition",
     condition,
     CONDITION,
-    misleadsCondition,
+    (...found) => misleadsCondition(...found) || asksFor(["namespace", "range"])(...found),
   );
   const key = Buffer.concat([namespace, keyBytes(condition.key)]);
   const { EQUAL, NOT_EQUAL } = CompareResult;
@@ -109,13 +110,13 @@ const STEP = { ...Object.fromEntries(VERBS.map((verb) => [verb, anything])), ...
 /** @throws {TypeError} for a step that does not say one thing */
 export function requestOf(step: Step, namespace: Uint8Array): Init<RequestOp> {
   const at = (key: Key): Uint8Array => Buffer.concat([namespace, keyBytes(key)]);
-  checkObject("a step", step, STEP, namesLease);
+  checkObject("a step", step, STEP, asksFor(["namespace", "condition", "expiry"], PUT));
   const [verb, ...others] = VERBS.filter((name) => name in step);
   if (verb === undefined || others.length > 0) {
     throw new TypeError(`a step has one of ${VERBS.join(", ")}`);
   }
   if (verb !== "put")
-    checkObject("a step", step, { [verb]: anything }, standsFor({ "": ["prefix"] }));
+    checkObject("a step", step, { [verb]: anything }, asksFor(["range", "bounds", "limit"]));
   if ("get" in step) return { requestRange: { key: at(step.get) } };
   if ("getAll" in step)
     return { requestRange: keyRange(checkRange(step.getAll, RANGE, namesLimit), namespace) };

@@ -8,6 +8,7 @@ import {
   SEND_BYTES_MAX_DEFAULT,
 } from "../../client/index.ts";
 import { advisory, anArray, check, checkProperties, isObject, rule, warn } from "./arguments.ts";
+import { asksFor } from "./options.ts";
 
 /** How calls reach the cluster. Failover, retries and login are the same on both transports. */
 export interface TransportOptions {
@@ -56,7 +57,15 @@ export function transportOptions(
 ): Pick<ClientOptions, "dialer" | "tls" | "sendBytesMax" | "ignoresProxy"> {
   const { endpoints, tls } = others;
   check("`transport`", transport, aTransport);
-  checkProperties("`grpc`", grpc, GRPC);
+  checkProperties(
+    "`grpc`",
+    grpc,
+    GRPC,
+    (property, object) =>
+      others.tls === undefined &&
+      grpc?.credentials === undefined &&
+      (asksFor(["tls"])(property, object) || /^(?:tls|(?:channel)?cred)/i.test(property)),
+  );
   if (transport === "builtin") {
     if (grpc === undefined) return {};
     throw new TypeError('`grpc` options need the transport "grpc-js"');

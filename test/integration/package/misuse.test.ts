@@ -80,12 +80,156 @@ test.each<[string, () => unknown]>([
   expect((await etcd.getAll()).revision).toBe(revision);
 });
 
+const NAMESPACE = [{ namespace: "n/" }, { key_prefix: "n/" }];
+const CONDITIONAL = [{ revision: 0 }, { exists: false }, { ifVersion: 1 }, { dryRun: true }];
+const EXPIRING = [{ ttl: 5 }, { leaseId: 7n }, { expiresIn: 5 }];
+const WRITE = [...CONDITIONAL, ...EXPIRING];
+const NUMBERS = [3, "3"];
+const NARROWER = [{ prefix: "b" }, { to: "b" }];
+const WAIT = [
+  ...NAMESPACE,
+  ...NUMBERS,
+  0,
+  { timeout: 0 },
+  { wait: false },
+  { timeoutMS: 0 },
+  { lease: 7n },
+];
+const work = (): void => {};
+const all = { prefix: "a" };
+const endpoint = (): string => server.clientUrls[0] ?? "";
+
+/** Each method with the options whose effect it would lose. All but the last three reject a bigint. */
+const METHODS: Record<string, [(options: never) => unknown, unknown[]]> = {
+  put: [
+    (o) => etcd.put("a", 1, o),
+    [...NAMESPACE, ...WRITE, ...NUMBERS, { laese: 7n }, new Date()],
+  ],
+  get: [(o) => etcd.get("a", o), [...NAMESPACE, ...NUMBERS, { rev: 1 }, { recursive: true }]],
+  getAll: [(o) => etcd.getAll(all, o), [...NAMESPACE, ...NUMBERS, ...NARROWER, { limit: 1 }]],
+  entries: [(o) => etcd.entries(all, o).next(), [...NAMESPACE, ...NUMBERS, ...NARROWER]],
+  count: [(o) => etcd.count(all, o), [...NAMESPACE, ...NUMBERS, ...NARROWER]],
+  delete: [(o) => etcd.delete("a", o), [...NAMESPACE, ...NUMBERS, ...CONDITIONAL]],
+  deleteAll: [
+    (o) => etcd.deleteAll(all, o),
+    [...NAMESPACE, ...CONDITIONAL, ...NARROWER, { limit: 1 }],
+  ],
+  transaction: [
+    (o) => etcd.transaction({ do: [{ put: "a", value: 1 }] }, o),
+    [...NAMESPACE, ...WRITE],
+  ],
+  transact: [(o) => etcd.transact((tx) => tx.put("a", 1), o), [...NAMESPACE, ...WRITE]],
+  "tx.put": [(o) => etcd.transact((tx) => tx.put("a", 1, o)), [...WRITE, ...NUMBERS]],
+  watch: [
+    (o) => etcd.watch("a", o).close(),
+    [...NAMESPACE, ...NUMBERS, { start_revision: 1 }, { noPut: true }],
+  ],
+  lock: [(o) => etcd.lock("l", work, o), WAIT],
+  campaign: [(o) => etcd.election("e").campaign("v", work, o), WAIT],
+  leader: [(o) => etcd.election("e").leader(o), []],
+  observe: [
+    (o) =>
+      etcd
+        .election("e")
+        .observe(js(typeof o === "bigint" ? o : { signal: AbortSignal.abort() }))
+        .next(),
+    [],
+  ],
+  lease: [(o) => etcd.lease(5, o).then((lease) => lease.release()), []],
+  enable: [(o) => etcd.auth.enable(o), WRITE],
+  disable: [(o) => etcd.auth.disable(o), WRITE],
+  addUser: [(o) => etcd.auth.addUser("u", {}, o), WRITE],
+  removeUser: [(o) => etcd.auth.removeUser("none", o), WRITE],
+  setPassword: [(o) => etcd.auth.setPassword("none", "p", o), WRITE],
+  users: [(o) => etcd.auth.users(o), []],
+  rolesOf: [(o) => etcd.auth.rolesOf("u", o), []],
+  grant: [(o) => etcd.auth.grant("u", "r", o), WRITE],
+  revoke: [(o) => etcd.auth.revoke("u", "r", o), WRITE],
+  addRole: [(o) => etcd.auth.addRole("r", o), WRITE],
+  removeRole: [(o) => etcd.auth.removeRole("r", o), WRITE],
+  roles: [(o) => etcd.auth.roles(o), []],
+  allow: [(o) => etcd.auth.allow("r", "read", "a", o), [...WRITE, ...NAMESPACE, { prefix: true }]],
+  forbid: [(o) => etcd.auth.forbid("r", "a", o), [...WRITE, ...NAMESPACE, { prefix: true }]],
+  members: [(o) => etcd.maintenance.members(o), []],
+  status: [(o) => etcd.maintenance.status(endpoint(), o), []],
+  compact: [(o) => etcd.maintenance.compact(1, o), CONDITIONAL],
+  defragment: [(o) => etcd.maintenance.defragment(endpoint(), o), CONDITIONAL],
+  snapshot: [
+    async (o) => {
+      for await (const _ of etcd.maintenance.snapshot(o));
+    },
+    [],
+  ],
+  constructor: [
+    (o) => new Etcd("a:1", o).close(),
+    [
+      ...NAMESPACE,
+      { prefix: "n/" },
+      { credentials: {} },
+      { ssl: true },
+      { tsl: {} },
+      { tls: { ca: PEM } },
+      { grpc: { creds: {} } },
+    ],
+  ] as [(options: never) => unknown, unknown[]],
+  election: [(o) => Reflect.apply(etcd.election, etcd, ["e", o]), NAMESPACE],
+  "tx.get": [(o) => etcd.transact((tx) => Reflect.apply(tx.get, tx, ["a", o])), [{ revision: 1 }]],
+  "tx.delete": [(o) => etcd.transact((tx) => Reflect.apply(tx.delete, tx, ["a", o])), CONDITIONAL],
+};
+const WITHOUT_OPTIONS = ["election", "tx.get", "tx.delete"];
+
+test("the table has every method", () => {
+  const objects = [
+    Object.getPrototypeOf(etcd),
+    etcd,
+    etcd.auth,
+    etcd.maintenance,
+    etcd.election("e"),
+  ];
+  const names = objects.flatMap((each) => Object.getOwnPropertyNames(Object.getPrototypeOf(each)));
+  expect(names.filter((name) => !Object.hasOwn(METHODS, name))).toEqual(["namespace", "close"]);
+});
+
+test.each(Object.entries(METHODS))(
+  "%s rejects the options whose effect it would lose",
+  async (name, [call, wrong]) => {
+    vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+    onTestFinished(() => void vi.restoreAllMocks());
+    const isRejected = async (options: unknown): Promise<boolean> =>
+      (async () => call(js(options)))().then(
+        () => false,
+        (error) => error instanceof TypeError,
+      );
+    const { revision } = await etcd.getAll();
+    const accepted: unknown[] = [];
+    for (const options of WITHOUT_OPTIONS.includes(name) ? wrong : [...wrong, 7n])
+      if (!(await isRejected(options))) accepted.push(options);
+    expect([accepted, (await etcd.getAll()).revision]).toEqual([[], revision]);
+    expect(await isRejected({ comment: "x", namespace: "", ttl: undefined, rev: null })).toBe(
+      false,
+    );
+  },
+);
+
+test("methods work as callbacks of map, and with options that they share", async () => {
+  vi.spyOn(process, "emitWarning").mockImplementation(() => {});
+  onTestFinished(() => void vi.restoreAllMocks());
+  const keys = ["m/1", "m/2"];
+  await using lease = await etcd.lease(30);
+  const shared = js({ lease, prefix: "m/", timeout: 5000 });
+  for (const key of keys) await etcd.put(key, key, shared);
+  const entries = await Promise.all(keys.map(js(etcd.get.bind(etcd))));
+  expect(entries).toMatchObject(keys.map((text) => ({ text })));
+  expect(await etcd.count(shared, shared)).toBe(2);
+  expect(await Promise.all(keys.map(js(etcd.delete.bind(etcd))))).toEqual([true, true]);
+});
+
 const channel = (channelOptions: object) => ({ grpc: { channelOptions: js(channelOptions) } });
 
 test.each<[string, () => unknown]>([
   ["ignoring `hosts`, `username`", () => new Etcd(server, js({ hosts: [], username: "ann" }))],
   ["needs a `user`", () => new Etcd(server, { password: "secret" })],
-  ["ignoring `ca`", () => new Etcd("a:1", js({ tls: { ca: PEM } }))],
+  ["ignoring `ca`", () => new Etcd("a:1", js({ tls: { ca: PEM, authorities: PEM } }))],
   ["content of a PEM file", () => new Etcd("a:1", { tls: { authorities: "ca.crt" } })],
   ["both `certificate` and `key`", () => new Etcd("a:1", { tls: { certificate: PEM } })],
   ["not encrypted", () => new Etcd("http://a:1", { tls: { authorities: PEM } })],
