@@ -3,7 +3,7 @@
 import { once } from "node:events";
 import * as http2 from "node:http2";
 import { type AddressInfo, createServer, type Server, type Socket } from "node:net";
-import { afterEach, beforeEach, describe, expect, test } from "vitest";
+import { afterEach, beforeEach, describe, expect, onTestFinished, test, vi } from "vitest";
 import { FakeServer } from "../../test/integration/golden/fake-server.ts";
 import { transports } from "../../test/support/harness/transports.ts";
 import { KVService, RangeResponse } from "../api/gen/etcdserverpb.ts";
@@ -468,6 +468,24 @@ describe("on the built-in transport, with a peer of bytes", () => {
     });
   });
 });
+
+test.each(transports)(
+  "on $transport, a name's second address serves while its first is frozen",
+  async ({ on }) => {
+    const server = await FakeServer.start();
+    onTestFinished(() => server.stop());
+    server.answer(KVService.range, { count: 3 });
+    const port = Number(server.endpoint.split(":").at(-1));
+    const frozen = createServer((socket) => void socket.on("error", () => {}).resume());
+    onTestFinished(() => void frozen.close());
+    await once(frozen.listen(port, "127.0.0.2"), "listening");
+    const found = ["127.0.0.2", "127.0.0.1"].map((address) => ({ address, family: 4 }));
+    const lookup = vi.spyOn(await import("../platform/name-resolver.ts"), "addressesOf");
+    onTestFinished(() => lookup.mockRestore());
+    lookup.mockResolvedValue(found);
+    expect(told(await range(open(`members.test:${port}`, on)))).toMatchObject({ count: 3 });
+  },
+);
 
 test.each(transports)(
   "on $transport, a refused dial has the text of Go's library",

@@ -5,20 +5,25 @@ import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 
 const NEW_SOCKETS = "net.client.socket";
+/** One for all captures: a dial that starts within another one belongs only to the inner one. */
+const scope = new AsyncLocalStorage<object>();
+const captures = new Set<object>();
 
 /**
  * Runs `work`, and reports the client sockets that it opens, also asynchronously, until the
  * returned function is called.
  */
 export function captureSockets(work: () => void, onSocket: (socket: Socket) => void): () => void {
-  const scope = new AsyncLocalStorage<true>();
   const listener = (message: unknown): void => {
-    if (scope.getStore() === true) onSocket((message as { socket: Socket }).socket);
+    if (scope.getStore() === listener) onSocket((message as { socket: Socket }).socket);
   };
   subscribe(NEW_SOCKETS, listener);
-  scope.run(true, work);
+  captures.add(listener);
+  scope.run(listener, work);
   return () => {
     unsubscribe(NEW_SOCKETS, listener);
-    scope.disable();
+    captures.delete(listener);
+    // Before Node 24, an enabled storage slows down every promise of the process.
+    if (captures.size === 0) scope.disable();
   };
 }
