@@ -9,6 +9,9 @@ import {
   FRAME_WINDOW_UPDATE,
 } from "../../http2/frames.ts";
 import { type GrpcEndpointOptions, HeldBytes, type Method } from "./index.ts";
+import { Intake, Usage } from "./intake.ts";
+import { defaultLimits } from "./limits.ts";
+import { Admission, type QueuedRequest, RequestQueue } from "./request-queue.ts";
 import {
   data,
   frame,
@@ -119,6 +122,26 @@ test("large requests wait at the client, and all succeed later", async () => {
   expect(await Promise.all(sent)).toEqual(ids.map(() => "0"));
   expect(initialWindows(client).at(-1)).toBe(65_536);
   expect([waiting.total, served.endpoint.heldBytes]).toEqual([0, 0]);
+});
+
+test("a large request returns its share of the budget when it starts or is canceled", () => {
+  const limits = { ...defaultLimits, heldBytesMax: 48 * MB };
+  const turns = new Intake(new ManualClock(), () => false);
+  const admission = new Admission(limits, turns, new HeldBytes(), () => false);
+  const granted: QueuedRequest[] = [];
+  const widen = (each: QueuedRequest) => void granted.push(each);
+  const host = { limits, nowMs: () => 0, widen, setInitialWindow() {} };
+  const queue = new RequestQueue(host, admission, new Usage());
+  const requests = Array.from({ length: 5 }, () => ({ startRequest() {} }));
+  for (const each of requests) queue.requestWindow(each, MB, false);
+  expect(granted).toHaveLength(2);
+  queue.remove(granted[0] as QueuedRequest);
+  expect(granted).toHaveLength(3);
+  queue.add(granted[1] as QueuedRequest, MB);
+  queue.takeHeld();
+  expect(granted).toHaveLength(4);
+  for (const each of requests) queue.remove(each);
+  expect(admission.grantedBytes).toBe(0);
 });
 
 test("a renewal stream keeps a window when windows are narrowed", async () => {

@@ -1,4 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Backpressure by stream, for one connection (ADR 30).
+//
+// A busy server must stop taking requests, but it cannot just stop reading the socket: lease renewals,
+// probes and cancellations share the connection with the flood, and would wait behind it. So the
+// connection is read, and only the start of its requests is delayed, in two places:
+//
+// - A complete request waits in this queue. Connections with waiting requests are served in rotation
+//   (`intake.ts`); in one "turn" of that rotation, a connection starts about 64 KiB of requests.
+// - A request that is larger than its stream's window waits at the client. It is "granted" the rest of
+//   the window while the granted requests of the thread fit a budget, and returns its share when it
+//   starts or is canceled.
+//
+// For example, a client sends 50 puts of 1 MB to a busy server whose budget is 3 MB. The server receives
+// two of them and 64 KiB of each other one, and keeps responding to renewals. Each put that starts lets
+// one more arrive. While a connection has a backlog, its new streams get a window of only 1 KiB, so
+// further requests stay in the client's memory.
 
 import type { HeldBytes } from "./held-bytes.ts";
 import type { Intake, Usage, Waiting } from "./intake.ts";
@@ -6,16 +23,20 @@ import type { H2Limits } from "./limits.ts";
 
 /** Requests that a connection starts in one turn, in bytes. */
 const TURN_BYTES = 64 * 1024;
-/** What a request adds to its message: in a turn for its frames, and in memory for its objects. */
+/** Bytes charged in a turn for each request's frames, in addition to its message. */
 const FRAMES_BYTES = 64;
+/** Memory counted for each request's objects, in addition to its message. */
 const OBJECTS_BYTES = 1024;
-/** The same in a turn of a server that stays busy: a full turn can be more than a slow cluster applies. */
+/**
+ * Bytes charged for each request while the server stays busy, so that a connection starts at most 16 at
+ * a time: a full turn can be more than a slow cluster applies.
+ */
 const BUSY_FRAMES_BYTES = 4096;
 /** A connection whose waiting requests take more memory gets narrow stream windows. */
 const BACKLOG_BYTES = 2 * 1024 * 1024;
 /** The initial window on a connection with a backlog of requests: enough for renewals and probes. */
 const NARROW_WINDOW_BYTES = 1024;
-/** The one on a connection that has sent a large request and has no backlog: it saves a round trip. */
+/** The initial window on a connection that has sent a large request and has no backlog: it saves a round trip. */
 const WIDE_WINDOW_BYTES = 2 * 1024 * 1024;
 /** Large requests that a thread receives concurrently, beyond one per connection. */
 const GRANTED_BYTES_MAX = 16 * 1024 * 1024;
@@ -69,10 +90,7 @@ export interface QueueHost<Request> {
   setInitialWindow(bytes: number): void;
 }
 
-/**
- * Backpressure by stream, for one connection (ADR 30). Complete requests wait here while the server is
- * busy. Large ones wait at their client, which gets the window for them when earlier ones have started.
- */
+/** The requests of one connection that wait for their start, or for their window. */
 export class RequestQueue<Request extends QueuedRequest> implements Waiting {
   readonly #host: QueueHost<Request>;
   readonly #admission: Admission;
