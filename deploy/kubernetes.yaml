@@ -56,8 +56,12 @@ spec:
     spec:
       # Variables for the service "etcd" would begin like those of etcd's flags.
       enableServiceLinks: false
-      # Up to 150 s for the preStop hook, and 30 s for the server.
-      terminationGracePeriodSeconds: 180
+      serviceAccountName: etcd
+      automountServiceAccountToken: false
+      # The preStop hook waits for as long as the quorum needs this member.
+      terminationGracePeriodSeconds: 31536000
+      # Lets the hook kill a server that does not stop.
+      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379
@@ -125,6 +129,7 @@ spec:
             timeoutSeconds: 15
             periodSeconds: 1
             failureThreshold: 300
+            terminationGracePeriodSeconds: 30
           readinessProbe:
             httpGet: { path: /readyz, port: metrics }
             timeoutSeconds: 15
@@ -134,10 +139,21 @@ spec:
             timeoutSeconds: 15
             periodSeconds: 10
             failureThreshold: 6
+            terminationGracePeriodSeconds: 30
           resources:
             requests: { cpu: 500m, memory: 512Mi }
           volumeMounts:
             - { name: data, mountPath: /var/lib/etcd }
+            - { name: account, mountPath: /etc/etcd/account, readOnly: true }
+      volumes:
+        # For the hook, which asks whether the StatefulSet or the namespace is being deleted.
+        - name: account
+          projected:
+            sources:
+              - serviceAccountToken: { path: token }
+              - configMap: { name: kube-root-ca.crt }
+              - downwardAPI:
+                  items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]
   volumeClaimTemplates:
     - metadata:
         name: data
@@ -147,6 +163,28 @@ spec:
           # Needs twice the database, 1 GB for the WAL, and one more database per backup. Backups are
           # deleted early to fit: this holds all 48 up to 180 MB, and two at the default quota of 2 GiB.
           requests: { storage: 10Gi }
+---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: etcd
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: etcd
+rules:
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get] }
+  # A Role grants this only for its own namespace.
+  - { apiGroups: [""], resources: [namespaces], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: etcd
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd }
+subjects:
+  - { kind: ServiceAccount, name: etcd }
 ---
 apiVersion: v1
 kind: ServiceAccount
@@ -180,8 +218,8 @@ roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd-controlle
 subjects:
   - { kind: ServiceAccount, name: etcd-controller }
 ---
-# With the update strategy OnDelete, this restarts outdated pods one at a time, and a ready one only if
-# the others are a quorum.
+# Replaces outdated pods that are down. With the update strategy OnDelete, it also restarts the ready
+# ones, one at a time.
 apiVersion: apps/v1
 kind: Deployment
 metadata:

@@ -8,7 +8,8 @@ import type { Scaler } from "./scaler.ts";
 import { type Status, serveStatus } from "./status-server.ts";
 
 const BUSY_PAUSE_MS = 500;
-const IDLE_PAUSE_MS = 5000;
+/** Short enough to undo `kubectl scale --replicas 0` before the pods take it for a shutdown. */
+const IDLE_PAUSE_MS = 2000;
 
 export interface ControllerOptions {
   readonly step: () => Promise<Status>;

@@ -7,8 +7,11 @@ import { errorText } from "../base/error-text.ts";
 import { httpRequest } from "../platform/http-request.ts";
 
 const REQUEST_MS_MAX = 10_000;
+const UNAUTHORIZED = 401;
 const NOT_FOUND = 404;
 const CONFLICT = 409;
+/** By how much the clocks of a node and of the API server may differ. */
+const CLOCK_SKEW_MS_MAX = 60_000;
 
 export interface ApiAddress {
   readonly host: string;
@@ -61,6 +64,25 @@ export class KubernetesApi {
     }
   }
 
+  /** The object of the pod's namespace itself. */
+  namespace<T>(): Promise<T> {
+    return this.#call("GET", "");
+  }
+
+  /**
+   * Whether the API has rejected a token that has not expired. The kubelet does not renew the token of
+   * a terminating pod.
+   */
+  isRevocation(error: unknown): boolean {
+    if (!(error instanceof ApiError) || error.status !== UNAUTHORIZED) return false;
+    try {
+      const claims = Buffer.from(this.#read("token").split(".")[1] ?? "", "base64url");
+      return JSON.parse(claims.toString()).exp * 1000 > Date.now() + CLOCK_SKEW_MS_MAX;
+    } catch {
+      return false;
+    }
+  }
+
   patch<T>(object: string, patch: object): Promise<T> {
     return this.#call("PATCH", object, patch, "merge-patch+json");
   }
@@ -84,24 +106,27 @@ export class KubernetesApi {
     return this.#call("DELETE", object, { preconditions: { uid } });
   }
 
+  /** Not cached, since the kubelet replaces the token before it expires. */
+  #read(file: string): string {
+    return readFileSync(join(this.#address.accountDir, file), "utf8").trim();
+  }
+
   async #call<T>(method: string, object: string, content?: object, type = "json"): Promise<T> {
-    const { host, port, accountDir } = this.#address;
-    // The kubelet replaces the token before it expires.
-    const read = (file: string): string => readFileSync(join(accountDir, file), "utf8").trim();
+    const { host, port } = this.#address;
     const group = object.startsWith("statefulsets/") ? "apis/apps/v1" : "api/v1";
     const body = content && JSON.stringify(content);
     const { status, text } = await httpRequest({
       address: { host, port: Number(port) },
       method,
-      path: `/${group}/namespaces/${read("namespace")}/${object}`,
+      path: `/${group}/namespaces/${this.#read("namespace")}${object && `/${object}`}`,
       headers: {
-        authorization: `Bearer ${read("token")}`,
+        authorization: `Bearer ${this.#read("token")}`,
         "content-type": `application/${type}`,
         // Node does not frame the body of a DELETE by itself.
         "content-length": `${Buffer.byteLength(body ?? "")}`,
       },
       body,
-      tls: { ca: read("ca.crt") },
+      tls: { ca: this.#read("ca.crt") },
       timeoutMs: REQUEST_MS_MAX,
       agent: globalAgent,
     }).catch((cause: unknown) => {

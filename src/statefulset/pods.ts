@@ -9,6 +9,7 @@ const PROBLEM_LENGTH_MAX = 400;
 export interface Pod {
   readonly uid: string;
   readonly revision: string;
+  readonly isTerminating: boolean;
   readonly isServerRunning: boolean;
   readonly isReady: boolean;
   /** Why it is not scheduled, or why a container does not run. */
@@ -21,13 +22,21 @@ export interface Template {
   /** The chart's hash of it. */
   readonly hash: string | undefined;
   readonly pods: number;
-  /** Whether Kubernetes restarts the pods itself. */
+  /** Whether Kubernetes restarts the ready pods itself. */
   readonly isRollingUpdate: boolean;
+  /** Pods below this ordinal keep their template, also if they are deleted. */
+  readonly partition: number;
 }
 
 interface StatefulSetObject {
   readonly metadata: Metadata;
-  readonly spec: { readonly replicas: number; readonly updateStrategy: { readonly type: string } };
+  readonly spec: {
+    readonly replicas: number;
+    readonly updateStrategy: {
+      readonly type: string;
+      readonly rollingUpdate?: { readonly partition?: number };
+    };
+  };
   readonly status?: { readonly observedGeneration?: number; readonly updateRevision?: string };
 }
 
@@ -72,14 +81,15 @@ export class Pods {
       hash: metadata.annotations?.["etcdx/template"],
       pods: spec.replicas,
       isRollingUpdate: spec.updateStrategy.type !== "OnDelete",
+      partition: spec.updateStrategy.rollingUpdate?.partition ?? 0,
     };
   }
 
-  /** By ordinal; undefined for a pod that is missing or terminating. */
+  /** By ordinal; undefined for a pod that is missing. */
   list(count: number): Promise<(Pod | undefined)[]> {
     const read = async (ordinal: number) => {
       const pod = await this.#api.find<PodObject>(`pods/${this.#name}-${ordinal}`);
-      return pod === undefined || pod.metadata.deletionTimestamp ? undefined : describePod(pod);
+      return pod && describePod(pod);
     };
     return Promise.all(Array.from({ length: count }, (_, ordinal) => read(ordinal)));
   }
@@ -113,6 +123,7 @@ function describePod({ metadata, status = {} }: PodObject): Pod {
   return {
     uid: metadata.uid,
     revision: metadata.labels?.["controller-revision-hash"] ?? "",
+    isTerminating: metadata.deletionTimestamp !== undefined,
     isServerRunning: server?.state?.running !== undefined,
     isReady: condition("Ready")?.status === "True",
     problem: lines?.join(" ").slice(-PROBLEM_LENGTH_MAX),

@@ -1,77 +1,115 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// The preStop hook of a member's pod (ADR 59).
+//
+// Kubernetes terminates pods without regard to the quorum: a rolling update takes pod 2 while pod 1
+// is down, and a replaced StatefulSet takes all three together. A termination cannot be refused, but
+// the server gets SIGTERM only after this hook has ended. So the hook polls every pod's metrics port,
+// and ends when the members that stay are a quorum. It has no time limit.
+//
+// Each hook also listens on a port, by which the others see that its pod is terminating. For example,
+// all three pods are terminating. Pod 2 counts on the lower pods, and stops. Pod 1 can count only on
+// pod 0, so it waits until the new pod 2 is ready. Pod 0 waits for both. If the release was
+// uninstalled, no new pod will come. The pods look the same in both cases, so a waiting hook asks the
+// Kubernetes API (`pod-fate.ts`).
+//
+// `core/scaling/termination.ts` has the decision. This file observes, and measures for how long a
+// finding has held.
 
 import { setTimeout as delay } from "node:timers/promises";
-import { type TerminationStep, terminationStep } from "../core/scaling/index.ts";
-import { answerOf, memberMetrics } from "./probes.ts";
+import { type Fate, type TerminationView, terminationStep } from "../core/scaling/index.ts";
+import { type MemberMetrics, memberMetrics, type ProbeResult, probe } from "./probes.ts";
 import { serveStatus } from "./status-server.ts";
 
-/** 30 s less than the pods' grace period, which leaves the server time to stop. */
-const WAIT_MS_MAX = 150_000;
-/** For how long each finding must hold before the server stops. */
-const STEADY_MS_MIN: Readonly<Record<TerminationStep, number>> = {
-  // Longer than a server stays ready after its hook has ended; Services drop the pod meanwhile.
-  stop: 3000,
-  // Longer than an election.
-  "no quorum": 10_000,
-  // An overloaded cluster may still have its quorum.
-  unknown: 60_000,
-  wait: Number.POSITIVE_INFINITY,
-};
 const PAUSE_MS = 500;
 
 export interface PreStopOptions {
   readonly ordinal: number;
   readonly metricsUrls: readonly string[];
-  /** On its port, each pod responds while it is terminating. */
+  /** The URL that a terminating pod serves, so that other pods can detect it. All use the same port. */
   readonly statusUrl: URL;
+  readonly fate: () => Promise<Fate>;
 }
 
-/** Waits until the server of this terminating pod may stop. Returns false if the time is up. */
-export async function awaitStop(options: PreStopOptions): Promise<boolean> {
+export interface PreStopTime {
+  nowMs(): number;
+  pause(ms: number): Promise<unknown>;
+}
+
+/** Waits until the server of this terminating pod may stop, and returns the reason. */
+export async function awaitStop(
+  options: PreStopOptions,
+  time: PreStopTime = { nowMs: () => performance.now(), pause: delay },
+): Promise<string> {
   const server = await serveStatus(options.statusUrl, () => ({
     kind: "done",
     text: "terminating",
   }));
   try {
-    const endMs = performance.now() + WAIT_MS_MAX;
-    let steady = { step: "wait", sinceMs: 0 };
-    for (; performance.now() < endMs; await delay(PAUSE_MS)) {
-      const startMs = performance.now();
-      const step = await nextStep(options);
-      if (step !== steady.step) steady = { step, sinceMs: startMs };
-      if (startMs - steady.sinceMs >= STEADY_MS_MIN[step]) return true;
+    let steady = { finding: "", sinceMs: 0 };
+    let committed = Number.POSITIVE_INFINITY;
+    for (; ; await time.pause(PAUSE_MS)) {
+      // Before the probes, whose results must be fresh. An ordinary restart does not need the API.
+      const fate = ["", "replaceable"].includes(steady.finding) ? "unknown" : await options.fate();
+      const startMs = time.nowMs();
+      const { metrics, ...pods } = await observe(options);
+      const isCommitting = metrics !== undefined && metrics.committed > committed;
+      committed = metrics?.committed ?? committed;
+      const { finding, steadyMs } = terminationStep({ ...pods, isCommitting, fate });
+      if (finding !== steady.finding) steady = { finding, sinceMs: startMs };
+      if (startMs - steady.sinceMs >= steadyMs) return finding;
     }
-    return false;
   } finally {
     server.close().closeAllConnections();
   }
 }
 
-async function nextStep({
-  ordinal,
-  metricsUrls,
-  statusUrl,
-}: PreStopOptions): Promise<TerminationStep> {
-  const statusUrls = metricsUrls.map((url) => `http://${new URL(url).hostname}:${statusUrl.port}`);
-  const metricsOf = (at: number) => memberMetrics(metricsUrls[at] ?? "");
-  const [own, readiness, termination] = await Promise.all([
-    metricsOf(ordinal),
-    Promise.all(metricsUrls.map(answerOf)),
-    Promise.all(statusUrls.map(answerOf)),
+type Observation = Omit<TerminationView, "isCommitting" | "fate"> & {
+  /** Of this pod's server. */
+  readonly metrics: MemberMetrics | undefined;
+};
+
+async function observe({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Promise<Observation> {
+  const readinessOf = (url: string, at: number) => (at === ordinal ? undefined : probe(url));
+  const terminationOf = (url: string, at: number) =>
+    at === ordinal ? "ok" : probe(`http://${new URL(url).hostname}:${statusUrl.port}`);
+  const [{ result, metrics }, others, termination] = await Promise.all([
+    observeOwn(metricsUrls[ordinal]),
+    Promise.all(metricsUrls.map(readinessOf)),
+    Promise.all(metricsUrls.map(terminationOf)),
   ]);
-  const ready = ordinalsWith(readiness, true);
-  const known = own ?? (ready[0] === undefined ? undefined : await metricsOf(ready[0]));
-  return terminationStep({
+  const readiness = others.map((each, at) => (at === ordinal ? result : each));
+  const ready = ordinalsWith(readiness, "ok");
+  const readyUrl = metricsUrls[ready[0] ?? -1];
+  const known = metrics ?? (readyUrl === undefined ? undefined : await memberMetrics(readyUrl));
+  return {
     own: ordinal,
-    members: known?.members ?? metricsUrls.length,
+    voters: known?.voters ?? metricsUrls.length,
     ready,
-    terminating: [...ordinalsWith(termination, true), ordinal],
-    notTerminating: ordinalsWith(termination, false).filter((at) => at !== ordinal),
+    unready: ordinalsWith(readiness, "failing"),
+    terminating: ordinalsWith(termination, "ok"),
+    notTerminating: ordinalsWith(termination, "refused"),
     // A member that has not started has no metrics.
-    isOutsideQuorum: own ? own.isLearner || !own.hasLeader : readiness[ordinal] === false,
-  });
+    isOutsideQuorum: metrics ? metrics.isLearner || !metrics.hasLeader : result !== "silent",
+    connectedPeers: metrics?.connectedPeers ?? 0,
+    metrics,
+  };
 }
 
-function ordinalsWith(answers: readonly (boolean | undefined)[], wanted: boolean): number[] {
-  return answers.flatMap((answer, at) => (answer === wanted ? at : []));
+/** Asks on loopback, which needs no DNS, unless the server does not listen there. */
+async function observeOwn(
+  url: string | undefined,
+): Promise<{ result: ProbeResult; metrics?: MemberMetrics | undefined }> {
+  // kubectl scale has added this pod, which is no member.
+  if (url === undefined) return { result: "refused" };
+  const at = async (each: string) => {
+    const [result, metrics] = await Promise.all([probe(each), memberMetrics(each)]);
+    return { result, metrics };
+  };
+  const local = await at(Object.assign(new URL(url), { hostname: "127.0.0.1" }).origin);
+  return local.result === "refused" ? at(url) : local;
+}
+
+function ordinalsWith(results: readonly (string | undefined)[], wanted: ProbeResult): number[] {
+  return results.flatMap((result, at) => (result === wanted ? at : []));
 }

@@ -10,11 +10,15 @@ const PROBE_MS_MAX = 3000;
 export interface MemberMetrics {
   /** With learners. */
   readonly members: number;
+  /** Includes learners if the member is older than 0.4.0. */
+  readonly voters: number;
+  /** The commit index. */
+  readonly committed: number;
   readonly hasLeader: boolean;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
-  /** Whether it has several peers, but none with streams in both directions. False for 0.2.0. */
-  readonly isUnreachable: boolean;
+  /** Peers with streams in both directions. Undefined for 0.2.0. */
+  readonly connectedPeers: number | undefined;
 }
 
 const get = (url: string, path: string) =>
@@ -30,12 +34,14 @@ export async function readinessProblem(url: string): Promise<string | undefined>
   }
 }
 
-/** Whether a port responds with 200; false also if it is closed. Undefined after a timeout, which proves nothing. */
-export async function answerOf(url: string): Promise<boolean | undefined> {
+/** `silent` is a timeout or a failed lookup, which proves nothing. */
+export type ProbeResult = "ok" | "failing" | "refused" | "silent";
+
+export async function probe(url: string): Promise<ProbeResult> {
   try {
-    return (await get(url, "/readyz")).status === 200;
+    return (await get(url, "/readyz")).status === 200 ? "ok" : "failing";
   } catch (error) {
-    return errorText(error).includes("ECONNREFUSED") ? false : undefined;
+    return errorText(error).includes("ECONNREFUSED") ? "refused" : "silent";
   }
 }
 
@@ -44,11 +50,17 @@ export async function memberMetrics(url: string): Promise<MemberMetrics | undefi
   const { text = "" } = (await get(url, "/metrics").catch(() => undefined)) ?? {};
   const members = text.match(/^etcd_network_known_peers\{.* 1$/gm)?.length;
   if (members === undefined) return undefined;
+  const sample = (name: string): number | undefined => {
+    const value = new RegExp(`^${name} (.+)$`, "m").exec(text)?.[1];
+    return value === undefined ? undefined : Number(value);
+  };
   return {
     members,
-    hasLeader: text.includes("\netcd_server_has_leader 1\n"),
-    isLeader: text.includes("\netcd_server_is_leader 1\n"),
-    isLearner: text.includes("\netcd_server_is_learner 1\n"),
-    isUnreachable: members > 2 && text.includes("\netcdx_connected_peers 0\n"),
+    voters: sample("etcdx_voters") ?? members,
+    committed: sample("etcd_server_proposals_committed_total") ?? 0,
+    hasLeader: sample("etcd_server_has_leader") === 1,
+    isLeader: sample("etcd_server_is_leader") === 1,
+    isLearner: sample("etcd_server_is_learner") === 1,
+    connectedPeers: sample("etcdx_connected_peers"),
   };
 }

@@ -14,10 +14,10 @@ interface Observation extends Pick<RolloutPod, "state" | "isServing" | "isLeader
 }
 
 const DONE: Status = { kind: "done", text: "all pods are ready and up to date" };
-const IDLE: Status = { kind: "done", text: "idle: the update strategy is not OnDelete" };
+const identity = (pod: Pod | undefined): string => `${pod?.uid} ${pod?.isTerminating}`;
 const waiting = (reason: string): Status => ({ kind: "wait", text: `waiting: ${reason}` });
 
-/** Restarts the pods whose template is outdated. */
+/** Restarts the pods whose template is outdated, by the update strategy that the StatefulSet has now. */
 export class Rollout {
   readonly #pods: Pods;
   readonly #metricsUrls: readonly string[];
@@ -32,32 +32,35 @@ export class Rollout {
   /** @param hash of the template that is expected, since Helm changes the StatefulSet last */
   async step(hash?: string): Promise<Status> {
     const template = await this.#pods.template();
-    const { revision } = template;
-    if (template.isRollingUpdate) return IDLE;
+    const { revision, isRollingUpdate, partition } = template;
     if (revision === undefined || (hash !== undefined && hash !== template.hash)) {
       return waiting("the StatefulSet has not been updated yet");
     }
     const count = Math.min(template.pods, this.#metricsUrls.length);
     const before = await this.#pods.list(count);
-    if (before.every((pod) => pod?.revision === revision && pod.isReady)) {
+    const isCurrent = (pod: Pod, at: number) => pod.revision === revision || at < partition;
+    if (before.every((pod, at) => pod?.isReady && !pod.isTerminating && isCurrent(pod, at))) {
       this.#quorumSeenMs = this.#unreadySeenMs = performance.now();
       return DONE;
     }
     const seen = await Promise.all(before.map((pod, ordinal) => this.#observe(pod, ordinal)));
     // Probes take up to seconds, in which a pod may have been deleted.
     const pods = await this.#pods.list(count);
-    if (pods.some((pod, at) => pod?.uid !== before[at]?.uid)) return waiting("pods are changing");
+    if (pods.map(identity).join() !== before.map(identity).join())
+      return waiting("pods are changing");
     const nowMs = performance.now();
     if (seen.some(({ hasQuorum }) => hasQuorum)) this.#quorumSeenMs = nowMs;
     if (seen.some(({ state }) => state !== "ready")) this.#unreadySeenMs = nowMs;
     const members = Math.max(...seen.map((each) => each.members));
     const step = rolloutStep({
       revision,
-      pods: seen.map((each, at) => ({
-        ...each,
-        ordinal: at,
-        revision: pods[at]?.revision ?? revision,
-      })),
+      isRollingUpdate,
+      pods: seen.map((each, ordinal) => {
+        const pod = pods[ordinal];
+        const isTerminating = pod?.isTerminating === true;
+        const isOutdated = pod !== undefined && !isCurrent(pod, ordinal);
+        return { ...each, ordinal, isTerminating, revision: isOutdated ? pod.revision : revision };
+      }),
       members,
       outageMs: nowMs - this.#quorumSeenMs,
       readyMs: nowMs - this.#unreadySeenMs,
@@ -89,10 +92,11 @@ export class Rollout {
     }
     const url = this.#metricsUrls[ordinal] ?? "";
     const [unready, metrics] = await Promise.all([readinessProblem(url), memberMetrics(url)]);
-    const unreachable = metrics?.isUnreachable
-      ? "no peer is connected in both directions"
-      : undefined;
-    const problem = unready ?? unreachable ?? pod.problem;
+    const isUnreachable = metrics?.connectedPeers === 0 && metrics.members > 2;
+    const unreachable = isUnreachable ? "no peer is connected in both directions" : undefined;
+    const problem = pod.isTerminating
+      ? "it is terminating"
+      : (unready ?? unreachable ?? pod.problem);
     const isServing = metrics !== undefined && (unready ?? unreachable) === undefined;
     const isReady = isServing && pod.isReady && problem === undefined;
     return {

@@ -89,9 +89,12 @@ export class Scaler {
       return { error };
     }
     this.#quorumSeenMs = performance.now();
+    // The only step now is to remove a failed member, for which a terminating pod may be waiting.
+    if (members.some(({ isReady }) => !isReady)) return { members };
     // A terminating pod is still ready for a while, but the quorum cannot count on it.
     const pods = await this.#options.pods?.list(Math.min(count, this.#options.peerUrls.length));
-    const stays = ({ ordinal = 0 }: PodMember) => pods === undefined || pods[ordinal] !== undefined;
+    const stays = ({ ordinal = 0 }: PodMember) =>
+      pods === undefined || pods[ordinal]?.isTerminating === false;
     return { members: members.map((each) => ({ ...each, isReady: each.isReady && stays(each) })) };
   }
 }

@@ -3,10 +3,14 @@
 # 1, 3 or 5. Change it with helm upgrade; the controller adds and removes members one at a time.
 members: 3
 
-# With OnDelete, the controller restarts outdated pods and keeps the quorum. With RollingUpdate,
-# Kubernetes restarts them, also while a member is down; only that supports kubectl rollout status.
-# We recommend OnDelete.
+# Who restarts ready pods: Kubernetes with RollingUpdate, the controller with OnDelete. Both keep the
+# quorum. Only RollingUpdate supports kubectl rollout status; only OnDelete terminates no pod while a
+# member is down.
 updateStrategy: RollingUpdate
+
+# For how long a terminating pod may wait until the other members are a quorum; 0 means a year. Set it
+# only if a policy demands it: the server is killed after this time, even if that costs the quorum.
+terminationGracePeriodSeconds: 0
 
 image:
   # Built from deploy/Dockerfile.
@@ -149,6 +153,8 @@ podAnnotations: {}
 podLabels: {}
 
 controller:
+  podAnnotations: {}
+  podLabels: {}
   resources:
     requests: { cpu: 10m, memory: 96Mi }
     limits: { memory: 256Mi }

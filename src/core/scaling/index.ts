@@ -15,4 +15,4 @@ export {
   type ScalingView,
   scalingStep,
 } from "./scaling.ts";
-export { type TerminationStep, terminationStep } from "./termination.ts";
+export { type Fate, type TerminationView, terminationStep } from "./termination.ts";

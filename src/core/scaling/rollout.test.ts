@@ -39,11 +39,20 @@ function viewOf(world: World, isLongOutage = true): RolloutView {
       revision: revision === "-" ? world.revision : revision,
       state: isDown ? ("down" as const) : isReady ? ("ready" as const) : ("unready" as const),
       isServing,
+      isTerminating: false,
       isLeader: isReady && ordinal === world.leader,
     };
   });
   const outageMs = !hasQuorum(world) && isLongOutage ? OUTAGE_MS_MAX : 0;
-  return { revision: world.revision, pods, members: pods.length, outageMs, readyMs: READY_MS_MIN };
+  const { revision } = world;
+  return {
+    revision,
+    isRollingUpdate: false,
+    pods,
+    members: pods.length,
+    outageMs,
+    readyMs: READY_MS_MIN,
+  };
 }
 
 /** Takes the controller's step, and throws if it violates an invariant. */

@@ -11,8 +11,10 @@ const STATES = ["down", "unready", "ready"] as const;
 
 export interface RolloutPod {
   readonly ordinal: number;
-  /** Of its template. A missing or terminating pod is down, with the revision that it will get. */
+  /** Of its template. A missing pod is down, with the revision that it will get. */
   readonly revision: string;
+  /** A terminating pod is never ready, but its preStop hook may keep it serving. */
+  readonly isTerminating: boolean;
   readonly state: (typeof STATES)[number];
   /** Whether its member completes reads. The pod may be unready all the same, as with a failed sidecar. */
   readonly isServing: boolean;
@@ -22,6 +24,8 @@ export interface RolloutPod {
 export interface RolloutView {
   /** Of the StatefulSet's template. */
   readonly revision: string;
+  /** Whether Kubernetes restarts the ready pods. It leaves a failed pod until all higher ones are replaced. */
+  readonly isRollingUpdate: boolean;
   readonly pods: readonly RolloutPod[];
   /** The highest number of members, with learners, that a pod reports. */
   readonly members: number;
@@ -40,20 +44,29 @@ export type RolloutStep =
 const rank = ({ state }: RolloutPod): number => STATES.indexOf(state);
 
 /** The next step towards ready pods that all have the StatefulSet's template. */
-export function rolloutStep(view: RolloutView): RolloutStep {
-  const { revision, pods, members } = view;
+export function rolloutStep(seen: RolloutView): RolloutStep {
+  const { revision, members } = seen;
+  // A terminating pod that does not serve is about to try the new template.
+  const pods = seen.pods.map((pod) =>
+    pod.isTerminating && !pod.isServing ? { ...pod, revision, state: "down" as const } : pod,
+  );
+  const view = { ...seen, pods };
   const outdated = pods
-    .filter((pod) => pod.revision !== revision)
+    .filter((pod) => pod.revision !== revision && !pod.isTerminating)
     .sort((a, b) => rank(a) - rank(b) || +a.isLeader - +b.isLeader || b.ordinal - a.ordinal);
   const failed = outdated.find((pod) => pod.state !== "ready" && mayReplace(view, pod));
   if (failed !== undefined) return { kind: "restart", pod: failed };
   const unready = pods.filter(({ state }) => state !== "ready");
-  const awaited = unready.find((pod) => pod.revision === revision) ?? unready[0];
+  const awaited =
+    unready.find((pod) => pod.revision === revision && !pod.isServing) ??
+    unready.find((pod) => !pod.isTerminating) ??
+    unready[0];
   if (awaited !== undefined) {
     return { kind: "wait", reason: `pod ${awaited.ordinal} is not ready`, pod: awaited };
   }
   const [next] = outdated;
   if (next === undefined) return { kind: "done" };
+  if (view.isRollingUpdate) return { kind: "wait", reason: "Kubernetes restarts the next pod" };
   if (members !== 1 && pods.length - 1 < majorityOf(members)) {
     return { kind: "wait", reason: `a restart would cost the quorum of ${members} members` };
   }
@@ -64,12 +77,16 @@ export function rolloutStep(view: RolloutView): RolloutStep {
 /** Whether a pod that is not ready loses nothing by the new template. */
 function mayReplace({ revision, pods, members, outageMs }: RolloutView, pod: RolloutPod): boolean {
   const isOutage = outageMs >= OUTAGE_MS_MAX;
-  const others = pods.filter((each) => each !== pod && each.isServing).length;
+  // A terminating pod stays only as long as the serving members are no quorum without it.
+  const stays = (each: RolloutPod) => each.isServing && !(each.isTerminating && pod.isServing);
+  const others = pods.filter((each) => each !== pod && stays(each)).length;
   // A member that serves without the only other one is the only voter.
   const hasOneVoter = pod.isServing ? members === 1 : members === 2 && others === 1;
   const mayStop = hasOneVoter || others >= majorityOf(members);
   if (pod.state === "unready" && !mayStop && !isOutage) return false;
-  const having = (wanted: string) => pods.filter((each) => each.revision === wanted);
+  // A pod that waits to stop says nothing about a template, and may be waiting for this very pod.
+  const having = (wanted: string) =>
+    pods.filter((each) => each.revision === wanted && !(each.isTerminating && each.isServing));
   const updated = having(revision);
   if (updated.length === 0 || updated.some(({ state }) => state === "ready")) return true;
   const gain = Math.max(...updated.map(rank)) - Math.max(...having(pod.revision).map(rank));

@@ -2,42 +2,73 @@
 
 import { expect, test } from "vitest";
 import { majorityOf } from "../../base/majority.ts";
-import { type TerminationView, terminationStep } from "./termination.ts";
+import { type Finding, type TerminationView, terminationStep } from "./termination.ts";
+
+const HEALTHY: TerminationView = {
+  own: 1,
+  voters: 3,
+  ready: [0, 1, 2],
+  unready: [],
+  terminating: [1],
+  notTerminating: [0, 2],
+  isOutsideQuorum: false,
+  isCommitting: false,
+  connectedPeers: 2,
+  fate: "unknown",
+};
 
 function subsets(size: number): number[][] {
   const all = Array.from({ length: size }, (_, ordinal) => ordinal);
   return Array.from({ length: 2 ** size }, (_, bits) => all.filter((at) => (bits >> at) & 1));
 }
 
-test.each([1, 2, 3, 4, 5])("of %i members, those that may stop leave a quorum", (members) => {
-  const quorum = majorityOf(members);
-  for (const ready of subsets(members).filter(({ length }) => length >= quorum)) {
-    for (const terminating of subsets(members)) {
+test.each([3, 4, 5])("of %i voters, those that ever stop leave a quorum", (voters) => {
+  const quorum = majorityOf(voters);
+  for (const ready of subsets(voters).filter(({ length }) => length >= quorum)) {
+    for (const terminating of subsets(voters)) {
       const notTerminating = ready.filter((ordinal) => !terminating.includes(ordinal));
-      const view = { members, ready, terminating, notTerminating, isOutsideQuorum: false };
-      const stopping = terminating.filter((own) => terminationStep({ ...view, own }) === "stop");
-      if (terminating.includes(0) && notTerminating.length === 0) {
-        expect(stopping).toEqual(terminating);
-        continue;
-      }
+      const view = { ...HEALTHY, voters, ready, terminating, notTerminating };
+      const stopping = terminating.filter((own) =>
+        Number.isFinite(terminationStep({ ...view, own }).steadyMs),
+      );
       // No pod waits without need, so each pod that returns lets another one stop.
       const staying = ready.filter((ordinal) => !stopping.includes(ordinal));
       expect(staying).toHaveLength(Math.max(quorum, notTerminating.length));
+      expect(stopping).toEqual(
+        expect.arrayContaining(terminating.filter((at) => !ready.includes(at))),
+      );
     }
   }
 });
 
-test.each<[string, string, Partial<TerminationView>]>([
-  ["all respond", "stop", {}],
-  ["no other member responds", "wait", { ready: [1] }],
-  ["no other member responds to pod 0", "wait", { own: 0, ready: [0], terminating: [0] }],
-  ["a higher pod may be terminating", "wait", { notTerminating: [0] }],
-  ["one of three voters is down beside a learner", "wait", { members: 4, ready: [0, 1] }],
-  ["only its own server does not respond", "stop", { ready: [0, 2] }],
-  ["no server responds", "unknown", { ready: [] }],
-  ["its server has no leader", "no quorum", { ready: [], isOutsideQuorum: true }],
-])("if %s, the step is %s", (_, step, change) => {
-  const pods = { ready: [0, 1, 2], terminating: [1], notTerminating: [0, 2] };
-  const view = { own: 1, members: 3, isOutsideQuorum: false, ...pods };
-  expect(terminationStep({ ...view, ...change })).toBe(step);
+const ALL_TERMINATING = { terminating: [0, 1, 2], notTerminating: [] };
+const ALONE = { ready: [1], notTerminating: [] };
+
+test.each<[string, Finding, Partial<TerminationView>]>([
+  ["all respond", "replaceable", {}],
+  ["it is the only voter", "replaceable", { ...ALONE, voters: 1 }],
+  ["it is one of two voters", "replaceable", { voters: 2, ready: [0, 1] }],
+  ["only its own server does not respond", "replaceable", { ready: [0, 2] }],
+  ["a member is down", "needed", { ready: [0, 1], connectedPeers: 1 }],
+  ["a connected member does not respond", "needed", { ready: [0, 1] }],
+  ["a member is down and no name resolves", "needed", { ...ALONE, connectedPeers: 1 }],
+  ["a member is catching up and the other is silent", "needed", { ...ALONE, unready: [2] }],
+  ["all pods are terminating", "needed", ALL_TERMINATING],
+  ["all pods of a deleted StatefulSet are", "shutdown", { ...ALL_TERMINATING, fate: "deleted" }],
+  ["the other pods were orphaned", "needed", { ready: [0, 1], fate: "deleted" }],
+  ["the pod was deleted by force", "shutdown", { ready: [0, 1], fate: "revoked" }],
+  ["a higher pod does not say whether it stays", "ports blocked", { notTerminating: [0] }],
+  ["the others are only seen as peers", "ports blocked", ALONE],
+  ["its server is slow and one other is ready", "needed", { ready: [0] }],
+  ["all servers are slow, but commit", "needed", { ready: [], isCommitting: true }],
+  ["no server responds", "outage", { ready: [] }],
+  ["its server has no leader", "outside the quorum", { ready: [], isOutsideQuorum: true }],
+])("if %s, the finding is %s", (_, finding, change) => {
+  expect(terminationStep({ ...HEALTHY, ...change }).finding).toBe(finding);
+});
+
+test("pods that cannot see each other stop from the highest down", () => {
+  const steadyMs = (own: number) =>
+    terminationStep({ ...HEALTHY, own, ready: [own], terminating: [own] }).steadyMs;
+  expect([2, 1, 0].map(steadyMs)).toEqual([20_000, 40_000, 60_000]);
 });

@@ -3,31 +3,80 @@
 import { majorityOf } from "../../base/majority.ts";
 
 /**
+ * What the Kubernetes API says about a terminating pod.
+ *
+ * - `deleted`: its StatefulSet or its namespace is being deleted, or the StatefulSet has no replicas.
+ * - `revoked`: its token is rejected, so its account or the pod's own object has been deleted.
+ * - `unknown`: the pod will be replaced, or the API does not say.
+ */
+export type Fate = "deleted" | "revoked" | "unknown";
+
+/**
  * What a terminating pod knows. Pods are given by their ordinals, and the lists include this one.
  * A pod that does not respond in time is in no list.
  */
 export interface TerminationView {
   readonly own: number;
-  /** With learners. */
-  readonly members: number;
+  readonly voters: number;
   readonly ready: readonly number[];
+  /** Pods that respond that they are not ready. */
+  readonly unready: readonly number[];
   readonly terminating: readonly number[];
   readonly notTerminating: readonly number[];
   /** Whether its server is known to be part of no quorum: not started, a learner, or without a leader. */
   readonly isOutsideQuorum: boolean;
+  /** Whether its server has committed an entry since the previous view, which proves a quorum. */
+  readonly isCommitting: boolean;
+  /** The members with which its server has Raft streams. */
+  readonly connectedPeers: number;
+  readonly fate: Fate;
 }
 
-/** `no quorum`: there is none to keep, unless this is an election. `unknown`: its server is slow or hangs. */
-export type TerminationStep = "stop" | "no quorum" | "unknown" | "wait";
+/** For how long each finding must hold without interruption before the server stops. */
+const STEADY_MS_MIN = {
+  /** Longer than a server stays ready after its hook has ended; Services drop the pod meanwhile. */
+  replaceable: 3000,
+  /** Longer than a tool takes to re-create a StatefulSet, or the controller to restore its replicas. */
+  shutdown: 5000,
+  /** Longer than an election. */
+  "outside the quorum": 10_000,
+  /** Applies once for each pod from the highest down to this one, so that they stop in that order. */
+  "ports blocked": 20_000,
+  /** Nothing is ready or commits, but an overloaded cluster may recover. */
+  outage: 60_000,
+  needed: Number.POSITIVE_INFINITY,
+} as const;
 
-/** Whether the server of a terminating pod may stop. */
-export function terminationStep(view: TerminationView): TerminationStep {
-  const { own, members, ready, terminating, notTerminating } = view;
-  const quorum = majorityOf(members);
-  // No lower number of pods but 0 terminates pod 0, so the whole cluster is being stopped.
-  const isShutdown = [0, ...ready].every((ordinal) => terminating.includes(ordinal));
-  const staying = ready.filter((ordinal) => ordinal < own || notTerminating.includes(ordinal));
-  if ((isShutdown ? ready : staying).length >= quorum) return "stop";
-  if (ready.includes(own)) return "wait";
-  return view.isOutsideQuorum ? "no quorum" : "unknown";
+export type Finding = keyof typeof STEADY_MS_MIN;
+
+/** Why the server of a terminating pod may stop, and for how long that must have been so. */
+export function terminationStep(view: TerminationView): { finding: Finding; steadyMs: number } {
+  const finding = findingOf(view);
+  const turns = finding === "ports blocked" ? Math.max(view.voters - view.own, 1) : 1;
+  return { finding, steadyMs: turns * STEADY_MS_MIN[finding] };
+}
+
+function findingOf(view: TerminationView): Finding {
+  const { own, voters, ready, notTerminating, fate } = view;
+  const quorum = majorityOf(voters);
+  const peers = ready.filter((ordinal) => ordinal !== own);
+  // A lower pod that is terminating too waits for this one to return.
+  const staying = peers.filter((ordinal) => ordinal < own || notTerminating.includes(ordinal));
+  // One or two voters have no quorum without this one, however long it waits.
+  if (staying.length >= quorum || voters === quorum) return "replaceable";
+  // Pods that outlive their StatefulSet were orphaned on purpose, and still need their quorum.
+  const isOrphaned = peers.some((ordinal) => notTerminating.includes(ordinal));
+  if (fate === "revoked" || (fate === "deleted" && !isOrphaned)) return "shutdown";
+  if (ready.includes(own)) return arePortsBlocked(view, peers) ? "ports blocked" : "needed";
+  // No other terminating pod counts on a server that is not ready.
+  if (view.isOutsideQuorum || peers.length >= quorum) return "outside the quorum";
+  return peers.length > 0 || view.isCommitting ? "needed" : "outage";
+}
+
+/** Whether the other members look like a quorum, but a network policy or DNS hides their pods' state. */
+function arePortsBlocked(view: TerminationView, peers: readonly number[]): boolean {
+  const { own, voters, unready, terminating, connectedPeers } = view;
+  if (terminating.some((ordinal) => ordinal !== own)) return false;
+  const isAnyResponding = peers.length + unready.length > 0;
+  return (isAnyResponding ? peers.length : connectedPeers) >= majorityOf(voters);
 }

@@ -65,6 +65,7 @@ export const runtimeMetrics = {
     "For how long the WAL, the store or apply has been stalled, in seconds; 0 if none is.",
   ),
   etcdx_connected_peers: gauge("Other members with Raft streams in both directions."),
+  etcdx_voters: gauge("Voting members that this member knows, itself included."),
   etcdx_memory_limit_bytes: gauge("Memory for which this member sizes its buffers."),
   etcdx_memory_owned_bytes: gauge("The parts of etcdx_memory_used_bytes, by owner.", ["owner"]),
   etcdx_memory_used_bytes: gauge(

@@ -79,7 +79,8 @@ test("the parts of the manifests fit together", () => {
   expect(template.metadata.labels).toEqual(selector.matchLabels);
   for (const { spec } of named("Service")) expect(spec.selector).toEqual(selector.matchLabels);
   const volumes = volumeClaimTemplates.map((claim: Manifest) => claim.metadata.name);
-  expect(container.volumeMounts.map(({ name }: { name: string }) => name)).toEqual(volumes);
+  const names = (list: { name: string }[]) => list.map(({ name }) => name);
+  expect(names(container.volumeMounts)).toEqual([...volumes, ...names(template.spec.volumes)]);
 });
 
 test("the StatefulSet differs from the released one only in its pod template", () => {

@@ -39,6 +39,10 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{ restore: { to: 7 } }, "need restore.from"],
     [{ prometheusRule: { enabled: true } }, "needs podMonitor.enabled"],
     [{ podLabels: { "app.kubernetes.io/name": "a" } }, "remove podLabels"],
+    [
+      { controller: { podLabels: { "app.kubernetes.io/name": "a" } } },
+      "remove controller.podLabels",
+    ],
   ])("reject %j", async (values, text) => {
     await expect(render(values)).rejects.toMatchObject({ stderr: expect.stringContaining(text) });
   });
@@ -57,16 +61,36 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     });
   });
 
-  test("restart the controller with the pods, unless Kubernetes is to restart them", async () => {
+  test("restart the controller with the pods, and run the same one for both strategies", async () => {
     const [plain, changed] = [
       await render({ updateStrategy: "OnDelete" }),
       await render({ podLabels: { a: "b" } }),
     ];
     const controller = (of: typeof plain) => of("Deployment")[0].spec.template;
     expect(controller(changed).metadata).not.toEqual(controller(plain).metadata);
+    expect(controller(changed).spec).toEqual(controller(plain).spec);
     expect(controller(plain).spec.containers[0].command).toContain("--restart-pods");
-    expect(controller(changed).spec.containers[0].command).not.toContain("--restart-pods");
     expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
+  });
+
+  test.each([
+    [{}, 31_536_000],
+    [{ image: { tag: "10.3.0" }, terminationGracePeriodSeconds: null }, 31_536_000],
+    [{ image: { tag: "v0.3.0-1" } }, 180],
+    [{ terminationGracePeriodSeconds: 600 }, 600],
+  ])("with %j, give a pod %i s to stop, and a failed probe 30 s", async (values, seconds) => {
+    const { spec } = (await render(values))("StatefulSet")[0].spec.template;
+    const { startupProbe, livenessProbe } = spec.containers[0];
+    const periods = [spec, startupProbe, livenessProbe].map(
+      (of) => of.terminationGracePeriodSeconds,
+    );
+    expect(periods).toEqual([seconds, 30, 30]);
+  });
+
+  test("add labels and annotations to the controller's pod", async () => {
+    const [labels, annotations] = [{ "sidecar.istio.io/inject": "false" }, { a: "b" }];
+    const of = await render({ controller: { podLabels: labels, podAnnotations: annotations } });
+    expect(of("Deployment")[0].spec.template.metadata).toMatchObject({ labels, annotations });
   });
 
   test("leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {

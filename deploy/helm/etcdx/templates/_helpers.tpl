@@ -78,7 +78,7 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* The token is a volume, so that the server's container does not get it. */}}
+{{/* The token is a volume, so that sidecars do not get it. */}}
 {{- define "etcdx.volumes" -}}
 - name: account
   projected:
@@ -97,10 +97,14 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* Empty if Kubernetes restarts the pods. The controller of 0.2.0 cannot. */}}
+{{/* 0.2.0 or 0.3.0 if image.tag names that release; otherwise empty. */}}
+{{- define "etcdx.oldImage" -}}
+{{- regexFind "(^|[^0-9.]|etcdx\\.)0\\.[23]\\.0($|[^0-9])" (toString .Values.image.tag) | regexFind "0\\.[23]\\.0" }}
+{{- end }}
+
+{{/* Empty if the controller cannot restart pods. */}}
 {{- define "etcdx.restartsPods" -}}
-{{- $isOldImage := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
-{{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $isOldImage) }}true{{ end }}
+{{- if ne (include "etcdx.oldImage" .) "0.2.0" }}true{{ end }}
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}

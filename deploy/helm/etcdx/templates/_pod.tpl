@@ -15,8 +15,10 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  # Up to 150 s for the preStop hook, and 30 s for the server.
-  terminationGracePeriodSeconds: 180
+  {{- /* With an old image, only the end of this period kills a server that hangs. */}}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (include "etcdx.oldImage" . | empty | ternary 31536000 180) | int64 }}
+  # Lets the preStop hook kill a server that does not stop, and SIGTERM end a sidecar without a handler.
+  shareProcessNamespace: true
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}
   affinity: {{ toJson .Values.affinity }}
@@ -169,6 +171,7 @@ spec:
         periodSeconds: 1
         timeoutSeconds: 15
         failureThreshold: 300
+        terminationGracePeriodSeconds: 30
       readinessProbe:
         httpGet: { path: /readyz, port: metrics }
         periodSeconds: 5
@@ -178,10 +181,13 @@ spec:
         periodSeconds: 10
         timeoutSeconds: 15
         failureThreshold: 6
+        terminationGracePeriodSeconds: 30
       resources: {{ toJson .Values.resources }}
       volumeMounts:
         - { name: data, mountPath: /var/lib/etcd }
         - { name: tmp, mountPath: /tmp }
+        # For the preStop hook, which asks whether the release is being deleted.
+        - { name: account, mountPath: /etc/etcd/account, readOnly: true }
         {{- if $backups.enabled }}
         - { name: backups, mountPath: /backups }
         {{- end }}

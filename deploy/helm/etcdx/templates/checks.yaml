@@ -40,6 +40,9 @@
 {{- if hasKey ($.Values.podLabels | default dict) $label }}
 {{- fail (printf "remove podLabels.%s: the chart selects its pods by this label" $label) }}
 {{- end }}
+{{- if hasKey ($.Values.controller.podLabels | default dict) $label }}
+{{- fail (printf "remove controller.podLabels.%s: the chart selects its pods by this label" $label) }}
+{{- end }}
 {{- end }}
 {{- /* Only an early message: lookup is empty in helm template, and the pods check this too. */}}
 {{- with lookup "v1" "ConfigMap" .Release.Namespace $name }}

@@ -12,7 +12,13 @@ spec:
   template:
     metadata:
       labels: {{- include "etcdx.controllerLabels" . | nindent 8 }}
+        {{- range $label, $value := .Values.controller.podLabels }}
+        {{ quote $label }}: {{ quote $value }}
+        {{- end }}
       annotations:
+        {{- range $name, $value := omit (.Values.controller.podAnnotations | default dict) "etcdx/members" "etcdx/template" }}
+        {{ quote $name }}: {{ quote $value }}
+        {{- end }}
         # A new size or template restarts the pod, so that helm --wait waits until the cluster has it.
         etcdx/members: {{ .Values.members | quote }}
         etcdx/template: {{ include "etcdx.templateHash" . }}

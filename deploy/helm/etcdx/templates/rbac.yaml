@@ -25,6 +25,8 @@ rules:
   {{- $pods := include "etcdx.perPod" (list $ "POD") }}
   - { apiGroups: [""], resources: [pods], resourceNames: [{{ $pods }}], verbs: [get, delete] }
   - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
+  {{- else }}
+  - { apiGroups: [""], resources: [namespaces], resourceNames: [{{ $.Release.Namespace | quote }}], verbs: [get] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -9,7 +9,8 @@ spec:
   serviceName: {{ include "etcdx.name" . }}
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
-  {{- if include "etcdx.restartsPods" . }}
+  {{- /* RollingUpdate is not named, so that a strategy set with kubectl stays. The controller follows either. */}}
+  {{- if and (eq (toString .Values.updateStrategy) "OnDelete") (include "etcdx.restartsPods" .) }}
   # The controller restarts the pods. The null removes the default that an older release has.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}

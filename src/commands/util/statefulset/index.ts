@@ -106,6 +106,10 @@ export const statefulSetPreStop = command({
   synopsis: "pre-stop --metrics-urls <urls>",
   flags: {
     "metrics-urls": metricsUrlsFlag,
+    // The chart passes no flag for this, which the images of earlier releases would reject.
+    "service-account-dir": textFlag("directory with a token that may read the StatefulSet", {
+      value: "/etc/etcd/account",
+    }),
     "listen-url": listenUrlFlag("shows other pods, which use the same port, that this one waits"),
   },
   run: preStop,
@@ -226,10 +230,18 @@ async function restart(call: Call): Promise<number> {
 async function preStop(call: Call): Promise<number> {
   const metricsUrls = urls(call, "metrics-urls");
   // The kubelet expands no variables in a hook's command.
-  const ordinal = ordinalOf(hostname());
-  const { awaitStop } = await loadWork();
-  if (await awaitStop({ ordinal, metricsUrls, statusUrl: statusUrl(call) }).catch(fail)) {
-    return ExitCode.success;
+  const pod = hostname();
+  const ordinal = ordinalOf(pod);
+  const work = await loadWork();
+  const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = call.environment;
+  const accountDir = call.values.text("service-account-dir");
+  const api = host && port ? new work.KubernetesApi({ host, port, accountDir }) : undefined;
+  const fate = async () => (api ? work.podFate(api, pod.replace(/-\d+$/, "")) : "unknown");
+  const options = { ordinal, metricsUrls, statusUrl: statusUrl(call), fate };
+  try {
+    call.terminal.error(`the server may stop: ${await work.awaitStop(options).catch(fail)}\n`);
+  } finally {
+    if (api !== undefined) work.setKillDeadline(pod);
   }
-  return fail("the other members are still no quorum, and the server stops anyway");
+  return ExitCode.success;
 }

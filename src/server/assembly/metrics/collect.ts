@@ -62,6 +62,7 @@ function collectRaft(registry: MetricRegistry, { engines, loop, state }: Counted
   registry.collect("etcd_server_slow_apply_total", () => counters.slowApplies);
   registry.collect("etcd_server_slow_read_indexes_total", () => 0);
   registry.collect("etcd_server_read_indexes_failed_total", () => counters.readsFailed);
+  registry.collect("etcdx_voters", () => membership.members().filter((m) => !m.isLearner).length);
   registry.collectEach("etcd_network_known_peers", (emit) => {
     for (const { id } of membership.members()) emit(1, hexId(memberId), hexId(id));
   });

@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The hook of pod 2, with HTTP servers in place of the members and a clock that only its pauses advance.
+
+import { once } from "node:events";
+import { createServer } from "node:http";
+import type { AddressInfo } from "node:net";
+import { expect, onTestFinished, test } from "vitest";
+import type { Fate } from "../core/scaling/index.ts";
+import { awaitStop } from "./pre-stop.ts";
+
+const PAUSE_S = 10;
+const HOUR_S = 3600;
+
+interface World {
+  /** By ordinal. */
+  readonly ready: readonly boolean[];
+  readonly hasLeader?: boolean;
+  readonly committed?: number;
+  readonly voters?: number;
+  readonly fate?: Fate;
+}
+
+/** Returns why the hook ended, and after how many seconds. */
+async function runHook(worldAt: (seconds: number) => World): Promise<[string, number]> {
+  let seconds = 0;
+  const member = async (ordinal: number): Promise<string> => {
+    const server = createServer(({ url }, response) => {
+      const { ready, hasLeader = true, committed = 0, voters = 3 } = worldAt(seconds);
+      if (url === "/readyz") return void response.writeHead(ready[ordinal] ? 200 : 503).end();
+      response.end(`etcd_network_known_peers{Remote="a"} 1\netcdx_voters ${voters}
+etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${committed}\n`);
+    });
+    onTestFinished(() => void server.close());
+    await once(server.listen(0, "127.0.0.1"), "listening");
+    // The pod's own address has no server, so the hook has to use loopback.
+    return `http://${ordinal === 2 ? "[::1]" : "127.0.0.1"}:${(server.address() as AddressInfo).port}`;
+  };
+  const options = {
+    ordinal: 2,
+    metricsUrls: await Promise.all([0, 1, 2].map(member)),
+    statusUrl: new URL("http://127.0.0.1:0"),
+    fate: async () => worldAt(seconds).fate ?? "unknown",
+  };
+  const pause = async () => {
+    seconds += seconds < 100 ? PAUSE_S : HOUR_S;
+  };
+  return [await awaitStop(options, { nowMs: () => seconds * 1000, pause }), seconds];
+}
+
+const ONE_DOWN = [true, false, true];
+
+test("a needed voter waits for a day, until the other member is back", async () => {
+  const [finding, seconds] = await runHook((at) => ({ ready: [true, at > 24 * HOUR_S, true] }));
+  expect([finding, Math.floor(seconds / HOUR_S)]).toEqual(["replaceable", 25]);
+});
+
+test("a member that is ready only for a moment does not end the wait", async () => {
+  const ready = (at: number) => [true, at === 20 || at >= 50, true];
+  expect(await runHook((at) => ({ ready: ready(at) }))).toEqual(["replaceable", 60]);
+});
+
+test("a waiting voter stops once its release is deleted", async () => {
+  const world = (at: number): World => ({ ready: ONE_DOWN, fate: at < 50 ? "unknown" : "revoked" });
+  expect(await runHook(world)).toEqual(["shutdown", 60]);
+});
+
+test("commits keep a server running although no probe succeeds", async () => {
+  const world = (at: number) => ({ ready: [], committed: Math.min(at, 90) });
+  expect(await runHook(world)).toEqual(["outage", 100 + HOUR_S]);
+});
+
+test.each<[string, World, string]>([
+  ["the only voter", { ready: [false, false, true], voters: 1 }, "replaceable"],
+  ["a member without a quorum", { ready: [], hasLeader: false }, "outside the quorum"],
+])("%s does not wait", async (_, world, finding) => {
+  expect(await runHook(() => world)).toEqual([finding, PAUSE_S]);
+});
