@@ -14,7 +14,7 @@ permissions:
 jobs:
   gate:
     runs-on: ubuntu-24.04
-    timeout-minutes: ${{ github.event_name == 'schedule' && 120 || 45 }}
+    timeout-minutes: ${{ github.event_name == 'schedule' && 300 || 60 }}
     concurrency:
       group: gate-${{ github.event_name }}-${{ github.ref }}
       cancel-in-progress: ${{ github.event_name == 'pull_request' }}
@@ -30,7 +30,12 @@ jobs:
           go-version-file: test/interop/go/go.mod
           cache-dependency-path: test/interop/go*/go.sum
       - uses: mamba-org/setup-micromamba@v2
-      - run: .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
+      # Ubuntu forbids user namespaces, which some tests create, and root does not own the checkout.
+      - run: |
+          sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
+          sudo git config --system --add safe.directory '*'
+      # Without root, the Kubernetes node and the disk and network faults would be skipped.
+      - run: sudo --preserve-env env "PATH=$PATH" .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
 
   # Too long for every change, or different in every run. A failure prints its seed.
   nightly:
@@ -56,4 +61,7 @@ jobs:
           go-version-file: test/interop/go/go.mod
           cache-dependency-path: test/interop/go*/go.sum
       - run: npm ci
-      - run: ${{ matrix.command }}
+      # As root, for the faults of the chaos run.
+      - run: sudo --preserve-env env "PATH=$PATH" bash -ec "$COMMAND"
+        env:
+          COMMAND: ${{ matrix.command }}

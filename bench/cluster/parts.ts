@@ -158,7 +158,7 @@ export async function diskPart(names: readonly string[], plan: Plan): Promise<Pa
     try {
       disk = createThrottledDisk(plan.parentDir, cleanup);
     } catch (error) {
-      console.error(`Skipped ${names.join(", ")}: they need root, loop devices and cgroups.`);
+      console.error(`SKIPPED: ${names.join(", ")}: they need root, loop devices and cgroups.`);
       console.error(`Use --dir with a directory on a slow volume instead. ${error}`);
       return { workloads: [], totals: [] };
     }

@@ -97,7 +97,7 @@ export async function compareFaults(names: readonly string[], options: Options):
   const probe = spawnSync("unshare", [...NAMESPACES, "true"], { encoding: "utf8" });
   if (probe.status !== 0) {
     const reason = probe.error?.message ?? probe.stderr.trim();
-    console.log(`Skipped all faults: they need root and Linux namespaces. ${reason}`);
+    console.log(`SKIPPED: all faults: they need root and Linux namespaces. ${reason}`);
     return;
   }
   mkdirSync(OUT_DIR, { recursive: true });
@@ -114,6 +114,7 @@ export async function compareFaults(names: readonly string[], options: Options):
         `  ${trial?.name}, ${trial?.server.name}: ${"reason" in outcome ? outcome.reason : outcome.evidence}`,
       );
       if (outcome.kind === "failed") process.exitCode = 1;
+      if (outcome.kind === "skipped") console.error(`SKIPPED: ${trial?.name}: ${outcome.reason}`);
     }
     // After each group, so that an interrupted run keeps its rows.
     const complete = results.filter((each) => each.outcomes.length === options.commands.length);

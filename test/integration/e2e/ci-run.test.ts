@@ -28,7 +28,7 @@ function run(words: readonly string[], variables: Readonly<Record<string, string
   writeFileSync(CI_STEPS, STEPS);
   const env = { ...process.env, CI_STEPS, ...variables };
   const done = spawnSync(join(root, ".ci/run"), words, { env, encoding: "utf8" });
-  const rows = done.stdout.matchAll(/^ +\d+ s {2}(passed|FAILED|not run) +(\S+)$/gm);
+  const rows = done.stdout.matchAll(/^ +\d+ s {2}(passed|FAILED|skipped|not run) +(\S+)$/gm);
   const results = [...rows].map(([, result, name]) => `${name} ${result}`);
   return { ...done, results, last: done.stdout.trimEnd().split("\n").at(-1) };
 }
@@ -48,6 +48,42 @@ test.each([
   const { status, results, last } = run(["--all"], variables);
   expect(results.slice(2)).toEqual(["check FAILED", "files passed", "rest not run"]);
   expect([status, last]).toEqual([1, "3 passed, 1 failed"]);
+});
+
+test.each([0, 69])("a step that skips and exits with %i fails every run but the gate", (code) => {
+  const variables = { CHECK: `echo SKIPPED: it needs root; exit ${code}` };
+  const gate = run([], variables);
+  expect(gate).toMatchObject({ status: 0, last: "3 passed, 0 failed, 1 skipped" });
+  expect(gate.stdout).toContain("=== what check skipped\nSKIPPED: it needs root\n");
+  expect(run(["--all"], variables)).toMatchObject({
+    status: 1,
+    last: "4 passed, 0 failed, 1 skipped",
+  });
+  expect(run(["check"], variables)).toMatchObject({ status: 1, results: ["check skipped"] });
+});
+
+test.each(["echo SKIPPED: a part; false", "exit 69"])("a step fails with `%s`", (CHECK) => {
+  expect(run(["check"], { CHECK }).results).toEqual(["check FAILED"]);
+});
+
+test.each([
+  ["runs", 0],
+  ["needs root", 69],
+  ["renamed", 1],
+  ["needs root|fails", 1],
+])("Vitest with FORBID_SKIPS and -t '%s' exits with %i", (title, status) => {
+  const directory = tempDir();
+  const tests = `test("runs", () => {}); test.skip("needs root"); test("fails", () => expect.fail());`;
+  const reporter = JSON.stringify(join(root, "test/support/harness/left-out-reporter.ts"));
+  writeFileSync(join(directory, "a.test.js"), tests);
+  writeFileSync(
+    join(directory, "vitest.config.mjs"),
+    `import { LeftOutReporter } from ${reporter};
+    export default { test: { globals: true, reporters: [new LeftOutReporter([])] } };`,
+  );
+  const words = [join(root, "node_modules/vitest/vitest.mjs"), "run", "-t", title];
+  const env = { PATH: process.env["PATH"], FORBID_SKIPS: "1" };
+  expect(spawnSync(process.execPath, words, { cwd: directory, env }).status).toBe(status);
 });
 
 test("a process that a step leaves behind does not keep the run waiting", () => {

@@ -7,6 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import type { Etcd } from "../../../src/library/client.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { reportSkipped } from "../../support/harness/skipped.ts";
 import { BUCKET_URL, Bucket } from "./bucket.ts";
 import { EventLog } from "./event-log.ts";
 import { inflict } from "./faults.ts";
@@ -65,6 +66,9 @@ export async function runChaos(options: ChaosOptions): Promise<Tally> {
     const impossible = new Map(
       [...hosts, archive].flatMap((host) => [...(host?.impossible ?? [])]),
     );
+    for (const kind of options.kinds) {
+      if (impossible.has(kind)) reportSkipped(`this machine cannot inject the fault "${kind}"`);
+    }
     if (archive === undefined) impossible.set("full archive disk", "it needs --archive");
     if (options.hasBucket) bucket = await Bucket.open(directory);
     else for (const kind of BUCKET_FAULTS) impossible.set(kind, "it needs --bucket");

@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { relative } from "node:path";
-import type { Reporter, TestModule, Vitest } from "vitest/node";
+import type { Reporter, TestCase, TestModule, Vitest } from "vitest/node";
+import { reportSkipped, SKIPPED_CODE } from "./skipped.ts";
 
 type ConsoleLog = Parameters<NonNullable<Reporter["onUserConsoleLog"]>>[0];
 
-/** Lists at the end of a run the skipped tests with the reasons that their files gave. */
+/**
+ * Lists at the end of a run the skipped tests with the reasons that their files gave. Fails a run whose
+ * `-t` selects no test, as after a title has changed.
+ */
 export class LeftOutReporter implements Reporter {
   /** Tests that this run skips before any file is loaded. */
   readonly #always: readonly string[];
@@ -29,21 +33,32 @@ export class LeftOutReporter implements Reporter {
     }
   }
 
-  onTestRunEnd(modules: readonly TestModule[]): void {
-    // Selecting tests by name or file skips the others on purpose.
-    const { testNamePattern } = this.#vitest?.config ?? {};
-    if (testNamePattern !== undefined) return;
-    const lines = modules.flatMap((module) => {
-      const count = [...module.children.allTests("skipped")].length;
-      if (count === 0 && !this.#reasons.has(module.id)) return [];
+  onTestRunEnd(modules: readonly TestModule[], errors: readonly unknown[], outcome: string): void {
+    const { testNamePattern: pattern } = this.#vitest?.config ?? {};
+    // Selecting tests by name skips the others on purpose.
+    const selected = (tests: Iterable<TestCase>) =>
+      [...tests].filter(({ fullName }) => pattern === undefined || fullName.match(pattern));
+    const chosen = modules.filter(
+      ({ children }) => pattern === undefined || selected(children.allTests()).length > 0,
+    );
+    if (pattern !== undefined && chosen.length === 0) {
+      console.error(`no test matches ${pattern}`);
+      process.exitCode = 1;
+    }
+    const lines = chosen.flatMap((module) => {
+      const count = selected(module.children.allTests("skipped")).length;
+      // With a selection, a file's reason may concern other tests.
+      if (count === 0 && (pattern !== undefined || !this.#reasons.has(module.id))) return [];
       const reasons = [...(this.#reasons.get(module.id) ?? ["no reason given"])].join("; ");
       return [`${count || "some"} of ${relative(process.cwd(), module.moduleId)}: ${reasons}`];
     });
     const all = [...lines.sort(), ...this.#always];
     // CI has every program, and runs what root cannot test as another user.
     const gaps = lines.filter((line) => !line.endsWith(": the superuser may do everything"));
-    if (gaps.length > 0 && process.env["FORBID_SKIPS"] === "1") process.exitCode = 1;
     if (all.length > 0)
       console.log(`\nTests left out:\n${all.map((line) => `  ${line}\n`).join("")}`);
+    if (gaps.length === 0 || process.env["FORBID_SKIPS"] !== "1") return;
+    for (const gap of gaps) reportSkipped(gap);
+    if (outcome === "passed" && errors.length === 0) process.exitCode ||= SKIPPED_CODE;
   }
 }
