@@ -9,7 +9,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { ACCESS_KEY, findRclone, NO_RCLONE, SECRET_KEY } from "../support/harness/s3-server.ts";
-import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
+import { HELMS, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 import { NODE_ADDRESS } from "./node/confine.ts";
 import { shell } from "./node/programs.ts";
 
@@ -59,12 +59,10 @@ function serveBucket(directory: string): void {
 
 const canRun = orLeftOut(isOnNode, NO_NODE) && orLeftOut(rclone !== undefined, NO_RCLONE);
 
-test.runIf(canRun)(
-  "a release that is deleted with its volumes is restored from its bucket",
-  async () => {
-    const release = await Namespace.create("bucket");
-    onTestFinished(() => release.delete());
-    release.explainFailure();
+test.runIf(canRun).each(HELMS)(
+  "with the production values and Helm %i, a release is restarted, deleted, and restored from its bucket",
+  async (helm) => {
+    const release = await Namespace.forTest(`bucket-${helm}`, helm);
     serveBucket(release.directory);
     await defineOperatorKinds();
     const tls = await release.createCertificates();
@@ -75,7 +73,12 @@ test.runIf(canRun)(
     const secret = "kubectl get secret etcd-password -o jsonpath={.data.password} | base64 -d";
     release.security = { tls, login: { username: "root", password: await release.run(secret) } };
 
-    await release.underWrites(async () => {});
+    const leader = await release.leader();
+    const upgrade = `${UPGRADE} --set flags.snapshot-count=5000 --wait --timeout 15m`;
+    const script = helm === 3 ? procedure("Restart the pods").join("") : upgrade;
+    const { fewest, stopped } = await release.underWrites(() => release.complete(script));
+    expect([fewest, stopped.length, stopped.at(-1)]).toEqual([2, 3, leader]);
+
     const { revision, clusterId } = await release.read();
     const client = release.client("etcd-0.etcd");
     await client.call(KVService.deleteRange, { key: "key", rangeEnd: "kez" });

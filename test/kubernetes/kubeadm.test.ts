@@ -2,7 +2,7 @@
 //
 // The procedures for kubeadm, on the node's own store, which begins as etcdx.
 
-import { existsSync } from "node:fs";
+import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
@@ -49,6 +49,8 @@ test.runIf(canRun)(
     const isEtcdx = async () =>
       (await (await fetch("http://127.0.0.1:2381/metrics")).text()).includes("\netcdx_");
 
+    // A mount point cannot be renamed.
+    await shell("mount --bind /var/lib/etcd /var/lib/etcd");
     const back = `${configure}${steps("Go back to etcd").join()}${verify}`;
     await node.run(back, { ...UPSTREAM, VERSION: "3.7" });
     expect(await isEtcdx()).toBe(false);
@@ -56,11 +58,20 @@ test.runIf(canRun)(
     await node.run(`${etcdx}${configure}${changeManifest}${verify}`);
     expect(await isEtcdx()).toBe(true);
 
+    await node.run(steps("Enable backups, the archive and the space monitor").join(""));
+    await expect
+      .poll(() => node.run("etcdx util snapshot list /var/lib/etcd/backups"))
+      .toContain(".db");
+    expect(readdirSync("/var/lib/etcd/backups", { recursive: true }).join()).toContain("archive");
+
     // The node has no systemd, and so does not pass the checks for a machine.
     const upgrade = `${steps("Upgrade with kubeadm").join().trim()} --ignore-preflight-errors=all`;
     const KUBERNETES_VERSION = (await shell("kubeadm version -o short")).replace(/[-+].*/, "");
     await node.run(`${configure}${upgrade}\n${verify}`, { ...NEXT, KUBERNETES_VERSION });
     expect(await isEtcdx()).toBe(true);
+    expect(await node.run("cat /etc/kubernetes/manifests/etcd.yaml")).toContain(
+      "ETCD_SPACE_MONITOR",
+    );
 
     isWriting = false;
     await writing;

@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Scaling, lost volumes and the restore of a file, on one release.
+// Scaling, lost volumes and the restore of a file, on one release with the default values.
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
-
-const INSTALL = "helm install etcd deploy/helm/etcdx --set updateStrategy=OnDelete";
+import { INSTALL, isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
@@ -47,6 +45,9 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
       await release.run("kubectl delete pod -l app.kubernetes.io/component=controller --now");
       await scaled;
     }, 1);
+    // The only member has no others to wait for.
+    await release.run("kubectl delete pod etcd-0 --timeout 200s");
+    await release.settled(1);
     await release.underWrites(() => scale(3));
   });
 
@@ -75,7 +76,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     await release.run(copy, { POD, BACKUP });
 
     await release.run(`kubectl delete pvc data-etcd-{0..2} backups-etcd-0 --wait=false
-      kubectl delete pod etcd-{0..2}`);
+      kubectl delete pod etcd-{0..2} --now`);
     await prepareSays("this release has a cluster already");
 
     await release.run(uninstall);

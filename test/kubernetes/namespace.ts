@@ -9,10 +9,14 @@ import { Client, type ClientOptions } from "../../src/client/index.ts";
 import { memberMetrics } from "../../src/statefulset/probes.ts";
 import { blocksOf } from "../integration/docs/pages.ts";
 import { TestAuthority } from "../support/harness/certificates.ts";
-import { ROOT, shell } from "./node/programs.ts";
-import { ServerWatch } from "./servers.ts";
+import { HELM_4_BIN, ROOT, shell } from "./node/programs.ts";
+import { ServerWatch, servers } from "./servers.ts";
 import { Writer } from "./writer.ts";
 
+export const HELMS = [3, 4] as const;
+export type Helm = (typeof HELMS)[number];
+
+export const INSTALL = "helm install etcd deploy/helm/etcdx";
 export const UPGRADE = "helm upgrade etcd deploy/helm/etcdx --reuse-values";
 
 export const isOnNode: boolean = process.env["ETCDX_NODE"] === "1";
@@ -32,12 +36,24 @@ export class Namespace {
   /** The keys whose writes were acknowledged. */
   readonly keys: string[] = [];
 
-  private constructor(name: string) {
+  readonly #helm: Helm;
+
+  private constructor(name: string, helm: Helm) {
     this.name = name;
+    this.#helm = helm;
   }
 
-  static async create(name: string): Promise<Namespace> {
-    const namespace = new Namespace(name);
+  /** One that is deleted after the current test. */
+  static async forTest(name: string, helm: Helm = 4): Promise<Namespace> {
+    const namespace = await Namespace.create(name, helm);
+    onTestFinished(() => namespace.delete());
+    namespace.explainFailure();
+    return namespace;
+  }
+
+  static async create(name: string, helm: Helm = 4): Promise<Namespace> {
+    const namespace = new Namespace(name, helm);
+    await namespace.run(`helm version --short | grep ^v${helm}`);
     await shell(`cp $KUBECONFIG ${namespace.directory}/kubeconfig`);
     await namespace.run(`kubectl create namespace ${name}
       kubectl label namespace ${name} pod-security.kubernetes.io/enforce=restricted
@@ -57,13 +73,52 @@ export class Namespace {
     if (script === undefined) throw new Error("the manual has no such step");
     const given = Object.entries(variables).map(([name, value]) => `${name}='${value}'\n`);
     // Without pipefail, as in an operator's shell.
-    const setup = `export KUBECONFIG=$PWD/kubeconfig PATH=${ROOT}/bin:$PATH; set +o pipefail\n`;
+    const path = `${ROOT}/bin:${this.#helm === 4 ? `${HELM_4_BIN}:` : ""}$PATH`;
+    const setup = `export KUBECONFIG=$PWD/kubeconfig PATH=${path}; set +o pipefail\n`;
     return shell(`${setup}${given.join("")}${script}`, "", this.directory);
   }
 
+  /** Runs a script whose success claims that a change is complete, and checks that claim at once. */
+  async complete(script: string | undefined, variables: Record<string, string | number> = {}) {
+    await this.run(script, { MEMBERS: 3, ...variables });
+    expect(await this.pods()).toEqual([true, true, true]);
+  }
+
+  /** The distinct images of the members' servers. */
+  async images(): Promise<string[]> {
+    const all = await this.run(
+      "kubectl get pods etcd-{0..2} -o jsonpath={..spec.containers[0].image}",
+    );
+    return [...new Set(all.split(" "))];
+  }
+
+  /** The revision of the Helm release that is deployed. */
+  async revision(): Promise<number> {
+    return JSON.parse(await this.run("helm status etcd -o json")).version;
+  }
+
+  /** Takes a member down as with a volume that cannot be attached. Returns the repair. */
+  async detachVolume(pod: string, deleteFlags = ""): Promise<() => Promise<string>> {
+    const volume = await this.run(`kubectl get pvc data-${pod} -o jsonpath={.spec.volumeName}`);
+    await this.run(
+      `mv /var/volumes/${volume}{,-detached} && kubectl delete pod ${pod} ${deleteFlags}`,
+    );
+    return () => this.run(`mv /var/volumes/${volume}{-detached,}`);
+  }
+
+  /** Runs a script, and waits until no server is left. Prints how long that took. */
+  async stopAll(script: string): Promise<void> {
+    const startMs = performance.now();
+    await this.run(script);
+    await expect.poll(() => servers(this.name).size, { interval: 500 }).toBe(0);
+    const seconds = ((performance.now() - startMs) / 1000).toFixed();
+    console.log(`${expect.getState().currentTestName}: all servers stopped after ${seconds} s`);
+  }
+
   async delete(): Promise<void> {
-    await this.run(`kubectl delete statefulsets,deployments --all --wait=false
-      kubectl delete pods --all --now && kubectl delete namespace ${this.name} --wait=false`);
+    await this.run(`kubectl delete statefulsets,deployments --all --cascade=orphan
+      kubectl delete replicasets --all --wait=false && kubectl delete pods --all --now
+      kubectl delete namespace ${this.name} --wait=false --ignore-not-found`);
   }
 
   /** Prints the state of the pods if the current test fails; before hooks that were added earlier. */

@@ -1,75 +1,102 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Installations of 0.2.0, with its image, upgrade in place.
+// Installations of earlier releases, with their images, upgrade in place.
 
 import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { beforeAll, describe, expect, onTestFinished, test } from "vitest";
+import { describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
+import {
+  type Helm,
+  INSTALL,
+  isOnNode,
+  Namespace,
+  NO_NODE,
+  procedure,
+  UPGRADE,
+} from "./namespace.ts";
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-const RELEASE = "e7590667";
-const CHECKOUT = "/var/tmp/released";
+const COMMITS = { "0.2.0": "e7590667", "0.3.0": "fc5fc8e7" };
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
+const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 
-const hasRelease = () =>
-  orLeftOut(
-    spawnSync("git", [...GIT, "cat-file", "-e", RELEASE]).status === 0,
-    `this clone lacks the commit ${RELEASE}`,
+const hasReleases = () =>
+  Object.values(COMMITS).every((commit) =>
+    orLeftOut(
+      spawnSync("git", [...GIT, "cat-file", "-e", commit]).status === 0,
+      `this clone lacks the commit ${commit}`,
+    ),
   );
 
-async function withReleasedFiles(name: string): Promise<Namespace> {
-  const release = await Namespace.create(name);
-  onTestFinished(() => release.delete());
-  release.explainFailure();
-  await release.useDeploy(CHECKOUT);
+/** A namespace with the `deploy` of a release, whose image is tagged with its commit. */
+async function withRelease(name: string, commit: string, helm: Helm): Promise<Namespace> {
+  const checkout = `/var/tmp/${commit}`;
+  if (!existsSync(`${checkout}/dist`)) {
+    await shell(`mkdir -p ${checkout} && cd ${checkout}
+      git '${GIT.join("' '")}' archive ${commit} | tar -x
+      ln -sfn '${ROOT}/node_modules' node_modules && node scripts/build.ts`);
+    await importEtcdx(checkout, commit, [`etcdx:${commit}`]);
+  }
+  const release = await Namespace.forTest(name, helm);
+  await release.useDeploy(checkout);
   return release;
 }
 
-describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasRelease())("an installation of 0.2.0", () => {
-  beforeAll(async () => {
-    // A node of `npm run kubelet` may have the image from an earlier run.
-    if (existsSync(`${CHECKOUT}/dist`)) return;
-    await shell(`mkdir -p ${CHECKOUT} && cd ${CHECKOUT}
-      git '${GIT.join("' '")}' archive ${RELEASE} | tar -x
-      ln -sfn '${ROOT}/node_modules' node_modules && node scripts/build.ts`);
-    await importEtcdx(CHECKOUT, "released", ["etcdx:released"]);
-  });
+describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation", () => {
+  const [upgrade, rollback] = procedure("Upgrade");
+  const status = "kubectl rollout status statefulset/etcd";
 
-  test("of the chart is upgraded with its values, and rolled back", async () => {
-    const release = await withReleasedFiles("released-chart");
-    await release.run("helm install etcd deploy/helm/etcdx --set image.tag=released --wait");
+  test("of 0.2.0 is upgraded to OnDelete by Helm 4, and rolled back", async () => {
+    const commit = COMMITS["0.2.0"];
+    const release = await withRelease("released-2", commit, 4);
+    await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
     const created = (name: string) =>
       release.run(`kubectl get configmap ${name} -o jsonpath={.data.created}`);
     const token = await created("etcd");
     await release.useDeploy(ROOT);
-    const [upgrade, rollback] = procedure("Upgrade");
-    const upgraded = await release.underWrites(() => release.run(upgrade, { TAG: "latest" }));
-    expect([upgraded.fewest, upgraded.stopped.length]).toEqual([2, 3]);
-    expect(await created("etcd-state")).toBe(token);
-    expect(await release.underWrites(() => release.run(rollback))).toMatchObject({ fewest: 2 });
+    const rejected = `${UPGRADE} --set updateStrategy=OnDelete,image.tag=latest --wait`;
+    await expect(release.run(rejected)).rejects.toThrow("only allowed for updateStrategy");
+    await release.controllerSays("the StatefulSet has not been updated yet");
 
-    // Without the manual's opt-in, scripts for 0.2.0 work as before.
-    const unchanged = await release.underWrites(async () => {
-      await release.run(`${UPGRADE} --set image.tag=latest
-        kubectl rollout status statefulset/etcd`);
-      expect(await release.pods()).toEqual([true, true, true]);
-    });
-    expect(unchanged).toEqual({ fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] });
+    const [optIn = ""] = procedure("Update strategies");
+    const upgraded = await release.underWrites(() =>
+      release.complete(`${optIn.trim()} --set image.tag=latest`),
+    );
+    expect([upgraded.fewest, await release.images()]).toEqual([2, ["etcdx:latest"]]);
+    expect(await created("etcd-state")).toBe(token);
+
+    const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
+    expect(await release.underWrites(back)).toEqual(EACH_ONCE);
+    expect(await release.images()).toEqual([`etcdx:${commit}`]);
   });
 
-  test("of the plain manifest is upgraded", async () => {
-    const release = await withReleasedFiles("released-plain");
+  test("of 0.3.0 is upgraded with its values by Helm 3, and rolled back", async () => {
+    const commit = COMMITS["0.3.0"];
+    const release = await withRelease("released-3", commit, 3);
+    await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
+    await release.useDeploy(ROOT);
+    const upgraded = await release.underWrites(() => release.complete(upgrade, { TAG: "latest" }));
+    expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
+    const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
+    expect(await release.underWrites(back)).toEqual(EACH_ONCE);
+    expect(await release.images()).toEqual([`etcdx:${commit}`]);
+  });
+
+  test("of the plain manifest of 0.2.0 is upgraded, and deleted", async () => {
+    const commit = COMMITS["0.2.0"];
+    const release = await withRelease("released-plain", commit, 3);
     await release.run(
-      "sed 's/image: etcdx/&:released/' deploy/kubernetes.yaml | kubectl apply -f -",
+      `sed 's/image: etcdx/&:${commit}/' deploy/kubernetes.yaml | kubectl apply -f -`,
     );
     await release.settled();
     await release.useDeploy(ROOT);
     const [apply, optIn] = procedure("The plain manifest");
-    const upgraded = await release.underWrites(() => release.run(`${optIn}${apply}`));
+    const [, wait] = procedure("Restart the pods");
+    const upgraded = await release.underWrites(() => release.complete(`${optIn}${apply}${wait}`));
     expect([upgraded.fewest, upgraded.stopped.length]).toEqual([2, 3]);
     await release.controllerSays("all pods are ready and up to date");
+    await release.stopAll("kubectl delete -f deploy/kubernetes.yaml");
   });
 });

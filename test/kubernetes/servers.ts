@@ -9,13 +9,15 @@ import { readinessProblem } from "../../src/statefulset/probes.ts";
 const SCAN_GAP_MS = 500;
 
 /** The host names of a namespace's servers, by process ID. */
-function servers(namespace: string): Map<string, string> {
+export function servers(namespace: string): Map<string, string> {
   const flag = new RegExp(`--advertise-client-urls=\\w+://([\\w.-]+\\.${namespace}\\.svc):`);
   const found = readdirSync("/proc").flatMap((pid) => {
     try {
       const host = flag.exec(readFileSync(`/proc/${pid}/cmdline`, "utf8"))?.[1];
-      // A server is process 1 of its container; a child has its command line until it has started.
-      const isServer = host && /^NSpid:.*\t1$/m.test(readFileSync(`/proc/${pid}/status`, "utf8"));
+      if (host === undefined) return [];
+      // A child of the server has the server's command line until it has started.
+      const parent = /^PPid:\t(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
+      const isServer = readFileSync(`/proc/${parent}/comm`, "utf8").startsWith("containerd-shim");
       return isServer ? [[pid, host] as const] : [];
     } catch {
       return [];

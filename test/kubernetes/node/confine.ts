@@ -2,17 +2,14 @@
 //
 // Keeps what kubeadm, the kubelet and containerd write inside the node's namespaces.
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
 import { networkInterfaces } from "node:os";
+import { mountCgroups } from "./cgroups.ts";
 import { shell } from "./programs.ts";
 
 export const NODE_ADDRESS = "10.200.0.1";
 export const POD_SUBNET = "10.200.0.0/24";
 export const SERVICE_SUBNET = "10.201.0.0/24";
-export const CONTROLLERS: readonly string[] = [
-  ...["cpu", "cpuacct", "cpuset", "memory", "devices", "freezer", "blkio", "pids"],
-  "name=systemd",
-];
 /** Empty on the node. */
 export const PRIVATE_DIRECTORIES: readonly string[] = ["/var", "/run"];
 
@@ -54,14 +51,6 @@ export async function confine(directory: string): Promise<void> {
 
 /** Leaves writable only the node's own cgroups, and the settings of its own network. */
 async function confineKernel(): Promise<void> {
-  const hierarchies = readFileSync("/proc/self/cgroup", "utf8")
-    .split("\n")
-    .map((line) => line.split(":")[1] ?? "")
-    .filter((hierarchy) => hierarchy.split(",").some((name) => CONTROLLERS.includes(name)));
-  const cgroups = hierarchies.map((hierarchy) => {
-    const path = `/sys/fs/cgroup/${hierarchy.replace("name=", "")}`;
-    return `mkdir ${path}; mount -t cgroup -o ${hierarchy} cgroup ${path}; mkdir ${path}/pods`;
-  });
   const readOnly = readdirSync("/proc/sys")
     .filter((group) => group !== "net")
     .map((group) => `mount --bind -o ro /proc/sys/${group} /proc/sys/${group}`);
@@ -70,9 +59,6 @@ async function confineKernel(): Promise<void> {
       `echo ${value} >/run/setting-${at}; mount --bind /run/setting-${at} /proc/sys/${name}`,
   );
   // The first mount hides the machine's cgroups, which are mounted below its /sys.
-  const sys =
-    "mount -t tmpfs tmpfs /sys; mount -t sysfs -o ro sysfs /sys; mount -t tmpfs tmpfs /sys/fs/cgroup";
-  // Otherwise all pods together would get as much CPU as one kubectl.
-  const weight = "echo 8192 >$(echo /sys/fs/cgroup/cpu*/pods/cpu.shares)";
-  await shell([sys, ...cgroups, weight, ...readOnly, ...settings].join("\n"));
+  const sys = "mount -t tmpfs tmpfs /sys; mount -t sysfs -o ro sysfs /sys";
+  await shell([sys, mountCgroups(), ...readOnly, ...settings].join("\n"));
 }

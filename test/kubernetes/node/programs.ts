@@ -13,6 +13,8 @@ export const ROOT: string = join(import.meta.dirname, "../../..");
 /** Where `.ci/run` installs programs. The node has another `HOME`, and gets this variable. */
 export const CACHE: string = process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache");
 export const KUBERNETES_BIN: string = join(CACHE, "etcdx-ci/kubelet/bin");
+/** Has the `helm` of version 4; that of `KUBERNETES_BIN` is version 3. */
+export const HELM_4_BIN: string = join(CACHE, "etcdx-ci/helm4/bin");
 export const CONTAINERD: string = join(CACHE, "etcdx-ci/containerd/usr");
 
 /** Runs a script that stops at its first error, and returns its output. */

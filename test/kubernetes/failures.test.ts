@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Bad templates, members that are down, and stops that must not hang. The release has the default values.
+
+import { setTimeout as delay } from "node:timers/promises";
+import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
+import { servers } from "./servers.ts";
+
+const DOWN_MS = 300_000;
+const ONLY_THE_FIRST = { fewest: 2, stopped: ["etcd-2"] };
+
+describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
+  let release: Namespace;
+  const [upgrade, rollback] = procedure("Upgrade");
+  const uid = (pod: string) => release.run(`kubectl get pod ${pod} -o jsonpath={.metadata.uid}`);
+
+  beforeAll(async () => {
+    release = await Namespace.create("failures");
+    await release.run(`${INSTALL} --wait`);
+  });
+  beforeEach(() => release.explainFailure());
+  afterAll(() => release.delete());
+
+  test("is upgraded beside a member that is down for five minutes", async () => {
+    const repair = await release.detachVolume("etcd-1");
+    const outcome = await release.underWrites(async () => {
+      const upgraded = release.complete(upgrade, { TAG: "latest" }).then(() => "upgraded");
+      expect(await Promise.race([upgraded, delay(DOWN_MS, "waiting")])).toBe("waiting");
+      expect(await release.run("kubectl get pod etcd-2")).toContain("Terminating");
+      await release.controllerSays("pod 1 is not ready");
+      await repair();
+      // The kubelet would retry the mount only after up to two minutes.
+      await release.run("kubectl delete pod etcd-1");
+      await upgraded;
+    });
+    expect([outcome.fewest, await release.images()]).toEqual([2, ["etcdx:latest"]]);
+  });
+
+  test("stops a bad flag at the first pod, and is rolled back", async () => {
+    const REVISION = await release.revision();
+    const outcome = await release.underWrites(async () => {
+      const bad = `${UPGRADE} --set flags.snapshot-cuont=1 --wait --timeout 20s`;
+      await expect(release.run(bad)).rejects.toThrow("UPGRADE FAILED");
+      await release.controllerSays("snapshot-cuont");
+      await release.complete(rollback, { REVISION });
+    });
+    expect(outcome).toEqual(ONLY_THE_FIRST);
+  });
+
+  test("stops TLS that is turned on without Helm at the first pod", async () => {
+    await release.createCertificates();
+    const tls = "--set tls.serverSecret=etcd-server-tls,tls.peerSecret=etcd-peer-tls";
+    await expect(release.run(`${UPGRADE} ${tls}`)).rejects.toThrow("TLS cannot be turned");
+    const apply = (more: string) => `helm get values etcd -o yaml |
+      helm template etcd deploy/helm/etcdx -f - ${more} | kubectl apply --server-side --field-manager helm -f -\n`;
+    const outcome = await release.underWrites(async () => {
+      await release.run(apply(tls));
+      await release.controllerSays("TLS cannot be turned");
+      await release.complete(`${apply("")} kubectl rollout status deployment/etcd-controller`);
+    });
+    expect(outcome).toEqual(ONLY_THE_FIRST);
+  });
+
+  test("replaces a pod whose server hangs", async () => {
+    const [pid] = [...servers(release.name)].find(([, host]) => host.startsWith("etcd-1.")) ?? [];
+    process.kill(Number(pid), "SIGSTOP");
+    await release.run("kubectl delete pod etcd-1 --timeout 200s");
+    await release.settled();
+  });
+
+  test("follows OnDelete that kubectl has set, and terminates no ready pod while another is down", async () => {
+    const [, optIn] = procedure("The plain manifest");
+    const [, optOut] = procedure("Update strategies");
+    await release.run(optIn);
+    const REVISION = await release.revision();
+    const repair = await release.detachVolume("etcd-1");
+    const before = [await uid("etcd-0"), await uid("etcd-2")];
+    const log = () => release.run("kubectl logs deployment/etcd-controller");
+    await release.run(`${UPGRADE} --set flags.snapshot-cuont=1`);
+    await expect.poll(log).toMatch(/restarted pod 1, which was down.*pod 1 is not ready$/s);
+    expect(await release.run("kubectl get pods etcd-{0,2}")).not.toContain("Terminating");
+    await repair();
+    await release.complete(`${optOut}${rollback}`, { REVISION });
+    expect([await uid("etcd-0"), await uid("etcd-2")]).toEqual(before);
+  });
+
+  test("stops a needed member by force, and then a member without a quorum", async () => {
+    const repair = await release.detachVolume("etcd-1");
+    const before = await uid("etcd-2");
+    await release.run("kubectl delete pod etcd-2 --wait=false");
+    await expect.poll(() => fetch(`http://etcd-2.etcd.${release.name}.svc:2382`)).toBeTruthy();
+    // The command's own process may be killed with the container.
+    await release.run(`${procedure("Terminating pods").join().trim()} || true`, { POD: "etcd-2" });
+    await expect.poll(() => uid("etcd-2")).not.toBe(before);
+
+    await release.run("kubectl wait pod/etcd-2 --for condition=Ready --timeout 200s");
+    const repairSecond = await release.detachVolume("etcd-2", "--now");
+    await release.run("kubectl delete pod etcd-0 --timeout 200s");
+    await Promise.all([repair(), repairSecond()]);
+    await release.run("kubectl delete pod etcd-1 etcd-2");
+    await release.settled();
+  });
+
+  test("stops when its namespace is deleted", async () => {
+    await release.stopAll(`kubectl delete namespace ${release.name} --wait=false`);
+    await release.run(`kubectl wait namespace/${release.name} --for delete --timeout 400s`);
+  });
+});
