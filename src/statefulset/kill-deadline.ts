@@ -27,7 +27,8 @@ function isServer(pid: string, pod: string): boolean {
     const read = (file: string): string => readFileSync(`/proc/${pid}/${file}`, "utf8");
     // The parent of a container's first process is outside the pod's namespace.
     const isFirst = read("status").includes("\nPPid:\t0\n");
-    return isFirst && read("cmdline").includes(`\0server\0--name=${pod}\0`);
+    // The server sets its title, which joins the arguments with spaces.
+    return isFirst && read("cmdline").replaceAll("\0", " ").includes(` server --name=${pod} `);
   } catch {
     return false;
   }
