@@ -82,7 +82,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     await expect.poll(log).toMatch(/restarted pod 1, which was down.*pod 1 is not ready$/s);
     expect(await release.run("kubectl get pods etcd-{0,2}")).not.toContain("Terminating");
     await repair();
-    await release.complete(`${optOut}${rollback}`, { REVISION });
+    await release.complete(`${rollback}${optOut}`, { REVISION });
     expect([await uid("etcd-0"), await uid("etcd-2")]).toEqual(before);
   });
 
