@@ -83,6 +83,7 @@ function runInChild(mutation: Mutation): Promise<Noticed | undefined> {
 
 async function runAll(): Promise<void> {
   const chosen = MUTATIONS.filter(({ name }) => name.includes(values.only));
+  if (chosen.length === 0) throw new Error(`no mutation has "${values.only}" in its name`);
   const waiting = [...chosen];
   let unnoticed = 0;
   console.log("| mutation | seeds needed | noticed by |\n|---|---|---|");
