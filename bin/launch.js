@@ -51,27 +51,36 @@ function failIfUnfinished(name) {
 }
 
 /**
- * Scripts find a server with `pidof etcd` or `pgrep -f ^etcd`, so the name replaces Node's path in
- * `ps`. The program's own path stays in the command line, since other scripts match that.
+ * Scripts find a server with `pidof etcd` or `pgrep -f ^etcd`. If the launcher could not start Node under
+ * that name, a title replaces Node's path in `ps`. The program's own path always stays in the command
+ * line, since other scripts match that.
  */
 function nameProcess(name) {
   if (process.platform !== "linux") return;
   try {
     const [node, ...words] = fs.readFileSync("/proc/self/cmdline", "utf8").split("\0").slice(0, -1);
+    // A title cannot be longer than the command line that it overwrites.
+    const fits = node !== name && name.length <= node.length;
     // A command reads arguments that are not UTF-8 from this file later.
-    if (!words.some((word) => word.includes("\ufffd"))) {
-      // A title cannot be longer than the command line that it overwrites.
-      const fits = name.length <= node.length;
-      process.title = [name, ...(fits ? words : process.argv.slice(2))].join(" ");
+    if (fits && !words.some((word) => word.includes("\ufffd"))) {
+      process.title = [name, ...words].join(" ");
     }
-    // The title has set this to its own first 15 bytes.
+    // A title sets this to its own first 15 bytes.
     fs.writeFileSync("/proc/self/comm", name);
   } catch {
     // Without /proc there is no `ps` either.
   }
 }
 
+/** The shell lines of the launcher report that SIGHUP was ignored, as under `nohup`. */
+function keepIgnoringHangups() {
+  if (process.env.ETCDX_NOHUP === undefined) return;
+  delete process.env.ETCDX_NOHUP;
+  process.on("SIGHUP", function ignoreHangup() {});
+}
+
 async function launch() {
+  keepIgnoringHangups();
   if (process.pid === 1) endAsProcessOne();
   enableCompileCache();
   const name = programName();

@@ -29,13 +29,14 @@ const root = join(import.meta.dirname, "..");
 const machines: Readonly<Record<string, string>> = { amd64: "x64", arm64: "arm64" };
 const programs = ["etcdx", "etcd", "etcdctl", "etcdutl"];
 
-/** Replaces itself by the program with its own name, even if it is called through a link. */
+/** Runs the program with its own name on the tarball's Node, even if it is called through a link. */
 const launcher = `#!/bin/sh
 self=$(readlink -f "$0")
 lib=\${self%/*}/../lib
+[ -d "$lib/etcdx" ] || { echo "$0 is a copy, and needs the directory that it came from: replace it with a link (ln -s)" >&2; exit 1; }
 # As in bin/etcdx: without it, malloc keeps what a large store has once needed for its writes.
 export MALLOC_MMAP_THRESHOLD_="\${MALLOC_MMAP_THRESHOLD_-262144}"
-exec "$lib/node" "$lib/etcdx/bin/\${self##*/}" "$@"
+ETCDX_NODE=$lib/node exec "$lib/etcdx/bin/\${self##*/}" "$@"
 `;
 
 function versionOf(packageFolder: string): string {

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setDefaultAutoSelectFamilyAttemptTimeout } from "node:net";
+import { leaveRemovedDirectory } from "./base/working-directory.ts";
 import { closeNames } from "./cli/command-tree.ts";
 import { movedSnapshotCommand } from "./cli/ctl/moved-commands.ts";
 import type { Flags } from "./cli/flags/flag.ts";
@@ -25,6 +26,7 @@ export type ProgramName = "etcdx" | "etcd" | "etcdctl" | "etcdutl";
  */
 export async function main(name: ProgramName, words: readonly string[]): Promise<number> {
   setDefaultAutoSelectFamilyAttemptTimeout(ADDRESS_MS_MAX);
+  leaveRemovedDirectory();
   switch (name) {
     case "etcd":
       return runServer("etcd", words);

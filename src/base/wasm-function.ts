@@ -44,7 +44,8 @@ function moduleBytes(code: readonly number[]): Uint8Array<ArrayBuffer> {
     0x00,
     ...section(1, [1, 0x60, 3, I32, I32, I32, 1, I32]),
     ...section(3, [1, 0]),
-    ...section(5, [1, 0, MEMORY_PAGES]),
+    // With a maximum: without one, V8 reserves at least 4 GiB of address space.
+    ...section(5, [1, 1, MEMORY_PAGES, MEMORY_PAGES]),
     ...section(7, [2, 1, 0x6d, 2, 0, 1, 0x63, 0, 0]),
     ...section(10, [1, ...unsigned(code.length), ...code]),
   ]);

@@ -39,6 +39,10 @@ export async function runProgram(
   const needsSubcommand =
     command === undefined || (command.run === undefined && program.isExact !== true);
   const stray = needsSubcommand ? firstWord(rest, flags) : undefined;
+  if (command !== undefined && stray !== undefined && rest[stray] === "help") {
+    terminal.out(await helpOf(program, command));
+    return ExitCode.success;
+  }
   if (stray !== undefined)
     return unknownCommand(program, command?.words ?? [], rest[stray] ?? "", terminal);
   const parsed = parseFlags(rest, flags);

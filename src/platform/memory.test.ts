@@ -82,3 +82,9 @@ test.runIf(orLeftOut(glibcVersionRuntime !== undefined, "only glibc has malloc_t
     expect(returnedMib).toBeGreaterThan(40);
   },
 );
+
+test("no flag is set on a version of Node that is not tested", async () => {
+  const program = `const isSet = memory.setV8Flag("--no-such-flag", "28.0.0");
+    console.log(JSON.stringify([isSet, memory.setV8Flag("--expose-gc")]));`;
+  expect(await run(program)).toEqual([false, true]);
+});

@@ -26,9 +26,19 @@ export function anonymousBytes(): number | undefined {
   }
 }
 
+/** The major versions of Node on which the tests run. */
+const TESTED_NODES = [22, 24, 26];
+
+/** Another V8 may give a flag another meaning, or crash if it changes at runtime. False if it is not set. */
+export function setV8Flag(flag: string, nodeVersion = process.versions.node): boolean {
+  const isTested = TESTED_NODES.includes(Number.parseInt(nodeVersion, 10));
+  if (isTested) setFlagsFromString(flag);
+  return isTested;
+}
+
 /** Limits half of the young generation of each thread that starts from now on. */
 export function limitNurseries(mebibytes: number): void {
-  setFlagsFromString(`--max-semi-space-size=${mebibytes}`);
+  setV8Flag(`--max-semi-space-size=${mebibytes}`);
 }
 
 /** Under light load, a heap may grow by this percentage of its live data. */
@@ -57,7 +67,7 @@ export class HeapSizes {
   }
 
   #set(flag: string, value: number): void {
-    if (this.#flags.get(flag) !== value) setFlagsFromString(`--${flag}=${value}`);
+    if (this.#flags.get(flag) !== value) setV8Flag(`--${flag}=${value}`);
     this.#flags.set(flag, value);
   }
 }
@@ -95,14 +105,14 @@ let collect: ((options: object) => void) | undefined;
 const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
 
 /**
- * Collects all garbage of this thread now; false if that would take too long. `shrinks`: also gives
+ * Collects all garbage of this thread now; false if that would take too long, or on an untested Node. `shrinks`: also gives
  * the heap's free pages back, which takes several passes.
  */
 export function collectGarbage(shrinks: boolean): boolean {
   const bytesMax = shrinks ? COLLECTED_HEAP_BYTES_MAX / 2 : COLLECTED_HEAP_BYTES_MAX;
   if (getHeapStatistics().used_heap_size > bytesMax) return false;
   if (collect === undefined) {
-    setFlagsFromString("--expose-gc");
+    if (!setV8Flag("--expose-gc")) return false;
     collect = runInNewContext("gc") as (options: object) => void;
   }
   collect({ type: "major", execution: "sync", flavor: shrinks ? "last-resort" : "regular" });

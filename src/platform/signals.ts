@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { closeSync, openSync } from "node:fs";
+import { isatty } from "node:tty";
 
 export type StopSignal = "SIGTERM" | "SIGINT";
 
@@ -61,8 +62,17 @@ export function catchStopSignals(target: SignalTarget): StopSignals {
   return { received, release, finish };
 }
 
-/** Whether the process has a controlling terminal, whose end causes a SIGHUP. */
+/** Whether `bin/launch.js` has found SIGHUP ignored, as under `nohup`. */
+export function isHangupIgnored(): boolean {
+  return process.listeners("SIGHUP").some(({ name }) => name === "ignoreHangup");
+}
+
+/**
+ * Whether the process writes to a controlling terminal, whose end causes a SIGHUP. `nohup` redirects
+ * both outputs.
+ */
 export function hasTerminal(): boolean {
+  if (!isatty(1) && !isatty(2)) return false;
   try {
     closeSync(openSync("/dev/tty", "r"));
     return true;

@@ -7,6 +7,7 @@ import { type ChildProcess, type StdioOptions, spawn } from "node:child_process"
 import { closeSync, readdirSync, readlinkSync } from "node:fs";
 import { settlesWithin } from "../base/contracts/timers.ts";
 import { errorText } from "../base/error-text.ts";
+import { leaveRemovedDirectory } from "../base/working-directory.ts";
 import { type ArgumentsOf, CallChannel, type CallMessage, type ResultOf } from "./call-channel.ts";
 import { systemTimers } from "./system-timers.ts";
 
@@ -32,7 +33,10 @@ interface Running<Calls> {
 
 /** Starts a module of this program as a child process, which does not keep its parent alive. */
 export function spawnModule(url: URL, stdio: StdioOptions, ...args: string[]): ChildProcess {
-  const words = ["--import", url.href, "--eval", "", "--", ...args];
+  leaveRemovedDirectory();
+  // The launcher sets this flag under a limit of address space, which the child inherits.
+  const inherited = process.execArgv.filter((flag) => flag === "--disable-wasm-trap-handler");
+  const words = [...inherited, "--import", url.href, "--eval", "", "--", ...args];
   const env = childEnvironment();
   const child = spawn(process.execPath, words, { stdio, env, serialization: "advanced" });
   child.unref();

@@ -3,6 +3,7 @@
 import { parentPort, type ResourceLimits, Worker } from "node:worker_threads";
 import { errorText } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
+import { leaveRemovedDirectory } from "../base/working-directory.ts";
 import { type ArgumentsOf, CallChannel, type CallMessage, type ResultOf } from "./call-channel.ts";
 
 export interface WorkerThreadOptions {
@@ -24,6 +25,7 @@ export class WorkerThread<Calls> {
 
   constructor(url: URL, { handlers = {}, ...options }: WorkerThreadOptions) {
     const { name } = options;
+    leaveRemovedDirectory();
     const worker = new Worker(url, options);
     const channel = new CallChannel<Calls>((...sent) => worker.postMessage(...sent), handlers);
     worker.on("message", (message: CallMessage) => channel.receive(message));

@@ -4,6 +4,7 @@ import { Worker } from "node:worker_threads";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import { waitWhile } from "../base/wait-while.ts";
+import { leaveRemovedDirectory } from "../base/working-directory.ts";
 import {
   type Area,
   after,
@@ -150,6 +151,7 @@ export class WriteThread {
     // A previous thread may not have exited yet, and must not see this one's writes.
     this.#control = newControlBlock();
     const workerData = { control: this.#control, area: this.#area };
+    leaveRemovedDirectory();
     const worker = new Worker(url, { workerData, name: "log" });
     worker.unref();
     worker.on("message", () => {

@@ -12,6 +12,7 @@ import { storedBytes, writeCopy } from "../../offline/archive/stored-bytes.ts";
 import type { Target } from "../../offline/archive/target.ts";
 import { newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { isHangupIgnored } from "../../platform/signals.ts";
 import { badArguments } from "../failures/exit-code.ts";
 import type { FlagValues } from "../flags/flag.ts";
 import { pointInTime } from "../flags/point-in-time.ts";
@@ -57,7 +58,9 @@ export async function withLocalSnapshot<T>(path: string, work: (path: string) =>
     remove();
     process.kill(process.pid, signal);
   };
-  for (const signal of STOP_SIGNALS) process.once(signal, interrupt);
+  for (const signal of STOP_SIGNALS) {
+    if (signal !== "SIGHUP" || !isHangupIgnored()) process.once(signal, interrupt);
+  }
   try {
     const copy = join(directory, basename(path));
     await offline(writeCopy(disk, copy, storedBytes(disk, path)));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type BuildHooks, StoppedError } from "../../offline/build/build-in-worker.ts";
-import { catchStopSignals, type StopSignal } from "../../platform/signals.ts";
+import { catchStopSignals, isHangupIgnored, type StopSignal } from "../../platform/signals.ts";
 import type { Call } from "../command.ts";
 import { ByteProgress } from "./byte-progress.ts";
 import { offline } from "./database.ts";
@@ -33,7 +33,7 @@ export async function longWork(
     received ??= "SIGTERM";
     controller.abort();
   };
-  if (!isOfEtcd) process.on("SIGHUP", hangUp);
+  if (!isOfEtcd && !isHangupIgnored()) process.on("SIGHUP", hangUp);
   const progress = new ByteProgress(terminal);
   const isHidden = isOfEtcd && program.isExact === true;
   const report = (done: number, total: number): void => {

@@ -71,7 +71,7 @@ export type StartServer = (config: ServerConfig, logger: Logger) => Promise<Runn
 export interface RunServerDependencies {
   readonly start: StartServer;
   readonly signals: SignalTarget & EscapeTarget;
-  /** Whether the process has a controlling terminal. */
+  /** Whether the process writes to a controlling terminal. */
   readonly hasTerminal: () => boolean;
 }
 
@@ -188,7 +188,7 @@ function readyText({ dataDir, advertiseClientUrls }: ServerConfig): string {
 }
 
 /**
- * With a controlling terminal, SIGHUP means that the terminal is gone, and ends the server like
+ * With output to a terminal, SIGHUP means that the terminal is gone, and ends the server like
  * without a handler. Otherwise it reloads the configuration file.
  */
 function followHangups(

@@ -51,6 +51,17 @@ export function prepareStore(disk: Disk, paths: DataPaths, logger: Logger): void
   probe(disk, paths.store);
 }
 
+/** By the text of the error: one that comes from a thread or from LMDB has no code. */
+const STORE_REMEDIES: readonly (readonly [RegExp, string])[] = [
+  [/memory|ENOMEM/i, "raise the limits of memory and address space (ulimit -v, LimitAS=)"],
+  [/too many open files|E[MN]FILE/i, "raise the limit of open files (ulimit -n, LimitNOFILE=)"],
+  [/file too large|EFBIG/i, "raise the limit of a file's size (ulimit -f, LimitFSIZE=)"],
+  [
+    /permi|read-only|input.output|i\/o|directory|device|quota|\bE(?:ACCES|PERM|ROFS|IO|NOSPC)\b/i,
+    "make all files in its directory readable and writable for this user, and check the disk",
+  ],
+];
+
 /** Why the live store could not be opened, and the remedy. */
 export function storeError(paths: DataPaths, cause: unknown): DataDirError {
   if (cause instanceof StoreSpaceError) return new DataDirError(cause.message, { cause });
@@ -59,11 +70,9 @@ export function storeError(paths: DataPaths, cause: unknown): DataDirError {
     return new DataDirError(text, { cause });
   }
   const reason = errorText(cause);
-  return new DataDirError(
-    `cannot open the store ${paths.storeFile} (${reason}); make all files in its directory ` +
-      "readable and writable for this user, and check the disk",
-    { cause },
-  );
+  const [, remedy] = STORE_REMEDIES.find(([pattern]) => pattern.test(reason)) ?? [];
+  const text = `cannot open the store ${paths.storeFile} (${reason})`;
+  return new DataDirError(remedy === undefined ? text : `${text}; ${remedy}`, { cause });
 }
 
 function exists(disk: Disk, path: string): boolean {

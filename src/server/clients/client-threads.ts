@@ -4,6 +4,7 @@ import { MessageChannel, type MessagePort, Worker } from "node:worker_threads";
 import type { Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { threadUrl } from "../../base/thread-url.ts";
+import { leaveRemovedDirectory } from "../../base/working-directory.ts";
 import type { ServerConfig, TlsConfig } from "../config/index.ts";
 import type { LocalCalls, Method } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
@@ -162,6 +163,7 @@ class ClientThread {
       pages,
       unsent: this.#unsent.memory,
     };
+    leaveRemovedDirectory();
     this.#worker = new Worker(threadUrl("client-thread", import.meta.url), {
       name: "clients",
       workerData,

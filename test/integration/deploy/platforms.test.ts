@@ -48,7 +48,7 @@ test("npm's commands need no shell, and give a server its name and the malloc se
       "MALLOC_MMAP_THRESHOLD_=",
     );
     expect(readFileSync(`/proc/${server.pid}/comm`, "utf8")).toBe("etcd\n");
-    expect(readFileSync(`/proc/${server.pid}/cmdline`, "utf8")).toMatch(/^etcd .* --data-dir/);
+    expect(readFileSync(`/proc/${server.pid}/cmdline`, "utf8")).toMatch(/^etcd\0.*\0--data-dir/);
   } finally {
     await server.dispose();
   }

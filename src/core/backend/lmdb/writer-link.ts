@@ -4,6 +4,7 @@ import { Worker } from "node:worker_threads";
 import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { threadUrl } from "../../../base/thread-url.ts";
+import { leaveRemovedDirectory } from "../../../base/working-directory.ts";
 import type { ScrubProgress } from "../backend.ts";
 import { BackendError, DefragmentError } from "../backend.ts";
 import type { IndexStep } from "../base-store.ts";
@@ -39,6 +40,7 @@ export class WriterLink {
 
   constructor(workerData: WriterData) {
     const url = threadUrl("lmdb-writer", import.meta.url);
+    leaveRemovedDirectory();
     this.#worker = new Worker(url, { workerData, name: "backend writer" });
     this.#worker.unref();
     this.#worker.on("message", (answer: WriterAnswer) => this.#answered(answer));

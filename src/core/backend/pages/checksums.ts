@@ -5,13 +5,14 @@
 // Only the writer thread changes them, and only for pages that no reader's state contains: a page
 // keeps its checksum for as long as it keeps its bytes.
 
+import { addressSpaceBytesMax } from "../../../base/address-space.ts";
 import { xxh64Low } from "../../../base/xxh64.ts";
 import { corruptPage } from "../corruption.ts";
 import { FIRST_TREE_PAGE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
 import type { StoreBytes } from "./tree-page.ts";
 
-/** Address space is reserved for the checksums of a store of 1 TiB. */
-const PAGES_MAX = 2 ** 28;
+/** Address space is reserved for the checksums of a store of 1 TiB, or of the largest that can be mapped. */
+const PAGES_MAX = Math.min(2 ** 28, Math.ceil(addressSpaceBytesMax() / PAGE_BYTES));
 /** The memory grows by the checksums of 64 MiB. */
 const GROWTH_PAGES = 16_384;
 /** The state, then whether all its pages have checksums. */
