@@ -20,6 +20,7 @@ import { repair } from "./repair.ts";
 import { medians, violations } from "./report.ts";
 import { followerRestart } from "./restarts.ts";
 import type { Figure, Scenario } from "./scenario.ts";
+import { tlsReconnect } from "./tls-reconnect.ts";
 
 const SCENARIOS: readonly Scenario[] = [
   largeStore,
@@ -28,6 +29,7 @@ const SCENARIOS: readonly Scenario[] = [
   repair,
   bursts,
   putFlood,
+  tlsReconnect,
   memory,
   archive,
   clientThreads,
