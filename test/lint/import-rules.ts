@@ -249,7 +249,7 @@ export const importRules: readonly ImportRule[] = [
     "base",
   ),
   // The entry point of the programs selects a command; oclif needs the list of commands.
-  rule("main.ts", "cli", "commands"),
+  rule("main.ts", "cli", "commands", "base"),
   rule("oclif-commands.ts", "commands", "main.ts"),
 ];
 
