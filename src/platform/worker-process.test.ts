@@ -7,7 +7,7 @@ import { hangingFile } from "../../test/support/harness/hanging-file.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
 import { threadUrl } from "../base/thread-url.ts";
 import { createFileReader } from "./file-reader.ts";
-import { spawnModule } from "./worker-process.ts";
+import { spawnModule, WorkerProcess } from "./worker-process.ts";
 
 test("a child outlasts the signals of its process group, and exits with its parent while a read hangs", async () => {
   const url = threadUrl("reader-process", import.meta.url);
@@ -36,4 +36,13 @@ test("a read that hangs fails at its deadline, and a new process serves later on
   await expect(reader.call("read", join(directory, "file"))).rejects.toThrow("within 500 ms");
   // Polled, because a busy machine may miss this short deadline.
   await expect.poll(() => reader.call("list", directory)).toEqual(["file"]);
+});
+
+test("a child that hangs in its start is killed, and the call says so", async () => {
+  const url = new URL(
+    "data:text/javascript,for(;;)Atomics.wait(new Int32Array(new SharedArrayBuffer(4)),0)",
+  );
+  const worker = new WorkerProcess<{ ping(): void }>(url, { name: "test", startMs: 200 });
+  onTestFinished(() => worker.stop());
+  await expect(worker.call("ping")).rejects.toThrow("the test process did not start within 200 ms");
 });

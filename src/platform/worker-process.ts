@@ -11,6 +11,9 @@ import { leaveRemovedDirectory } from "../base/working-directory.ts";
 import { type ArgumentsOf, CallChannel, type CallMessage, type ResultOf } from "./call-channel.ts";
 import { systemTimers } from "./system-timers.ts";
 
+/** A child that has not started by then is killed. At its limit of threads, Node hangs in its start. */
+const START_MS_MAX = 20_000;
+
 export interface WorkerProcessOptions {
   /** For errors. */
   readonly name: string;
@@ -22,6 +25,8 @@ export interface WorkerProcessOptions {
   readonly idleMs?: number;
   /** The process is killed if a call takes longer, not counting its start. */
   readonly callMs?: number | undefined;
+  /** Replaces `START_MS_MAX`. */
+  readonly startMs?: number;
 }
 
 interface Running<Calls> {
@@ -133,13 +138,20 @@ export class WorkerProcess<Calls> {
   }
 
   #spawn(): Running<Calls> {
-    const { name, data, handlers = {} } = this.#options;
+    const { name, data, handlers = {}, startMs = START_MS_MAX } = this.#options;
     const child = spawnModule(this.#url, ["ignore", "ignore", "ignore", "ipc"]);
     // A message cannot be sent only if the process is gone, which is reported below.
     const send = (message: object): void => void (child.connected && child.send(message, () => {}));
     const channel = new CallChannel<Calls>(send, handlers);
     const started = Promise.withResolvers<void>();
-    started.promise.catch(() => {});
+    const startLimit = setTimeout(() => {
+      const fix = "check the limits on processes and memory";
+      const error = new Error(`the ${name} process did not start within ${startMs} ms: ${fix}`);
+      started.reject(error);
+      channel.fail(error);
+      child.kill("SIGKILL");
+    }, startMs).unref();
+    started.promise.catch(() => {}).then(() => clearTimeout(startLimit));
     const ended = (how: string): void => {
       if (this.#running?.child === child) this.#running = undefined;
       const error = new Error(`the ${name} process ${how}`);
