@@ -2,6 +2,7 @@
 
 import { type WatchRequest, WatchResponse, WatchService } from "../api/gen/etcdserverpb.ts";
 import type { Init } from "../api/message-codec.ts";
+import { POSITION_WATCH_ID, WANTS_POSITION } from "../api/watch-position.ts";
 import type { Client } from "./client.ts";
 import type { DuplexStream } from "./connection.ts";
 import { within } from "./deadline.ts";
@@ -24,6 +25,8 @@ export interface WatchCallOptions {
   readonly call: CallOptions;
   /** A new stream has no watches: the owner creates each one at its `nextRevision`. */
   onOpen(): void;
+  /** Every created watch has had all events before `revision`, and can resume there. */
+  onPosition(revision: number): void;
   /** The stream has ended, and its pending requests get no response. */
   onBreak?(): void;
 }
@@ -59,7 +62,8 @@ export class ResumingWatchCall implements AsyncIterable<ReceivedResponse> {
 
   /** @throws {RpcError} if a new stream would fail too, or the call's signal aborts */
   async *[Symbol.asyncIterator](): AsyncGenerator<ReceivedResponse> {
-    const { client: source, call } = this.#options;
+    const { client: source, call: given } = this.#options;
+    const call = { ...given, metadata: { ...given.metadata, [WANTS_POSITION]: "true" } };
     let searchedMs = 0;
     for (let attempt = 0; ; attempt++) {
       const use = typeof source === "function" ? source() : { client: source, release: () => {} };
@@ -71,7 +75,9 @@ export class ResumingWatchCall implements AsyncIterable<ReceivedResponse> {
         for await (const received of completeResponses(stream)) {
           this.#wasServed ||= !received.response.canceled;
           searchedMs = 0;
-          yield received;
+          const { watchId, header } = received.response;
+          if (watchId !== POSITION_WATCH_ID) yield received;
+          else if (header !== undefined) this.#options.onPosition(header.revision + 1);
           if (!this.isOpen) break;
         }
       } catch (error) {

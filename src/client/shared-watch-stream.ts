@@ -56,6 +56,9 @@ export class SharedWatchStream implements WatchCarrier {
         this.#createNext();
         this.#opened.resolve();
       },
+      onPosition: (revision) => {
+        for (const watch of this.#created.values()) watch.resumeAt(revision);
+      },
       onBreak: () => this.#queueAll(),
     });
     this.#run({ ...call, signal }).then(

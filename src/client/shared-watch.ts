@@ -63,6 +63,11 @@ export class SharedWatch implements AsyncIterable<WatchResponse> {
     this.carrier?.remove(this);
   }
 
+  /** There are no further events before `revision`. */
+  resumeAt(revision: number): void {
+    this.#startRevision = Math.max(this.#startRevision, revision);
+  }
+
   /** The consumer gets the error after the unread responses. */
   end(error: unknown): void {
     this.#end ??= { error };

@@ -23,16 +23,24 @@ export class WatchStream implements AsyncIterable<WatchResponse> {
   async *[Symbol.asyncIterator](): AsyncGenerator<WatchResponse> {
     const { createRequest } = this.#request;
     let startRevision = createRequest?.startRevision ?? 0;
+    let isCreated = false;
     const call: ResumingWatchCall = new ResumingWatchCall({
       client: this.#client,
       call: this.#options,
       onOpen: () => call.write({ createRequest: { ...createRequest, startRevision } }),
+      onPosition: (revision) => {
+        if (isCreated) startRevision = Math.max(startRevision, revision);
+      },
+      onBreak: () => {
+        isCreated = false;
+      },
     });
     for await (const { response } of call) {
       const { canceled, cancelReason } = response;
       if (canceled && this.#client.mayReopen({ details: statusDetails(cancelReason) })) {
         call.reopen();
       } else {
+        isCreated = true;
         startRevision = nextRevision(response, startRevision);
         yield response;
       }

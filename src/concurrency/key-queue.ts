@@ -58,6 +58,11 @@ export function queueRange(name: Uint8Array): { key: Uint8Array; rangeEnd: Uint8
   return { key: Buffer.concat([name, SLASH]), rangeEnd: Buffer.concat([name, BEHIND_SLASH]) };
 }
 
+/** The key of the participant with this lease. */
+export function queueKey(name: Uint8Array, lease: bigint): Uint8Array {
+  return Buffer.concat([name, SLASH, Buffer.from(lease.toString(16))]);
+}
+
 /** The participant that came first. */
 export function firstIn(name: Uint8Array): Init<RangeRequest> {
   return {
@@ -80,7 +85,7 @@ export async function joinQueue(
   lease: bigint,
   value: Uint8Array = Buffer.alloc(0),
 ): Promise<Participant> {
-  const key = Buffer.concat([name, SLASH, Buffer.from(lease.toString(16))]);
+  const key = queueKey(name, lease);
   const look = [{ requestRange: { key } }, { requestRange: firstIn(name) }];
   const { responses, header } = await calls.ask(KVService.txn, {
     compare: [createdAt(key, 0)],

@@ -347,7 +347,7 @@ export const MUTATIONS: readonly Mutation[] = [
   },
   {
     name: "transfer the leadership to a member that is as slow",
-    edits: [replica("stalls.ts", " && SLOWER_FACTOR * waitOf(id) <= waitMs", "")],
+    edits: [replica("stalls.ts", "=> SLOWER_FACTOR * ms <= waitMs", "=> ms < UNREACHABLE_MS")],
   },
   {
     name: "ignore the response to an earlier request for a read index",

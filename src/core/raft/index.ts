@@ -126,6 +126,7 @@ export {
   isSameHardState,
   type Message,
   MessageType,
+  MessageTypeSet,
   NONE,
   type Snapshot,
   type SnapshotMetadata,

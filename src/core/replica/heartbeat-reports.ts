@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What members tell each other in fields of heartbeats that Raft and etcd do not use: `rejectHint`
-// has a wait (ADR 41), and `index` the last entry that all members have (ADR 51). 0 reports nothing.
+// What members tell each other in fields of heartbeats that Raft and etcd do not use. 0 reports nothing.
+//
+//   heartbeat   `rejectHint`: the wait of the fastest quorum (ADR 41)
+//               `index`: the last entry that all members have (ADR 51)
+//   response    `rejectHint` and `logTerm`: the two waits of a `WaitReport` (ADR 41)
 
 import { type Message, MessageType } from "../raft/index.ts";
 import type { MemoryLog } from "./memory-log.ts";
@@ -25,20 +28,23 @@ export class HeartbeatReports {
   }
 
   /** Takes any message of the current term. */
-  read({ type, from, index, rejectHint }: Message): void {
-    if (type === MessageType.MsgHeartbeatResp) this.#stalls.followerReported(from, rejectHint);
+  read({ type, from, index, logTerm, rejectHint }: Message): void {
+    if (type === MessageType.MsgHeartbeatResp)
+      this.#stalls.followerReported(from, { serveMs: rejectHint, appendMs: logTerm });
     if (type !== MessageType.MsgHeartbeat) return;
-    this.#stalls.leaderReported(rejectHint);
+    this.#stalls.quorumWaitMs = rejectHint;
     if (index > 0) this.#log.replicatedIndex = index;
   }
 
   addTo(message: Message): Message {
-    const isHeartbeat = message.type === MessageType.MsgHeartbeat;
-    if (!isHeartbeat && message.type !== MessageType.MsgHeartbeatResp) return message;
-    const rejectHint = this.#stalls.reportMs(isHeartbeat);
-    const isDue = isHeartbeat && !this.#told.has(message.to);
-    if (isDue) this.#told.add(message.to);
-    const index = isDue ? this.#log.replicatedIndex : 0;
+    if (message.type === MessageType.MsgHeartbeatResp) {
+      const { serveMs, appendMs } = this.#stalls.report;
+      return serveMs === 0 ? message : { ...message, rejectHint: serveMs, logTerm: appendMs };
+    }
+    if (message.type !== MessageType.MsgHeartbeat) return message;
+    const rejectHint = this.#stalls.quorumWaitMs;
+    const index = this.#told.has(message.to) ? 0 : this.#log.replicatedIndex;
+    this.#told.add(message.to);
     return rejectHint === 0 && index === 0 ? message : { ...message, index, rejectHint };
   }
 }

@@ -15,8 +15,8 @@
  * changes in one store transaction. Entries are applied in slices (`entry-applier.ts`): the shell
  * calls `advance` again while `hasWork`.
  *
- * A member whose WAL, store or apply makes no progress gives up its leadership, and rejects requests
- * that others can serve (`stalls.ts`).
+ * A member whose WAL or apply makes no progress gives up its leadership, and one that cannot store
+ * entries looks to the others like one that is down (`stalls.ts`).
  *
  * Conf changes (`conf-change.ts`) add and remove members; each is checked against the stored
  * membership when it is applied. A member that is too far behind gets the state: "send snapshot"

@@ -8,6 +8,7 @@ import {
   type MemoryStorage,
   type Message,
   MessageType,
+  MessageTypeSet,
   NONE,
   type RawNode,
   type Snapshot,
@@ -29,6 +30,12 @@ import { type Stall, type StallOptions, Stalls, type Waits } from "./stalls.ts";
 
 /** The context of a read index is a 64-bit number. */
 const READ_CONTEXT_BYTES = 8;
+/** The messages by which Raft takes their sender for a member that can write. */
+const LIVENESS_TYPES = new MessageTypeSet([
+  MessageType.MsgHeartbeat,
+  MessageType.MsgHeartbeatResp,
+  MessageType.MsgApp,
+]);
 
 export interface ReplicaOptions<R = unknown>
   extends MemoryLogOptions,
@@ -152,10 +159,13 @@ export class Replica<P extends Proposal, R> {
     return this.#stalls.stall;
   }
 
-  /** Whether the others commit entries that this member cannot apply: they can serve its clients. */
-  get rejectsAsStalled(): boolean {
-    const isBehind = this.appliedIndex < this.#status.commit;
-    return isBehind && this.#stalls.isBlockedAlone && this.#hasLeader();
+  /** Whether a stall is such that clients should use another member. */
+  get isUnhealthy(): boolean {
+    return this.#stalls.isUnhealthy;
+  }
+
+  get #isSilent(): boolean {
+    return this.#stalls.isSilent(this.#status.role === "leader");
   }
 
   /** How long a follower has recently waited for its disk; very long if it does not respond. */
@@ -164,8 +174,7 @@ export class Replica<P extends Proposal, R> {
   }
 
   /** Accepts a proposal, which an effect will answer, or refuses it. */
-  propose(proposal: P): "accepted" | "tooManyRequests" | "stalledWrite" {
-    if (this.rejectsAsStalled) return "stalledWrite";
+  propose(proposal: P): "accepted" | "tooManyRequests" {
     const behind = this.#status.commit - this.appliedIndex;
     if (behind > this.#gapMax(proposal) || !this.#proposals.hasRoomFor(proposal.data.length))
       return "tooManyRequests";
@@ -190,8 +199,7 @@ export class Replica<P extends Proposal, R> {
   }
 
   /** Accepts a linearizable read; a read or an unread effect will answer it. */
-  read(read: R): "accepted" | "tooManyRequests" | "stalled" {
-    if (this.rejectsAsStalled && this.#options.renewedLease?.(read) === undefined) return "stalled";
+  read(read: R): "accepted" | "tooManyRequests" {
     if (!this.#reads.hasRoom) return "tooManyRequests";
     this.#reads.push(read, this.#tick);
     return "accepted";
@@ -202,11 +210,13 @@ export class Replica<P extends Proposal, R> {
     const { applier, clock, electionTicks } = this.#options;
     this.#tick++;
     const isApplyBlocked = this.#entries.isBehind && !this.#entries.hasWork;
-    this.#stalls.tick({ ...waits, apply: isApplyBlocked ? Number.POSITIVE_INFINITY : 0 });
+    const apply = isApplyBlocked ? Number.POSITIVE_INFINITY : 0;
+    this.#stalls.tick({ ...waits, apply }, isApplyBlocked && this.#isLogFull);
     this.#raft.holdCampaign(this.#stalls.campaignHold);
     if (this.#status.role === "leader") this.#lead();
     this.#memoryLog.dropReplicated(this.appliedIndex, this.confState);
-    this.#raft.tick();
+    // A silent leader gets no responses, and must not take that for the loss of its quorum.
+    if (this.#status.role !== "leader" || !this.#isSilent) this.#raft.tick();
     const renewalTicks = this.#tick - this.#reads.earlyWaitingSinceTick;
     applier.leases.tick(clock.monotonicMs(), renewalTicks >= electionTicks / 2);
     this.#expire();
@@ -246,9 +256,11 @@ export class Replica<P extends Proposal, R> {
     // Raft must see a later term.
     if (type !== MessageType.MsgApp || term > this.#status.term) return false;
     if (this.#pendingAppends >= PENDING_APPENDS_MAX) return true;
-    return (
-      entries.length > 0 && this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex)
-    );
+    return entries.length > 0 && this.#isLogFull;
+  }
+
+  get #isLogFull(): boolean {
+    return this.#entries.isBehind && this.#memoryLog.isFull(this.appliedIndex);
   }
 
   #onLostEntries(message: Message): void {
@@ -471,7 +483,9 @@ export class Replica<P extends Proposal, R> {
       this.#reads.confirm(new DataView(buffer, byteOffset).getBigUint64(0, true), index);
     }
     const send: Message[] = [];
+    const isSilent = this.#isSilent;
     for (const message of ready.messages) {
+      if (isSilent && LIVENESS_TYPES.has(message.type)) continue;
       if (message.type === MessageType.MsgStorageAppend) {
         this.#pendingAppends++;
         this.#effects.push({

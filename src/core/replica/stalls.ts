@@ -1,6 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Decides when a member is stalled, and what follows from that. ADR 41 has the invariants.
+//
+// Other threads write the WAL and the store, so a member with a hung disk still runs Raft. Raft takes
+// a member that exchanges heartbeats for one that can write: followers keep such a leader, and a
+// leader keeps sending entries and snapshots to such a follower. In etcd the hung write itself stops
+// the heartbeats. Here a member measures how long it has waited, and compares that with the waits
+// that the others report, so that nothing happens when all disks are equally slow.
+//
+// With an election timeout of 1 s, when the WAL of leader A hangs:
+//
+//   1 s    A transfers its leadership to B, and as a follower is *silent*: it sends no heartbeat
+//          responses, so B treats it as down.
+//   2 s    If the transfer was not possible, A is silent as leader: it sends no heartbeats or
+//          entries, so B and C hold an election if they can.
+//   later  The write completes, and A takes part again.
+//
+// Requests to a stalled member wait, as in etcd.
 
 import { type CampaignHold, NONE, type Status } from "../raft/index.ts";
 
@@ -12,12 +28,16 @@ const RECOVERY_TIMEOUTS = 2;
 const SLOWER_FACTOR = 2;
 /** Election timeouts between two attempts to transfer the leadership; one takes at most one. */
 const TRANSFER_RETRY_TIMEOUTS = 3;
+/** A leader becomes silent after this many election timeouts: by then its first transfer is over. */
+const LEADER_SILENCE_TIMEOUTS = 2;
+/** A member that is no slower than the others reports itself unhealthy after this many timeouts. */
+const UNHEALTHY_TIMEOUTS = 3;
 /** Stands for the wait of a voter that does not respond. */
 const UNREACHABLE_MS = 2 ** 31;
 
 /** What makes no progress. `apply` waits for room in the store's write buffer. */
 export type StallCause = "wal" | "apply" | "store";
-/** The most serious first: with a stalled store alone, a member still serves everything. */
+/** The most serious first. A stalled store is only reported: the member still serves everything. */
 const CAUSES: readonly StallCause[] = ["wal", "apply", "store"];
 
 /** For how long each has had work without making progress, in milliseconds. */
@@ -28,61 +48,101 @@ export interface Stall {
   readonly waitMs: number;
 }
 
+/** A follower's recent waits in milliseconds; 0 if they are too short to decide anything. */
+export interface WaitReport {
+  /** For the WAL or for apply: it would be as slow as a leader. */
+  readonly serveMs: number;
+  /** Until it could store entries: it would delay a vote or a commit by as much. */
+  readonly appendMs: number;
+}
+
 export interface StallOptions {
   readonly tickMs: number;
   readonly electionTicks: number;
 }
 
-/** The longest of the values that were added in the last `windowTicks`, or a later one. */
-class RecentMax {
-  value = 0;
-  #tick = 0;
+/** The longest wait of the last `RECENT_TIMEOUTS` election timeouts. */
+class RecentWait {
+  readonly #electionTicks: number;
+  readonly #timeoutMs: number;
+  longestMs = 0;
+  #ticksSinceLongest = 0;
+  #ticksSinceLong = 0;
 
-  add(value: number, tick: number, windowTicks: number): void {
-    if (value < this.value && tick - this.#tick < windowTicks) return;
-    this.value = value;
-    this.#tick = tick;
+  constructor({ electionTicks, tickMs }: StallOptions) {
+    this.#electionTicks = electionTicks;
+    this.#timeoutMs = electionTicks * tickMs;
+  }
+
+  tick(waitMs: number): void {
+    this.#ticksSinceLong = this.#isLong(waitMs) ? 0 : this.#ticksSinceLong + 1;
+    const isRecent = ++this.#ticksSinceLongest < RECENT_TIMEOUTS * this.#electionTicks;
+    if (waitMs < this.longestMs && isRecent) return;
+    this.longestMs = waitMs;
+    this.#ticksSinceLongest = 0;
+  }
+
+  /** A long stall that has ended must not keep the next stalled member in charge for twice as long. */
+  get reportMs(): number {
+    if (!this.#isLong(this.longestMs)) return 0;
+    const hasRecovered = this.#ticksSinceLong > RECOVERY_TIMEOUTS * this.#electionTicks;
+    return Math.ceil(hasRecovered ? Math.min(this.longestMs, this.#timeoutMs) : this.longestMs);
+  }
+
+  #isLong(waitMs: number): boolean {
+    return SLOWER_FACTOR * waitMs > this.#timeoutMs;
   }
 }
 
 /** This member's waits, and those that the others report in heartbeats and their responses. */
 export class Stalls {
-  readonly #options: StallOptions;
+  readonly #electionTicks: number;
+  readonly #tickMs: number;
   readonly #timeoutMs: number;
   readonly #waits = { wal: 0, apply: 0, store: 0 };
-  readonly #recent = new RecentMax();
-  readonly #recentWal = new RecentMax();
-  readonly #followers = new Map<bigint, { readonly waitMs: number; readonly tick: number }>();
-  /** The recent wait of the fastest quorum, as last computed by a leader. */
-  #quorumWaitMs = 0;
+  /** Whether the entries that wait for apply have filled their memory, so that appends are dropped. */
+  #isLogFull = false;
+  readonly #recentServe: RecentWait;
+  readonly #recentAppend: RecentWait;
+  readonly #followers = new Map<bigint, WaitReport & { readonly tick: number }>();
+  /** How long the fastest quorum has recently needed to store entries, as last computed by a leader. */
+  quorumWaitMs = 0;
+  /** Whether, for all that this leader knows, the other voters could elect one of themselves. */
+  #mayOthersElect = false;
   #tick = 0;
-  /** The last tick with a long wait. */
-  #slowTick = 0;
   #transfer = { to: NONE, tick: Number.NEGATIVE_INFINITY };
 
   constructor(options: StallOptions) {
-    this.#options = options;
+    this.#electionTicks = options.electionTicks;
+    this.#tickMs = options.tickMs;
     this.#timeoutMs = options.electionTicks * options.tickMs;
+    this.#recentServe = new RecentWait(options);
+    this.#recentAppend = new RecentWait(options);
   }
 
   /** A wait grows by one tick at most: a paused process has not seen its completions yet. */
-  tick(waits: Waits): void {
-    const { tickMs, electionTicks } = this.#options;
+  tick(waits: Waits, isLogFull: boolean): void {
     const own = this.#waits;
     this.#tick++;
-    for (const cause of CAUSES) own[cause] = Math.min(own[cause] + tickMs, waits[cause]);
-    const windowTicks = RECENT_TIMEOUTS * electionTicks;
-    const waitMs = Math.max(own.wal, own.apply, own.store);
-    if (this.#isLong(waitMs)) this.#slowTick = this.#tick;
-    this.#recent.add(waitMs, this.#tick, windowTicks);
-    this.#recentWal.add(own.wal, this.#tick, windowTicks);
+    this.#isLogFull = isLogFull;
+    for (const cause of CAUSES) own[cause] = Math.min(own[cause] + this.#tickMs, waits[cause]);
+    this.#recentServe.tick(this.#serveWaitMs);
+    this.#recentAppend.tick(this.#appendWaitMs);
     for (const [id, { tick }] of this.#followers) {
-      if (this.#tick - tick > electionTicks) this.#followers.delete(id);
+      if (this.#tick - tick > this.#electionTicks) this.#followers.delete(id);
     }
   }
 
   progressed(cause: StallCause): void {
     this.#waits[cause] = 0;
+  }
+
+  get #serveWaitMs(): number {
+    return Math.max(this.#waits.wal, this.#waits.apply);
+  }
+
+  get #appendWaitMs(): number {
+    return this.#isLogFull ? this.#serveWaitMs : this.#waits.wal;
   }
 
   /** Undefined unless something has made no progress for an election timeout. */
@@ -91,68 +151,67 @@ export class Stalls {
     return cause && { cause, waitMs: this.#waits[cause] };
   }
 
-  /** Whether this member applies nothing, and a quorum is much faster. */
-  get isBlockedAlone(): boolean {
-    return this.#isSlowerThanQuorum(Math.max(this.#waits.wal, this.#waits.apply));
+  /** Whether clients should use another member: this one is much slower than a quorum, or hangs. */
+  get isUnhealthy(): boolean {
+    const waitMs = this.#serveWaitMs;
+    return this.#isSlowerThanQuorum(waitMs) || waitMs >= UNHEALTHY_TIMEOUTS * this.#timeoutMs;
+  }
+
+  /** Whether this member must look to Raft like one that is down. */
+  isSilent(isLeader: boolean): boolean {
+    if (!isLeader) return this.#isSlowerThanQuorum(this.#appendWaitMs);
+    return this.#mayOthersElect && this.#waits.wal >= LEADER_SILENCE_TIMEOUTS * this.#timeoutMs;
   }
 
   #isSlowerThanQuorum(waitMs: number): boolean {
-    return waitMs >= Math.max(this.#timeoutMs, SLOWER_FACTOR * this.#quorumWaitMs);
+    return waitMs >= Math.max(this.#timeoutMs, SLOWER_FACTOR * this.quorumWaitMs);
   }
 
   get campaignHold(): CampaignHold {
     if (this.#waits.wal >= this.#timeoutMs) return "never";
     // An election on slow disks also takes longer, and must not be interrupted by the next.
-    if (this.#recentWal.value >= this.#timeoutMs) return "late";
-    return this.#isSlowerThanQuorum(this.#recent.value) ? "late" : "none";
+    return this.#recentServe.longestMs >= this.#timeoutMs ? "late" : "none";
   }
 
-  #isLong(waitMs: number): boolean {
-    return SLOWER_FACTOR * waitMs > this.#timeoutMs;
+  get report(): WaitReport {
+    return { serveMs: this.#recentServe.reportMs, appendMs: this.#recentAppend.reportMs };
   }
 
-  /** A long stall that has ended must not keep the next stalled member in charge for twice as long. */
-  get #ownWaitMs(): number {
-    const hasRecovered =
-      this.#tick - this.#slowTick > RECOVERY_TIMEOUTS * this.#options.electionTicks;
-    return hasRecovered ? Math.min(this.#recent.value, this.#timeoutMs) : this.#recent.value;
+  followerReported(id: bigint, report: WaitReport): void {
+    this.#followers.set(id, { ...report, tick: this.#tick });
   }
 
-  /** What a heartbeat, or the response to one, reports; 0 if it is too short to decide anything. */
-  reportMs(isLeader: boolean): number {
-    const waitMs = isLeader ? this.#quorumWaitMs : this.#ownWaitMs;
-    return this.#isLong(waitMs) ? Math.ceil(waitMs) : 0;
-  }
-
-  leaderReported(waitMs: number): void {
-    this.#quorumWaitMs = waitMs;
-  }
-
-  followerReported(id: bigint, waitMs: number): void {
-    this.#followers.set(id, { waitMs, tick: this.#tick });
-  }
-
-  /** The wait that a follower has last reported to this leader. */
+  /** How slow a follower would be as leader, by its last report. */
   followerWaitMs(id: bigint): number {
-    return this.#followers.get(id)?.waitMs ?? UNREACHABLE_MS;
+    return this.#followers.get(id)?.serveMs ?? UNREACHABLE_MS;
   }
 
   /** Call this with each tick of a leader. Returns the voter that should take over, or `NONE`. */
   lead(ownId: bigint, voters: readonly bigint[], status: () => Status): bigint {
-    const waitOf = (id: bigint): number =>
-      id === ownId ? this.#ownWaitMs : this.followerWaitMs(id);
+    const appendMsOf = (id: bigint): number =>
+      (id === ownId ? this.report : this.#followers.get(id))?.appendMs ?? UNREACHABLE_MS;
     const quorum = Math.floor(voters.length / 2) + 1;
-    const quorumWaitMs = voters.map(waitOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
+    const quorumWaitMs = voters.map(appendMsOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
     // A new leader has no reports yet, and one without a quorum steps down.
-    if (quorumWaitMs < UNREACHABLE_MS) this.#quorumWaitMs = quorumWaitMs;
-    const { stall } = this;
-    const retryTicks = TRANSFER_RETRY_TIMEOUTS * this.#options.electionTicks;
-    if (stall === undefined || this.#tick - this.#transfer.tick < retryTicks) return NONE;
-    const waitMs = Math.max(...Object.values(this.#waits));
-    const faster = voters.filter((id) => id !== ownId && SLOWER_FACTOR * waitOf(id) <= waitMs);
+    if (quorumWaitMs < UNREACHABLE_MS) this.quorumWaitMs = quorumWaitMs;
+    const waitMs = this.#serveWaitMs;
+    if (waitMs < this.#timeoutMs) return NONE;
+
+    const isFaster = (ms: number): boolean => SLOWER_FACTOR * ms <= waitMs;
+    const others = voters.filter((id) => id !== ownId);
+    const electors = others.filter((id) => isFaster(appendMsOf(id))).length;
+    // A voter that this leader cannot reach may be reachable for the others.
+    const unreached = others.filter((id) => !this.#followers.has(id)).length;
+    this.#mayOthersElect = electors + unreached >= quorum;
+
+    if (this.#tick - this.#transfer.tick < TRANSFER_RETRY_TIMEOUTS * this.#electionTicks)
+      return NONE;
     // The successor needs a quorum of votes, and a vote is written to the WAL.
-    if (faster.length + (stall.cause === "wal" ? 0 : 1) < quorum) return NONE;
-    const to = this.#successor(faster, status());
+    if (electors + (this.#waits.wal < this.#timeoutMs ? 1 : 0) < quorum) return NONE;
+    const to = this.#successor(
+      others.filter((id) => isFaster(this.followerWaitMs(id))),
+      status(),
+    );
     if (to !== NONE) this.#transfer = { to, tick: this.#tick };
     return to;
   }

@@ -82,6 +82,7 @@ export function buildEndpoint(
   const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
   const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
+  member.diskStall.listeners.add(() => loop.isUnhealthy && watch.sendPositions());
   const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
   const slowRequests = buildSlowRequests(base);
   const { access } = logins;
@@ -231,7 +232,8 @@ function buildMethods(
   // Locks and elections are audited as the calls that they make.
   const methods = auditor?.audited(guarded) ?? guarded;
   const calls = LocalCalls.of(methods, clock);
-  const coordination = new Map([...electionMethods(calls), ...lockMethods(calls)]);
+  const needs = { calls, access: logins.access, timers: base.timers };
+  const coordination = new Map([...electionMethods(needs), ...lockMethods(needs)]);
   const all = new Map([
     ...methods,
     ...gate.guarded(unary(timed(coordination, slowRequests))),

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { ClusterVersionSetRequest, DowngradeInfoSetRequest } from "../../api/gen/membershippb.ts";
-import { stallErrors } from "../../api/stall-errors.ts";
 import { ETCD_VERSION } from "../../api/versions.ts";
 import type { Cancel } from "../../base/contracts/timers.ts";
 import { areOthersQuorum } from "../../core/recovery/index.ts";
@@ -34,14 +33,6 @@ import { corruptionCheck } from "./corruption.ts";
 import type { MembershipLog } from "./logs/membership-log.ts";
 import type { Ports } from "./ports.ts";
 
-/** Watch streams outlast a stall of this many election timeouts, as they do the loss of a leader. */
-const WATCH_STALL_TIMEOUTS = 3;
-
-function isLongStalled({ member: { loop }, config }: Assembly): boolean {
-  const waitMsMax = WATCH_STALL_TIMEOUTS * config.electionTimeoutMs;
-  return loop.rejectsAsStalled && (loop.stall?.waitMs ?? 0) >= waitMsMax;
-}
-
 /** Starts the member, with the jobs that follow its turns. */
 export function startMember(
   assembly: Assembly,
@@ -59,8 +50,8 @@ export function startMember(
   cleanup.add(() => storageVersion.stop());
   const clusterVersion = clusterVersionMonitor(assembly);
   cleanup.add(() => clusterVersion.stop());
-  const futureVoters = futureVotersOf(assembly);
-  cleanup.add(() => futureVoters.stop());
+  const promoter = learnerPromoter(assembly);
+  cleanup.add(() => promoter.stop());
   const { backups } = assembly;
   backups?.startArchive();
   cleanup.add(() => backups?.stop());
@@ -83,18 +74,13 @@ export function startMember(
       follow();
       endpoint.fanout.onRestored();
     },
-    events: (events) => {
-      endpoint.watch.checkRights();
-      endpoint.fanout.onApplied(events);
-    },
+    events: (events) => endpoint.fanout.onApplied(events),
     earlyEvents: (events) => endpoint.hub.stage(events),
     turned: () => {
-      endpoint.watch.checkRights();
       storageVersion.onTurn();
       clusterVersion.onTurn();
       renewals.onTurn();
       backups?.onTurn();
-      if (isLongStalled(assembly)) endpoint.watch.failAll(stallErrors.read);
       endpoint.publishLoad();
       endpoint.activity?.onTurn();
     },
@@ -102,7 +88,7 @@ export function startMember(
   expiry.start();
   const release = memoryRelease(assembly, ports);
   cleanup.add(() => release.stop());
-  if (config.initialElectionTickAdvance) cleanup.add(hasten(assembly));
+  if (config.initialElectionTickAdvance) cleanup.add(initialTickAdvance(assembly));
 }
 
 function memoryRelease(
@@ -130,7 +116,15 @@ function memoryRelease(
   });
 }
 
-function hasten({ config, peers, member, state, clock, timers, logger }: Assembly): Cancel {
+function initialTickAdvance({
+  config,
+  peers,
+  member,
+  state,
+  clock,
+  timers,
+  logger,
+}: Assembly): Cancel {
   return advanceElectionTicks({
     memberId: state.identity.memberId,
     electionTicks: config.electionTicks,
@@ -145,7 +139,7 @@ function hasten({ config, peers, member, state, clock, timers, logger }: Assembl
   });
 }
 
-function futureVotersOf({
+function learnerPromoter({
   member,
   peers,
   state,

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
-import { stallErrors } from "../../api/stall-errors.ts";
 import type { ApplyError } from "../../core/apply/index.ts";
 import { KEY_BYTES_MAX } from "../../core/backend/index.ts";
 import type { Refusal } from "../replica/index.ts";
@@ -48,6 +47,4 @@ export const refusalStatus: Readonly<Record<Refusal, RpcError>> = {
   dropped: rpcErrors.leaderChanged,
   tooManyRequests: rpcErrors.requestTooManyRequests,
   tooLarge: rpcErrors.requestTooLarge,
-  stalled: stallErrors.read,
-  stalledWrite: stallErrors.write,
 };

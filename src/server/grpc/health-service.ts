@@ -21,13 +21,14 @@ const SERVICE_UNKNOWN = Uint8Array.of(0x08, 0x03);
 /** `HealthListResponse { statuses: { "": … } }`, up to the status. */
 const LIST_HEAD = [0x0a, 0x06, 0x0a, 0x00, 0x12, SERVING.length];
 
-/** Whether the member is stalled. The listeners are called when that may have changed. */
+/** Whether a stall keeps the member from serving. The listeners are called when that may have changed. */
 export interface StallReports {
-  readonly stall: object | undefined;
+  readonly isUnhealthy: boolean;
   readonly listeners: Set<() => void>;
 }
 
-const statusOf = ({ stall }: StallReports): Uint8Array => (stall ? NOT_SERVING : SERVING);
+const statusOf = ({ isUnhealthy }: StallReports): Uint8Array =>
+  isUnhealthy ? NOT_SERVING : SERVING;
 
 /**
  * The unary methods of `grpc.health.v1.Health` for the whole server, whose service name is "": it

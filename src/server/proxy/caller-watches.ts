@@ -52,6 +52,11 @@ export class CallerWatches {
       onOpen: () => {
         for (const feed of this.#feeds.values()) this.#ask(feed);
       },
+      onPosition: (revision) => {
+        for (const feed of this.#feeds.values()) {
+          if (feed.isCreated && !feed.isAsked) feed.next = Math.max(feed.next, revision);
+        }
+      },
       onBreak: () => this.#asked.clear(),
     });
     this.#run().catch((error: unknown) => this.#fail(error));

@@ -12,12 +12,12 @@ const WAL_STALL_MS = 1000;
 const TEXTS: Readonly<Record<StallCause, Record<"began" | "effect" | "ended", string>>> = {
   wal: {
     began: "the disk has not finished a write to the WAL",
-    effect: "writes and linearizable reads wait, or are rejected if other members can serve them",
+    effect: "writes and linearizable reads at this member wait",
     ended: "the disk has finished the write to the WAL",
   },
   apply: {
     began: "the store's write buffer is full, and no entry has been applied",
-    effect: "writes and linearizable reads wait, or are rejected if other members can serve them",
+    effect: "writes and linearizable reads at this member wait",
     ended: "entries are applied again",
   },
   store: {
@@ -29,6 +29,7 @@ const TEXTS: Readonly<Record<StallCause, Record<"began" | "effect" | "ended", st
 
 interface StallSource {
   readonly stall: Stall | undefined;
+  readonly isUnhealthy: boolean;
 }
 
 interface WalSource {
@@ -37,13 +38,14 @@ interface WalSource {
 
 /** Reports a stall to probes and to the server log, while it lasts and afterwards. */
 export class DiskStall {
-  /** Called after the member has stalled or recovered. */
+  /** Called after `isUnhealthy` has changed. */
   readonly listeners = new Set<() => void>();
   readonly #wal: WalSource;
   readonly #replica: StallSource;
   readonly #clock: Clock;
   readonly #logger: Logger;
   #logged: { readonly cause: StallCause; readonly sinceMs: number } | undefined;
+  #wasUnhealthy = false;
 
   constructor(wal: WalSource, replica: StallSource, clock: Clock, logger: Logger) {
     this.#wal = wal;
@@ -62,10 +64,15 @@ export class DiskStall {
     return waitMs >= WAL_STALL_MS ? { cause: "wal", waitMs } : this.#replica.stall;
   }
 
-  /** What is wrong and since when; undefined while the member makes progress. */
+  /** Whether clients should use another member. Other stalls are only logged and counted. */
+  get isUnhealthy(): boolean {
+    return this.#replica.isUnhealthy;
+  }
+
+  /** What is wrong and since when; undefined unless the member is unhealthy. */
   get cause(): string | undefined {
     const { stall } = this;
-    return stall && this.#describe(stall);
+    return stall && this.isUnhealthy ? this.#describe(stall) : undefined;
   }
 
   #describe({ cause, waitMs }: Stall): string {
@@ -75,7 +82,9 @@ export class DiskStall {
 
   /** Call this after each iteration: logs the beginning and the end of a stall once. */
   check(): void {
-    const { stall } = this;
+    const { stall, isUnhealthy } = this;
+    if (isUnhealthy !== this.#wasUnhealthy) for (const listener of this.listeners) listener();
+    this.#wasUnhealthy = isUnhealthy;
     const logged = this.#logged;
     if (stall?.cause === logged?.cause) return;
     const nowMs = this.#clock.monotonicMs();
@@ -89,6 +98,5 @@ export class DiskStall {
       this.#logger.log("warn", CALLER, TEXTS[logged.cause].ended, { took });
     }
     this.#logged = stall && { cause: stall.cause, sinceMs: nowMs - stall.waitMs };
-    for (const listener of this.listeners) listener();
   }
 }

@@ -253,9 +253,9 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#replica.stall;
   }
 
-  /** Whether this member is stalled, and other members can serve its clients. */
-  get rejectsAsStalled(): boolean {
-    return this.#replica.rejectsAsStalled;
+  /** Whether a stall is such that clients should use another member. */
+  get isUnhealthy(): boolean {
+    return this.#replica.isUnhealthy;
   }
 
   get pendingProposals(): number {
@@ -263,14 +263,14 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   /**
-   * Whether enough requests wait for raft to fill an iteration when their responses come. Without a leader
-   * that time is unknown, and further requests should rather fail in time. A stalled member rejects them.
+   * Whether enough requests wait for raft to fill an iteration when their responses come. Without a leader,
+   * or during a stall, that time is unknown, and further requests should rather fail in time.
    */
   get isBusy(): boolean {
     const cost = this.#pendingCost + this.#pendingReads;
     const { status, appliedIndex } = this.#replica;
     const hasEnough = cost >= REQUESTS_BUSY || status.commit - appliedIndex > APPLY_GAP_BUSY;
-    return hasEnough && status.leader !== NONE && !this.rejectsAsStalled;
+    return hasEnough && status.leader !== NONE && !this.isUnhealthy;
   }
 
   newId(): bigint {

@@ -6,12 +6,17 @@ import { expect, onTestFinished, test } from "vitest";
 import {
   CompactionRequest,
   KVService,
+  LeaseService,
   MaintenanceService,
+  type WatchResponse,
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
-import { stallErrors } from "../../../src/api/stall-errors.ts";
-import { Etcd } from "../../../src/library/client.ts";
+import { ElectionService } from "../../../src/api/gen/v3electionpb.ts";
+import { LockService } from "../../../src/api/gen/v3lockpb.ts";
+import { rpcErrors } from "../../../src/api/rpc-errors.ts";
+import { Client, WatchStream } from "../../../src/client/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { grant, withKeepAlive } from "../conformance/subjects/leases.ts";
@@ -54,10 +59,9 @@ test("probes and metrics answer while the disk stands still, with cause and time
     isAnswered = true;
   });
   await server.logged("the disk has not finished a write to the WAL");
-  expect(await page(server, "/health")).toEqual({
-    status: 503,
-    text: expect.stringMatching(SINCE),
-  });
+  await expect
+    .poll(() => page(server, "/health"))
+    .toEqual({ status: 503, text: expect.stringMatching(SINCE) });
   expect(await page(server, "/readyz")).toEqual({
     status: 503,
     text: expect.stringMatching(SINCE),
@@ -74,41 +78,104 @@ test("probes and metrics answer while the disk stands still, with cause and time
   expect((await page(server, "/health")).status).toBe(200);
 });
 
-test("a leader whose WAL stalls is replaced, and sends its clients to the others", async () => {
+/** A watch that has moved is created again. */
+async function afterCreated(responses: AsyncIterator<WatchResponse>): Promise<WatchResponse> {
+  const { value } = await responses.next();
+  return value.created ? afterCreated(responses) : value;
+}
+
+/** Three members, of which `stall` stops and restarts the WAL of the first. */
+async function stallingCluster(leader: number) {
   const commands = [faultyServer("stall:.wal"), ownServer(), ownServer()];
   const cluster = await TestCluster.start(commands, tempDir());
   onTestFinished(() => cluster.dispose());
-  await cluster.lead(0);
+  await cluster.lead(leader);
   const server = cluster.member(0).process;
   if (server === undefined) throw new Error("the first member does not run");
-  const stalled = new MemberCalls(cluster.endpoints[0] ?? "");
-  const all = new Etcd(cluster.endpoints);
-  onTestFinished(async () => void (await Promise.all([stalled.client.close(), all.close()])));
+  const [stalled, healthy] = cluster.endpoints.map((endpoint) => new MemberCalls(endpoint));
+  if (stalled === undefined || healthy === undefined) throw new Error("a member is missing");
+  onTestFinished(() => void [stalled.client.close(), healthy.client.close()]);
+  const stall = async (): Promise<void> => {
+    process.kill(server.pid, "SIGUSR2");
+    await server.logged("the disk stands still");
+    await put(healthy.client, "meanwhile");
+  };
+  const recover = async (): Promise<void> => {
+    process.kill(server.pid, "SIGUSR2");
+    await server.logged("the disk has finished the write to the WAL");
+  };
+  return { cluster, server, stalled, healthy, stall, recover };
+}
+
+test("a leader whose WAL stalls is replaced; its clients wait, and ours moves", async () => {
+  const { cluster, server, stalled, healthy, stall, recover } = await stallingCluster(0);
   const { ID } = await grant(stalled, 600);
-  const key = Buffer.from("k");
+  const key = Buffer.from("quiet");
   const watch = stalled.client.bidi(WatchService.watch);
   watch.write({ createRequest: { key } });
-  const watched = watch.toArray().catch((error: unknown) => error);
+  const responses = watch[Symbol.asyncIterator]();
+  await responses.next();
+  const all = new Client({ endpoints: cluster.endpoints });
+  onTestFinished(() => all.close());
+  // Streams go to the connected members in turn, so one of them reaches the member that will stall.
+  const moving: AsyncIterator<WatchResponse>[] = [];
+  await cluster.until("watch of our client at the first member", async () => {
+    moving.push(new WatchStream(all, { createRequest: { key } })[Symbol.asyncIterator]());
+    await moving.at(-1)?.next();
+    const { text } = await page(server, "/metrics");
+    return /^etcd_debugging_mvcc_watcher_total 2$/m.test(text) || undefined;
+  });
+  const moved = Promise.all(moving.map(afterCreated));
+  await put(stalled.client, "first");
+  await put(stalled.client, "second");
+  const { header } = await stalled.range("second");
+  await stalled.client.unary(KVService.compact, { revision: header?.revision ?? 0 });
   expect(await healthOf(stalled)).toBe(SERVING);
 
-  process.kill(server.pid, "SIGUSR2");
-  await server.logged("the disk stands still");
-  await cluster.ask(1, (client) => put(client, "meanwhile"));
+  await stall();
   const id = await cluster.id(0);
   await expect.poll(async () => (await cluster.status(0)).leader).not.toBeOneOf([id, 0n]);
-  expect(await watched).toMatchObject({ details: stallErrors.read.message });
-  await expect(stalled.client.unary(KVService.put, { key })).rejects.toMatchObject({
-    details: stallErrors.write.message,
-  });
-  await expect(stalled.range("k")).rejects.toMatchObject({ details: stallErrors.read.message });
-  expect(await healthOf(stalled)).toBe(NOT_SERVING);
+  await expect.poll(() => healthOf(stalled)).toBe(NOT_SERVING);
   expect((await page(server, "/readyz")).status).toBe(503);
+  const waiting = Promise.all([put(stalled.client, "waiting"), stalled.range("meanwhile")]);
   const renewed = await withKeepAlive(stalled, (stream) => stream.renew(ID));
   expect(renewed.TTL).toBe(600);
-  for (let count = 0; count < 6; count++) await all.put("k", count);
+  await healthy.client.unary(KVService.put, { key });
+  const event = { canceled: false, events: [{ kv: { key } }] };
+  expect(await moved).toMatchObject(moving.map(() => event));
 
-  process.kill(server.pid, "SIGUSR2");
-  await server.logged("the disk has finished the write to the WAL");
+  await recover();
+  expect((await waiting)[1].kvs).toHaveLength(1);
+  expect((await responses.next()).value).toMatchObject(event);
   expect(await healthOf(stalled)).toBe(SERVING);
   await cluster.sameHash();
+});
+
+test("at a stalled member, a failed Lock or Campaign leaves no key, and takes none from its retry", async () => {
+  const { cluster, stalled, healthy, stall, recover } = await stallingCluster(1);
+  const [failing, retrying] = [await grant(healthy, 600), await grant(healthy, 600)];
+  await stall();
+  const name = Buffer.from("failed");
+  // The put and the delete each take the request timeout.
+  const [lease, patient] = [failing.ID, { deadlineMs: 30_000 }];
+  const failed = Promise.allSettled([
+    stalled.client.unary(LockService.lock, { name, lease }, patient),
+    stalled.client.unary(ElectionService.campaign, { name: name.subarray(1), lease }, patient),
+  ]);
+  const timeout = { reason: { details: rpcErrors.timeout.message } };
+  expect(await failed).toMatchObject([timeout, timeout]);
+  const attached = async (ID: bigint) =>
+    (await healthy.client.unary(LeaseService.leaseTimeToLive, { ID, keys: true })).keys;
+  expect(await attached(failing.ID)).toEqual([]);
+
+  const request = { name: Buffer.from("retried"), lease: retrying.ID };
+  const abandoned = new GrpcClient(cluster.endpoints[0] ?? "");
+  abandoned.unary(LockService.lock, request).catch(() => {});
+  await expect.poll(() => attached(retrying.ID)).toHaveLength(1);
+  abandoned.close();
+  const { key } = await healthy.client.unary(LockService.lock, request);
+  await recover();
+  // The second write is behind anything that the member has proposed after its recovery.
+  for (const each of ["first", "second"]) await put(stalled.client, each);
+  expect(await attached(retrying.ID)).toEqual([key]);
 });

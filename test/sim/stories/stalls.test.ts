@@ -8,10 +8,15 @@ import { type Cluster, pairs, story } from "../story.ts";
 
 const HUNG_MS = 20_000;
 
-/** From now on, for `HUNG_MS`. */
-function hang({ world }: Cluster, machine: Machine, part: "stallMs" | "storeStallMs"): void {
-  machine[part] = HUNG_MS;
-  machine.stallEndMs = world.schedule.nowMs + HUNG_MS;
+/** From now on, for `ms`. */
+function hang(
+  { world }: Cluster,
+  machine: Machine,
+  part: "stallMs" | "storeStallMs",
+  ms = HUNG_MS,
+): void {
+  machine[part] = ms;
+  machine.stallEndMs = world.schedule.nowMs + ms;
 }
 
 const termOf = ({ member }: Machine): number | undefined => member?.replica.status.term;
@@ -26,23 +31,149 @@ async function renew(cluster: Cluster, machine: Machine, id: bigint): Promise<nu
   return outcome ?? "waits";
 }
 
-test("a stalled follower rejects what it cannot serve, and serves again when it has recovered", () =>
+/** The bytes of the entries and the number of snapshots that are sent to a member from now on. */
+function trafficTo(cluster: Cluster, { id }: Machine): { bytes: number; snapshots: number } {
+  const traffic = { bytes: 0, snapshots: 0 };
+  cluster.keep(({ to, type, entries }) => {
+    if (to !== id) return false;
+    if (type === MessageType.MsgSnap) traffic.snapshots++;
+    if (type === MessageType.MsgApp) for (const { data } of entries) traffic.bytes += data.length;
+    return false;
+  });
+  return traffic;
+}
+
+test("requests to a stalled follower wait, and succeed when it has recovered", () =>
   story(3, async (cluster) => {
     const follower = await cluster.follower();
-    hang(cluster, follower, "stallMs");
-    const accepted = cluster.write(follower, "a", "1");
-    await cluster.run(1200);
-    expect(follower.member?.replica.stall?.cause).toBe("wal");
-    expect(accepted.outcome).toBeUndefined();
-    expect(cluster.write(follower, "b", "1").outcome).toEqual({
-      kind: "unserved",
-      reason: "stalledWrite",
-    });
-    expect(cluster.read(follower, "a").unserved).toBe("stalled");
-    await cluster.until(() => follower.member?.replica.stall === undefined, "it recovers");
-    const reads = ["a", "b"].map((key) => cluster.read(follower, key));
-    await cluster.run(500);
-    expect(reads.map(({ value }) => value)).toEqual(["1", null]);
+    hang(cluster, follower, "stallMs", 5000);
+    await cluster.put("a", "1");
+    await cluster.run(3000);
+    expect(follower.member?.replica.isUnhealthy).toBe(true);
+    const [put, read] = [cluster.write(follower, "b", "1"), cluster.read(follower, "a")];
+    await cluster.run(1000);
+    expect([put.outcome, read.value, read.unserved]).toEqual([undefined, undefined, undefined]);
+    await cluster.run(2000);
+    expect([put.outcome?.kind, read.value]).toEqual(["put", "1"]);
+    expect(follower.member?.replica.isUnhealthy).toBe(false);
+  }));
+
+test.each([
+  ["leader", "stallMs"],
+  ["follower", "stallMs"],
+  ["follower", "storeStallMs"],
+] as const)("a %s with %s is sent no entry twice, and no snapshot", (role, part) =>
+  story(
+    3,
+    async (cluster) => {
+      const stalled = await cluster[role]();
+      hang(cluster, stalled, part);
+      cluster.write(stalled, "a", "1");
+      await cluster.run(1500);
+      await cluster.puts(pairs(100, "v".repeat(1000)));
+      await cluster.run(3000);
+      const traffic = trafficTo(cluster, stalled);
+      const leader = await cluster.leader();
+      for (let round = 0; round < 100; round++) {
+        await cluster.put("k", "v".repeat(1000));
+        cluster.read(leader, "k");
+        await cluster.run(20);
+      }
+      expect(traffic.bytes).toBeLessThan(110_000);
+      expect(traffic.snapshots).toBe(0);
+      await cluster.run(HUNG_MS);
+    },
+    { bufferBytes: 20_000, logBytes: 20_000 },
+  ),
+);
+
+test("a stalled leader that reaches only one follower is replaced", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    const [near, far] = cluster.machines.filter((each) => each !== leader) as [Machine, Machine];
+    cluster.world.network.block(leader.number, far.number);
+    cluster.world.network.block(far.number, leader.number);
+    await cluster.put("a", "1");
+    await cluster.run(3000);
+    hang(cluster, leader, "stallMs");
+    // These entries must not stand in for the heartbeats.
+    for (let round = 0; round < 45; round++) {
+      cluster.write(near, "b", "1");
+      await cluster.run(100);
+    }
+    const put = cluster.write(near, "c", "1");
+    await cluster.run(100);
+    expect(put.outcome?.kind).toBe("put");
+    await cluster.run(HUNG_MS);
+  }));
+
+test("a stalled leader is replaced although a follower has not applied anything for longer", () =>
+  story(
+    3,
+    async (cluster) => {
+      const leader = await cluster.leader();
+      const [blocked, healthy] = cluster.machines.filter((each) => each !== leader);
+      hang(cluster, blocked as Machine, "storeStallMs");
+      await cluster.puts(pairs(50, "v".repeat(1000)));
+      await cluster.run(5000);
+      expect(blocked?.member?.replica.stall?.cause).toBe("apply");
+      hang(cluster, leader, "stallMs");
+      cluster.write(leader, "a", "1");
+      await cluster.run(1500);
+      expect(healthy?.member?.replica.isReadyLeader).toBe(true);
+      await cluster.run(HUNG_MS);
+    },
+    { bufferBytes: 20_000 },
+  ));
+
+test("a leader whose store pauses stays leader and healthy", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    const term = termOf(leader);
+    hang(cluster, leader, "storeStallMs");
+    await cluster.put("a", "1");
+    await cluster.run(10_000);
+    const { stall, isUnhealthy } = leader.member?.replica ?? {};
+    expect([stall?.cause, isUnhealthy, termOf(leader)]).toEqual(["store", false, term]);
+    await cluster.run(HUNG_MS);
+  }));
+
+test.each([
+  [1, 1],
+  [3, 3],
+  [3, 2],
+  [5, 5],
+])("of %i members %i hang for 10 s with the leader: no election follows", (members, stalled) =>
+  story(members, async (cluster) => {
+    const leader = await cluster.leader();
+    const term = termOf(leader);
+    const others = cluster.machines.filter((machine) => machine !== leader);
+    for (const machine of [leader, ...others].slice(0, stalled))
+      hang(cluster, machine, "stallMs", 10_000);
+    cluster.write(leader, "a", "1");
+    await cluster.run(2500);
+    expect(leader.member?.replica.isUnhealthy).toBe(false);
+    await cluster.run(1000);
+    expect(leader.member?.replica.isUnhealthy).toBe(true);
+    await cluster.run(10_000);
+    expect([await cluster.leader(), termOf(leader)]).toEqual([leader, term]);
+  }),
+);
+
+test("with one member down, a stalled follower keeps the leader in place", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    const [down, stalled] = cluster.machines.filter((each) => each !== leader) as [
+      Machine,
+      Machine,
+    ];
+    await cluster.grant(1n, 30);
+    cluster.stop(down);
+    hang(cluster, stalled, "stallMs");
+    cluster.write(leader, "a", "1");
+    await cluster.run(10_000);
+    expect(await renew(cluster, leader, 1n)).toBe(30);
+    await cluster.run(HUNG_MS);
   }));
 
 test("a stalled store stops a member only when its write buffer is full", () =>
@@ -59,7 +190,7 @@ test("a stalled store stops a member only when its write buffer is full", () =>
       await cluster.puts(pairs(50, "v".repeat(1000)));
       await cluster.run(1200);
       expect(follower.member?.replica.stall?.cause).toBe("apply");
-      expect(cluster.read(follower, "a").unserved).toBe("stalled");
+      expect(follower.member?.replica.isUnhealthy).toBe(true);
       await cluster.run(HUNG_MS);
     },
     { bufferBytes: 20_000 },
@@ -97,21 +228,25 @@ test("a leader serves renewals while it has not synced what the others have comm
   }));
 
 test.each(["stallMs", "storeStallMs"] as const)(
-  "a member with %s loses the next election",
+  "a member that %s has stopped loses the next election",
   (part) =>
-    story(5, async (cluster) => {
-      const stalled = await cluster.follower();
-      hang(cluster, stalled, part);
-      await cluster.put("a", "1");
-      await cluster.run(3000);
-      const campaigns = cluster.keep(
-        ({ from, type }) => from === stalled.id && type === MessageType.MsgPreVote,
-      );
-      cluster.stop(await cluster.leader());
-      expect(await cluster.leader()).not.toBe(stalled);
-      expect(campaigns).toEqual([]);
-      await cluster.run(HUNG_MS);
-    }),
+    story(
+      5,
+      async (cluster) => {
+        const stalled = await cluster.follower();
+        hang(cluster, stalled, part);
+        await cluster.puts(pairs(50, "v".repeat(1000)));
+        await cluster.run(3000);
+        const campaigns = cluster.keep(
+          ({ from, type }) => from === stalled.id && type === MessageType.MsgPreVote,
+        );
+        cluster.stop(await cluster.leader());
+        expect(await cluster.leader()).not.toBe(stalled);
+        expect(campaigns).toEqual([]);
+        await cluster.run(HUNG_MS);
+      },
+      { bufferBytes: 20_000 },
+    ),
 );
 
 test.each([
@@ -185,13 +320,17 @@ test.each([
 ] as const)(
   "$members members, $down down: a leader with $part is replaced: $isReplaced",
   ({ members, down, part, isReplaced }) =>
-    story(members, async (cluster) => {
-      const leader = await cluster.leader();
-      cluster.stop(...cluster.machines.filter((machine) => machine !== leader).slice(0, down));
-      hang(cluster, leader, part);
-      cluster.write(leader, "a", "1");
-      await cluster.run(3000);
-      expect(leader.member?.replica.status.role).toBe(isReplaced ? "follower" : "leader");
-      await cluster.run(HUNG_MS);
-    }),
+    story(
+      members,
+      async (cluster) => {
+        const leader = await cluster.leader();
+        cluster.stop(...cluster.machines.filter((machine) => machine !== leader).slice(0, down));
+        hang(cluster, leader, part);
+        for (const [key, value] of pairs(50, "v".repeat(1000))) cluster.write(leader, key, value);
+        await cluster.run(3000);
+        expect(leader.member?.replica.status.role).toBe(isReplaced ? "follower" : "leader");
+        await cluster.run(HUNG_MS);
+      },
+      { bufferBytes: 20_000 },
+    ),
 );

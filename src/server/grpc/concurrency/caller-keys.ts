@@ -18,9 +18,21 @@ export class CallerKeys implements KeyCalls {
   readonly #open = new Set<() => void>();
   #isGivenUp = false;
 
-  constructor(calls: LocalCalls, { metadata, peerAddress, certificateName }: CallOrigin) {
+  constructor(
+    calls: LocalCalls,
+    { metadata, peerAddress, certificateName }: Omit<CallOrigin, "deadlineMs">,
+  ) {
     this.#calls = calls;
     this.#origin = { metadata, peerAddress, certificateName, deadlineMs: undefined };
+  }
+
+  get isGivenUp(): boolean {
+    return this.#isGivenUp;
+  }
+
+  /** For a call that must end with a known outcome even if the caller leaves. */
+  uninterrupted(): CallerKeys {
+    return new CallerKeys(this.#calls, this.#origin);
   }
 
   /** Makes a call; rejects with a `CallFailure`. */

@@ -13,34 +13,29 @@ import {
   type ProclaimResponse,
   type ResignResponse,
 } from "../../../api/gen/v3electionpb.ts";
-import {
-  createdAt,
-  firstIn,
-  joinQueue,
-  leaders,
-  untilFirst,
-} from "../../../concurrency/key-queue.ts";
+import { createdAt, firstIn, leaders, untilFirst } from "../../../concurrency/key-queue.ts";
 import type { LocalCalls, StreamCall, StreamListener } from "../../h2/index.ts";
 import type { Methods, UnaryMethods } from "../service.ts";
 import { singleRequest } from "../single-request.ts";
-import { CallFailure, GIVEN_UP } from "./call-failure.ts";
+import { CallFailure } from "./call-failure.ts";
 import { CallerKeys } from "./caller-keys.ts";
-import { forCaller, refusal } from "./for-caller.ts";
+import { type Cleanup, type Coordination, forCaller, refusal } from "./for-caller.ts";
+import { inQueue } from "./queue-place.ts";
 
 type Header = ResponseHeader | undefined;
 
 /** `v3electionpb.Election`, where `observe` is a stream. */
-export function electionMethods(calls: LocalCalls): UnaryMethods {
+export function electionMethods(needs: Coordination): UnaryMethods {
   return new Map([
-    forCaller(calls, ElectionService.campaign, campaign),
-    forCaller(calls, ElectionService.proclaim, (keys, request) => proclaim(keys, request)),
-    forCaller(calls, ElectionService.leader, async (keys, { name }) => {
+    forCaller(needs, ElectionService.campaign, campaign),
+    forCaller(needs, ElectionService.proclaim, (keys, request) => proclaim(keys, request)),
+    forCaller(needs, ElectionService.leader, async (keys, { name }) => {
       const { header, kvs } = await keys.ask(KVService.range, firstIn(name));
       const [kv] = kvs;
       if (kv === undefined) throw refusal("election: no leader");
       return { header, kv };
     }),
-    forCaller(calls, ElectionService.resign, (keys, { leader }) => resign(keys, leader)),
+    forCaller(needs, ElectionService.resign, (keys, { leader }) => resign(keys, leader)),
   ]);
 }
 
@@ -52,22 +47,21 @@ export function electionStreams(calls: LocalCalls): Methods {
 async function campaign(
   keys: CallerKeys,
   { name, lease: given, value }: CampaignRequest,
-  afterwards: () => CallerKeys,
+  cleanup: Cleanup,
 ): Promise<CampaignResponse> {
   const lease = await keys.leaseOr(given);
-  // A call must not end while it is unknown whether it has created a key that has to be deleted.
-  const joined = await joinQueue(afterwards(), name, lease, value);
-  const { key, revision: rev, header } = joined;
-  const leader = { name, key, rev, lease };
-  try {
+  return inQueue(keys, cleanup, { name, lease, value }, async (joined) => {
+    const { key, revision: rev, header, isFirst } = joined;
+    const leader = { name, key, rev, lease };
     // The lease has a key from an earlier call.
     if (Buffer.compare(joined.value, value) !== 0) await proclaim(keys, { leader, value });
+    if (isFirst) return { header, leader };
     await untilFirst(keys, name, rev);
-  } catch (error) {
-    if (error === GIVEN_UP) await resign(afterwards(), leader);
-    throw error;
-  }
-  return { header, leader };
+    // A candidate whose key was deleted while it waited would lead beside the next one.
+    const { kvs } = await keys.ask(KVService.range, { key });
+    if (kvs[0]?.createRevision !== rev) throw refusal("election: not leader");
+    return { header, leader };
+  });
 }
 
 async function proclaim(

@@ -6,6 +6,7 @@ import {
   WatchRequest,
 } from "../../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { POSITION_WATCH_ID, WANTS_POSITION } from "../../../api/watch-position.ts";
 import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
 import type {
@@ -41,7 +42,7 @@ export interface WatchCall {
   readonly certificateName?: string | undefined;
 }
 
-/** Checks read permission when a watcher begins and as long as it exists. */
+/** Checks read permission when a watcher begins, and before it gets events. */
 export interface WatchAccess
   extends Pick<Access, "isEnabled" | "revision" | "range" | "caller" | "again" | "stillReads"> {}
 
@@ -139,6 +140,9 @@ export class ServerWatchSession implements WatchSink {
   readonly #stream: HubStream;
   /** The caller that created the last watcher. A token may expire before its stream ends. */
   #caller = NOBODY;
+  /** The watchers that the caller may read with the users and roles of `#permittedRevision`. */
+  #permitted = new WeakSet<object>();
+  #permittedRevision = 0;
   #closed = false;
   #stopTimer: (() => void) | undefined;
   #stopAwaitingRoom: (() => void) | undefined;
@@ -197,15 +201,9 @@ export class ServerWatchSession implements WatchSink {
     this.call.resume();
   }
 
-  /** Users or roles have changed: cancels watchers that the client may no longer read. */
-  checkRights(): void {
-    const { access } = this.#context;
-    if (this.#caller === NOBODY) this.#caller = access.caller(this.call);
-    const caller = access.again(this.#caller);
-    for (const { id, options } of [...this.#stream.watchers.values()]) {
-      if (access.stillReads(caller, keysOf(options.range))) continue;
-      this.#cancel(id, rpcErrors.permissionDenied.message);
-    }
+  sendPosition(): void {
+    if (this.call.metadata.get(WANTS_POSITION) === undefined) return;
+    if (this.#stream.laggingCount === 0) this.#control({ watchId: POSITION_WATCH_ID });
   }
 
   /** Ends the stream with this status. */
@@ -246,6 +244,10 @@ export class ServerWatchSession implements WatchSink {
         observer.revisionTooLarge(compactRevision - 1, bytesMax, this.call.peerAddress);
       return this.#write(encoder.compacted(watchId, revision, compactRevision, reason));
     }
+    if (events.length > 0 && !this.#mayRead(watchId)) {
+      this.#cancel(watchId, rpcErrors.permissionDenied.message);
+      return true;
+    }
     if (!delivery.fragment || events.length < 2) {
       return this.#writeEvents(watchId, revision, events, false);
     }
@@ -253,6 +255,23 @@ export class ServerWatchSession implements WatchSink {
     const pieces = splitFields(events, base, this.#context.fragmentBytes);
     this.#unsent = { watchId, revision, pieces, next: 0 };
     return this.#writeUnsent();
+  }
+
+  /** Checked only when events are due: a permission that is revoked and granted again ends nothing. */
+  #mayRead(watchId: bigint): boolean {
+    const { access } = this.#context;
+    if (!access.isEnabled) return true;
+    if (access.revision !== this.#permittedRevision) {
+      this.#permittedRevision = access.revision;
+      this.#permitted = new WeakSet();
+    }
+    const watcher = this.#stream.watchers.get(watchId);
+    if (watcher === undefined) return false;
+    if (this.#permitted.has(watcher)) return true;
+    if (this.#caller === NOBODY) this.#caller = access.caller(this.call);
+    if (!access.stillReads(access.again(this.#caller), keysOf(watcher.options.range))) return false;
+    this.#permitted.add(watcher);
+    return true;
   }
 
   #create(request: WatchCreateRequest): void {

@@ -27,50 +27,68 @@ function world() {
   return { auth, rig, enable };
 }
 
-test("a watcher ends with the right to read, before it gets what was written since", () => {
+test("a watcher ends when an event is due that its user may not read", () => {
   const { auth, rig, enable } = world();
   enable();
   const client = rig.connect({ token: "ann.1" });
   client.create("a", { end: "b", watchId: 7n });
   client.create("a1", { watchId: 8n });
+  client.create("a2", { watchId: 9n });
   rig.put("a1");
-  expect(client.take()).toHaveLength(4);
-  auth.roles.add("another");
-  rig.service.checkRights();
-  expect(client.take()).toEqual([]);
+  expect(client.take()).toHaveLength(5);
   auth.users.revokeRole("ann", "reader");
-  rig.service.checkRights();
   rig.put("a1");
-  expect(client.take()).toMatchObject([
-    { watchId: 7n, ...denied },
-    { watchId: 8n, ...denied },
-  ]);
-  expect(rig.hub.stats().watcherCount).toBe(0);
+  expect(new Set(client.take())).toMatchObject(
+    new Set([7n, 8n].map((watchId) => expect.objectContaining({ watchId, events: [], ...denied }))),
+  );
+  expect(rig.hub.stats().watcherCount).toBe(1);
 });
 
-test("a token that is over does not end a watcher, a deleted user does", () => {
+test("a watcher that lags gets no stored events after its permission is revoked", () => {
+  const { auth, rig, enable } = world();
+  enable();
+  const client = rig.connect({ token: "ann.1" });
+  rig.put("a");
+  client.create("a", { startRevision: 1 });
+  auth.users.revokeRole("ann", "reader");
+  rig.put("a");
+  rig.settle();
+  expect(client.take()).toMatchObject([{ created: true }, { events: [], ...denied }]);
+});
+
+test("a permission that is revoked and granted again ends no watcher", () => {
+  const { auth, rig, enable } = world();
+  enable();
+  const client = rig.connect({ token: "ann.1" });
+  client.create("a");
+  auth.users.revokeRole("ann", "reader");
+  rig.put("other");
+  auth.users.grantRole("ann", "reader");
+  rig.put("a");
+  expect(client.take()).toMatchObject([{ created: true }, { canceled: false, events: [{}] }]);
+});
+
+test("an expired token does not end a watcher, a deleted user does", () => {
   const { auth, rig, enable } = world();
   enable();
   const client = rig.connect({ token: "ann.1" });
   client.create("a");
   auth.tokens.clear();
   auth.roles.add("another");
-  rig.service.checkRights();
   rig.put("a");
   expect(client.take()).toMatchObject([{ created: true }, { events: [{}] }]);
   auth.users.delete("ann");
-  rig.service.checkRights();
-  expect(client.take()).toMatchObject([denied]);
+  rig.put("a");
+  expect(client.take()).toMatchObject([{ events: [], ...denied }]);
 });
 
-test("once authentication is enabled nobody goes on watching without a name", () => {
+test("once authentication is enabled, an anonymous watcher gets no more events", () => {
   const { rig, enable } = world();
   const client = rig.connect();
   const named = rig.connect({ token: "ann.1" });
   for (const each of [client, named]) each.create("a");
-  rig.service.checkRights();
   enable();
-  rig.service.checkRights();
-  expect(client.take()).toMatchObject([{ created: true }, denied]);
-  expect(named.take()).toMatchObject([{ created: true }]);
+  rig.put("a");
+  expect(client.take()).toMatchObject([{ created: true }, { events: [], ...denied }]);
+  expect(named.take()).toMatchObject([{ created: true }, { events: [{}] }]);
 });

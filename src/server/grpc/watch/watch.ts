@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Random } from "../../../base/contracts/random.ts";
 import { heldWatch } from "../../../base/failpoint.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
@@ -62,8 +62,6 @@ export class WatchService {
   readonly #context: SessionContext;
   readonly #sessions = new Set<ServerWatchSession>();
   #stopped = false;
-  /** The auth revision at the last permission check; 0 while authentication is disabled. */
-  #rightsRevision = 0;
 
   constructor(options: WatchServiceOptions) {
     const { hub, access, startTimer, observer, wake, random } = options;
@@ -98,18 +96,9 @@ export class WatchService {
     }
   }
 
-  /** Ends all streams, so that their clients resume at another member. */
-  failAll(error: RpcError): void {
-    for (const session of [...this.#sessions]) session.fail(error);
-  }
-
-  /** Users or roles may have changed: watchers without read permission are cancelled. */
-  checkRights(): void {
-    const { access } = this.#context;
-    const revision = access.isEnabled ? access.revision : 0;
-    if (revision === this.#rightsRevision) return;
-    this.#rightsRevision = revision;
-    for (const session of [...this.#sessions]) session.checkRights();
+  /** Clients are about to move to another member: those that have asked learn where to resume. */
+  sendPositions(): void {
+    for (const session of [...this.#sessions]) session.sendPosition();
   }
 
   /** The member stops: all streams end, and new ones are refused. */
