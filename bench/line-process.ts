@@ -33,8 +33,12 @@ export class LineProcess {
     throw new Error(`${this.#name} failed: ${this.#errors}`);
   }
 
-  request(line: string): Promise<string> {
+  send(line: string): void {
     this.#child.stdin.write(`${line}\n`);
+  }
+
+  request(line: string): Promise<string> {
+    this.send(line);
     return this.read();
   }
 

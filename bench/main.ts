@@ -4,6 +4,7 @@
 import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads } from "./cluster/main.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
+import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { SMOKE_NOTICE } from "./pages.ts";
 import { listScenarios, runScenarios } from "./scenarios/main.ts";
@@ -20,6 +21,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   workloads: { list: listWorkloadRows, run: runWorkloads },
   scenarios: { list: listScenarios, run: runScenarios },
   faults: { list: listFaults, run: compareFaults },
+  pairs: { list: listPairs, run: comparePairs },
 };
 
 async function main(args: string[], signal: AbortSignal): Promise<void> {

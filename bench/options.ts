@@ -10,11 +10,12 @@ import { serverNamed, shipped } from "./servers.ts";
 export const OUT_DIR = join(import.meta.dirname, "out");
 
 export const USAGE = `npm run bench -- [PART] [options]
-Without PART, all but the faults run.
+Without PART, the first three run.
   steady         three members under the fixed-rate load of a Kubernetes control plane
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
   faults         what clients see under one fault at a time; needs root
+  pairs          where clients fare worse under a seed's one or two overlapping faults; needs root
 
   --subject S    etcdx (default), etcd, the path of a built checkout of etcdx, or of a program;
                  flags may follow, as in 'etcdx --client-threads=2'
@@ -22,17 +23,17 @@ Without PART, all but the faults run.
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does
-  --rounds N     rounds per server; the median counts (workloads 2, others 1)
+  --rounds N     rounds per server; the median counts (workloads 2, others 1); pairs: seeds
   --seconds N    length of a round on etcd and two cores (1.5), or of a fault (12)
   --members N    workloads: members of each cluster; the disk rows always have one (3)
   --keys N       size of the data set, a multiple of 100; lists and scenarios scale with it (100000)
-  --seed N       workloads: seed of keys and values (1)
-  --parallel N   faults: rows that run concurrently (the number of CPUs)
+  --seed N       workloads: seed of keys and values; pairs: the first seed (1)
+  --parallel N   faults: rows that run concurrently (the number of CPUs); pairs: seeds (1)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
   --smoke        everything once and tiny, but only one fault: checks the program, measures nothing`;
 
-const PARTS = ["steady", "workloads", "scenarios", "faults"] as const;
+const PARTS = ["steady", "workloads", "scenarios", "faults", "pairs"] as const;
 /** A fault outlasts the leases' TTL of 8 s. */
 const SECONDS = { round: { full: ROUND_SECONDS, smoke: 0.03 }, fault: { full: 12, smoke: 2 } };
 const SMOKE_FAULT = "stalled-wal-leader";
@@ -104,6 +105,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const fixed = part === "faults" ? FIXED_IN_DOCS : ([...FIXED_IN_DOCS, "only"] as const);
   const changed = fixed.find((flag) => values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
+  if (values["update-docs"] && part === "pairs") throw new Error("pairs have no --update-docs");
   const names = values.list ? [] : [values.subject ?? "etcdx", values.against ?? "etcd"];
   const commands = names.filter((name) => name !== "none").map(serverNamed);
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;

@@ -7,14 +7,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { SmallDisk } from "../../test/stress/chaos/small-disk.ts";
 import { LineProcess } from "../line-process.ts";
 import { isEtcdx, toolOf } from "../servers.ts";
-import {
-  EITHER_ROLE,
-  evidence,
-  FAULTY,
-  type Fault,
-  type FaultContext,
-  faultyProcess,
-} from "./fault.ts";
+import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess } from "./fault.ts";
 
 const SLOW_WRITE_MS = 300;
 const SAMPLE_MS = 500;
@@ -22,14 +15,14 @@ const SAMPLE_MS = 500;
 const FROZEN_WAIT = /percpu_rwsem_wait|sb_start_write/;
 
 /** The mount ends with the trial's mount namespace. */
-async function mountDisk({ directory }: FaultContext): Promise<SmallDisk> {
-  const disk = await SmallDisk.mount(join(directory, "disk"));
+export async function mountDisk(path: string): Promise<SmallDisk> {
+  const disk = await SmallDisk.mount(path);
   // Also after a crash: a process that waits for a frozen file system cannot be killed.
   process.once("exit", () => thaw(disk));
   return disk;
 }
 
-function thaw(disk: SmallDisk): void {
+export function thaw(disk: SmallDisk): void {
   // This fails if the file system is not frozen.
   spawnSync("fsfreeze", ["--unfreeze", disk.path]);
 }
@@ -66,7 +59,7 @@ function walFault(name: string, text: string, stallMs?: number): Fault {
     text,
     targets: EITHER_ROLE,
     async prepare(context) {
-      const disk = await mountDisk(context);
+      const disk = await mountDisk(join(context.directory, "disk"));
       return {
         argsOf: (at) => (at === FAULTY ? [`--wal-dir=${disk.path}/wal`] : []),
         apply: (_, ms, undo) => stall(disk, ms, stallMs ?? ms, undo),
@@ -81,7 +74,7 @@ const stalledStore: Fault = {
   targets: EITHER_ROLE,
   async prepare(context) {
     const { directory, server } = context;
-    const disk = await mountDisk(context);
+    const disk = await mountDisk(join(context.directory, "disk"));
     const backups = isEtcdx(server) ? [`--backup-dir=${directory}/backups`] : [];
     const flags = [`--data-dir=${disk.path}/data`, `--wal-dir=${directory}/wal`, ...backups];
     return {
@@ -105,7 +98,7 @@ const fullDisk: Fault = {
   text: "The file system with all files of the member is full, and stays so. A member that exits is not restarted.",
   targets: EITHER_ROLE,
   async prepare(context) {
-    const disk = await mountDisk(context);
+    const disk = await mountDisk(join(context.directory, "disk"));
     return {
       beforeStart: ([member]) => {
         if (member) member.dataDir = join(disk.path, "data");
@@ -131,7 +124,7 @@ const hungBackupVolume: Fault = {
   targets: ["cluster"],
   async prepare(context) {
     const { server } = context;
-    const disk = await mountDisk(context);
+    const disk = await mountDisk(join(context.directory, "disk"));
     const flags = [`--backup-dir=${disk.path}/backups`, "--backup-interval=2s"];
     return {
       argsOf: () => (isEtcdx(server) ? flags : []),

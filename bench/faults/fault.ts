@@ -7,6 +7,21 @@ import type { ServerProcess } from "../../test/support/harness/server-process.ts
 /** The position of the faulty member. If that is to be a follower, the next member leads. */
 export const FAULTY = 0;
 
+/** `unsettled`: the leader changed before the fault, so the trial shows nothing. */
+export interface Unmeasured {
+  readonly kind: "skipped" | "failed" | "unsettled";
+  readonly reason: string;
+}
+
+export interface TrialSetup {
+  readonly server: ServerCommand;
+  readonly directory: string;
+  /** Where the ends of the members' logs are saved. */
+  readonly logFile: string;
+  /** Resolves when the clusters of all concurrent trials have started. */
+  ready(): Promise<unknown>;
+}
+
 export interface FaultContext {
   readonly server: ServerCommand;
   /** Empty, and removed afterwards. Its name is unique on this machine. */

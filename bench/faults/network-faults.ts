@@ -18,7 +18,7 @@ const LINK_DELAY_MS = 300;
 /** Selects peer connections by the positions of the member that opens them and of the other one. */
 type Links = (from: number, to: number) => boolean;
 
-function createFirewall(): void {
+export function createFirewall(): void {
   run("setpriv", "--version");
   run(
     "nft",
@@ -31,13 +31,18 @@ function createFirewall(): void {
 }
 
 /** Gives each member its group ID. Returns the connections as nftables expressions. */
-function identifyLinks(members: readonly ClusterMember[], links: Links) {
+export function identifyLinks(members: readonly ClusterMember[], links: Links) {
   return members.flatMap((member, from) => {
     const group = FIRST_GROUP_ID + from;
     wrapCommand(member, "setpriv", `--regid=${group}`, "--clear-groups");
     return members
-      .filter((_, to) => from !== to && links(from, to))
-      .map(({ ports }) => ({ port: ports.peer, match: `skgid ${group} tcp dport ${ports.peer}` }));
+      .map(({ ports: { peer: port } }, to) => ({
+        from,
+        to,
+        port,
+        match: `skgid ${group} tcp dport ${port}`,
+      }))
+      .filter(({ to }) => from !== to && links(from, to));
   });
 }
 

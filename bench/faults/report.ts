@@ -2,6 +2,7 @@
 // The tables of docs/fault-comparison.md. Each pair has the subject first, then the reference.
 
 import { type Cells, replacePart, rowsOf, table } from "../pages.ts";
+import type { Unmeasured } from "./fault.ts";
 
 /** What a group of clients saw; test/interop/go/load/observe.go measures it. */
 export interface View {
@@ -26,8 +27,7 @@ export type Outcome =
       readonly evidence: string;
       readonly busyPercent: number;
     } & Observation)
-  /** `unsettled`: the leader changed before the fault, so the trial shows nothing. */
-  | { readonly kind: "skipped" | "failed" | "unsettled"; readonly reason: string };
+  | Unmeasured;
 
 export interface CaseResult {
   readonly name: string;

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// One fault on one cluster. This program runs in its own network, mount and PID namespaces, so its
+// One fault, or one schedule of faults, on one cluster. This program runs in its own network, mount and PID namespaces, so its
 // firewall rules, mounts and processes end with it. It prints "ready" or an outcome, and after a
 // line of input applies the fault and prints the outcome. It stops when its input is closed.
 
@@ -7,26 +7,28 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { TestCluster } from "../../test/support/harness/cluster.ts";
-import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { startGoLoad } from "../cluster/go-load.ts";
 import { trackMachineLoad } from "../process-cpu.ts";
 import { run } from "../system.ts";
 import { CASES } from "./cases.ts";
-import { FAULTY, type PreparedFault } from "./fault.ts";
+import { FAULTY, type PreparedFault, type TrialSetup } from "./fault.ts";
+import { scheduleTrial } from "./pairs/trial.ts";
 import type { Observation, Outcome } from "./report.ts";
 
 const MEMBERS = 3;
 /** Longer than any step of a trial may take. */
 const OVERTIME_MS_MAX = 180_000;
 
-export interface TrialOrder {
+export interface TrialOrder extends Omit<TrialSetup, "ready"> {
+  /** Of a row, or `seed-N` for a schedule. */
   readonly name: string;
-  readonly server: ServerCommand;
-  readonly directory: string;
   readonly faultMs: number;
   readonly recoveryMs: number;
-  /** Where the ends of the members' logs are saved. */
-  readonly logFile: string;
+}
+
+function ready(): Promise<unknown> {
+  console.log("ready");
+  return once(process.stdin, "data");
 }
 
 async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<Outcome> {
@@ -54,8 +56,7 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
   const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
   const healthy = urls.filter((_, at) => chosen.target === "cluster" || at !== FAULTY);
   const load = await startGoLoad([`-endpoints=${urls}`, `-observe=${healthy}`], cleanup);
-  console.log("ready");
-  await once(process.stdin, "data");
+  await ready();
 
   if ((await cluster.leader()) !== leader)
     return { kind: "unsettled", reason: "the leader changed before the fault" };
@@ -77,8 +78,12 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
 async function main(order: TrialOrder): Promise<void> {
   await using cleanup = new AsyncDisposableStack();
   const failed = (reason: unknown): Outcome => ({ kind: "failed", reason: String(reason) });
+  const [, seed] = /^seed-(\d+)$/.exec(order.name) ?? [];
+  const running = seed
+    ? scheduleTrial(Number(seed), { ...order, ready }, cleanup)
+    : trial(order, cleanup);
   const outcome = await Promise.race([
-    trial(order, cleanup).catch(failed),
+    running.catch(failed),
     once(process.stdin.resume(), "end").then(() => failed("interrupted")),
     delay(order.faultMs + OVERTIME_MS_MAX, failed("timed out")),
   ]);

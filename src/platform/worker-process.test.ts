@@ -39,9 +39,7 @@ test("a read that hangs fails at its deadline, and a new process serves later on
 });
 
 test("a child that hangs in its start is killed, and the call says so", async () => {
-  const url = new URL(
-    "data:text/javascript,for(;;)Atomics.wait(new Int32Array(new SharedArrayBuffer(4)),0)",
-  );
+  const url = new URL("data:text/javascript,setInterval(() => {}, 1000)");
   const worker = new WorkerProcess<{ ping(): void }>(url, { name: "test", startMs: 200 });
   onTestFinished(() => worker.stop());
   await expect(worker.call("ping")).rejects.toThrow("the test process did not start within 200 ms");

@@ -151,7 +151,8 @@ export class WorkerProcess<Calls> {
       channel.fail(error);
       child.kill("SIGKILL");
     }, startMs).unref();
-    started.promise.catch(() => {}).then(() => clearTimeout(startLimit));
+    const clearLimit = (): void => clearTimeout(startLimit);
+    started.promise.then(clearLimit, clearLimit);
     const ended = (how: string): void => {
       if (this.#running?.child === child) this.#running = undefined;
       const error = new Error(`the ${name} process ${how}`);

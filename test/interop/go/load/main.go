@@ -3,8 +3,8 @@
 // The load generator of `npm run bench`: etcd's Go client against one cluster. It stores the data
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
-// With -observe it is the fixed-rate load of the fault comparison instead (observe.go), and with
-// -nodes that of a control plane (steady.go).
+// With -observe it is the fixed-rate load of the fault comparison instead (observe.go), with
+// -nodes that of a control plane (steady.go), and with -drive it runs single requests (driver.go).
 package main
 
 import (
@@ -36,6 +36,7 @@ var (
 	certFile  = flag.String("cert", "", "certificate of the client")
 	keyFile   = flag.String("key", "", "its key")
 	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
+	drives    = flag.Bool("drive", false, "run the requests of the standard input")
 	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
 )
 
@@ -167,6 +168,10 @@ func main() {
 	}
 	if *healthy != "" {
 		observe(strings.Split(*healthy, ","))
+		return
+	}
+	if *drives {
+		drive()
 		return
 	}
 	if *nodeCount > 0 {

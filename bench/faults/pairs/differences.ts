@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+// In what the subject fared worse than the reference under one schedule.
+
+/** What one client saw. */
+export interface ClientView {
+  /** Each as "operation: kind". */
+  readonly errors: readonly string[];
+  /** For puts, gets and watch events, the longest time without a success. */
+  readonly gapsMs: Readonly<Record<string, number>>;
+  readonly isLeaseLost: boolean;
+}
+
+export interface ScheduleView {
+  /** By names such as "go 1": the library, then the endpoints. */
+  readonly clients: Readonly<Record<string, ClientView>>;
+  /** The locks and elections that still have a key when all clients have finished. */
+  readonly stuckQueues: readonly string[];
+  /** How long a lease that nobody renews has lasted, up to the end of the trial. */
+  readonly abandonedLeaseMs: number;
+  readonly peerBytes: number;
+  /** Members that have exited without being killed. */
+  readonly exits: number;
+}
+
+export const ABANDONED_TTL = 10;
+/** An election takes one to two timeouts, at random, and a split vote as much again. */
+const GAP_TOLERANCE_MS = 4000;
+const PEER_BYTES_FACTOR = 10;
+
+/** Which of the errors in one of these groups a request gets depends on chance. */
+const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
+  ["timeout or leader change", /timed out|deadline exceeded|leader changed|proposal dropped/i],
+  ["lost connection", /connection (refused|reset|dropped)|error reading from server|\bEOF\b/i],
+];
+
+export function errorKind(text: string): string {
+  const kind = ERROR_KINDS.find(([, texts]) => texts.test(text))?.[0];
+  return kind ?? text.replace(/^rpc error: code = \w+ desc = /, "").replace(/\d+/g, "N");
+}
+
+export interface Difference {
+  /** The same in each run that has this difference. */
+  readonly what: string;
+  readonly figures?: string;
+}
+
+const seconds = (...values: number[]): string =>
+  `${values.map((ms) => (ms / 1000).toFixed(1)).join(" / ")} s`;
+
+export function differences(subject: ScheduleView, reference: ScheduleView): Difference[] {
+  const found: Difference[] = [];
+  const known = new Set(Object.values(reference.clients).flatMap(({ errors }) => errors));
+  for (const [name, ours] of Object.entries(subject.clients)) {
+    const theirs = reference.clients[name];
+    for (const error of ours.errors)
+      if (!known.has(error)) found.push({ what: `${name}: ${error}` });
+    if (ours.isLeaseLost && !theirs?.isLeaseLost) found.push({ what: `${name}: lost its lease` });
+    for (const [operation, gapMs] of Object.entries(ours.gapsMs)) {
+      const referenceMs = theirs?.gapsMs[operation] ?? 0;
+      if (gapMs <= referenceMs + GAP_TOLERANCE_MS) continue;
+      found.push({ what: `${name}: ${operation} outage`, figures: seconds(gapMs, referenceMs) });
+    }
+  }
+  for (const queue of subject.stuckQueues)
+    if (!reference.stuckQueues.includes(queue)) found.push({ what: `${queue} is stuck` });
+  // One more election restarts the lease once more.
+  if (subject.abandonedLeaseMs > reference.abandonedLeaseMs + ABANDONED_TTL * 1000) {
+    const figures = seconds(subject.abandonedLeaseMs, reference.abandonedLeaseMs);
+    found.push({ what: "an abandoned lease lasts", figures });
+  }
+  if (subject.peerBytes >= PEER_BYTES_FACTOR * reference.peerBytes) {
+    const megabytes = [subject, reference].map(({ peerBytes }) => (peerBytes / 1e6).toFixed(1));
+    found.push({ what: "peer traffic", figures: `${megabytes.join(" / ")} MB` });
+  }
+  if (subject.exits > reference.exits) found.push({ what: "a member has exited" });
+  return found;
+}

@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import {
+  type ClientView,
+  differences,
+  errorKind,
+  type ScheduleView,
+} from "../../../bench/faults/pairs/differences.ts";
+import { SCHEDULE_MS, scheduleOf } from "../../../bench/faults/pairs/schedule.ts";
+
+function view(client: Partial<ClientView> = {}, rest: Partial<ScheduleView> = {}): ScheduleView {
+  const clients = { go: { errors: [], gapsMs: { put: 1000 }, isLeaseLost: false, ...client } };
+  return { clients, stuckQueues: [], abandonedLeaseMs: 10_000, peerBytes: 1e6, exits: 0, ...rest };
+}
+
+test.each([
+  ["go: request: stalled", view({ errors: ["request: stalled"] })],
+  ["go: put outage", view({ gapsMs: { put: 5001 } })],
+  ["go: lost its lease", view({ isLeaseLost: true })],
+  ["go: held lock is stuck", view({}, { stuckQueues: ["go: held lock"] })],
+  ["an abandoned lease lasts", view({}, { abandonedLeaseMs: 20_001 })],
+  ["peer traffic", view({}, { peerBytes: 1e7 })],
+  ["a member has exited", view({}, { exits: 1 })],
+])("%s is a difference, unless the reference has it too", (what, worse) => {
+  expect(differences(worse, view())).toMatchObject([{ what }]);
+  expect(differences(worse, worse)).toEqual([]);
+  expect(differences(view(), worse)).toEqual([]);
+});
+
+test("timeouts are one kind of error, and a rejection is another", () => {
+  const kinds = [
+    "context deadline exceeded",
+    "rpc error: code = Unknown desc = etcdserver: request timed out",
+    "rpc error: code = Unavailable desc = there is no connection available",
+  ].map(errorKind);
+  expect(kinds).toEqual([kinds[0], kinds[0], "there is no connection available"]);
+});
+
+test("a seed always gives the same schedule, whose faults begin together or overlap", () => {
+  for (let seed = 1; seed <= 200; seed++) {
+    const { faults } = scheduleOf(seed);
+    expect(scheduleOf(seed).faults).toEqual(faults);
+    const [first, second = first] = faults;
+    const firstEndMs = first?.pattern === "repeating" ? SCHEDULE_MS : first?.lengthMs;
+    expect(second?.startMs).toBeLessThan(firstEndMs ?? 0);
+    for (const { startMs, lengthMs } of faults)
+      expect(startMs + lengthMs).toBeLessThanOrEqual(SCHEDULE_MS);
+  }
+});
