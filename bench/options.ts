@@ -22,7 +22,8 @@ Without PART, the first three run.
   --against S    the reference, named the same way, or none (etcd)
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows
-  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does
+  --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
+                 pairs: only with those, not also with the defaults
   --rounds N     rounds per server; the median counts (workloads 2, others 1); pairs: seeds
   --seconds N    length of a round on etcd and two cores (1.5), or of a fault (12)
   --members N    workloads: members of each cluster; the disk rows always have one (3)

@@ -38,6 +38,9 @@ export function errorKind(text: string): string {
   return kind ?? text.replace(/^rpc error: code = \w+ desc = /, "").replace(/\d+/g, "N");
 }
 
+/** Which of the calls for free queues are in flight when a fault begins depends on chance. */
+const stuckKind = (queue: string): string => (queue.includes(": free ") ? "free" : queue);
+
 export interface Difference {
   /** The same in each run that has this difference. */
   readonly what: string;
@@ -61,8 +64,9 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
       found.push({ what: `${name}: ${operation} outage`, figures: seconds(gapMs, referenceMs) });
     }
   }
+  const knownStuck = new Set(reference.stuckQueues.map(stuckKind));
   for (const queue of subject.stuckQueues)
-    if (!reference.stuckQueues.includes(queue)) found.push({ what: `${queue} is stuck` });
+    if (!knownStuck.has(stuckKind(queue))) found.push({ what: `${queue} is stuck` });
   // One more election restarts the lease once more.
   if (subject.abandonedLeaseMs > reference.abandonedLeaseMs + ABANDONED_TTL * 1000) {
     const figures = seconds(subject.abandonedLeaseMs, reference.abandonedLeaseMs);

@@ -25,7 +25,7 @@ export function listPairs(options: Options) {
 }
 
 function variantsOf(subject: ServerCommand): ServerCommand[] {
-  if (!isEtcdx(subject)) return [subject];
+  if (!isEtcdx(subject) || subject.isShipped === true) return [subject];
   // The harness would set the client threads.
   const isChosen = subject.words.some((word) => word.startsWith("--client-threads"));
   const plain = isChosen ? subject : withFlags(subject, "--client-threads=-1");
