@@ -96,3 +96,8 @@ function word(buffer: Uint8Array, at: number): number {
   const low = ((buffer[at + 2] as number) << 8) | (buffer[at + 3] as number);
   return ((high << 16) | low) >>> 0;
 }
+
+/** Whether the bytes have the form of a key of the table `key`. */
+export function isRevisionKey(key: Uint8Array): boolean {
+  return readRevisionKey(key, 0, key.length, { main: 0, sub: 0, isTombstone: false });
+}

@@ -82,7 +82,7 @@ export function importRows(
 export function importStoreRows(
   disk: Disk,
   directory: string,
-  source: LmdbFile,
+  source: Pick<LmdbFile, "get" | "each">,
   dependencies: ImportDependencies,
 ): Promise<number> {
   const numberAt = (key: Uint8Array): number => {
@@ -117,7 +117,7 @@ async function buildStore(
   const scratch = disk.open(scratchPath, "create-exclusive", FILE_MODE);
   const ahead = new SyncAhead(file);
   const pace = new Pace(dependencies, ahead);
-  const store = new ImportStore(new LmdbLoad(file), new StagedRows(scratch, SEGMENT_BYTES));
+  const store = new ImportStore(new LmdbLoad(disk, file), new StagedRows(scratch, SEGMENT_BYTES));
   try {
     await fill(store, pace);
     await store.finish(boundary, () => (pace.isDueForIndex ? pace.pause() : undefined));

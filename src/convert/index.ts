@@ -22,6 +22,6 @@ export {
 } from "./derived-tables.ts";
 export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportChunk, ExportForm } from "./export-thread.ts";
-export { type ImportDependencies, importRows } from "./import-rows.ts";
+export { type ImportDependencies, importRows, importStoreRows } from "./import-rows.ts";
 export { type StartedExport, StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

@@ -11,7 +11,7 @@ import type { ExportCalls, ExportChunk, ExportJob, ExportParent } from "./export
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
 
-type ExportedStore = Pick<Backend, "pin" | "reportCorruption">;
+type ExportedStore = Pick<Backend, "pin" | "reportFinding">;
 
 export interface StartedExport {
   readonly export: StoreExport;
@@ -82,7 +82,7 @@ export class StoreExport {
 
   #rethrow(error: unknown): never {
     const corruption = corruptionIn(error);
-    if (corruption !== undefined) this.#store.reportCorruption(corruption);
+    if (corruption !== undefined) this.#store.reportFinding(corruption);
     throw error;
   }
 

@@ -66,8 +66,18 @@ export const REMEDY_RESCUE =
   `${REMEDY_RESTORE}, or start a new cluster from this store with \`snapshot restore <store> ` +
   "--skip-hash-check`";
 
-/** The remedy for damage in our store. */
-export function remedyFor({ isDerived }: { readonly isDerived: boolean }): string {
-  if (!isDerived) return REMEDY_RESTORE;
+/** The remedy for corruption in our store. */
+export function remedyFor(error: {
+  readonly isDerived: boolean;
+  readonly isMismatch: boolean;
+}): string {
+  if (!error.isDerived)
+    return `${REMEDY_RESTORE}; if neither is possible, run \`util recover --salvage\``;
+  if (error.isMismatch) {
+    return (
+      "the index or the row may be the wrong one: replace the member, or run `util defrag " +
+      "--rebuild-index`, which keeps the row, and put the key's right value"
+    );
+  }
   return "run `util defrag --rebuild-index`, which rebuilds it from the rows, and check the disk";
 }

@@ -10,7 +10,8 @@ import { MeteredDisk } from "./metered-disk.ts";
 import { type ReportProgress, throttleProgress } from "./progress.ts";
 
 const REMEDY =
-  "run `util check` for details, and restore the data directory from a copy or a snapshot";
+  "run `util check` for details, and restore the data directory from a copy or a snapshot, or " +
+  "run `util recover --salvage`";
 
 /** Throws an `OfflineError` if a page of the store's file is invalid. Reports the progress. */
 export function requireSoundStore(

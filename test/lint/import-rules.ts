@@ -35,6 +35,8 @@ export const importRules: readonly ImportRule[] = [
   rule("platform", "base"),
   rule("http2", "base"),
   ...["core/bolt", "core/backend", "core/raft"].map((folder) => rule(folder, "api", "base")),
+  // Its writer thread has no caller that could pass it a disk.
+  rule("core/backend/lmdb", "core/backend", "platform", "api", "base"),
   rule("core/etcd-db", "core/bolt", "api", "base"),
   // The log and its snapshots contain raft's entries and states in raft's encoding.
   rule("core/wal", "core/raft", "api", "base"),

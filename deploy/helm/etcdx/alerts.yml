@@ -59,13 +59,26 @@ groups:
         annotations:
           summary: "The disk or the main thread of {{ $labels.instance }} is stalled"
           runbook_url: docs/alerts.md#etcdmemberstalled
-      # A member stops when it finds corruption, and reports it after its repair.
+      # A member reports corruption for a day, also after its repair.
       - alert: EtcdCorruptionDetected
         expr: time() - etcdx_corruption_detected_seconds < 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.member }} was repaired after corruption in {{ $labels.file }}; check its disk"
+          summary: "{{ $labels.member }} has found corruption in {{ $labels.file }}; check its disk"
           runbook_url: docs/alerts.md#etcdcorruptiondetected
+      - alert: EtcdStoreCorrupt
+        expr: etcdx_store_corrupt == 1
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} serves with a corrupt store that its peers cannot repair"
+          runbook_url: docs/alerts.md#etcdstorecorrupt
+      - alert: EtcdScrubOverdue
+        expr: etcdx_scrub_overdue_seconds > 600
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has not verified its store within --scrub-interval"
+          runbook_url: docs/alerts.md#etcdscruboverdue
       - alert: EtcdEventLoopDelay
         expr: etcdx_event_loop_delay_seconds{quantile="1"} > 0.5
         for: 5m

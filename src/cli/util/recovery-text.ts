@@ -6,6 +6,8 @@ import { shellWord } from "../../base/shell-word.ts";
 import type { Recovery } from "../../offline/recover/choose-recovery.ts";
 import type { Remains } from "../../offline/recover/inspect-data-dir.ts";
 import type { RecoverRequest } from "../../offline/recover/recover.ts";
+import { isLossless, lossLines } from "../../offline/salvage/losses.ts";
+import type { Salvaged } from "../../offline/salvage/salvage-store.ts";
 import { clientUrls, serverCommand } from "../ctl/start-command.ts";
 
 type Member = Recovery["members"][number];
@@ -36,15 +38,49 @@ function partsText({ plan: { store, steps }, used }: Recovery): string[] {
     : entries;
 }
 
-export function lossText(recovery: Recovery): string {
-  const { plan, commit, isComplete, dropped, canResume } = recovery;
-  const { index } = plan.end;
+/** What a salvage has done, and one line for each loss. */
+function salvageText(
+  path: string,
+  { losses, hasHistory, correctedPages, hasChecksums }: Salvaged,
+): string[] {
+  const lines = lossLines(losses);
+  return [
+    `Salvaged the corrupt store ${path}.`,
+    ...correctedPages.map((page) => `Corrected a flipped bit in page ${page}.`),
+    ...(hasChecksums ? [] : ["It lacks checksums, so its values could not be verified."]),
+    ...(hasHistory ? [] : ["Its earlier revisions are incomplete, and are marked as compacted."]),
+    ...(lines.length === 0 ? [] : ["Acknowledged writes are lost or in doubt:"]),
+    ...lines.map((line) => `  ${line}`),
+  ];
+}
+
+export function lossText(recovery: Recovery, salvaged: Salvaged | undefined): string {
+  const { plan, commit, isComplete, dropped, salvageEnd, canResume } = recovery;
+  const { store, end } = plan;
+  const { index } = end;
   const lines = [
     ...partsText(recovery),
-    isComplete
-      ? "No acknowledged write is missing."
-      : `Acknowledged writes may be missing: those after entry ${index}.`,
+    ...(store && salvaged ? salvageText(store.path, salvaged) : []),
   ];
+  if (store?.mismatch)
+    lines.push(`The store's rows were used, and may be wrong: ${store.mismatch}.`);
+  const isExact =
+    !store?.mismatch && (!salvaged || (salvaged.hasChecksums && isLossless(salvaged.losses)));
+  if (store?.hasPosition === false) {
+    lines.push(
+      "Acknowledged writes may be missing: the store has lost its position, so no WAL was applied.",
+    );
+    return `${lines.join("\n")}\n`;
+  }
+  if (!isComplete) lines.push(`Acknowledged writes may be missing: those after entry ${index}.`);
+  else
+    lines.push(
+      isExact
+        ? "No acknowledged write is missing."
+        : "Otherwise, all acknowledged writes were applied.",
+    );
+  if (salvageEnd !== undefined)
+    lines.push(`With --salvage, a corrupt store reaches entry ${salvageEnd}.`);
   if (commit > index) lines.push(`Entries ${index + 1} to ${commit} were committed, and are lost.`);
   for (const { run, from } of dropped) {
     lines.push(

@@ -19,6 +19,7 @@ import type { RestoreNote } from "../../offline/build/restore-build.ts";
 import { chooseRecovery, type Recovery, votersOf } from "../../offline/recover/choose-recovery.ts";
 import { inspectDataDir, type Remains } from "../../offline/recover/inspect-data-dir.ts";
 import { type RecoverRequest, recover } from "../../offline/recover/recover.ts";
+import type { Salvaged } from "../../offline/salvage/salvage-store.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 
 const ANSWER_MS_MAX = 2000;
@@ -50,6 +51,7 @@ the directories. They are not changed. It reports which writes may be missing, a
     "initial-advertise-peer-urls": textFlag("its peer URLs; those of the old one by default"),
     "peer-cert-file": textFlag("peer certificate, to ask old members that use mutual TLS"),
     "peer-key-file": textFlag("key of that certificate"),
+    salvage: boolFlag("use the intact parts of a corrupt store, and list the keys that are lost"),
     force: boolFlag("skip the check that no quorum of the old members responds"),
   },
   run,
@@ -59,21 +61,23 @@ async function run(call: Call): Promise<number> {
   const { values, terminal } = call;
   const credentials = peerCredentials(call);
   const all = await readRemains(call);
-  const best = offlineNow(() => chooseRecovery(new NodeDisk(), all));
+  const best = offlineNow(() => chooseRecovery(new NodeDisk(), all, values.bool("salvage")));
   terminal.out(remainsText(all, best.members));
   if (!values.bool("force"))
     await refuseMajority(votersOf(best.members), best.source.identity?.cluster, credentials);
   const old = oldMember(best, values.text("name"));
   const request = requestFor(call, old);
   let revision = 0;
+  let salvaged: Salvaged | undefined;
   const note = (about: RestoreNote): void => {
+    if (about.kind === "salvaged") salvaged = about;
     if (about.kind === "reached") ({ revision } = about);
   };
   await longWork(call, { isOfEtcd: false, note }, (hooks) =>
     recover(new NodeDisk(), best, request, hooks),
   );
   const made = `Recovered ${best.source.dataDir} to ${request.dataDir}, at revision ${revision}.`;
-  terminal.out(`\n${made}\n${lossText(best)}\n${nextSteps(best, old, request)}`);
+  terminal.out(`\n${made}\n${lossText(best, salvaged)}\n${nextSteps(best, old, request)}`);
   return ExitCode.success;
 }
 

@@ -21,7 +21,8 @@
  * resolved, except for small entries while `hasReserve` is true.
  *
  * Every page that is read from the file is verified against its checksum (ADR 46). Corruption is a
- * `CorruptionError`, after which all reads and commits fail; see `Backend.onCorruption`.
+ * `CorruptionError`. If a request has needed the page, all reads and commits fail from then on
+ * (`Backend.onCorruption`); if background work has found it, the store continues (`Backend.finding`).
  *
  * Two implementations pass the same tests: `openLmdbBackend`, whose writes run in a separate thread
  * so that the main thread only copies bytes, and `openMemoryBackend`, whose `MemoryDisk` keeps what

@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import { encodeRevision } from "../../base/revision-key.ts";
-import { type Backend, openMemoryBackend, type Table } from "../backend/index.ts";
+import { type Backend, INDEX_OPERATIONS, openMemoryBackend, type Table } from "../backend/index.ts";
 import { MvccStore } from "./store.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
@@ -92,7 +92,11 @@ test.each<[string, (backend: Backend) => void, string]>([
   checkAll(store);
   damage(backend);
   expect(() => checkAll(store)).toThrow(problem);
-  expect(() => store.head(bytes("leased"))).toThrow(problem);
+  expect(backend.finding).toMatchObject({
+    isMismatch: true,
+    message: expect.stringContaining(problem),
+  });
+  expect(() => store.head(bytes("leased"))).not.toThrow();
 });
 
 test.each([
@@ -105,4 +109,42 @@ test.each([
   const read = () => store.range(bytes("large"), NO_END, { revision, limit: 0 });
   expect(read).toThrow(`table key: revision ${missing}_0 is missing`);
   return expect(backend.commit()).rejects.toThrow("is missing");
+});
+
+test("a difference is reported with its key", () => {
+  const { backend, store } = opened();
+  edit("head", "small", (row) => row.replace("=3", "=7"))(backend);
+  expect(() => checkAll(store)).toThrow('differs from its row (key "small")');
+});
+
+test("keys that are added ahead of a pass do not count towards its pace", () => {
+  const bytesWith = (added: number): number => {
+    const { store } = opened();
+    const check = store.beginIndexCheck();
+    const txn = store.write();
+    for (let at = 0; at < added; at++) txn.put(bytes(`new${at}`), bytes("v"), 7n);
+    txn.end();
+    while (check.step());
+    return check.bytes;
+  };
+  expect(bytesWith(500)).toBe(bytesWith(0));
+});
+
+test("after a large delete, a pass requests the flush of the index that it waits for", async () => {
+  const backend = openMemoryBackend(undefined, { indexOperations: 10 * INDEX_OPERATIONS });
+  const store = new MvccStore(backend);
+  const puts = store.write();
+  for (let at = 0; at < INDEX_OPERATIONS / 2; at++) puts.put(bytes(`k${at}`), NO_END, 0n);
+  puts.end();
+  const deletes = store.write();
+  deletes.deleteRange(bytes("k"), bytes("l"));
+  deletes.end();
+  await backend.commit();
+  const check = store.beginIndexCheck();
+  check.step();
+  expect([check.isWaiting, backend.wantsCommit]).toEqual([true, true]);
+  await backend.commit();
+  await backend.indexWritten();
+  check.step();
+  expect(check.isWaiting).toBe(false);
 });

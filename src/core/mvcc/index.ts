@@ -33,7 +33,7 @@
 export type { StoredEvent } from "./event.ts";
 export type { HashJob, StoredHash } from "./hash.ts";
 export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";
-export { Head } from "./head.ts";
+export { Head, RevisionRef, readTrailer } from "./head.ts";
 export type { HistorySlice } from "./history.ts";
 export { type ImportTarget, KeyRowImporter } from "./import.ts";
 export type { PairSink, SliceBudget } from "./key-index.ts";

@@ -115,6 +115,8 @@ export function hasAllCommitted(
     return own.length > 0 && own.every((witness) => compareEnds(witness.end, end) <= 0);
   };
   return configurations.every(
-    (voters) => voters.filter(isCovered).length > voters.length - majorityOf(voters.length),
+    (voters) =>
+      voters.length > 0 &&
+      voters.filter(isCovered).length > voters.length - majorityOf(voters.length),
   );
 }

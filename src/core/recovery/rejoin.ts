@@ -123,26 +123,36 @@ function stepIn(agreement: Agreement, view: StartupView): StartupStep {
   }
   const needed = majorityOf(own.isLearner ? others : others + 1);
   // A lost quorum is reported first: waiting does not end it.
-  const obstacle = lacking(needed) ?? waitForDisk(own, view);
+  const obstacle = lacking(needed) ?? waitForDisk(own.id, view);
   return obstacle ?? { kind: "remove", id: own.id, hasStarted: isStarted(own), ...change };
 }
 
 /** Limits how often a member with a failing disk replaces itself. */
-function waitForDisk(own: Member, { local, unixSeconds }: StartupView): StartupStep | undefined {
+function waitForDisk(ownId: bigint, { local, unixSeconds }: StartupView): StartupStep | undefined {
   // A volume that is mounted again is not a failing disk.
   if (local.state === "intact") return undefined;
+  const reason = rejoinLimit(ownId, local.rejoinedIds, unixSeconds);
+  return reason === undefined ? undefined : wait(reason);
+}
+
+/** Why a member must not rejoin now, if it must not. */
+export function rejoinLimit(
+  ownId: bigint,
+  rejoinedIds: readonly bigint[],
+  unixSeconds: number,
+): string | undefined {
   const isWithin = (seconds: number, id: bigint): boolean =>
     (secondsSinceJoining(id, unixSeconds) ?? seconds) < seconds;
-  if (local.rejoinedIds.filter((id) => isWithin(DAY_SECONDS, id)).length >= REJOINS_PER_DAY_MAX) {
-    return wait(
+  if (rejoinedIds.filter((id) => isWithin(DAY_SECONDS, id)).length >= REJOINS_PER_DAY_MAX) {
+    return (
       `this member has rejoined ${REJOINS_PER_DAY_MAX} times within 24 hours: replace its disk; ` +
-        "it rejoins when that time has passed, or when member/rejoined is deleted",
+      "it rejoins when that time has passed, or when member/rejoined is deleted"
     );
   }
-  if (!isWithin(REJOIN_INTERVAL_SECONDS, own.id)) return undefined;
-  return wait(
+  if (!isWithin(REJOIN_INTERVAL_SECONDS, ownId)) return undefined;
+  return (
     `this member has lost its data within ${REJOIN_INTERVAL_SECONDS} s of joining: check its disk; ` +
-      "it rejoins when that time has passed",
+    "it rejoins when that time has passed"
   );
 }
 

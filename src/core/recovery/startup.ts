@@ -2,7 +2,7 @@
 
 import { majorityOf } from "../../base/majority.ts";
 import { bootstrapStep } from "./bootstrap.ts";
-import { rejoinStep } from "./rejoin.ts";
+import { rejoinLimit, rejoinStep } from "./rejoin.ts";
 import type { StartupStep, StartupView } from "./startup-view.ts";
 
 /** The next step of a member that starts with `--rejoin`. */
@@ -14,7 +14,11 @@ export function startupStep(view: StartupView): StartupStep {
   const step = mayBootstrap && initial !== undefined ? bootstrapStep(view, initial) : undefined;
   const next = step ?? rejoinStep(view);
   // A cause that all members share would otherwise keep each waiting for the others.
-  const checksItself = next.kind === "wait" && local.isUnchecked === true && !isQuorumRunning(view);
+  // A member that has reached the limit of its rejoins is of more use if it serves meanwhile.
+  const ownId = local.identity?.memberId ?? 0n;
+  const isBlocked =
+    !isQuorumRunning(view) || rejoinLimit(ownId, local.rejoinedIds, view.unixSeconds) !== undefined;
+  const checksItself = next.kind === "wait" && local.isUnchecked === true && isBlocked;
   return checksItself && !isReplaced(view) ? { kind: "resume" } : next;
 }
 

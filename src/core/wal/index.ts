@@ -44,7 +44,7 @@ export {
   segmentName,
 } from "./format.ts";
 export type { LogCollector } from "./log-collector.ts";
-export { type LogRun, type LogRuns, readRuns, runEntries } from "./log-runs.ts";
+export { completeLog, type LogRun, type LogRuns, readRuns, runEntries } from "./log-runs.ts";
 export type { AcceptLog } from "./opening.ts";
 export {
   lastValidSnapshot,

@@ -41,6 +41,8 @@ export interface LogRuns {
   readonly runs: readonly LogRun[];
   /** Whether the last run ends with the last entry that the member has synced. */
   readonly hasEnd: boolean;
+  /** Whether no record is corrupt or missing between the first segment and the end. */
+  readonly isIntact: boolean;
 }
 
 class RunCollector implements WalContents {
@@ -134,21 +136,32 @@ export function readRuns(disk: Disk, directory: string): LogRuns {
   const segments = listSegments(disk, directory);
   let end: number | undefined;
   let before: SegmentName | undefined;
+  let hasGap = false;
   for (const segment of segments) {
-    if (end === undefined || segment.sequence !== (before?.sequence ?? 0) + 1)
+    if (before !== undefined && (end === undefined || segment.sequence !== before.sequence + 1)) {
+      hasGap = true;
       collector.interrupt();
+    }
     end = collector.read(disk, segment.name, segment === segments.at(-1));
     before = segment;
   }
   const count = collector.runs.length;
   collector.interrupt();
   const last = collector.runs[count];
-  const hasEnd =
-    end !== undefined &&
-    last !== undefined &&
-    last.commit <= last.last &&
-    lostSyncedRecords(disk, directory, end) === undefined;
-  return { runs: collector.runs, hasEnd };
+  const isEndIntact = end !== undefined && lostSyncedRecords(disk, directory, end) === undefined;
+  const hasEnd = isEndIntact && last !== undefined && last.commit <= last.last;
+  return { runs: collector.runs, hasEnd, isIntact: isEndIntact && !hasGap };
+}
+
+/** The whole WAL as one run, if it is intact and has every entry from the first; it can replace a store. */
+export function completeLog(disk: Disk, directory: string): LogRun | undefined {
+  if (listSegments(disk, directory)[0]?.sequence !== 0) return undefined;
+  const { runs, hasEnd, isIntact } = readRuns(disk, directory);
+  const [run] = runs;
+  if (!isIntact) return undefined;
+  // The member has not heard from a leader yet.
+  if (run === undefined) return { directory, segments: [], base: 0, last: 0, commit: 0, terms: [] };
+  return hasEnd && runs.length === 1 && run.base === 0 ? run : undefined;
 }
 
 /** The entries of a run after `from`, up to `to`. Only one read of the file is in memory. */

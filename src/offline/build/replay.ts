@@ -14,20 +14,28 @@ import { replayRuns } from "../../server/bootstrap/index.ts";
 import { isOwnStore } from "../check/check-store.ts";
 import type { Plan } from "../recover/choose-recovery.ts";
 import type { FoundStore } from "../recover/inspect-data-dir.ts";
+import { LostKeys } from "../salvage/lost-keys.ts";
+import { type Salvaged, salvageStore } from "../salvage/salvage-store.ts";
 
 /**
  * Copies the plan's store to a new directory and applies the plan's entries to it, also those that
- * may not be committed. The members' own files are only read. Returns the new store's file.
+ * may not be committed. The members' own files are only read.
  */
-export async function replayPlan(disk: Disk, plan: Plan, directory: string): Promise<string> {
+export async function replayPlan(
+  disk: Disk,
+  { store: source, steps, others }: Plan,
+  directory: string,
+): Promise<{ readonly storeFile: string; readonly salvaged: Salvaged | undefined }> {
   const { store, storeFile } = dataPaths(directory, undefined);
   disk.makeDirectory(store, DIRECTORY_MODE);
-  if (plan.store !== undefined && isOwnStore(plan.store.path)) {
-    copyDirectory(disk, dirname(plan.store.path), store, /^(?:data\.mdb|checksums)$/);
+  let salvaged: Salvaged | undefined;
+  if (source?.isCorrupt === true) salvaged = await salvageStore(disk, source.path, others, store);
+  else if (source !== undefined && isOwnStore(source.path)) {
+    copyDirectory(disk, dirname(source.path), store, /^(?:data\.mdb|checksums)$/);
     markStore(disk, storeFile);
-  } else if (plan.store !== undefined) await importDatabase(disk, plan.store, store);
-  await replayRuns(disk, store, plan.steps);
-  return storeFile;
+  } else if (source !== undefined) await importDatabase(disk, source, store);
+  await replayRuns(disk, store, steps, salvaged && new LostKeys(salvaged.losses));
+  return { storeFile, salvaged };
 }
 
 async function importDatabase(

@@ -36,6 +36,7 @@ import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { checkHash, checkOutcome } from "../check/check-hash.ts";
 import { CountedSource, type ReportProgress } from "../progress.ts";
 import type { Plan } from "../recover/choose-recovery.ts";
+import type { Salvaged } from "../salvage/salvage-store.ts";
 import type { Replayed } from "./replay-archive.ts";
 import { writeStoreDatabase } from "./store-database.ts";
 import type { StorageVersion } from "./version-edits.ts";
@@ -84,6 +85,7 @@ export type RestoreNote =
   /** The source was a store, which has applied the WAL up to this entry. */
   | { readonly kind: "rescued"; readonly index: number }
   | ({ readonly kind: "replayed" } & Replayed)
+  | ({ readonly kind: "salvaged" } & Salvaged)
   | { readonly kind: "trimmed" }
   /** The revision of the new cluster. */
   | { readonly kind: "reached"; readonly revision: number }
@@ -105,11 +107,11 @@ export async function buildRestored(
   let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
-  const { database, salt } = await databaseOf(disk, job, written, note);
+  const { database, salt, keepsHistory } = await databaseOf(disk, job, written, note);
   const file = disk.open(database, "read");
   try {
     const source = new CountedSource(file, passesOf(job), progress);
-    const options = restoreOptions(job, founding);
+    const options = restoreOptions({ ...job, keepsHistory }, founding);
     const build = job.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
     founding = withClusterId(founding, file, { ...job, salt });
@@ -145,7 +147,7 @@ async function databaseOf(
 ) {
   const { snapshot, isStore, plan, archive, decryption, paths, storageVersion } = job;
   const directory = join(paths.data, REPLAYED);
-  let { salt } = job;
+  let { salt, keepsHistory = false } = job;
   if (archive !== undefined) {
     const { replayArchive } = await import("./replay-archive.ts");
     const { store, replayed } = await replayArchive(disk, archive, directory);
@@ -155,16 +157,20 @@ async function databaseOf(
     salt = `replayed to ${replayed.term} ${replayed.index}`;
   } else if (plan !== undefined) {
     const { replayPlan } = await import("./replay.ts");
-    writeStoreDatabase(disk, await replayPlan(disk, plan, directory), written, storageVersion);
+    const { storeFile, salvaged } = await replayPlan(disk, plan, directory);
+    writeStoreDatabase(disk, storeFile, written, storageVersion);
+    if (salvaged !== undefined) note({ kind: "salvaged", ...salvaged });
+    // A read at an earlier revision would skip a lost row, and return the value before it.
+    if (salvaged?.hasHistory === false) keepsHistory = false;
   } else if (decryption !== undefined) {
     const { plainSnapshot } = await import("../archive/decryption.ts");
     await plainSnapshot(disk, snapshot, decryption.identities, written);
     if (decryption.checksHash) await checkHash(disk, written, new AbortController().signal);
   } else if (isStore) {
     note({ kind: "rescued", index: writeStoreDatabase(disk, snapshot, written, storageVersion) });
-  } else return { database: snapshot, salt };
+  } else return { database: snapshot, salt, keepsHistory };
   disk.removeTree(directory);
-  return { database: written, salt };
+  return { database: written, salt, keepsHistory };
 }
 
 /** The changes to the database, in etcd's order. */

@@ -27,6 +27,8 @@ export function storeAt(disk: Disk, path: string): string | undefined {
   const isDirectory = disk.stat(path)?.isDirectory === true;
   const file = isDirectory ? join(path, DATA_FILE) : path;
   if (disk.stat(file)?.isDirectory !== false) return undefined;
+  // Its first page may be corrupt.
+  if (isDirectory && disk.stat(file)?.size) return file;
   const opened = disk.open(file, "read");
   try {
     const magic = Buffer.from(opened.read(META_MAGIC, 4));

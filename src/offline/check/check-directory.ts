@@ -2,10 +2,13 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { goQuoteBytes } from "../../base/go-quote.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
+import { completeLog } from "../../core/wal/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
 import { Findings, REMEDY_RESTORE } from "../finding.ts";
+import { MissingRows } from "../salvage/missing-rows.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { checkSnapFiles } from "../wal/snapshots.ts";
 import { surveyWal, type WalSurvey } from "../wal/survey.ts";
@@ -15,7 +18,13 @@ import { checkKeys, type KeysCheck } from "./check-keys.ts";
 import { checkMembers } from "./check-members.ts";
 import { checkPosition, type LogSide, type StorePosition } from "./check-position.ts";
 import { checkRows } from "./check-rows.ts";
-import { type StoreRows, withStore } from "./check-store.ts";
+import {
+  isOwnStore,
+  type StoreRows,
+  storeFileIn,
+  withSalvageReader,
+  withStore,
+} from "./check-store.ts";
 
 /** The result of checking a whole data directory. */
 export interface DirectoryCheck {
@@ -85,8 +94,9 @@ async function checkStore(
     await checkMembers({ store, place, survey, newest }, findings);
     checked = { path: store.path, place, keys: checkContent(store, findings) };
   });
-  if (found === "none") tellMissing(snap, survey, findings);
+  if (found === "none") tellMissing(disk, snap, survey, findings);
   else tellBoth(disk, snap, findings);
+  if (found === "found" && checked === undefined) nameKeys(disk, snap, findings);
   return checked;
 }
 
@@ -100,16 +110,38 @@ function checkContent(store: StoreRows, findings: Findings): KeysCheck {
   return keys;
 }
 
-/** A member whose log reaches back to its beginning rebuilds its store. */
-function tellMissing(snap: string, survey: WalSurvey | undefined, findings: Findings): void {
-  const problem = "the store is missing: there is neither store.lmdb (etcdx) nor db (Go etcd)";
-  const isComplete = survey?.isWhole === true && (survey.log.firstIndex ?? 1) === 1;
-  const hasSnapshot = survey?.log.snapshots.some(({ index }) => index > 0) === true;
-  if (isComplete && !hasSnapshot) {
-    findings.warning(snap, problem, "the member rebuilds it from the WAL when it starts");
-    return;
+/** The keys whose current rows are on corrupt pages. */
+function nameKeys(disk: Disk, snap: string, findings: Findings): void {
+  const path = attempt(() => storeFileIn(disk, snap));
+  if (path === undefined || !isOwnStore(path)) return;
+  const missing = withSalvageReader(disk, path, (reader) => new MissingRows(reader), {
+    correctsBits: false,
+  });
+  if (missing === undefined || missing.gaps.length === 0) return;
+  const remedy = "`util recover --salvage` recovers what other copies have, and lists the rest";
+  for (const { fields, isIndexed } of missing.rows) {
+    const row = isIndexed ? "the current row" : "probably a row";
+    findings.error(path, `a corrupt page has ${row} of key ${goQuoteBytes(fields.key)}`, remedy);
   }
-  findings.error(snap, problem, REMEDY_RESTORE);
+  const isUnknown = missing.hasIndexGaps || missing.losses().revisions.length > 0;
+  if (isUnknown) findings.error(path, "corrupt pages may have changes of unknown keys", remedy);
+  else if (missing.rows.length === 0)
+    findings.warning(path, "the corrupt pages of table key have only overwritten rows", remedy);
+}
+
+/** A member whose log reaches back to its beginning rebuilds its store. */
+function tellMissing(
+  disk: Disk,
+  snap: string,
+  survey: WalSurvey | undefined,
+  findings: Findings,
+): void {
+  const problem = "the store is missing: there is neither store.lmdb (etcdx) nor db (Go etcd)";
+  if (survey?.isWhole !== true || completeLog(disk, survey.directory) === undefined) {
+    findings.error(snap, problem, REMEDY_RESTORE);
+  } else if (survey.log.snapshots.some(({ index }) => index > 0)) {
+    findings.error(snap, problem, "etcdx rebuilds it from the WAL when it starts; Go etcd cannot");
+  } else findings.warning(snap, problem, "the member rebuilds it from the WAL when it starts");
 }
 
 /** A database next to our store was left by an unfinished takeover or a rollback. */

@@ -6,8 +6,11 @@ import {
   CorruptionError,
   type EtcdTable,
   etcdValue,
+  hasCorruptMeta,
   type LmdbFile,
   readStore,
+  SalvageReader,
+  unlessUnreadable,
 } from "../../core/backend/index.ts";
 import { BoltError, BoltReader, checkBolt } from "../../core/bolt/index.ts";
 import { diskCause, diskRemedy } from "../disk-problem.ts";
@@ -82,6 +85,23 @@ export async function withStoreFile(
   }
 }
 
+/** Undefined if not even the list of tables can be read. */
+export function withSalvageReader<T>(
+  disk: Disk,
+  path: string,
+  use: (reader: SalvageReader) => T,
+  options?: { readonly correctsBits: boolean },
+): T | undefined {
+  return unlessUnreadable(() => {
+    const file = disk.open(path, "read");
+    try {
+      return use(new SalvageReader(file, options));
+    } finally {
+      file.close();
+    }
+  });
+}
+
 function reportUnreadable(error: unknown, findings: Findings): void {
   if (!(error instanceof DiskError)) throw error;
   findings.error(error.path, `cannot read it: ${diskCause(error)}`, diskRemedy(error));
@@ -96,6 +116,8 @@ async function useLmdb(
   const { path } = file;
   try {
     const lmdb = readStore(file);
+    if (hasCorruptMeta(file))
+      findings.warning(path, "a meta page is corrupt", "the member rewrites it when it starts");
     const before = findings.errors;
     if (depth === "all-pages") {
       lmdb.check((problem, table) => {

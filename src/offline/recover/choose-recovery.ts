@@ -14,10 +14,14 @@ import {
 } from "../../core/recovery/index.ts";
 import { memberChangeOf } from "../../core/replica/index.ts";
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
+import { isOwnStore } from "../check/check-store.ts";
 import { OfflineError } from "../errors.ts";
+import type { OtherSources } from "../salvage/salvage-store.ts";
 import type { FoundStore, Remains } from "./inspect-data-dir.ts";
 
-export type Plan = RecoveryPlan<FoundStore, LogRun>;
+export interface Plan extends RecoveryPlan<FoundStore, LogRun> {
+  readonly others: OtherSources;
+}
 
 /** What a new cluster is made of, and what follows from that. */
 export interface Recovery {
@@ -33,25 +37,24 @@ export interface Recovery {
   readonly isComplete: boolean;
   /** Later entries that cannot be applied, since entries before them are missing. */
   readonly dropped: readonly { readonly from: number; readonly run: LogRun }[];
+  /** The last entry that `--salvage` would reach, if that is a later one. */
+  readonly salvageEnd: number | undefined;
   /** Whether a quorum of the members could start with their directories as they are. */
   readonly canResume: boolean;
 }
 
 /** Throws an `OfflineError` if nothing can be recovered, or the directories are of several clusters. */
-export function chooseRecovery(disk: Disk, all: readonly Remains[]): Recovery {
+export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: boolean): Recovery {
   refuseStrangers(all);
   const runs = all.flatMap((remains) => remains.runs);
   // Of equal stores, that of the most up-to-date member is used, so that one directory is enough.
   const ranked = all.toSorted((a, b) => compareEnds(b.end ?? NO_ENTRY, a.end ?? NO_ENTRY));
-  const stores = ranked.flatMap((remains) => remains.stores);
-  const plan = planRecovery(
-    stores,
-    ranked.flatMap((remains) => remains.runs),
-  );
+  const [plan, salvage] = [bestPlan(ranked, maySalvage), bestPlan(ranked, true)];
   if (plan === undefined) {
     const problems = all.flatMap((remains) => remains.problems).join("; ");
+    const remedy = salvage ? "add --salvage to recover what is intact, use" : "use";
     throw new OfflineError(
-      `none of the directories can be recovered: ${problems}; use a copy of one, or restore a backup`,
+      `none of the directories can be recovered: ${problems}; ${remedy} a copy of one, or restore a backup`,
     );
   }
   const used = usedBy(plan, all);
@@ -73,8 +76,29 @@ export function chooseRecovery(disk: Disk, all: readonly Remains[]): Recovery {
     dropped: runs
       .filter((run) => run.last > run.base && compareEnds(endOf(run), plan.end) > 0)
       .map((run) => ({ run, from: Math.min(run.last, Math.max(run.base, plan.end.index) + 1) })),
+    salvageEnd: salvage && compareEnds(salvage.end, plan.end) > 0 ? salvage.end.index : undefined,
     canResume: voters.filter(canStart).length >= majorityOf(voters.length),
   };
+}
+
+/** A store with a flaw is used only if that recovers later entries. */
+function bestPlan(all: readonly Remains[], maySalvage: boolean): Plan | undefined {
+  const runs = all.flatMap((remains) => remains.runs);
+  const stores = all.flatMap((remains) => remains.stores);
+  const placed = stores.filter(({ hasPosition }) => hasPosition);
+  const choices = [
+    placed.filter(({ needsSalvage, mismatch }) => !needsSalvage && mismatch === undefined),
+    placed.filter(({ needsSalvage }) => !needsSalvage),
+    maySalvage ? placed : [],
+  ];
+  const plans = choices.flatMap((choice) => planRecovery(choice, runs) ?? []);
+  const [best] = plans.toSorted((a, b) => compareEnds(b.end, a.end));
+  // No entry can be applied to a store whose position is unknown.
+  const plan = best ?? planRecovery<FoundStore, LogRun>(maySalvage ? stores : [], []);
+  const others = stores
+    .map(({ path }) => path)
+    .filter((path) => path !== plan?.store?.path && isOwnStore(path));
+  return plan && { ...plan, others: { stores: others, runs } };
 }
 
 const NO_ENTRY = { index: 0, term: 0 };

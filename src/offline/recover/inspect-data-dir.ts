@@ -2,12 +2,20 @@
 
 import { join } from "node:path";
 import { META_KEYS } from "../../api/storage-schema.ts";
-import type { Disk } from "../../base/contracts/disk.ts";
+import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { checkDerivedTables } from "../../convert/index.ts";
+import { CorruptionError, ETCD_TABLES, storedState } from "../../core/backend/index.ts";
 import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths } from "../../member/index.ts";
 import { bigEndian } from "../check/check-position.ts";
-import { storeFileIn, withStoreFile } from "../check/check-store.ts";
+import {
+  isOwnStore,
+  type StoreRows,
+  storeFileIn,
+  withSalvageReader,
+  withStoreFile,
+} from "../check/check-store.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
 import { Findings } from "../finding.ts";
@@ -15,9 +23,17 @@ import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { surveyWal } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
 
-/** An intact store of etcdx, or database of etcd, with its last applied entry. */
+/** A store of etcdx, or database of etcd, with its last applied entry. */
 export interface FoundStore extends EntryId {
   readonly path: string;
+  /** Whether it has pages that cannot be read, so that it has to be salvaged. */
+  readonly isCorrupt: boolean;
+  /** Whether only a salvage on request may use it: the corrupt pages are not all of derived tables. */
+  readonly needsSalvage: boolean;
+  /** Set if its rows and its index disagree; a recovery uses the rows. */
+  readonly mismatch: string | undefined;
+  /** False if the store has lost its position in the Raft log; `index` is 0 then. */
+  readonly hasPosition: boolean;
   readonly memberRows: readonly (readonly [Uint8Array, Uint8Array])[];
 }
 
@@ -81,18 +97,60 @@ async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<F
   });
   const stores: FoundStore[] = [];
   for (const path of own === undefined ? received : [own, ...received]) {
+    const count = stores.length;
     await withStoreFile(disk, path, findings, "all-pages", async (store) => {
-      const numberAt = (key: Uint8Array): number => bigEndian(store.get("meta", key)) ?? 0;
-      const memberRows: [Uint8Array, Uint8Array][] = [];
-      store.each("members", (key, value) => {
-        memberRows.push([Uint8Array.from(key), Uint8Array.from(value)]);
-        return undefined;
-      });
-      const [index, term] = [numberAt(META_KEYS.consistentIndex), numberAt(META_KEYS.term)];
-      stores.push({ path, index, term, memberRows });
+      const mismatch = store.lmdb && mismatchIn(disk, snap, store.lmdb.file);
+      if (mismatch !== undefined) findings.error(path, mismatch, "");
+      stores.push({ ...positionOf(store), isCorrupt: false, needsSalvage: false, mismatch });
     });
+    if (stores.length === count && isOwnStore(path)) stores.push(...corruptStore(disk, path));
   }
   return stores;
+}
+
+function positionOf({ path, get, each }: Pick<StoreRows, "path" | "get" | "each">) {
+  const memberRows: [Uint8Array, Uint8Array][] = [];
+  each("members", (key, value) => {
+    memberRows.push([Uint8Array.from(key), Uint8Array.from(value)]);
+    return undefined;
+  });
+  const index = bigEndian(get("meta", META_KEYS.consistentIndex)) ?? 0;
+  return {
+    path,
+    index,
+    term: bigEndian(get("meta", META_KEYS.term)) ?? 0,
+    hasPosition: true,
+    memberRows,
+  };
+}
+
+/** Only for a store that has not passed a scrub with checksums: the comparison is slow. */
+function mismatchIn(disk: Disk, snap: string, file: DiskFile): string | undefined {
+  const isMarked = disk.stat(join(snap, "..", "corrupt")) !== undefined;
+  try {
+    if (isMarked || storedState(file).checksums?.isComplete !== true) checkDerivedTables(file);
+    return undefined;
+  } catch (error) {
+    if (error instanceof CorruptionError) return error.message;
+    throw error;
+  }
+}
+
+/** None if nothing of it can be read. */
+function corruptStore(disk: Disk, path: string): FoundStore[] {
+  const found = withSalvageReader(disk, path, (reader) => {
+    const position = positionOf({
+      path,
+      get: (table, key) => reader.get(table, key),
+      each: (table, row) => reader.each(table, { row, gap: () => {} }),
+    });
+    let gaps = 0;
+    for (const table of ETCD_TABLES) reader.each(table, { row: () => {}, gap: () => gaps++ });
+    const needsSalvage = gaps > 0 || reader.correctedPages.length > 0 || !reader.isNewest;
+    const hasPosition = position.index > 0;
+    return { ...position, hasPosition, isCorrupt: true, needsSalvage, mismatch: undefined };
+  });
+  return found === undefined ? [] : [found];
 }
 
 function listed<T>(findings: Findings, path: string, list: () => readonly T[]): readonly T[] {

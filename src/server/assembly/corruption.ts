@@ -2,19 +2,38 @@
 
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
-import { lastCorruption, recordCorruption } from "../bootstrap/index.ts";
-import { CorruptionCheck, isContradicted, type PeerHash, Scrubber } from "../jobs/index.ts";
-import { fetchHash } from "../peers/index.ts";
+import type { RepairView } from "../../core/recovery/index.ts";
+import { lastCorruption, markCorrupt, recordCorruption, rejoinedIds } from "../bootstrap/index.ts";
+import {
+  CorruptionCheck,
+  isContradicted,
+  type PeerHash,
+  Scrubber,
+  StoreRepair,
+} from "../jobs/index.ts";
+import { fetchHash, fetchIsCorrupt } from "../peers/index.ts";
 import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
 
 const CALLER = "assembly/corruption.ts";
 
-/** Stops the member when its store is corrupt, and exports the metrics. The result is not running yet. */
+/** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onCorruption((corruption) => member.fail(corruption));
   let last = lastCorruption(disk, paths);
+  const repair = storeRepair(assembly);
+  assembly.cleanup.add(() => repair.stop());
+  backend.onFinding((finding) => {
+    const error = markCorrupt(disk, paths, finding, logger)?.message;
+    logger.log("error", CALLER, "found corruption in the store", { error });
+    last = lastCorruption(disk, paths) ?? {
+      timeMs: clock.unixMs(),
+      file: paths.storeFile,
+      problem: "",
+    };
+    repair.begin();
+  });
   const repaired = (pages: readonly number[]): void => {
     const text =
       "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
@@ -36,7 +55,42 @@ export function watchStore(assembly: Assembly): Scrubber {
   });
   metrics.collect("etcdx_last_scrub_seconds", () => scrubber.finishedMs / 1000);
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
+  metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
+  metrics.collect("etcdx_store_corrupt", () => Number(backend.finding !== undefined));
   return scrubber;
+}
+
+function storeRepair(assembly: Assembly): StoreRepair {
+  const { config, backend, member, state, peers, client, disk, paths, clock } = assembly;
+  const { memberId } = state.identity;
+  const survey = async (): Promise<RepairView> => {
+    const members = state.membership.members();
+    const isCorrupt = new Map<bigint, boolean>();
+    const asked = members.map(async ({ id, peerUrls }) => {
+      if (id === memberId || peers.links.transport.activeSinceMs(id) === undefined) return;
+      const response = await fetchIsCorrupt(client, peerUrls);
+      if (response !== undefined) isCorrupt.set(id, response);
+    });
+    await Promise.all(asked);
+    return {
+      ownId: memberId,
+      leader: member.loop.status().leader,
+      members,
+      isCorrupt,
+      mayRejoin: config.rejoin,
+      rejoinedIds: rejoinedIds(disk, paths),
+      unixSeconds: clock.unixMs() / 1000,
+    };
+  };
+  return new StoreRepair({
+    finding: () => backend.finding,
+    survey,
+    transferLeader: (to) => member.loop.transferLeader(to, config.electionTimeoutMs),
+    stopMember: (finding) => member.fail(finding),
+    random: assembly.random,
+    timers: assembly.timers,
+    logger: assembly.logger,
+  });
 }
 
 /** Compares the data of this member, while it leads, with that of the others. */

@@ -8,19 +8,17 @@ import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
 import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
 import { openAuditWriter } from "../audit/index.ts";
 import {
-  corruptStoreError,
   type DataPaths,
   dataPaths,
   installReceivedStore,
   localData,
+  markCorrupt,
   type OpenedMember,
   openMember,
   prepareDataDir,
-  recordCorruption,
   removeMarker,
   resetCrashCount,
   takeOverGoDirectory,
-  writeMarker,
 } from "../bootstrap/index.ts";
 import type { ServerConfig } from "../config/index.ts";
 import type { TraceSources } from "../http/index.ts";
@@ -98,7 +96,7 @@ export class MemberRun {
       throw error;
     });
     await this.#serve(opened).catch((error: unknown) => {
-      throw this.#recordCorruption(error) ?? error;
+      throw markCorrupt(this.#platform.disk, this.#paths, error, this.#logger) ?? error;
     });
   }
 
@@ -264,24 +262,9 @@ export class MemberRun {
   /** Closes all connections at once: nothing may be acknowledged that is not on the disk. */
   #fail(cause: Error): void {
     this.#assembly?.endpoint.close();
-    const error = this.#recordCorruption(cause) ?? cause;
+    const error = markCorrupt(this.#platform.disk, this.#paths, cause, this.#logger) ?? cause;
     this.#logger.log("error", CALLER, "the member cannot continue", { error: error.message });
     this.#end.resolve({ kind: "failed", error });
-  }
-
-  /** If the error proves that the store is corrupt: leaves a marker, and returns it with its remedy. */
-  #recordCorruption(error: unknown): Error | undefined {
-    const corruption = corruptStoreError(this.#paths, error);
-    if (corruption === undefined) return undefined;
-    recordCorruption(this.#platform.disk, this.#paths, corruption);
-    try {
-      writeMarker(this.#platform.disk, this.#paths, "corrupt", corruption.message);
-    } catch (cause) {
-      // The count of crashes leads to a check too.
-      const fields = { error: errorText(cause) };
-      this.#logger.log("warn", CALLER, "failed to mark the store as corrupt", fields);
-    }
-    return corruption;
   }
 
   /** Releases everything that a failed start, or a run that ended, still holds. */

@@ -80,6 +80,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     changes,
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
+    isStoreCorrupt: () => base.backend.finding !== undefined,
     timeline: () => base.timeline.id,
     lastBackup: () =>
       backupStatus.isEnabled

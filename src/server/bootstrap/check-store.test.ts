@@ -64,8 +64,8 @@ test("other bytes, a lost end and damaged pages are told with file, page, cause 
   const whole = readFileSync(path);
   const told = (page: string, problem: string): string =>
     `the store ${path} is corrupt: page ${page}: ${problem}; start the member with --rejoin to ` +
-    "replace its data from the other members, or, if there are none, restore a backup with " +
-    `etcdx util snapshot restore (for details, run etcdx util check ` +
+    "replace its data from the other members, or, if there are none, run etcdx util " +
+    `recover --salvage, or restore a backup (for details, run etcdx util check ` +
     `--data-dir ${paths.data})`;
   for (const text of ["short", "x".repeat(20_000)]) {
     writeFileSync(path, text);
@@ -76,7 +76,7 @@ test("other bytes, a lost end and damaged pages are told with file, page, cause 
   expect(refusal(paths)).toMatch(/page \d+: is beyond the end of the file, which has 8192 bytes; /);
   truncateSync(path, PAGE_BYTES);
   truncateSync(path, statSync(path).size * 2);
-  expect(refusal(paths)).toBe(told("1", "is not a meta page"));
+  expect(refusal(paths)).toMatch(/is corrupt: page \d+: is beyond the end of the file, /);
   const branch = Array.from({ length: whole.length / PAGE_BYTES }, (_, page) => page).findLast(
     (page) => page > 1 && whole.readUInt16LE(page * PAGE_BYTES + KIND_AT) === BRANCH,
   );

@@ -86,12 +86,20 @@ export function corruptStoreError(
   if (isCorruptStore(error)) return error;
   const corruption = corruptionIn(error);
   if (corruption === undefined) return undefined;
-  const remedy = corruption.isDerived
-    ? "start the member again: it rebuilds this table from the rows"
-    : "start the member with --rejoin to replace its data from the other members, or, if there " +
-      "are none, restore a backup with etcdx util snapshot restore";
   corruption.report =
-    `the store ${paths.storeFile} is corrupt: ${corruption.message}; ${remedy} (for details, run ` +
+    `the store ${paths.storeFile} is corrupt: ${corruption.message}; ${remedyFor(corruption)} (for details, run ` +
     `etcdx util check --data-dir ${paths.data})`;
   return new CorruptDataDirError(corruption.report, { cause: corruption });
+}
+
+function remedyFor({ isDerived, isMismatch }: CorruptionError): string {
+  const rejoin = "start the member with --rejoin to replace its data from the other members";
+  if (isDerived && isMismatch) {
+    return (
+      `the index or the row may be the wrong one: ${rejoin}, or, if there are none, stop it, run ` +
+      "etcdx util defrag --rebuild-index, which keeps the row, and put the key's right value"
+    );
+  }
+  if (isDerived) return "start the member again: it rebuilds this table from the rows";
+  return `${rejoin}, or, if there are none, run etcdx util recover --salvage, or restore a backup`;
 }

@@ -15,8 +15,8 @@
  * Not here: finding the other members (`server/peers/bootstrap-mode`), repairs of corrupt files
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
-export { checkStore, corruptStoreError } from "./check-store.ts";
-export { lastCorruption, recordCorruption } from "./corruption-record.ts";
+export { checkStore } from "./check-store.ts";
+export { lastCorruption, markCorrupt, recordCorruption } from "./corruption-record.ts";
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";
@@ -32,5 +32,6 @@ export {
 export { readOrigin, writeOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
+export { rejoinedIds } from "./rejoined-ids.ts";
 export { EntryReplayer, replayRuns } from "./replay-entries.ts";
 export { isGoDataDirectory, takeOverGoDirectory } from "./takeover/index.ts";

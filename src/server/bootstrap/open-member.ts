@@ -6,7 +6,12 @@
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
-import { type Backend, markStore, openLmdbBackend } from "../../core/backend/index.ts";
+import {
+  type Backend,
+  corruptionIn,
+  markStore,
+  openLmdbBackend,
+} from "../../core/backend/index.ts";
 import { isEmptyHardState } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
@@ -14,7 +19,7 @@ import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
 import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts";
-import { recordCorruption } from "./corruption-record.ts";
+import { recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -32,13 +37,12 @@ import {
 } from "./member-state.ts";
 import { removeOrigin } from "./origin-file.ts";
 import { rebuildIfDerived } from "./rebuild-derived.ts";
+import { rebuildFromWal } from "./rebuild-from-wal.ts";
 import { placeReceivedStore } from "./received-store.ts";
 import { localDisk, moveDataAside, type Rejoining, type StartPlan } from "./rejoin.ts";
 import { recordRejoin } from "./rejoined-ids.ts";
 
 const CALLER = "bootstrap/open-member.ts";
-/** The name under which a corrupt store is kept after it was rebuilt from the WAL. */
-const BROKEN_SUFFIX = ".broken";
 
 export interface OpenedMember {
   readonly backend: Backend;
@@ -94,8 +98,9 @@ export async function openMember(
     return start(corruption);
   };
   return start("none").catch((error: unknown) => {
-    const isReported = hasMarker(disk, paths, "corrupt") && !hasMarker(disk, paths, "lost-entries");
-    if (!isReported || !(error instanceof CorruptDataDirError)) return repair(error, "proven");
+    // With an intact WAL the member has forgotten no vote, and may run while it cannot rejoin.
+    const mayRun = isCorruptStore(error) && !hasMarker(disk, paths, "lost-entries");
+    if (!mayRun) return repair(error, "proven");
     return repair(error, "reported").catch((proof: unknown) => repair(proof, "proven"));
   });
 }
@@ -111,11 +116,23 @@ async function resume(
   try {
     return await reopen(disk, paths, reopening);
   } catch (error) {
-    if (!isCorruptStore(error)) throw error;
-    if (!(await rebuildIfDerived(disk, paths, reopening))) throw error;
-    recordCorruption(disk, paths, error);
-    forgetFailures(disk, paths);
-    return reopen(disk, paths, reopening);
+    const isLost = error instanceof CorruptDataDirError && !disk.stat(paths.storeFile)?.size;
+    if (!isLost && !isCorruptStore(error)) throw error;
+    const { logger } = options;
+    if (
+      (await rebuildIfDerived(disk, paths, logger)) ||
+      (await rebuildFromWal(disk, paths, logger))
+    ) {
+      recordCorruption(disk, paths, error);
+      forgetFailures(disk, paths);
+      return reopen(disk, paths, reopening);
+    }
+    const finding = corruptionIn(error);
+    if (peers.mayRejoin || finding === undefined) throw error;
+    // Nothing can repair the store now, and each read is verified.
+    const opened = await reopen(disk, paths, { ...reopening, toleratesCorruption: true });
+    opened.backend.reportFinding(finding);
+    return opened;
   }
 }
 
@@ -176,13 +193,9 @@ async function reopen(
 ): Promise<OpenedMember> {
   const { logger } = options;
   const isAlone = options.forceNewCluster === true;
-  const { log, corruption } = checkData(disk, paths, options);
+  const log = checkData(disk, paths, options);
   try {
     const begun = await withFounding(log, options);
-    if (corruption !== undefined) {
-      recordCorruption(disk, paths, corruption);
-      setAside(disk, paths, logger);
-    }
     return await withStore(disk, paths, logger, (backend) => {
       const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
       if (isAlone) {
@@ -226,20 +239,6 @@ function forgetFailures(disk: Disk, paths: DataPaths): void {
   resetCrashCount(disk, paths);
 }
 
-function setAside(disk: Disk, paths: DataPaths, logger: Logger): void {
-  const { store, snap, wal } = paths;
-  const broken = `${store}${BROKEN_SUFFIX}`;
-  // The marker outlives the store if a crash interrupts this.
-  if (disk.stat(store) !== undefined) {
-    disk.removeTree(broken);
-    disk.rename(store, broken);
-    disk.syncDirectory(snap);
-  }
-  forgetFailures(disk, paths);
-  const fields = { "kept-as": broken, log: wal };
-  logger.log("warn", CALLER, "the store is corrupt; rebuilding it from the WAL", fields);
-}
-
 /** Opens or creates the store, and closes it again if the rest fails. */
 async function withStore(
   disk: Disk,
@@ -250,6 +249,7 @@ async function withStore(
   prepareStore(disk, paths, logger);
   markRunning(disk, paths);
   const begunMs = performance.now();
+  reportCorruptMeta(disk, paths, logger);
   const backend = await openStore(disk, paths);
   const took = durationText(performance.now() - begunMs);
   logger.log("info", CALLER, "opened backend db", { path: paths.storeFile, took });
@@ -269,6 +269,7 @@ export async function openReceivedStore(
   logger: Logger,
 ): Promise<Backend> {
   placeReceivedStore(disk, paths, index, logger);
+  removeMarker(disk, paths, "corrupt");
   return openStore(disk, paths);
 }
 

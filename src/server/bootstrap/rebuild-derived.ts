@@ -13,16 +13,15 @@ const CALLER = "bootstrap/rebuild-derived.ts";
 
 /**
  * Rebuilds the derived tables of a stopped store if nothing else in it is corrupt, and returns whether
- * it has. If intact pages disagree, the rows may be the wrong ones, so peers are preferred.
+ * it has. If intact pages disagree, the rows may be the wrong ones, so both are kept.
  */
 export async function rebuildIfDerived(
   disk: Disk,
   paths: DataPaths,
-  { mayRejoin, logger }: { readonly mayRejoin: boolean; readonly logger: Logger },
+  logger: Logger,
 ): Promise<boolean> {
   const corruption = corruptionOf(disk, paths);
-  if (corruption?.isDerived !== true) return false;
-  if (mayRejoin && corruption.isMismatch) return false;
+  if (corruption?.isDerived !== true || corruption.isMismatch) return false;
   const fields = { path: paths.storeFile, error: corruption.message };
   logger.log("warn", CALLER, "a derived table is corrupt; rebuilding it from the rows", fields);
   const begunMs = performance.now();

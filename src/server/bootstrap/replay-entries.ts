@@ -55,6 +55,7 @@ export async function replayRuns(
   disk: Disk,
   directory: string,
   steps: readonly { readonly run: LogRun; readonly from: number; readonly to: number }[],
+  observer?: { before(entry: Entry): void; finish(store: MvccStore): void },
 ): Promise<void> {
   const backend = await openLmdbBackend(directory, { directoryOps: disk });
   try {
@@ -62,6 +63,7 @@ export async function replayRuns(
     const replayer = new EntryReplayer(backend);
     for (const { run, from, to } of steps) {
       for (const entry of runEntries(disk, run, from, to)) {
+        observer?.before(entry);
         replayer.apply(entry);
         // Compactions are finished immediately: the history in a WAL may exceed the quota.
         while (replayer.store.isCompacting) {
@@ -72,6 +74,7 @@ export async function replayRuns(
         if (backend.wantsCommit) await backend.commit();
       }
     }
+    observer?.finish(replayer.store);
     await backend.commit();
   } finally {
     await backend.close();

@@ -28,4 +28,5 @@ export { disarmRemovedMembers } from "./removed-member-alarms.ts";
 export { Scrubber } from "./scrubber.ts";
 export { SpaceWatch } from "./space-watch.ts";
 export { StorageVersionMonitor } from "./storage-version.ts";
+export { StoreRepair } from "./store-repair.ts";
 export { scrubWalPeriodically } from "./wal-scrub.ts";

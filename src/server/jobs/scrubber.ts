@@ -29,7 +29,7 @@ const PAUSE_MS_MIN = 100;
 export interface ScrubberOptions {
   /** Between the beginnings of two passes. With 0, only missing checksums cause a pass. */
   readonly intervalMs: number;
-  readonly backend: Pick<Backend, "hasAllChecksums" | "scrub" | "usedBytes">;
+  readonly backend: Pick<Backend, "finding" | "hasAllChecksums" | "scrub" | "usedBytes">;
   readonly store: Pick<MvccStore, "beginIndexCheck">;
   /** Called for corruption that the scrubber has repaired by itself. */
   readonly repaired: (pages: readonly number[]) => void;
@@ -44,12 +44,21 @@ export class Scrubber {
   finishedMs = 0;
   readonly #options: ScrubberOptions;
   #owedMs = 0;
+  /** When the pass that has not ended yet was first begun; undefined between passes. */
+  #beganMs: number | undefined;
 
   constructor(options: ScrubberOptions) {
     this.#options = options;
   }
 
-  /** Resolves when the scheduler stops, or the store is corrupt: the backend reports that. */
+  /** By how much the current pass has exceeded the interval. It should take half of it. */
+  get overdueMs(): number {
+    const { intervalMs, clock } = this.#options;
+    if (this.#beganMs === undefined || intervalMs === 0) return 0;
+    return Math.max(clock.monotonicMs() - this.#beganMs - intervalMs, 0);
+  }
+
+  /** Resolves when the scheduler stops. The backend reports the corruption that a pass finds. */
   async run(): Promise<void> {
     const { intervalMs, backend, work, clock, logger } = this.#options;
     if (!backend.hasAllChecksums) {
@@ -59,12 +68,13 @@ export class Scrubber {
     else await work.pause(Math.min(FIRST_PASS_DELAY_MS, intervalMs));
     while (!work.isStopped) {
       const beganMs = clock.monotonicMs();
+      this.#beganMs ??= beganMs;
       try {
         // The index first: a store whose checksums are complete may be sent to other members.
-        await this.#checkIndex();
-        await this.#checkPages();
+        await this.#checkIndex().catch(unlessCorruption);
+        await this.#checkPages().catch(unlessCorruption);
       } catch (error) {
-        if (corruptionIn(error) !== undefined || work.isStopped) return;
+        if (work.isStopped) return;
         const text = "failed to scrub the store; check its disk";
         logger.log("warn", CALLER, text, { error: errorText(error) });
         await work.pause(RETRY_MS);
@@ -73,9 +83,10 @@ export class Scrubber {
       if (work.isStopped) return;
       const tookMs = clock.monotonicMs() - beganMs;
       this.finishedMs = clock.unixMs();
-      logger.log("info", CALLER, "scrubbed the store; it is intact", {
-        took: durationText(tookMs),
-      });
+      this.#beganMs = undefined;
+      const fields = { took: durationText(tookMs), error: backend.finding?.message };
+      if (backend.finding) logger.log("error", CALLER, "scrubbed the store; it is corrupt", fields);
+      else logger.log("info", CALLER, "scrubbed the store; it is intact", fields);
       if (intervalMs === 0) return;
       await work.pause(Math.min(intervalMs - tookMs, INTERVAL_MS_MAX));
     }
@@ -88,8 +99,9 @@ export class Scrubber {
       const before = check.bytes;
       await work.slice(() => {
         hasMore = check.step();
-        return hasMore && check.bytes > before;
+        return hasMore && !check.isWaiting;
       });
+      if (check.isWaiting) await work.pause(PAUSE_MS_MIN);
       await this.#pace(check.bytes - before);
     }
   }
@@ -117,4 +129,8 @@ export class Scrubber {
     await work.pause(this.#owedMs);
     this.#owedMs = 0;
   }
+}
+
+function unlessCorruption(error: unknown): void {
+  if (corruptionIn(error) === undefined) throw error;
 }

@@ -39,6 +39,12 @@ export const runtimeMetrics = {
     "Unix time at which this member last found corruption in one of its files; absent if never.",
     ["member", "file"],
   ),
+  etcdx_scrub_overdue_seconds: gauge(
+    "By how much the current scrub of the store has exceeded --scrub-interval.",
+  ),
+  etcdx_store_corrupt: gauge(
+    "1 while the member serves with a store in which it has found corruption.",
+  ),
   etcdx_last_scrub_seconds: gauge(
     "Unix time at which the last scrub of the store ended; 0 if none has since the start.",
   ),

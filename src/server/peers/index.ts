@@ -42,6 +42,7 @@ export {
   fetchCluster,
   fetchDefragmentation,
   fetchHash,
+  fetchIsCorrupt,
   fetchLastBackup,
   fetchTimeline,
   fetchVersions,

@@ -4,11 +4,19 @@ import { encodeMember, type Member } from "../../core/membership/index.ts";
 import { allowOnly, type Http1Endpoint, respond } from "../http/index.ts";
 import { CLUSTER_ID_HEADER, hexId, type PeerIdentity } from "./headers.ts";
 
+/** `corrupt` in the response to `/members` of a member that serves with a corrupt store. */
+export const STORE_HEADER = "X-Etcdx-Store";
+
 /** `/members`: the members known to this one, ascending by ID. */
-export function membersRoute(own: PeerIdentity, members: () => readonly Member[]): Http1Endpoint {
+export function membersRoute(
+  own: PeerIdentity,
+  members: () => readonly Member[],
+  isStoreCorrupt: () => boolean = () => false,
+): Http1Endpoint {
   return (request, response) => {
     if (!allowOnly("GET", request, response)) return;
     response.setHeader(CLUSTER_ID_HEADER, hexId(own.clusterId));
+    if (isStoreCorrupt()) response.setHeader(STORE_HEADER, "corrupt");
     respond(response, 200, "application/json", `[${members().map(encodeMember).join(",")}]\n`);
   };
 }

@@ -52,6 +52,7 @@ export interface PeerPortOptions {
   readonly changes: MemberChanges;
   readonly access: Access;
   /** Undefined if this member makes no backups. */
+  readonly isStoreCorrupt?: () => boolean;
   readonly lastBackup: () => LastBackup | undefined;
   readonly isDefragmenting: () => boolean;
   /** Of its backups; undefined while it is not known. */
@@ -83,7 +84,7 @@ export class PeerPort {
       ["/raft/snapshot", snapshotRoute({ routes: raft, keep, receive })],
       [PAGE_FORMAT_PATH, pageFormatRoute(raft)],
       [PROBING_PATH, probingRoute(() => clock.unixMs())],
-      ["/members", membersRoute(own, () => membership.members())],
+      ["/members", membersRoute(own, () => membership.members(), options.isStoreCorrupt)],
       ["/members/hashkv", hashRoute(own, loop, options.hashes)],
       [PROMOTE_PATH, promoteRoute({ own, promoteHere, access: options.access, logger })],
       [BACKUP_PATH, backupRoute(options.lastBackup)],

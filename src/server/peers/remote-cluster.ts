@@ -13,6 +13,7 @@ import {
   DEFRAGMENTATION_PATH,
   DOWNGRADE_PATH,
   type LastBackup,
+  STORE_HEADER,
   TIMELINE_PATH,
 } from "./member-routes.ts";
 import type { PeerClient, PeerRequest } from "./peer-request.ts";
@@ -150,6 +151,19 @@ export async function fetchDefragmentation(
     if (response?.status === 200) return response.body.toString() === "idle" ? "idle" : "busy";
   }
   return "unreachable";
+}
+
+/** Whether a running member has found corruption in its store; undefined if it does not respond. */
+export async function fetchIsCorrupt(
+  client: PeerClient,
+  urls: readonly string[],
+): Promise<boolean | undefined> {
+  for (const url of urls) {
+    const asked = client.ask({ url, path: "/members", method: "GET", timeoutMs: SHORT_TIMEOUT_MS });
+    const response = await asked.catch(() => undefined);
+    if (response?.status === 200) return STORE_HEADER.toLowerCase() in response.headers;
+  }
+  return undefined;
 }
 
 /** Undefined unless the peer knows its timeline, and lists this member: a forced cluster does not. */

@@ -64,6 +64,7 @@ class Bench {
         finished: (durationMs, unixMs) => this.finished.push([durationMs, unixMs]),
       },
       store: {
+        isCompactionSuspended: false,
         get isCompacting() {
           return store.isCompacting;
         },

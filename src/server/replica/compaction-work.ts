@@ -10,10 +10,14 @@ import {
   COMPACTION_LAG_ROWS_MIN,
   COMPACTION_QUOTA_SHARES,
   COMPACTION_STEP_ROWS,
+  CorruptionError,
   SLICE_PAUSE_MS,
 } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { BackendTuning } from "../config/index.ts";
+
+/** A suspended compaction continues when a snapshot has replaced the store. */
+const SUSPENDED_PAUSE_MS = 1000;
 
 /** Reports about compactions, for metrics. Durations are in milliseconds. */
 export interface CompactionObserver {
@@ -31,6 +35,7 @@ export interface CompactionDependencies {
     MvccStore,
     | "compactStep"
     | "isCompacting"
+    | "isCompactionSuspended"
     | "compactRevision"
     | "removedRevision"
     | "compactionBacklog"
@@ -84,7 +89,7 @@ export class CompactionWork {
   /** Grows with the rows written since the oldest unfinished compaction, and with the use of the quota. */
   get pressure(): number {
     const oldest = this.#requests.find(({ revision }) => !this.#isRemoved(revision));
-    if (oldest === undefined) return 0;
+    if (oldest === undefined || this.#dependencies.store.isCompactionSuspended) return 0;
     const lag = (this.#writtenRows - oldest.writtenRows) / oldest.allowedRows;
     const space = this.#dependencies.space();
     const { from, to } = COMPACTION_QUOTA_SHARES;
@@ -126,8 +131,10 @@ export class CompactionWork {
     const work = this.#work;
     work.begin();
     while (store.isCompacting) {
-      const { done, waits, isHeld } = await this.#slice();
+      const outcome = await this.#sliceUnlessSuspended();
       if (work.isStopped) return;
+      if (outcome === undefined) continue;
+      const { done, waits, isHeld } = outcome;
       if (done) break;
       // Later compactions may keep this loop running.
       if (this.#isAnyDone() && !(await this.#release())) return;
@@ -144,6 +151,18 @@ export class CompactionWork {
     this.#pages = 0;
     this.#isRunning = false;
     if (this.#waiters.length > 0 || store.isCompacting) this.wake();
+  }
+
+  /** Undefined after a pause, if the store has a corrupt page; this slice may be the one that finds it. */
+  async #sliceUnlessSuspended(): Promise<StepOutcome | undefined> {
+    const { store } = this.#dependencies;
+    try {
+      if (!store.isCompactionSuspended) return await this.#slice();
+    } catch (error) {
+      if (!(error instanceof CorruptionError && store.isCompactionSuspended)) throw error;
+    }
+    await this.#work.pause(SUSPENDED_PAUSE_MS);
+    return undefined;
   }
 
   /** One slice; `waits` means that the next one needs a commit of the store first. */

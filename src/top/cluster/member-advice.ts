@@ -48,7 +48,7 @@ function adviceForRunning(member: MemberState, state: ClusterState): Advice | un
   }
   const corruptFile = member.measured?.metrics.corruptFile;
   if (corruptFile !== undefined) {
-    const text = `It was repaired after corruption in ${escapeForTerminal(corruptFile)}. Check its disk:`;
+    const text = `It has found corruption in ${escapeForTerminal(corruptFile)}; see its server log. Check its disk:`;
     return { text, command: "dmesg --level=err,warn" };
   }
   if (countedBytes(member) >= QUOTA_SHORT * (quotaOf(member) ?? Number.POSITIVE_INFINITY)) {

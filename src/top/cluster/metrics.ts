@@ -20,7 +20,7 @@ export interface Metrics {
   readonly isBackupFailing?: boolean;
   /** Whether its WAL, store or apply makes no progress. */
   readonly isStalled?: boolean;
-  /** The file in which it has found corruption during the last day. It runs, so it was repaired. */
+  /** The file in which it has found corruption during the last day. */
   readonly corruptFile?: string | undefined;
   /** Whether the member is one of etcdx. */
   readonly isEtcdx: boolean;

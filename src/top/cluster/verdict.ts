@@ -52,10 +52,10 @@ export function verdictOf(state: ClusterState): Verdict {
   const missing = fresh.length === 1 ? `${first?.name} has` : `${fresh.length} members have`;
   const isOnlyNew = fresh.length > 0 && present.length + fresh.length === members.length;
   const start = isOnlyNew ? `${missing} not started` : count;
-  // A repaired member is healthy, so the status stays.
-  const repaired = members.filter(({ measured }) => measured?.metrics.corruptFile !== undefined);
-  const names = repaired.map(({ name }) => name).join(", ");
-  const note = repaired.length === 0 ? "" : `, corruption was repaired on ${names}`;
+  // A member that reports corruption still serves, so the status stays.
+  const affected = members.filter(({ measured }) => measured?.metrics.corruptFile !== undefined);
+  const names = affected.map(({ name }) => name).join(", ");
+  const note = affected.length === 0 ? "" : `, corruption was found on ${names}`;
   const text = `${start}, ${spare === 0 ? "no" : spare} more may fail${note}`;
   return { word: isWhole ? "WELL" : "DEGRADED", text };
 }

@@ -30,6 +30,7 @@ import {
   freshDataDir,
   lastRecordOf,
   ownServer,
+  pretendPurge,
   put,
   putMany,
   startIn,
@@ -171,6 +172,7 @@ describe("a start is refused with cause and fix when", () => {
 
   test("the store is gone and the WAL does not reach back to its beginning", async () => {
     const dataDir = await usedDataDir(withSnapshots, snapshotSaved);
+    pretendPurge(dataDir);
     rmSync(join(storeFile(dataDir), ".."), { recursive: true });
     const before = filesOf(walDirectory(dataDir));
     const reason = await refusalIn(dataDir);
@@ -219,6 +221,7 @@ describe("a start is refused with cause and fix when", () => {
 
   test("the store is no store, or cut off, and the WAL does not hold everything", async () => {
     const dataDir = await usedDataDir(withSnapshots, snapshotSaved);
+    pretendPurge(dataDir);
     const path = storeFile(dataDir);
     truncateSync(path, 8192);
     expect(await refusalIn(dataDir)).toMatch(
@@ -228,7 +231,7 @@ describe("a start is refused with cause and fix when", () => {
     expect(await refusalIn(dataDir)).toBe(
       `the store ${path} is corrupt: page 0: is not the start of a store of etcdx; start the ` +
         "member with --rejoin to replace its data from the other members, or, if there are none, " +
-        `restore a backup with etcdx util snapshot restore (for details, run etcdx util check ` +
+        `run etcdx util recover --salvage, or restore a backup (for details, run etcdx util check ` +
         `--data-dir ${dataDir})`,
     );
     expect(readFileSync(path, "latin1")).toMatch(/^not an LMDB file/);

@@ -4,17 +4,26 @@ import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
+import { utilProgram } from "../../../src/commands/util/index.ts";
 import { readStore } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
-import { ServerProcess } from "../../support/harness/server-process.ts";
-import { clientOf, freshDataDir, ownServer, put, putMany, startIn, storeFile } from "./members.ts";
+import type { ServerProcess } from "../../support/harness/server-process.ts";
+import { runOwn } from "../golden/run-ctl.ts";
+import {
+  clientOf,
+  freshDataDir,
+  pretendPurge,
+  put,
+  putMany,
+  startIn,
+  storeFile,
+} from "./members.ts";
 
 /** In a page that no request of the start reads, so that it is not cached. */
 const KEY = Buffer.from("key80");
 const VALUE = "replicas=3";
 const PAGE_BYTES = 4096;
-/** With a snapshot, the store cannot be rebuilt from the WAL. */
 const args = ["--snapshot-count=100", "--log-level=info"];
 
 const hashOf = async (client: GrpcClient, revision: number): Promise<number> =>
@@ -84,31 +93,55 @@ test.each<[string, (client: GrpcClient) => Promise<unknown>, string, number]>([
   },
 );
 
-test("the scrubber finds a damaged row that no client reads", async () => {
+const metricsOf = async ({ url }: ServerProcess): Promise<string> =>
+  (await fetch(`${url}/metrics`)).text();
+
+test("a single member serves with a corrupt row that no client reads, also after a restart", async () => {
   const { dataDir } = await stoppedMember();
+  pretendPurge(dataDir);
   const server = await startIn(dataDir, { args: [...args, "--scrub-interval=200ms"] });
-  await server.logged("scrubbed the store; it is intact");
   damage(dataDir, "key");
-  await expectStop(server, "table key: page ", "--rejoin");
+  await server.logged("the store stays corrupt");
+  expect(server.log).toContain(`${storeFile(dataDir)} is corrupt: table key: page `);
+  await server.kill("SIGTERM");
+  const again = await startIn(dataDir, { args });
+  expect(await metricsOf(again)).toContain("\netcdx_store_corrupt 1");
+  const client = clientOf(again);
+  await client.unary(KVService.compact, { revision: 602 });
+  await put(client, "later", "v");
+  expect(await pairOf(client)).toEqual({ value: VALUE, version: 2 });
+  await again.kill("SIGTERM");
+
+  const checked = await runOwn(utilProgram, ["check", "--data-dir", dataDir]);
+  expect(checked.stdout).toContain('a corrupt page has the current row of key "key80"');
 });
 
-test("a damaged row does not get into a snapshot", async () => {
-  const { dataDir } = await stoppedMember();
+test("a corrupt row gets into no snapshot, and a start rebuilds the store from a complete WAL", async () => {
+  const { dataDir, hash } = await stoppedMember();
   const server = await startIn(dataDir, { args });
   damage(dataDir, "key");
   const response = fetch(`${server.url}/v3/maintenance/snapshot`, { method: "POST", body: "{}" });
   expect(await response.then((whole) => whole.text()).catch(String)).not.toContain("blob");
-  await expectStop(server, "table key: page ", "--rejoin");
+  await server.logged("found corruption in the store");
+  await server.kill("SIGTERM");
+  const rebuilt = await startIn(dataDir, { args });
+  expect(rebuilt.log).toContain("rebuilding it from the WAL");
+  expect(await hashOf(clientOf(rebuilt), 602)).toBe(hash);
+  expect(await metricsOf(rebuilt)).toContain("\netcdx_store_corrupt 0");
 });
 
-test("an index that was damaged before it had checksums is found and rebuilt", async () => {
+test("if a row and the index disagree without checksums, both are kept and the key is named", async () => {
   const { dataDir } = await stoppedMember();
-  damage(dataDir, "head");
+  pretendPurge(dataDir);
+  damage(dataDir, "key");
   rmSync(join(dirname(storeFile(dataDir)), "checksums"));
-  const server = await ServerProcess.runToEnd(ownServer(), { dataDir, args });
-  await expectStop(server, "table head: the entry of revision 302_0 differs", "start the member");
-  expect(await pairOf(clientOf(await startIn(dataDir, { args })))).toEqual({
-    value: VALUE,
-    version: 2,
-  });
+  for (let start = 0; start < 2; start++) {
+    const server = await startIn(dataDir, { args });
+    await server.logged("found corruption in the store");
+    expect(server.log).toMatch(
+      /revision 302_0 differs from its row \(key \\"key80.*--rebuild-index/,
+    );
+    expect(await pairOf(clientOf(server))).toEqual({ value: VALUE, version: 2 });
+    await server.kill("SIGTERM");
+  }
 });

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync, readFileSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import { listRecords } from "../../../src/core/wal/index.ts";
+import { listRecords, segmentName } from "../../../src/core/wal/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { etcdxCommand, type ServerCommand } from "../../support/harness/server-command.ts";
@@ -112,4 +112,10 @@ export function lastRecordOf(dataDir: string): { path: string; offset: number } 
 export function filesOf(directory: string): Map<string, string> {
   const names = readdirSync(directory).sort();
   return new Map(names.map((name) => [name, readFileSync(join(directory, name), "hex")]));
+}
+
+/** Numbers the only WAL file as a purge would have left it, so that no store is rebuilt from it. */
+export function pretendPurge(dataDir: string): void {
+  const name = (sequence: number): string => join(walDirectory(dataDir), segmentName(sequence, 0));
+  renameSync(name(0), name(1));
 }

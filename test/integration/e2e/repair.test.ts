@@ -13,9 +13,17 @@ import { verifyWal } from "../../../src/offline/wal/verify.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { writeMarker } from "../../../src/server/bootstrap/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
-import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
-import { clientOf, freshDataDir, ownServer, put, putMany, startIn, storedKeys } from "./members.ts";
+import {
+  clientOf,
+  freshDataDir,
+  ownServer,
+  pretendPurge,
+  put,
+  putMany,
+  startIn,
+  storedKeys,
+} from "./members.ts";
 
 test("a member whose WAL lost an acknowledged write forms no quorum with one that lags", async () => {
   const commands = [ownServer(), ownServer(), ownServer()];
@@ -59,7 +67,7 @@ test("members that have all reported corruption check their own stores, and star
   expect(await cluster.ask(0, storedKeys)).toEqual(keys);
 });
 
-const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util snapshot restore.*\n$/;
+const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util recover --salvage.*\n$/;
 
 /** The directory of a single member, in which the value of `k0` is corrupt. */
 async function corruptDataDir(args: readonly string[], signal: NodeJS.Signals): Promise<string> {
@@ -70,6 +78,7 @@ async function corruptDataDir(args: readonly string[], signal: NodeJS.Signals): 
   for (let at = 0; at < 20; at++) await put(client, `k${at}`, `<${at}>`.repeat(2000));
   await server.logged("saved snapshot");
   await server.kill(signal);
+  pretendPurge(dataDir);
   const { storeFile } = dataPaths(dataDir, undefined);
   const bytes = readFileSync(storeFile);
   bytes.write("!", bytes.indexOf("<0><0>"));
@@ -77,17 +86,15 @@ async function corruptDataDir(args: readonly string[], signal: NodeJS.Signals): 
   return dataDir;
 }
 
-async function expectRefusal(dataDir: string, args: readonly string[]): Promise<void> {
-  const { storeFile } = dataPaths(dataDir, undefined);
-  const before = readFileSync(storeFile);
-  const refused = await ServerProcess.runToEnd(ownServer(), { dataDir, args });
-  expect(await refused.exited()).toEqual({ code: 1, signal: null });
-  expect(refused.log).toMatch(REMEDY);
-  expect(readFileSync(storeFile).equals(before)).toBe(true);
+async function expectServing(dataDir: string, args: readonly string[]): Promise<void> {
+  const server = await startIn(dataDir, { args });
+  await server.logged("found corruption in the store");
+  const { kvs } = await clientOf(server).unary(KVService.range, { key: Buffer.from("k1") });
+  expect(Buffer.from(kvs[0]?.value ?? []).toString()).toBe("<1>".repeat(2000));
 }
 
-test("a start after a crash finds a corrupt page, and --rejoin without peers names the remedy", async () => {
-  await expectRefusal(await corruptDataDir(["--rejoin"], "SIGKILL"), ["--rejoin"]);
+test("a start after a crash finds a corrupt page, and without peers serves the other keys", async () => {
+  await expectServing(await corruptDataDir(["--rejoin"], "SIGKILL"), ["--rejoin"]);
 });
 
 test("without --rejoin, a read of a corrupt page stops the member with the remedy", async () => {
@@ -98,5 +105,5 @@ test("without --rejoin, a read of a corrupt page stops the member with the remed
   ).rejects.toThrow();
   expect(await server.exited()).toEqual({ code: 1, signal: null });
   expect(server.log).toMatch(REMEDY);
-  await expectRefusal(dataDir, []);
+  await expectServing(dataDir, []);
 });

@@ -202,8 +202,7 @@ test("of a damaged log the store is used, of a damaged store nothing", async () 
   expect(said).toMatch(/^D\/n1 .*goes up to entry 3 of term 1\n {2}D\/n1\/member\/wal\S+: /);
   expect(await newKeysIn("D/made")).toEqual([]);
   expect(await succeed("recover D/n1 D/n0 --data-dir D/other")).toContain("Recovered D/n0 to");
-  damage(join(folder, "n1/member/snap/store.lmdb/data.mdb"), 0);
-  damage(join(folder, "n1/member/snap/store.lmdb/data.mdb"), 4096);
+  writeFileSync(join(folder, "n1/member/snap/store.lmdb/data.mdb"), "no store");
   const { code, stderr } = await run("recover D/n1 --data-dir D/third");
   expect(code).toBe(1);
   expect(stderr).toMatch(/none of the directories can be recovered: .*; use a copy of one/);
@@ -220,6 +219,29 @@ test("the store of one member is continued with the WAL of another", async () =>
   );
   expect(said).not.toContain("are a quorum");
   expect(await newKeysIn("D/made")).toEqual(["new1", "new2"]);
+});
+
+test("a corrupt store is salvaged only on request, with its WAL, and is not changed", async () => {
+  await makeMember(0, 1, ["new1"]);
+  const path = join(folder, "n0/member/snap/store.lmdb/data.mdb");
+  const intact = readFileSync(path);
+  const row = intact.indexOf("_\0\0\0\0\0\0\0\0\n");
+  const flipped = Buffer.from(intact.with(row, 0x5e));
+  writeFileSync(path, flipped);
+  expect((await run("recover D/n0 --data-dir D/made")).stderr).toContain("add --salvage");
+  expect(await succeed("recover D/n0 --salvage --data-dir D/made")).toMatch(
+    /\nCorrected a flipped bit in page \d+\.\nNo acknowledged write is missing/,
+  );
+  expect(readFileSync(path).equals(flipped)).toBe(true);
+  const page = row - (row % 4096);
+  writeFileSync(path, intact.fill(0, page, page + 4096));
+  expect(await succeed("recover D/n0 --salvage --data-dir D/other")).toContain(
+    "Its earlier revisions are incomplete, and are marked as compacted.",
+  );
+  for (const made of ["D/made", "D/other"]) {
+    expect(await newKeysIn(made)).toEqual(["new1"]);
+    await succeed(`check --data-dir ${made}`);
+  }
 });
 
 test("logs outside the data directories are named in the same order", async () => {

@@ -77,6 +77,8 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
     "EtcdCorruptionDetected",
   ],
   ["old corruption", { 'etcdx_corruption_detected_seconds member="a"': NOW - 2 * DAY }],
+  ["corrupt store", { etcdx_store_corrupt: 1 }, "EtcdStoreCorrupt"],
+  ["overdue scrub", { etcdx_scrub_overdue_seconds: 601 }, "EtcdScrubOverdue"],
   ["pauses", { 'etcdx_event_loop_delay_seconds quantile="1"': 0.6 }, "EtcdEventLoopDelay"],
   ["quota", { etcd_mvcc_db_total_size_in_use_in_bytes: 81 }, "EtcdQuotaNearlyFull"],
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],

@@ -93,7 +93,7 @@ function* corruptions(whole: Uint8Array, step: number): Generator<Uint8Array> {
 /** What a start makes of this disk. */
 function classify(disk: SimDisk): DiskKind {
   try {
-    const { start, entries, hardState } = checkData(disk, PATHS, START).log;
+    const { start, entries, hardState } = checkData(disk, PATHS, START);
     const hasAll = start.index + entries.length === LAST && hardState.term === VOTE.term;
     return hasAll ? "intact" : "rolled back unnoticed";
   } catch (error) {
@@ -143,7 +143,7 @@ test("a write that a power failure tears at any step is no corruption", async ()
     const { wal } = checkData(disk, PATHS, {
       ...START,
       wal: { ...START.wal, recordsSyncedEnd: true },
-    }).log;
+    });
     const entries = sampleEntries(LAST + 1, LAST + 2, { bytes: 1500 });
     await wal.commit(undefined, entries, { isDurable: seed % 4 === 0, patienceMs: 0 });
     disk.crash({ seed });
@@ -176,6 +176,6 @@ test("a member without peers starts despite a lost WAL end, or a report that its
   expect(() => checkData(disk, PATHS, START)).toThrow("a wrong page");
   const unhelped = { ...START, mayRejoin: false, mayHavePeers: true };
   expect(() => checkData(disk, PATHS, unhelped)).toThrow("it was synced up to");
-  expect(checkData(disk, PATHS, { ...START, mayRejoin: false }).log.entries).toHaveLength(2);
+  expect(checkData(disk, PATHS, { ...START, mayRejoin: false }).entries).toHaveLength(2);
   expect(classify(disk)).toBe("rolled back unnoticed");
 });

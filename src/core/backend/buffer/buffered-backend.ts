@@ -21,7 +21,7 @@ import {
 import type { WritePace } from "../background-scheduler.ts";
 import type { BaseStore } from "../base-store.ts";
 import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
-import type { CorruptionError } from "../corruption.ts";
+import { type CorruptionError, corruptionIn } from "../corruption.ts";
 import { BUFFER_RESERVE_SHARE } from "../limits.ts";
 import type { SliceTimer } from "../slice-timer.ts";
 import { etcdValue, isIndexTable, TABLE_NUMBERS, type Table } from "../tables.ts";
@@ -58,6 +58,9 @@ export class BufferedBackend implements Backend {
   #isClosing = false;
   #corruption: CorruptionError | undefined;
   #onCorruption: (corruption: CorruptionError) => void = () => {};
+  finding: CorruptionError | undefined;
+  #onFinding: (finding: CorruptionError) => void = () => {};
+  #isInspecting = false;
   #putTable = 0;
   #putOperation = NONE;
   putBuffer: Uint8Array = EMPTY_BYTES;
@@ -341,6 +344,7 @@ export class BufferedBackend implements Backend {
     const before = committer.contents;
     committer.contents = next.#committer.contents;
     this.#base.onCorruption = (corruption) => this.reportCorruption(corruption);
+    this.finding = undefined;
     taken();
     committer.endEntry();
     if (before.views === 0) void before.base.discard();
@@ -364,7 +368,7 @@ export class BufferedBackend implements Backend {
       await this.#base.compact(() => this.#isClosing);
       committer.contents.measure();
     } catch (cause) {
-      if (cause instanceof DefragmentError) throw cause;
+      if (cause instanceof DefragmentError) this.#rethrow(cause);
       const text = `defragment the backend: ${errorText(cause)}`;
       committer.failure ??= new BackendError(text, { cause });
       throw committer.failure;
@@ -384,11 +388,40 @@ export class BufferedBackend implements Backend {
   }
 
   reportCorruption(corruption: CorruptionError): void {
-    // After `close`, a view in another thread may have read whatever has got the file's descriptor.
-    if (this.#corruption !== undefined || this.#isClosing) return;
+    if (this.#corruption !== undefined || this.#isClosing || this.#isInspecting) return;
     this.#corruption = corruption;
     this.#committer.failure ??= corruption;
     this.#onCorruption(corruption);
+  }
+
+  onFinding(listener: (finding: CorruptionError) => void): void {
+    this.#onFinding = listener;
+    if (this.finding !== undefined) listener(this.finding);
+  }
+
+  reportFinding(finding: CorruptionError): void {
+    const isNews = this.finding === undefined || (this.finding.isMismatch && !finding.isMismatch);
+    // After `close`, a view in another thread may have read whatever has got the file's descriptor.
+    if (!isNews || this.#corruption !== undefined || this.#isClosing) return;
+    this.finding = finding;
+    this.#onFinding(finding);
+  }
+
+  inspect<T>(work: () => T): T {
+    this.#isInspecting = true;
+    try {
+      return work();
+    } catch (error) {
+      return this.#rethrow(error);
+    } finally {
+      this.#isInspecting = false;
+    }
+  }
+
+  #rethrow(error: unknown): never {
+    const finding = corruptionIn(error);
+    if (finding !== undefined) this.reportFinding(finding);
+    throw error;
   }
 
   get hasAllChecksums(): boolean {
@@ -396,7 +429,8 @@ export class BufferedBackend implements Backend {
   }
 
   async scrub(): Promise<ScrubProgress> {
-    return (await this.#base.scrub?.()) ?? { pages: 0, isDone: true };
+    const progress = await this.#base.scrub?.().catch((error) => this.#rethrow(error));
+    return progress ?? { pages: 0, isDone: true };
   }
 
   sizeBytes(): number {

@@ -4,7 +4,7 @@
 // writes a new file in many steps, and a file left between the first two would never be synced
 // again, see pages/meta.ts.
 
-import { mkdirSync, renameSync, rmSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { DIRECTORY_MODE } from "../../../base/file-modes.ts";
 import { syncPath } from "../../../base/sync-path.ts";
@@ -12,14 +12,6 @@ import type { DirectoryOps } from "../backend.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { LmdbEnvironment } from "./environment.ts";
 import { requireSpace } from "./space.ts";
-
-/** The real disk, as used by LMDB. */
-export const NODE_DIRECTORY_OPS: DirectoryOps = {
-  makeDirectory: (path, mode) => void mkdirSync(path, { recursive: true, mode }),
-  removeTree: (path) => rmSync(path, { recursive: true, force: true }),
-  rename: renameSync,
-  syncDirectory: syncPath,
-};
 
 /** The directory in which a store is created. */
 function stagingDirectory(store: string): string {

@@ -24,6 +24,7 @@ import { equalBytes } from "../../../base/bytes.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { FILE_MODE } from "../../../base/file-modes.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
 import { LayoutError } from "../backend.ts";
 import type { BaseStore, BaseView } from "../base-store.ts";
 import { type OperationVisitor, visitOperations } from "../buffer/operation-log.ts";
@@ -97,6 +98,7 @@ export class LmdbEnvironment {
   /** Called before a read throws. */
   onCorruption: (corruption: CorruptionError) => void = () => {};
   readonly #root: Root;
+  readonly #path: string;
   /** Undefined after `close`: the number may belong to another file then. */
   #descriptor: number | undefined;
   readonly #file: StoreBytes;
@@ -131,10 +133,14 @@ export class LmdbEnvironment {
       permissionsMode: FILE_MODE,
     };
     const root = open(options) as unknown as Root;
-    const descriptor = openSync(join(directory, DATA_FILE), "r");
+    this.#path = join(directory, DATA_FILE);
+    const descriptor = openSync(this.#path, "r");
     this.#root = root;
     this.#descriptor = descriptor;
-    this.#file = whileOpen(descriptorBytes(descriptor), () => this.#descriptor !== undefined);
+    this.#file = whileOpen(
+      descriptorBytes(descriptor, this.#path),
+      () => this.#descriptor !== undefined,
+    );
     try {
       // Must come before anything else is opened, since opening creates what is missing.
       this.#checkLayout(root.openDB({ name: LAYOUT_TABLE, ...BINARY }), layout);
@@ -219,14 +225,19 @@ export class LmdbEnvironment {
     return {
       get: (table, key) => state.get(table, key),
       scan: (table, from, to, visit) => state.scan(table, from, to, visit),
-      shared: { descriptor, checksums: this.checksums.memory, state: state.meta.state },
+      shared: {
+        descriptor,
+        path: this.#path,
+        checksums: this.checksums.memory,
+        state: state.meta.state,
+      },
       close: () => release(snapshot),
     };
   }
 
   /** Only the thread that writes may use it. */
   get keeper(): ChecksumKeeper {
-    this.#keeper ??= new ChecksumKeeper(this.#file, this.checksums);
+    this.#keeper ??= new ChecksumKeeper(new NodeDisk(), this.#file, this.checksums);
     return this.#keeper;
   }
 

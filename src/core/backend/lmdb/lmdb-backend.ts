@@ -2,6 +2,7 @@
 
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { errorText } from "../../../base/error-text.ts";
+import { NodeDisk } from "../../../platform/node-disk.ts";
 import {
   type Backend,
   BackendError,
@@ -27,7 +28,7 @@ import { returnToChecksums } from "../pages/stored-state.ts";
 import type { SliceTimer } from "../slice-timer.ts";
 import { nextCommitBytes } from "../write-pace.ts";
 import { removeLeftovers } from "./compaction.ts";
-import { ensureStore, NODE_DIRECTORY_OPS } from "./create.ts";
+import { ensureStore } from "./create.ts";
 import { LmdbEnvironment } from "./environment.ts";
 import { requireSpace, writeFailure } from "./space.ts";
 import { WriterLink } from "./writer-link.ts";
@@ -287,7 +288,7 @@ export async function openLmdbBackend(
 ): Promise<Backend> {
   try {
     removeLeftovers(directory);
-    await ensureStore(directory, options.directoryOps ?? NODE_DIRECTORY_OPS);
+    await ensureStore(directory, options.directoryOps ?? new NodeDisk());
     requireSpace(directory);
     const environment = new LmdbEnvironment(directory, returnToChecksums(directory));
     const writer = new WriterLink({ store: directory, checksums: environment.checksums.memory });

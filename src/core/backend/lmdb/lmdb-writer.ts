@@ -52,13 +52,20 @@ export type WriterAnswer =
   | { readonly kind: "spare"; readonly memories: readonly ArrayBuffer[] }
   | { readonly kind: "copied" }
   /** The copy has ended, and the store is unchanged. */
-  | { readonly kind: "copy-failed"; readonly message: string }
+  | { readonly kind: "copy-failed"; readonly message: string; readonly found?: Found | undefined }
   | { readonly kind: "swapped"; readonly checksums: SharedArrayBuffer }
   | { readonly kind: "scrubbed"; readonly progress: ScrubProgress }
-  /** Not awaited; it comes before the answer that reports the failure. */
-  | { readonly kind: "corrupt"; readonly message: string; readonly table: string | undefined }
   | { readonly kind: "closed" }
-  | { readonly kind: "failed"; readonly message: string };
+  | { readonly kind: "failed"; readonly message: string; readonly found?: Found | undefined };
+
+/** A `CorruptionError` on its way to the main thread. */
+export type Found = Pick<CorruptionError, "message" | "table">;
+
+function foundIn(error: unknown): Found | undefined {
+  return error instanceof CorruptionError
+    ? { message: error.message, table: error.table }
+    : undefined;
+}
 
 class WriterThread {
   readonly #port: MessagePort;
@@ -110,13 +117,7 @@ class WriterThread {
   }
 
   #fail(error: unknown): void {
-    this.#reportCorruption(error);
-    this.#answer({ kind: "failed", message: errorText(error) });
-  }
-
-  #reportCorruption(error: unknown): void {
-    if (!(error instanceof CorruptionError)) return;
-    this.#answer({ kind: "corrupt", message: error.message, table: error.table });
+    this.#answer({ kind: "failed", message: errorText(error), found: foundIn(error) });
   }
 
   #scrub(): void {
@@ -203,10 +204,10 @@ class WriterThread {
   }
 
   #giveUp(error: unknown): void {
-    this.#reportCorruption(error);
     const copy = this.#copy;
     this.#copy = undefined;
-    const answer = (): void => this.#answer({ kind: "copy-failed", message: errorText(error) });
+    const answer = (): void =>
+      this.#answer({ kind: "copy-failed", message: errorText(error), found: foundIn(error) });
     if (copy === undefined) answer();
     else void copy.discard().then(answer, answer);
   }

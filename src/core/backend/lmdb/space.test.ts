@@ -30,6 +30,12 @@ test("a store is not begun where there is no room for it, and nothing is made", 
   expect(fs.existsSync(directory)).toBe(false);
 });
 
+test("a file system that reports no size, like ramfs, is not full", async () => {
+  leave(0);
+  fs.statfsSync("/").blocks = 0;
+  await (await openLmdbBackend(join(tempDir(), "store"))).close();
+});
+
 test("a store that is there is opened on a full disk, unless its lock file has to be made", async () => {
   const directory = tempDir();
   const backend = await openLmdbBackend(directory);

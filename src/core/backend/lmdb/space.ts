@@ -55,10 +55,10 @@ function writeProblem(directory: string, cause: unknown): string {
   }
 }
 
-/** The bytes available to us on the disk of this directory. */
+/** The bytes available to us on the disk of this directory; infinite if it reports no size, like ramfs. */
 export function spaceLeft(directory: string): number {
-  const { bavail, bsize } = fs.statfsSync(directory);
-  return bavail * bsize;
+  const { blocks, bavail, bsize } = fs.statfsSync(directory);
+  return blocks === 0 ? Number.POSITIVE_INFINITY : bavail * bsize;
 }
 
 /** The directory itself, or its nearest existing parent. */

@@ -19,8 +19,8 @@ import { TABLE_NUMBERS } from "../tables.ts";
 export type CommittedView = Pick<PinnedView, "scan"> & Pick<Backend, "get">;
 
 /** A state that another thread has pinned. Rows of the index tables may be older than the others. */
-export function sharedView({ descriptor, checksums, state }: SharedState): CommittedView {
-  const file = descriptorBytes(descriptor);
+export function sharedView({ descriptor, path, checksums, state }: SharedState): CommittedView {
+  const file = descriptorBytes(descriptor, path);
   const rows = verifiedState(file, new PageChecksums(checksums), metaOfState(state));
   const borrowed = new BorrowedValue();
   return {

@@ -11,7 +11,13 @@ import type { IndexStep } from "../base-store.ts";
 import type { OperationLog } from "../buffer/operation-log.ts";
 import { OperationPacker, type PackedOperations } from "../buffer/packed-operations.ts";
 import { CorruptionError } from "../corruption.ts";
-import type { IndexProgress, WriterAnswer, WriterData, WriterRequest } from "./lmdb-writer.ts";
+import type {
+  Found,
+  IndexProgress,
+  WriterAnswer,
+  WriterData,
+  WriterRequest,
+} from "./lmdb-writer.ts";
 
 type AnswerOf<Kind> = Extract<WriterAnswer, { kind: Kind }>;
 
@@ -165,24 +171,14 @@ export class WriterLink {
         this.#endCopyStep()?.resolve(answer);
         break;
       case "copy-failed":
-        this.#copyFailure = new DefragmentError(answer.message);
+        this.#copyFailure = new DefragmentError(answer.message, { cause: revived(answer.found) });
         this.#endCopyStep()?.reject(this.#copyFailure);
         break;
       case "spare":
         this.#packer.takeBack(answer.memories);
         return;
-      case "corrupt": {
-        const corruption = new CorruptionError(answer.message, answer.table);
-        this.onCorruption(corruption);
-        this.#endRequest()?.reject(corruption);
-        this.#endCopyStep()?.reject(corruption);
-        this.#corruption ??= corruption;
-        break;
-      }
       case "failed":
-        if (this.#corruption !== undefined) break;
-        if (this.#waiting === undefined) this.#fail(new BackendError(answer.message));
-        else this.#endRequest()?.reject(new BackendError(answer.message));
+        this.#failed(revived(answer.found) ?? new BackendError(answer.message));
         break;
       default: {
         const waiting = this.#endRequest();
@@ -191,6 +187,17 @@ export class WriterLink {
       }
     }
     this.#keepAlive();
+  }
+
+  #failed(error: Error): void {
+    if (this.#corruption !== undefined) return;
+    // A scrub changes nothing, so commits can follow its failure.
+    if (error instanceof CorruptionError && this.#waiting?.expected !== "scrubbed") {
+      this.onCorruption(error);
+      this.#corruption = error;
+      this.#endCopyStep()?.reject(error);
+    } else if (this.#waiting === undefined) return this.#fail(error);
+    this.#endRequest()?.reject(error);
   }
 
   #endRequest(): Waiting | undefined {
@@ -210,4 +217,8 @@ export class WriterLink {
     this.#endRequest()?.reject(this.#failure);
     this.#endCopyStep()?.reject(this.#failure);
   }
+}
+
+function revived(found: Found | undefined): CorruptionError | undefined {
+  return found && new CorruptionError(found.message, found.table);
 }

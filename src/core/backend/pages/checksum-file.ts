@@ -13,11 +13,11 @@
 // The header is written after a record's sync, so it may lag. It tells a corrupt last record from
 // one that a crash has torn.
 
-import fs from "node:fs";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import type { Disk, DiskFile } from "../../../base/contracts/disk.ts";
 import { crc32c } from "../../../base/crc32c.ts";
 import { FILE_MODE } from "../../../base/file-modes.ts";
-import { syncPath } from "../../../base/sync-path.ts";
 import { errorCode } from "../../../base/system-error.ts";
 import { PageChecksums } from "./checksums.ts";
 import { CHECKSUM_FILE, PAGE_BYTES, STATE_BYTES } from "./format.ts";
@@ -35,7 +35,18 @@ const ROOM_BYTES_MIN = 128 * 1024;
 
 /** The checksums in a store's directory; undefined if the file is missing or corrupt. */
 export function readChecksums(directory: string): PageChecksums | undefined {
-  const words = wordsOf(join(directory, CHECKSUM_FILE));
+  try {
+    return decodeChecksums(readFileSync(join(directory, CHECKSUM_FILE)));
+  } catch (error) {
+    if (errorCode(error) === "ENOENT") return undefined;
+    throw error;
+  }
+}
+
+/** Undefined if the file's bytes are corrupt. */
+export function decodeChecksums(bytes: Uint8Array): PageChecksums | undefined {
+  const words = new Uint32Array(Math.floor(bytes.length / WORD_BYTES));
+  bytesOf(words).set(bytes.subarray(0, words.byteLength));
   const acknowledged = words[1] ?? 0;
   if (Buffer.compare(bytesOf(words.subarray(0, HEADER_WORDS)), header(acknowledged)) !== 0) {
     return undefined;
@@ -51,18 +62,6 @@ export function readChecksums(directory: string): PageChecksums | undefined {
     at += record.length;
   }
   return records > acknowledged ? checksums : undefined;
-}
-
-function wordsOf(path: string): Uint32Array {
-  try {
-    const bytes = fs.readFileSync(path);
-    const words = new Uint32Array(Math.floor(bytes.length / WORD_BYTES));
-    bytesOf(words).set(bytes.subarray(0, words.byteLength));
-    return words;
-  } catch (error) {
-    if (errorCode(error) === "ENOENT") return new Uint32Array(0);
-    throw error;
-  }
 }
 
 function applyRecord(record: Uint32Array, checksums: PageChecksums): void {
@@ -115,7 +114,7 @@ function bytesOf(words: Uint32Array): Uint8Array {
 }
 
 interface OpenFile {
-  readonly descriptor: number;
+  readonly file: DiskFile;
   readonly sizeBytes: number;
   position: number;
   lastRecord: number;
@@ -124,26 +123,28 @@ interface OpenFile {
 
 /** Writes the file. It is unchanged until the first call, and each call returns when it is durable. */
 export class ChecksumWriter {
+  readonly #disk: Disk;
   readonly #directory: string;
   readonly #checksums: PageChecksums;
-  #file: OpenFile | undefined;
+  #open: OpenFile | undefined;
 
-  constructor(directory: string, checksums: PageChecksums) {
+  constructor(disk: Disk, directory: string, checksums: PageChecksums) {
+    this.#disk = disk;
     this.#directory = directory;
     this.#checksums = checksums;
   }
 
   /** Records the current state, with the pages whose checksums have changed. */
   append(runs: readonly PageRun[]): void {
-    const file = this.#file;
-    if (file === undefined) return this.rewrite();
-    const record = encodeRecord(this.#checksums, runs, file.lastCrc);
-    if (file.position + record.byteLength > file.sizeBytes) return this.rewrite();
-    writeAll(file.descriptor, bytesOf(record), file.position);
-    fs.fdatasyncSync(file.descriptor);
-    file.position += record.byteLength;
-    file.lastCrc = record.at(-1) as number;
-    writeAll(file.descriptor, header(++file.lastRecord), 0);
+    const open = this.#open;
+    if (open === undefined) return this.rewrite();
+    const record = encodeRecord(this.#checksums, runs, open.lastCrc);
+    if (open.position + record.byteLength > open.sizeBytes) return this.rewrite();
+    open.file.write(bytesOf(record), open.position);
+    open.file.datasyncNow();
+    open.position += record.byteLength;
+    open.lastCrc = record.at(-1) as number;
+    open.file.write(header(++open.lastRecord), 0);
   }
 
   /** Replaces the file by one with a single record. */
@@ -153,42 +154,41 @@ export class ChecksumWriter {
     bytes.set(used);
     const path = join(this.#directory, CHECKSUM_FILE);
     const temporary = `${path}.tmp`;
+    const disk = this.#disk;
     this.close();
     try {
-      this.#write(temporary, bytes, used.length);
-      fs.renameSync(temporary, path);
+      this.#write(disk.open(temporary, "create", FILE_MODE), bytes, used.length);
+      disk.rename(temporary, path);
     } catch (error) {
       this.close();
-      fs.rmSync(temporary, { force: true });
+      disk.removeTree(temporary);
       if (errorCode(error) !== "ENOSPC") throw error;
+      const sizeBytes = disk.stat(path)?.size ?? 0;
       // On a full disk the old file's blocks have to do. A crash now loses only the checksums.
-      const sizeBytes = fs.statSync(path, { throwIfNoEntry: false })?.size ?? 0;
-      this.#write(path, bytes.subarray(0, Math.max(used.length, sizeBytes)), used.length);
+      const fitting = bytes.subarray(0, Math.max(used.length, sizeBytes));
+      this.#write(
+        disk.open(path, sizeBytes === 0 ? "create" : "write", FILE_MODE),
+        fitting,
+        used.length,
+      );
     }
-    syncPath(this.#directory);
+    disk.syncDirectory(this.#directory);
   }
 
-  #write(path: string, bytes: Uint8Array, position: number): void {
-    const descriptor = fs.openSync(path, fs.constants.O_WRONLY | fs.constants.O_CREAT, FILE_MODE);
+  #write(file: DiskFile, bytes: Uint8Array, position: number): void {
     const lastCrc = new Uint32Array(bytes.buffer, position - WORD_BYTES, 1)[0] as number;
     try {
-      writeAll(descriptor, bytes, 0);
-      fs.fdatasyncSync(descriptor);
+      file.write(bytes, 0);
+      file.datasyncNow();
     } catch (error) {
-      fs.closeSync(descriptor);
+      file.close();
       throw error;
     }
-    this.#file = { descriptor, sizeBytes: bytes.length, position, lastRecord: 0, lastCrc };
+    this.#open = { file, sizeBytes: bytes.length, position, lastRecord: 0, lastCrc };
   }
 
   close(): void {
-    if (this.#file !== undefined) fs.closeSync(this.#file.descriptor);
-    this.#file = undefined;
-  }
-}
-
-function writeAll(descriptor: number, bytes: Uint8Array, position: number): void {
-  for (let at = 0; at < bytes.length; ) {
-    at += fs.writeSync(descriptor, bytes, at, bytes.length - at, position + at);
+    this.#open?.file.close();
+    this.#open = undefined;
   }
 }

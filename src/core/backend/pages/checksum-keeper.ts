@@ -7,6 +7,7 @@
 
 import { compareSlices } from "../../../base/binary-string.ts";
 import { equalBytes } from "../../../base/bytes.ts";
+import type { Disk } from "../../../base/contracts/disk.ts";
 import { BackendError, type ScrubProgress } from "../backend.ts";
 import { corruptPage, FREE_LIST, TABLE_LIST, withTable } from "../corruption.ts";
 import { CACHED_PAGES_OF_WRITER } from "../limits.ts";
@@ -32,6 +33,7 @@ interface VerifiedKeys {
 type Level = PageRun[];
 
 export class ChecksumKeeper {
+  readonly #disk: Disk;
   readonly #file: StoreBytes;
   readonly #verified: StoreBytes;
   readonly #checksums: PageChecksums;
@@ -47,7 +49,8 @@ export class ChecksumKeeper {
   #marks = new Uint8Array(0);
   #isSaving = false;
 
-  constructor(file: StoreBytes, checksums: PageChecksums) {
+  constructor(disk: Disk, file: StoreBytes, checksums: PageChecksums) {
+    this.#disk = disk;
     this.#file = file;
     this.#verified = verifiedFile(file, checksums);
     this.#checksums = checksums;
@@ -61,7 +64,7 @@ export class ChecksumKeeper {
   /** From now on the checksums are saved in this directory, the one of the data file. */
   saveIn(directory: string): ChecksumWriter {
     this.close();
-    this.#saved = { directory, writer: new ChecksumWriter(directory, this.#checksums) };
+    this.#saved = { directory, writer: new ChecksumWriter(this.#disk, directory, this.#checksums) };
     return this.#saved.writer;
   }
 

@@ -35,7 +35,7 @@ import {
   PAGE_BYTES,
   TABLE_ROOT,
 } from "./format.ts";
-import { LeafReader } from "./leaves.ts";
+import { descriptorBytes, LeafReader } from "./leaves.ts";
 import { newestMeta } from "./meta.ts";
 import { PageSnapshot } from "./page-snapshot.ts";
 import { PageScrub } from "./scrub.ts";
@@ -192,27 +192,12 @@ describe("damage while the store is open", () => {
     for (let at = 0; pageOf(at) !== pageOf(150); at++) backend.delete("auth", keyOf(at));
     return backend.commit();
   };
-  const readSnapshot = (backend: Backend): void => {
-    const view = backend.pin();
-    try {
-      const snapshot = new PageSnapshot(view.shared as SharedState);
-      snapshot.read(new Uint8Array(snapshot.sizeBytes));
-    } catch (error) {
-      backend.reportCorruption(error as CorruptionError);
-      throw error;
-    } finally {
-      view.close();
-    }
-  };
   test.each<[string, (backend: Backend, store: string) => unknown]>([
     ["a lookup", (backend) => backend.get("auth", keyOf(150))],
     ["a scan", rowsOf],
     ["a count", (backend) => backend.count("auth", START, undefined)],
     ["a commit", (backend) => fill(backend, "later")],
     ["a commit that deletes", removeRange],
-    ["a defragmentation", (backend) => backend.defragment()],
-    ["a page snapshot", readSnapshot],
-    ["the scrubber", scrubAll],
   ])("is found by %s, reported once, and never gets a checksum", async (_name, action) => {
     const store = await filled("first");
     await using(store, async (backend) => {
@@ -229,6 +214,72 @@ describe("damage while the store is open", () => {
     });
     expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: .* its checksum$/)]);
   });
+
+  const readSnapshot = (backend: Backend): void => {
+    const view = backend.pin();
+    try {
+      backend.inspect(() => {
+        const snapshot = new PageSnapshot(view.shared as SharedState);
+        snapshot.read(new Uint8Array(snapshot.sizeBytes));
+      });
+    } finally {
+      view.close();
+    }
+  };
+  test.each<[string, (backend: Backend) => unknown]>([
+    ["a defragmentation", (backend) => backend.defragment()],
+    ["a page snapshot", readSnapshot],
+    ["the scrubber", scrubAll],
+    ["other background work", (backend) => backend.inspect(() => rowsOf(backend))],
+  ])(
+    "is a finding if %s meets it, and the store continues until a read does",
+    async (_name, action) => {
+      const store = await filled("first");
+      await using(store, async (backend) => {
+        flipValue(store, 150, "first");
+        await expect(async () => action(backend)).rejects.toThrow("does not match its checksum");
+        expect(backend.finding?.message).toContain("does not match its checksum");
+        await fill(backend, "later", 3);
+        expect(Buffer.from(backend.get("auth", keyOf(1)) ?? []).toString()).toContain("later");
+        expect(() => backend.get("auth", keyOf(150))).toThrow(CorruptionError);
+      });
+    },
+  );
+});
+
+test("a pass ends although each step is followed by more rows than it has read", async () => {
+  await using(tempDir(), async (backend) => {
+    let rows = 0;
+    const grow = async (): Promise<void> => {
+      for (let at = 0; at < 1100; at++, rows++) {
+        backend.put("auth", Buffer.from(`appended ${1e6 + rows}`), Buffer.alloc(3000));
+        // Before the last key, and so ahead of the pass.
+        backend.put("lease", Buffer.from(`inserted ${1e6 + rows}`), Buffer.alloc(1900));
+      }
+      backend.put("lease", Buffer.from("last"), Buffer.alloc(1));
+      await backend.commit();
+    };
+    await grow();
+    const pagesBefore = backend.sizeBytes() / PAGE_BYTES;
+    let [pages, steps] = [0, 0];
+    for (let isDone = false; !isDone; steps++) {
+      const step = await backend.scrub();
+      [pages, isDone] = [pages + step.pages, step.isDone];
+      if (steps < 3) await grow();
+    }
+    expect(steps).toBeGreaterThan(1);
+    // Each step reads its path from the root again.
+    expect(pages).toBeLessThan(pagesBefore + 100 + 5 * steps);
+  });
+});
+
+test("a page that the disk cannot read is reported with file and remedy, and is no corruption", () => {
+  const directory = tempDir();
+  const descriptor = openSync(directory, "r");
+  const read = () => descriptorBytes(descriptor, "/data.mdb").read(3 * PAGE_BYTES, PAGE_BYTES);
+  expect(read).toThrow(/^cannot read page 3 of the store \/data.mdb \(EISDIR.*--salvage$/);
+  expect(read).not.toThrow(CorruptionError);
+  closeSync(descriptor);
 });
 
 test("damage between the check of a page and its copy fails the commit", async () => {
@@ -318,18 +369,38 @@ describe("a start", () => {
     }
   });
 
-  test("rejects a stale page 0, but accepts an older copy of the whole file", async () => {
+  test.each<[string, number, number, boolean]>([
+    ["a sector of page 0", 0, 512, true],
+    ["page 0", 0, PAGE_BYTES, true],
+    ["page 1", PAGE_BYTES, PAGE_BYTES, true],
+    ["both pages", 0, 2 * PAGE_BYTES, true],
+    ["a sector of page 0, without checksums", 0, 512, false],
+    ["page 1, without checksums", PAGE_BYTES, PAGE_BYTES, false],
+  ])("loses nothing with %s zeroed", async (_name, offset, length, keepsChecksums) => {
+    // The number of the last transaction determines which page has it.
+    for (const values of [["first"], ["first", "again"]]) {
+      const store = await filled(...values);
+      const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
+      withFile(store, (file) => file.write(new Uint8Array(length), offset));
+      if (!keepsChecksums) rmSync(join(store, CHECKSUM_FILE));
+      expect(problemsOf(store)).toEqual([]);
+      await using(store, async (backend) => {
+        expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([keepsChecksums, rows]);
+        await fill(backend, "third", 5);
+      });
+      expect(problemsOf(store)).toEqual([]);
+    }
+  });
+
+  test("takes the state of a stale page 0 from the checksums, but accepts an older copy of the whole file", async () => {
     const store = await filled("first");
     const older = readFileSync(join(store, DATA_FILE));
     await using(store, async (backend) => {
       for (const value of ["again", "third", "other", "fifth"]) await fill(backend, value);
     });
     withFile(store, (file) => {
-      // With an odd number, page 1 still has the state.
-      const isOdd = storedState(file).meta.transaction % 2 === 1;
       file.write(older.subarray(0, PAGE_BYTES), 0);
-      if (isOdd) expect(rowsOf(readOnlyBackend(file))[0]).toContain("fifth");
-      else expect(() => storedState(file)).toThrow("page 0: is older than the file checksums");
+      expect(rowsOf(readOnlyBackend(file))[0]).toContain("fifth");
     });
     writeFileSync(join(store, DATA_FILE), older);
     expect((await using(store, rowsOf))[0]).toContain("first");

@@ -51,7 +51,7 @@ export function accountForPages(
 }
 
 /** Undefined if the package cannot have written the record. */
-function freeRuns(record: Uint8Array, isLittle: boolean): PageRun[] | undefined {
+export function freeRuns(record: Uint8Array, isLittle: boolean): PageRun[] | undefined {
   const view = new DataView(record.buffer, record.byteOffset, record.byteLength);
   const room = Math.floor(record.length / ENTRY_BYTES);
   const entry = (at: number): number =>

@@ -12,6 +12,8 @@
 
 import { fstatSync, readSync } from "node:fs";
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
+import { errorText } from "../../../base/error-text.ts";
+import { BackendError } from "../backend.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { PAGE_BYTES } from "./format.ts";
 import type { TreeShape } from "./meta.ts";
@@ -25,6 +27,8 @@ export interface KeyRange {
   readonly from: Uint8Array | undefined;
   readonly to: Uint8Array | undefined;
   readonly isBackwards?: boolean;
+  /** Leaves that a walk neither reads nor visits, by page number. */
+  readonly skipsLeaf?: ((page: number) => boolean) | undefined;
 }
 
 /** Gets the nodes [first, end) of a leaf, which is valid during the call; false ends the walk. */
@@ -32,12 +36,19 @@ export type LeafVisitor = (leaf: TreePage, first: number, end: number) => boolea
 
 interface Walk {
   readonly isBackwards: boolean;
+  readonly skipsLeaf: KeyRange["skipsLeaf"];
   readonly visit: LeafVisitor;
 }
 
-export function descriptorBytes(descriptor: number): StoreBytes {
-  const readInto: StoreBytes["readInto"] = (target, position) =>
-    readSync(descriptor, target, 0, target.length, position);
+/** `path` is only for messages. */
+export function descriptorBytes(descriptor: number, path: string): StoreBytes {
+  const readInto: StoreBytes["readInto"] = (target, position) => {
+    try {
+      return readSync(descriptor, target, 0, target.length, position);
+    } catch (cause) {
+      throw unreadablePage(path, position, cause);
+    }
+  };
   return {
     readInto,
     read: (position, length) => {
@@ -46,6 +57,15 @@ export function descriptorBytes(descriptor: number): StoreBytes {
     },
     size: () => fstatSync(descriptor).size,
   };
+}
+
+/** An I/O error is no proof of corruption: the next read may succeed. `report` is its last log line. */
+export function unreadablePage(path: string, position: number, cause: unknown): Error {
+  const report =
+    `cannot read page ${Math.floor(position / PAGE_BYTES)} of the store ${path} ` +
+    `(${errorText(cause)}); check the kernel log and the disk; if the error persists, replace this ` +
+    "member or, if it is the only one, run etcdx util recover --salvage";
+  return Object.assign(new BackendError(report, { cause }), { report });
 }
 
 export function livePages(file: PageSource["file"]): PageSource {
@@ -115,9 +135,9 @@ export class LeafReader {
 
   /** Visits the leaves with keys of the range, in its order; false if the visitor ended the walk. */
   walk({ root, depth }: TreeShape, range: KeyRange, visit: LeafVisitor): boolean {
-    const { from, to, isBackwards = false } = range;
+    const { from, to, isBackwards = false, skipsLeaf } = range;
     if (root === undefined) return true;
-    return this.#descend(root, depth, from, to, { isBackwards, visit });
+    return this.#descend(root, depth, from, to, { isBackwards, skipsLeaf, visit });
   }
 
   #descend(
@@ -127,6 +147,7 @@ export class LeafReader {
     to: Uint8Array | undefined,
     walk: Walk,
   ): boolean {
+    if (height === 1 && walk.skipsLeaf?.(number) === true) return true;
     const page = this.#spare.pop() ?? new TreePage(this.#source);
     try {
       page.load(number, height);

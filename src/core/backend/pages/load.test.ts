@@ -19,7 +19,7 @@ async function loaded(tables: ReadonlyMap<Table, Rows>): Promise<string> {
   const directory = tempDir();
   await (await openLmdbBackend(directory)).close();
   const file = disk.open(join(directory, "data.mdb"), "write");
-  const load = new LmdbLoad(file);
+  const load = new LmdbLoad(new NodeDisk(), file);
   const random = new SeededRandom(1);
   for (const [table, rows] of tables) {
     const tree = load.tree(table);
@@ -137,7 +137,9 @@ test("a table that has rows is not loaded", async () => {
   const rows = randomRows(new SeededRandom(4), 200);
   const directory = await loaded(new Map([["key", rows]]));
   const file = disk.open(join(directory, "data.mdb"), "write");
-  expect(() => new LmdbLoad(file).tree("key")).toThrow("table key is empty before it is loaded");
-  expect(() => new LmdbLoad(file).tree("members")).not.toThrow();
+  expect(() => new LmdbLoad(new NodeDisk(), file).tree("key")).toThrow(
+    "table key is empty before it is loaded",
+  );
+  expect(() => new LmdbLoad(new NodeDisk(), file).tree("members")).not.toThrow();
   file.close();
 });

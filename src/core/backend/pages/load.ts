@@ -2,7 +2,7 @@
 
 import { dirname } from "node:path";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
-import type { DiskFile } from "../../../base/contracts/disk.ts";
+import type { Disk, DiskFile } from "../../../base/contracts/disk.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { BackendError } from "../backend.ts";
 import type { Table } from "../tables.ts";
@@ -48,6 +48,7 @@ import { LmdbPages, LmdbTree, type TreeSummary } from "./tree-writer.ts";
  * The store is unusable until `finish`: this is for stores that are built aside.
  */
 export class LmdbLoad {
+  readonly #disk: Disk;
   readonly #file: DiskFile;
   readonly #pages: LmdbPages;
   readonly #metaPlaces: readonly number[];
@@ -57,7 +58,8 @@ export class LmdbLoad {
   readonly #trees = new Map<Table, LmdbTree>();
 
   /** `file`: the store's `data.mdb`, opened for reading and writing. */
-  constructor(file: DiskFile) {
+  constructor(disk: Disk, file: DiskFile) {
+    this.#disk = disk;
     this.#file = file;
     const pageBytes = readMeta(file, 0).getUint32(META_PAGE_BYTES, IS_LITTLE);
     // The middle of page 0 has a second copy, for the state known to be on disk.
@@ -115,7 +117,11 @@ export class LmdbLoad {
     // The other meta would lead to the empty store.
     noteState(this.#file, loaded);
     this.#file.datasyncNow();
-    const writer = new ChecksumWriter(dirname(this.#file.path), this.#stream.finish(loaded.state));
+    const writer = new ChecksumWriter(
+      this.#disk,
+      dirname(this.#file.path),
+      this.#stream.finish(loaded.state),
+    );
     writer.rewrite();
     writer.close();
   }

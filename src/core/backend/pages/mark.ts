@@ -19,7 +19,14 @@ import {
   PAGE_KIND,
 } from "./format.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { chooseMeta, type Meta, unmarkedStates } from "./meta.ts";
+import {
+  chooseMeta,
+  hasCorruptMeta,
+  type Meta,
+  metaCopies,
+  requireRoots,
+  unmarkedStates,
+} from "./meta.ts";
 import type { StoreBytes } from "./tree-page.ts";
 
 /**
@@ -29,7 +36,9 @@ import type { StoreBytes } from "./tree-page.ts";
  * `CorruptionError` and leaves the file unchanged if neither state is complete.
  */
 export function markStore(disk: Disk, path: string): boolean {
-  const states = readingOnly(disk, path, unmarkedStates);
+  const states = readingOnly(disk, path, (file) =>
+    hasCorruptMeta(file) ? [] : unmarkedStates(file),
+  );
   if (states.length === 0) return false;
   const chosen = readingOnly(disk, path, (file) => newestWhole(file, states));
   const file = disk.open(path, "write");
@@ -78,6 +87,13 @@ export function noteState(
 
 /** The state that LMDB opens after `markStore`. Throws a `CorruptionError` if there is none. */
 export function markedState(file: StoreBytes): Meta {
+  if (hasCorruptMeta(file)) {
+    const [first, mark, second] = metaCopies(file);
+    // The mark is the state that is known to be on disk. The WAL has what an older one lacks.
+    const left = mark !== undefined && mark.transaction > 0 ? mark : (first ?? second);
+    if (left !== undefined)
+      return left === mark ? requireRoots(file, mark) : newestWhole(file, [left]);
+  }
   const states = unmarkedStates(file);
   return states.length === 0 ? chooseMeta(file) : newestWhole(file, states);
 }

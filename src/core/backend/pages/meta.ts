@@ -11,6 +11,7 @@
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import { corruptPage } from "../corruption.ts";
 import {
+  KIND_META,
   LMDB_MAGIC,
   LMDB_TABLE_BYTES,
   LMDB_VERSION,
@@ -25,6 +26,8 @@ import {
   META_TRANSACTION,
   META_VERSION,
   NO_PAGE,
+  PAGE_BYTES,
+  PAGE_KIND,
   STATE_BYTES,
   TABLE_BRANCHES,
   TABLE_DEPTH,
@@ -104,12 +107,23 @@ export interface Metas {
 }
 
 export function readMetas(file: StoreBytes): Metas {
-  const first = readMeta(file, 0, true);
+  const [first, flushed, second] = metaCopies(file);
   if (first === undefined) throw corruptPage(0, "is not the start of a store of etcdx");
-  const second = readMeta(file, first.pageBytes, true);
   if (second === undefined) throw corruptPage(1, "is not a meta page");
-  const flushed = readMeta(file, first.pageBytes / 2, false);
   return { committed: [first, second], flushed };
+}
+
+/** The metas of page 0, of the mark and of page 1; undefined for each that LMDB could not use. */
+export function metaCopies(file: StoreBytes): (Meta | undefined)[] {
+  const [first, second] = [readMeta(file, 0), readMeta(file, PAGE_BYTES)];
+  const isLittle = (first ?? second)?.isLittle ?? IS_LITTLE_ENDIAN;
+  return [first, readMeta(file, PAGE_BYTES / 2, isLittle), second];
+}
+
+/** Whether LMDB would reject the file for one of its meta pages. */
+export function hasCorruptMeta(file: StoreBytes): boolean {
+  const [first, , second] = metaCopies(file);
+  return first === undefined || second === undefined;
 }
 
 /** The newer of two marks counts, unless it was not flushed. */
@@ -119,19 +133,20 @@ function moreReliable(one: Meta, other: Meta | undefined): Meta {
   return newer.isFlushed ? newer : older;
 }
 
-function readMeta(file: StoreBytes, offset: number, hasMagic: boolean): Meta | undefined {
+/** The mark has no page header and no magic number, so its byte order is passed. */
+function readMeta(file: StoreBytes, offset: number, isMarkLittle?: boolean): Meta | undefined {
   const bytes = file.read(offset, META_BYTES);
   if (bytes.length < META_BYTES) return undefined;
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-  const isLittle = hasMagic
-    ? view.getUint32(META_MAGIC, true) === LMDB_MAGIC
-    : isLittleEndian(file);
-  if (hasMagic && view.getUint32(META_MAGIC, isLittle) !== LMDB_MAGIC) return undefined;
-  if (hasMagic && view.getUint32(META_VERSION, isLittle) !== LMDB_VERSION) return undefined;
-  const pageBytes = view.getUint32(META_PAGE_BYTES, isLittle);
-  if (pageBytes < 512 || pageBytes > 65_536 || pageBytes % 512 !== 0) return undefined;
+  const isLittle = isMarkLittle ?? view.getUint32(META_MAGIC, true) === LMDB_MAGIC;
+  const hasHeader =
+    (view.getUint16(PAGE_KIND, isLittle) & KIND_META) !== 0 &&
+    view.getUint32(META_MAGIC, isLittle) === LMDB_MAGIC &&
+    view.getUint32(META_VERSION, isLittle) === LMDB_VERSION;
+  if (isMarkLittle === undefined && !hasHeader) return undefined;
+  if (view.getUint32(META_PAGE_BYTES, isLittle) !== PAGE_BYTES) return undefined;
   const meta = parseMeta(bytes, isLittle);
-  return { ...meta, offset, pages: Math.min(meta.pages, Math.floor(file.size() / pageBytes)) };
+  return { ...meta, offset, pages: Math.min(meta.pages, Math.floor(file.size() / PAGE_BYTES)) };
 }
 
 /** The meta of a `Meta.state` of this machine. It has no position in the file. */
@@ -158,11 +173,6 @@ function parseMeta(bytes: Uint8Array, isLittle: boolean): Meta {
     main: treeOf(bytes, META_MAIN_TABLE, isLittle),
     state,
   };
-}
-
-function isLittleEndian(file: StoreBytes): boolean {
-  const bytes = file.read(META_MAGIC, 4);
-  return bytes[0] === (LMDB_MAGIC & 0xff);
 }
 
 /** The description of a table, as in a meta or a row of the list of tables. */

@@ -48,9 +48,9 @@ export class PageSnapshot {
   #position = 0;
   #left = 0;
 
-  constructor({ descriptor, checksums, state }: SharedState) {
+  constructor({ descriptor, path, checksums, state }: SharedState) {
     const meta = metaOfState(state);
-    this.#file = verifiedFile(descriptorBytes(descriptor), new PageChecksums(checksums));
+    this.#file = verifiedFile(descriptorBytes(descriptor, path), new PageChecksums(checksums));
     this.#store = new LmdbFile(this.#file, meta);
     const used = this.#store.usedPages();
     const metas = metaPages(meta);

@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Reads all pages of the store, in steps between transactions. The position is a key, so a pass
-// reaches every page that is in use from its beginning to its end; all others were written, and got
-// their checksums, meanwhile.
+// reaches every page that is in use from its beginning to its end.
+//
+// Writers can add rows ahead of that position faster than a paced pass advances. So a pass ends each
+// table at the last key that it had when the pass began, and skips the pages that were written since:
+// they have just got their checksums, and the next pass verifies them.
 
 import fs from "node:fs";
 import { join } from "node:path";
@@ -12,9 +15,9 @@ import { CorruptionError, corruptPage, FREE_LIST, TABLE_LIST, withTable } from "
 import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "../limits.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { DATA_FILE, PAGE_BYTES } from "./format.ts";
-import { LeafReader } from "./leaves.ts";
-import type { TreeShape } from "./meta.ts";
-import type { LmdbState } from "./state.ts";
+import { LeafReader, unreadablePage } from "./leaves.ts";
+import type { Tree } from "./meta.ts";
+import { ALL_KEYS, type LmdbState } from "./state.ts";
 import type { PageRun, PageSource } from "./tree-page.ts";
 
 const CHUNK_BYTES = 64 * PAGE_BYTES;
@@ -40,13 +43,21 @@ export function readRun(
   }
 }
 
+interface Pass {
+  /** The tables that are left, each with the key after its last one. */
+  readonly ends: Map<string, Uint8Array | undefined>;
+  /** The position in the first of them. */
+  from: Uint8Array | undefined;
+  /** By page, its version when the pass began. */
+  readonly versions: Uint32Array;
+}
+
 export class PageScrub {
   readonly #cached: PageSource["file"];
   readonly #checksums: PageChecksums;
   readonly #file: PageSource["file"];
   readonly #reader: LeafReader;
-  #tree = 0;
-  #from: Uint8Array | undefined;
+  #pass: Pass | undefined;
   #pages = 0;
   #rewritten: number[] = [];
   #path = "";
@@ -62,9 +73,9 @@ export class PageScrub {
     this.#reader = new LeafReader(this.#file, checksums, 0);
   }
 
-  /** `directory` has the store's file. Throws a `CorruptionError`. */
+  /** `directory` has the store's file. Throws a `CorruptionError`; the next step begins a new pass then. */
   step(directory: string, { meta, trees }: LmdbState): ScrubProgress {
-    const all = [[FREE_LIST, meta.free] as const, [TABLE_LIST, meta.main] as const, ...trees];
+    const all = new Map([[FREE_LIST, meta.free], [TABLE_LIST, meta.main], ...trees]);
     const endMs = performance.now() + SCRUB_STEP_MS;
     this.#pages = 0;
     this.#rewritten = [];
@@ -72,20 +83,42 @@ export class PageScrub {
     // Missing checksums are computed from the cache: that is far quicker, and the next pass compares.
     if (this.#checksums.isComplete) this.#openDirectly();
     try {
-      for (const [name, tree] of all.slice(this.#tree)) {
+      const pass = this.#pass ?? this.#begin(all, meta.pages);
+      this.#pass = undefined;
+      for (const name of pass.ends.keys()) {
         // The keys of the free list do not sort like their bytes, so it has no position.
         const mayEnd = (): boolean =>
           name !== FREE_LIST && (this.#pages >= SCRUB_STEP_PAGES || performance.now() >= endMs);
-        if (!this.#walk(name, tree, mayEnd)) return this.#progress(false);
-        this.#tree++;
-        this.#from = undefined;
+        if (!this.#walk(pass, name, all.get(name) as Tree, mayEnd)) {
+          this.#pass = pass;
+          return this.#progress(false);
+        }
+        pass.ends.delete(name);
+        pass.from = undefined;
       }
+      return this.#progress(true);
     } finally {
       if (this.#direct !== undefined) fs.closeSync(this.#direct);
       this.#direct = undefined;
     }
-    this.#tree = 0;
-    return this.#progress(true);
+  }
+
+  #begin(trees: ReadonlyMap<string, Tree>, pages: number): Pass {
+    const ends: Pass["ends"] = new Map();
+    for (const [name, tree] of trees) {
+      ends.set(name, undefined);
+      if (name === FREE_LIST) continue;
+      try {
+        this.#reader.walk(tree, { ...ALL_KEYS, isBackwards: true }, (leaf) => {
+          ends.set(name, Uint8Array.of(...leaf.key(leaf.count - 1), 0));
+          return false;
+        });
+      } catch (error) {
+        throw withTable(error, name);
+      }
+    }
+    const versions = new Uint32Array(pages).map((_, page) => this.#checksums.versionOf(page));
+    return { ends, from: undefined, versions };
   }
 
   #progress(isDone: boolean): ScrubProgress {
@@ -93,17 +126,23 @@ export class PageScrub {
   }
 
   /** False if the step has ended before the tree. */
-  #walk(name: string, tree: TreeShape, mayEnd: () => boolean): boolean {
+  #walk(pass: Pass, name: string, tree: Tree, mayEnd: () => boolean): boolean {
+    const isNew = (page: number): boolean =>
+      this.#checksums.versionOf(page) !== pass.versions[page];
+    // A new leaf may lead to an old value.
+    const skipsLeaf = tree.hasOverflows ? undefined : isNew;
+    const range = { from: pass.from, to: pass.ends.get(name), skipsLeaf };
     let hasAdvanced = false;
     try {
-      return this.#reader.walk(tree, { from: this.#from, to: undefined }, (leaf, first, end) => {
+      return this.#reader.walk(tree, range, (leaf, first, end) => {
+        if (tree.hasOverflows && isNew(leaf.number)) this.#pages--;
         for (let at = first; at < end; at++) {
           const run = leaf.overflow(at);
           if (hasAdvanced && (at === first || run !== undefined) && mayEnd()) {
-            this.#from = leaf.key(at).slice();
+            pass.from = leaf.key(at).slice();
             return false;
           }
-          if (run !== undefined) readRun(this.#file, run);
+          if (run !== undefined && !isNew(run.first)) readRun(this.#file, run);
           hasAdvanced = true;
         }
         return true;
@@ -168,11 +207,15 @@ export class PageScrub {
     if (descriptor === undefined || !this.#canReadDirectly) return undefined;
     this.#aligned ??= aligned();
     const memory = this.#aligned;
-    return this.#unlessUnsupported(() => {
-      const length = fs.readSync(descriptor, memory, 0, target.length, position);
-      target.set(memory.subarray(0, length));
-      return length;
-    });
+    try {
+      return this.#unlessUnsupported(() => {
+        const length = fs.readSync(descriptor, memory, 0, target.length, position);
+        target.set(memory.subarray(0, length));
+        return length;
+      });
+    } catch (cause) {
+      throw unreadablePage(this.#path, position, cause);
+    }
   }
 
   #unlessUnsupported<T>(action: () => T): T | undefined {

@@ -6,14 +6,22 @@ import { closeSync, fdatasyncSync, openSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { DiskFile } from "../../../base/contracts/disk.ts";
-import { CorruptionError, corruptPage } from "../corruption.ts";
+import { CorruptionError } from "../corruption.ts";
 import { readChecksums } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
-import { CHECKSUM_FILE, DATA_FILE, PAGE_BYTES } from "./format.ts";
+import { DATA_FILE, PAGE_BYTES } from "./format.ts";
 import { descriptorBytes } from "./leaves.ts";
 import { LmdbFile } from "./lmdb-file.ts";
-import { markedState, noteState } from "./mark.ts";
-import { type Meta, metaOfState, newestMeta, readMetas, requireRoots } from "./meta.ts";
+import { markedState, metaPages, noteState } from "./mark.ts";
+import {
+  hasCorruptMeta,
+  type Meta,
+  metaCopies,
+  metaOfState,
+  newestMeta,
+  readMetas,
+  requireRoots,
+} from "./meta.ts";
 import type { StoreBytes } from "./tree-page.ts";
 
 /**
@@ -49,22 +57,26 @@ export function readStore(file: StoreFile): LmdbFile {
 
 /**
  * Call it before LMDB opens a store. Returns its checksums, if it has any, and makes their state the
- * one that LMDB opens. That discards a transaction that was never acknowledged, and repairs one
- * corrupt copy of the meta.
+ * one that LMDB opens. That discards a transaction that was never acknowledged, and repairs corrupt
+ * meta pages.
  */
 export function returnToChecksums(directory: string): PageChecksums | undefined {
   const path = join(directory, DATA_FILE);
   const descriptor = openSync(path, "r+");
   try {
-    const file = { ...descriptorBytes(descriptor), path };
+    const file = { ...descriptorBytes(descriptor, path), path };
     const checked = checkedState(file);
+    const write = (bytes: Uint8Array, at: number): void => {
+      writeSync(descriptor, bytes, 0, bytes.length, at);
+    };
+    if (hasCorruptMeta(file)) {
+      write(metaPages(checked?.meta ?? markedState(file)), 0);
+      fdatasyncSync(descriptor);
+    }
     if (checked === undefined) return undefined;
     const { state } = checked.meta;
     const used = [newestMeta(file), readMetas(file).flushed];
     if (!used.every((meta) => meta !== undefined && equalBytes(meta.state, state))) {
-      const write = (bytes: Uint8Array, at: number): void => {
-        writeSync(descriptor, bytes, 0, bytes.length, at);
-      };
       noteState({ write }, checked.meta, () => fdatasyncSync(descriptor));
     }
     return checked.checksums;
@@ -76,18 +88,16 @@ export function returnToChecksums(directory: string): PageChecksums | undefined 
 function checkedState(file: StoreFile): StoredState | undefined {
   const checksums = readChecksums(dirname(file.path));
   if (checksums === undefined) return undefined;
-  const { committed, flushed } = readMetas(file);
-  const meta = [flushed, ...committed].find(
-    (each) => each && equalBytes(each.state, checksums.state),
-  );
-  if (meta === undefined) rejectStaleMetas(file, checksums);
-  if (meta === undefined || hasForeignCommit(file, meta)) return undefined;
+  const metas = metaCopies(file).filter((meta) => meta !== undefined);
+  const meta =
+    metas.find(({ state }) => equalBytes(state, checksums.state)) ?? lostMeta(file, checksums);
+  if (meta === undefined || metas.some((each) => isForeignCommit(file, each, meta)))
+    return undefined;
   return { meta: requireRoots(file, meta), checksums };
 }
 
-/** Whether an earlier release has made exactly one commit after this state. */
-function hasForeignCommit(file: StoreBytes, checked: Meta): boolean {
-  const newest = newestMeta(file);
+/** Whether an earlier release has made exactly one commit after the checked state. */
+function isForeignCommit(file: StoreBytes, newest: Meta, checked: Meta): boolean {
   if (newest.transaction !== checked.transaction + 1) return false;
   // A commit always moves the list of tables; this is a copy with a corrupt number.
   if (newest.main.root === checked.main.root) return false;
@@ -101,15 +111,17 @@ function hasForeignCommit(file: StoreBytes, checked: Meta): boolean {
 }
 
 /**
- * A data file that is older than its checksums may be a copy, or the work of an earlier release. But if
- * it has the pages of their state, a write of a meta was lost, and they have overwritten the older states.
+ * The state of the checksums, if no meta has it because one is corrupt or its write was lost. A data
+ * file that is older than its checksums may also be a copy, or the work of an earlier release; then it
+ * does not have the pages of their state.
  */
-function rejectStaleMetas(file: StoreBytes, checksums: PageChecksums): void {
-  const { transaction, main } = metaOfState(checksums.state);
-  const { root } = main;
+function lostMeta(file: StoreBytes, checksums: PageChecksums): Meta | undefined {
+  const meta = metaOfState(checksums.state);
+  const { root } = meta.main;
   if (root === undefined || !checksums.matches(root, file.read(root * PAGE_BYTES, PAGE_BYTES)))
-    return;
-  // A transaction leaves the state before it intact.
-  if (markedState(file).transaction >= transaction - 1) return;
-  throw corruptPage(0, `is older than the file ${CHECKSUM_FILE} next to it`);
+    return undefined;
+  const newest = Math.max(...metaCopies(file).map((each) => each?.transaction ?? 0));
+  if (hasCorruptMeta(file)) return newest <= meta.transaction + 1 ? meta : undefined;
+  // A transaction leaves the state before it intact, but may overwrite older ones.
+  return markedState(file).transaction >= meta.transaction - 1 ? undefined : meta;
 }

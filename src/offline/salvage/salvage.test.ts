@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { isThorough } from "../../../test/support/harness/thorough.ts";
+import { Compare_CompareTarget, PutRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import { AUTH_KEYS } from "../../api/storage-schema.ts";
+import { WireWriter } from "../../base/wire-writer.ts";
+import { writeRequest } from "../../core/apply/index.ts";
+import { openLmdbBackend, readOnlyBackend, readStore } from "../../core/backend/index.ts";
+import { MvccStore } from "../../core/mvcc/index.ts";
+import { type Entry, EntryType } from "../../core/raft/index.ts";
+import { readRuns, Wal } from "../../core/wal/index.ts";
+import { NodeDisk } from "../../platform/node-disk.ts";
+import { type KeySpan, type Losses, lossLines } from "./losses.ts";
+import { LostKeys } from "./lost-keys.ts";
+import { salvageStore } from "./salvage-store.ts";
+
+const disk = new NodeDisk({ neverSyncs: true });
+const PAGE = 4096;
+const NONE = new Uint8Array(0);
+const VALUE_BYTES = [10, 100, 300, 300, 1500, 5000];
+
+function entryOf(index: number, kind: "put" | "txn", request: Uint8Array): Entry {
+  const writer = new WireWriter();
+  writeRequest(writer, kind, request, { low: index, high: 0 });
+  return { type: EntryType.normal, term: 2, index, data: writer.copy() };
+}
+
+function pairsOf(store: MvccStore): Map<string, { text: string; revision: number }> {
+  const found = store.range(Uint8Array.of(0), Uint8Array.of(0), { revision: 0, limit: 0 });
+  return new Map(
+    (found.kind === "ok" ? found.kvs : []).map(({ key, bytes, modRevision }) => [
+      Buffer.from(key).toString(),
+      { text: Buffer.from(bytes).toString("latin1"), revision: modRevision },
+    ]),
+  );
+}
+
+/** A store with a compaction, and its WAL. After a crash, its index lacks the last third of the rows. */
+async function member(hasCrashed: boolean) {
+  const random = new SeededRandom(1);
+  const folder = tempDir();
+  const [live, directory] = [join(folder, "live"), join(folder, "store")];
+  const backend = await openLmdbBackend(live);
+  const store = new MvccStore(backend);
+  const wal = Wal.create(disk, join(folder, "wal"), Uint8Array.of(8, 1));
+  const entries: Entry[] = [];
+  backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
+  backend.put("authUsers", Buffer.from("root"), Buffer.from("\n\x04root"));
+  for (let step = 1; step <= 300; step++) {
+    const key = Buffer.from(`key${random.intBelow(90)}`);
+    const value = Buffer.alloc(random.pick(VALUE_BYTES), `${step},`);
+    const txn = store.write();
+    if (random.chance(15)) txn.deleteRange(key, NONE);
+    else txn.put(key, value, 0n);
+    txn.end();
+    // The same put with another value has failed.
+    for (const each of [value, Buffer.alloc(value.length, "x")])
+      entries.push(entryOf(entries.length + 1, "put", PutRequest.encode({ key, value: each })));
+    backend.setConsistentIndex(entries.length, 2);
+    if (step !== 200) continue;
+    store.compact(100);
+    backend.wantIndex();
+    await backend.commit();
+    while (store.isCompacting) store.compactStep({ maxOperations: 1000 });
+  }
+  wal.append({ term: 2, vote: 0n, commit: entries.length }, entries);
+  wal.close();
+  await backend.commit();
+  const pairs = pairsOf(store);
+  if (hasCrashed) cpSync(live, directory, { recursive: true });
+  await backend.close();
+  if (!hasCrashed) cpSync(live, directory, { recursive: true });
+  const path = join(directory, "data.mdb");
+  const used = withFile(path, (file) => readStore(file).usedPages());
+  const pages = [...used.keys()].filter((page) => used[page] === 1);
+  const { runs } = readRuns(disk, join(folder, "wal"));
+  return { folder, path, intact: readFileSync(path), pages, pairs, runs };
+}
+
+type Member = Awaited<ReturnType<typeof member>>;
+
+function withFile<T>(path: string, use: (file: ReturnType<NodeDisk["open"]>) => T): T {
+  const file = disk.open(path, "read");
+  try {
+    return use(file);
+  } finally {
+    file.close();
+  }
+}
+
+/** Checks that every key is right or reported, and returns the report. */
+async function salvage(of: Member, bytes: Buffer, stores: string[] = []): Promise<Losses> {
+  const made = join(of.folder, "made");
+  rmSync(made, { recursive: true, force: true });
+  mkdirSync(made);
+  writeFileSync(of.path, bytes);
+  const { losses } = await salvageStore(disk, of.path, { stores, runs: of.runs }, made);
+  const [found, isAuthEnabled] = withFile(join(made, "data.mdb"), (file) => {
+    const backend = readOnlyBackend(file);
+    const store = new MvccStore(backend);
+    new LostKeys(losses).finish(store);
+    return [pairsOf(store), backend.get("auth", AUTH_KEYS.enabled)?.[0]] as const;
+  });
+  const covers = ({ from, to }: KeySpan, key: Buffer): boolean =>
+    (!from || key.compare(from) >= 0) && (!to || key.compare(to) < 0);
+  const unreported = [...new Set([...of.pairs.keys(), ...found.keys()])].filter((name) => {
+    const [key, pair] = [Buffer.from(name), found.get(name)];
+    if (pair?.text === of.pairs.get(name)?.text) return false;
+    if (pair === undefined && losses.keys.some((lost) => key.equals(lost.key))) return false;
+    if (losses.revisions.some(({ last = Infinity }) => (pair?.revision ?? 0) <= last)) return false;
+    return !losses.doubtful.some((span) => covers(span, key));
+  });
+  expect([unreported, isAuthEnabled], lossLines(losses).join("\n")).toEqual([[], 1]);
+  expect(readFileSync(of.path).equals(bytes)).toBe(true);
+  return losses;
+}
+
+const zeroed = (bytes: Buffer, at: number, length: number): Buffer =>
+  Buffer.from(bytes).fill(0, at, at + length);
+const kindOf = ({ intact }: Member, page: number): number => intact[page * PAGE + 18] as number;
+const isRowLeaf = (of: Member, page: number): boolean =>
+  kindOf(of, page) === 2 &&
+  of.intact.subarray(page * PAGE, (page + 1) * PAGE).includes("_\0\0\0\0\0\0\0\0");
+/** The list of tables leads to everything else. */
+const isList = ({ intact }: Member, page: number): boolean =>
+  intact.subarray(page * PAGE, (page + 1) * PAGE).includes("authUsers\0");
+
+describe.each([false, true])("after a crash: %s", (hasCrashed) => {
+  const sample = (of: Member): number[] =>
+    of.pages.filter((page, at) => !isList(of, page) && (isThorough || at % 8 === 0));
+
+  test("a flipped bit loses nothing", async () => {
+    const of = await member(hasCrashed);
+    const random = new SeededRandom(2);
+    for (const page of of.pages.filter((each, at) => isList(of, each) || at % 30 === 0)) {
+      const [bytes, at] = [Buffer.from(of.intact), page * PAGE + random.intBelow(PAGE)];
+      bytes[at] = (bytes[at] as number) ^ 4;
+      expect(lossLines(await salvage(of, bytes))).toEqual([]);
+    }
+  });
+
+  test("after the loss of sectors or pages, every key is right or reported", async () => {
+    const of = await member(hasCrashed);
+    const random = new SeededRandom(3);
+    let lost = 0;
+    for (const page of sample(of)) {
+      const sector = zeroed(of.intact, page * PAGE + 512 * random.intBelow(8), 512);
+      lost += lossLines(await salvage(of, sector)).length;
+      const other = random.pick(sample(of));
+      const both = zeroed(zeroed(of.intact, page * PAGE, PAGE), other * PAGE, PAGE);
+      lost += lossLines(await salvage(of, both)).length;
+    }
+    expect(lost).toBeGreaterThan(0);
+  }, 120_000);
+});
+
+test("a lost leaf costs at most its keys, and a lost branch none", async () => {
+  const of = await member(false);
+  const leaves = of.pages.filter((page) => isRowLeaf(of, page));
+  const reports: Losses[] = [];
+  for (const page of leaves) {
+    const losses = await salvage(of, zeroed(of.intact, page * PAGE, PAGE));
+    expect(losses.doubtful).toEqual([]);
+    expect(losses.keys.length).toBeLessThanOrEqual(of.intact.readUInt16LE(page * PAGE + 20) / 2);
+    reports.push(losses);
+  }
+  // Only for the last leaf, nothing proves that the index has all of its rows.
+  expect(reports.filter(({ revisions }) => revisions.length > 0)).toHaveLength(1);
+  const branches = of.pages.filter((page) => kindOf(of, page) === 1);
+  expect([leaves.length > 5, branches.length > 1]).toEqual([true, true]);
+  for (const page of branches)
+    expect(lossLines(await salvage(of, zeroed(of.intact, page * PAGE, PAGE)))).toEqual([]);
+}, 60_000);
+
+test("a large value is taken from the WAL if its pages confirm it, or from another store", async () => {
+  const of = await member(false);
+  const [name, { text, revision }] = [...of.pairs].find(([, pair]) => pair.text.length > PAGE) ?? [
+    "",
+    { text: "", revision: 0 },
+  ];
+  const at = of.intact.indexOf(text, 0, "latin1");
+  expect(lossLines(await salvage(of, zeroed(of.intact, at + 1000, 512)))).toEqual([]);
+  const without = zeroed(of.intact, at - 24, PAGE);
+  expect(lossLines(await salvage(of, without))).toEqual([
+    `lost: key "${name}" of revision ${revision}`,
+  ]);
+  expect(lossLines(await salvage(of, without, [join(of.folder, "live/data.mdb")]))).toEqual([]);
+});
+
+test("a transaction that compares a lost value puts its keys, and those of later ones, in doubt", () => {
+  const losses: Losses = {
+    keys: [{ key: Buffer.from("lost"), revision: 5 }],
+    doubtful: [],
+    revisions: [],
+    notes: [],
+  };
+  const lost = new LostKeys(losses);
+  const { MOD, VALUE } = Compare_CompareTarget;
+  for (const [key, target, put] of [
+    ["lost", MOD, "a"],
+    ["lost", VALUE, "b"],
+    ["other", MOD, "c"],
+  ] as const) {
+    const compare = [{ key: Buffer.from(key), target }];
+    const success = [{ requestPut: { key: Buffer.from(put) } }];
+    lost.before(entryOf(1, "txn", TxnRequest.encode({ compare, success })));
+  }
+  expect(losses.doubtful.map(({ from }) => Buffer.from(from ?? []).toString())).toEqual(["b", "c"]);
+});
