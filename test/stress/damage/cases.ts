@@ -25,7 +25,7 @@ const FLAGS = [
   "--heartbeat-interval=300",
   "--election-timeout=1500",
   "--scrub-interval=20s",
-  // The WAL soon lacks its first entry, and a new member needs a snapshot.
+  // A member that has rejoined gets a snapshot, and cannot rebuild its store from its WAL.
   "--snapshot-count=20",
   "--snapshot-catchup-entries=10",
 ];
@@ -73,6 +73,8 @@ export function planCase(seed: number, number: number): DamageCase {
 /** The first line of these in the member's log says what found the corruption. */
 const DETECTORS: readonly (readonly [RegExp, string])[] = [
   [/cannot continue.*"wal: /, "the scrubber of the WAL"],
+  [/found corruption in the store/, "the scrubber of the store"],
+  [/a meta page of the store is corrupt/, "the check of the meta pages"],
   [/cannot continue.* is corrupt/, "the running member"],
   [/^ended by SIG(?!KILL|TERM)/, "a crash, then the check of the store"],
   [/it was synced up to/, "the synced end of the WAL"],

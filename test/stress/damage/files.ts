@@ -123,3 +123,12 @@ function damage(file: DiskFile, kind: DamageKind, at: number, other: number, ran
     }
   }
 }
+
+/** Changes so many bytes at each copy of a text in a file. */
+export function overwrite(path: string, text: string, length: number): void {
+  withFile(path, (file) => {
+    const bytes = Buffer.from(file.read(0, file.size()));
+    for (let at = bytes.indexOf(text); at >= 0; at = bytes.indexOf(text, at + 1))
+      file.write(Buffer.alloc(length, "c"), at);
+  });
+}

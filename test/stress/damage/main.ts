@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2] [--reuse-processes]
+// npm run damage -- [--cases 100] [--seed N] [--first 1] [--clusters 2] [--reuse-processes] [--last-copies]
 
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -9,6 +9,7 @@ import { errorText } from "../../../src/base/error-text.ts";
 import { buildThreads } from "../../support/harness/build-threads.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { DamagedCluster, planCase } from "./cases.ts";
+import { LastCopies, type Layout, layouts } from "./last-copies.ts";
 import type { Program } from "./supervised-member.ts";
 
 const { values } = parseArgs({
@@ -17,6 +18,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     first: { type: "string", default: "1" },
     clusters: { type: "string", default: "2" },
+    "last-copies": { type: "boolean", default: false },
     "reuse-processes": { type: "boolean", default: false },
   },
 });
@@ -79,8 +81,35 @@ async function work(): Promise<void> {
   await cluster?.dispose();
 }
 
+/** Runs cases of `last-copies.ts`, on a single member and on a cluster that it keeps for them. */
+async function workOnLastCopies(): Promise<void> {
+  const bySize = new Map<number, LastCopies>();
+  while (next < first + cases && !isInterrupted) {
+    const number = next++;
+    const layout = layouts[number % layouts.length] as Layout;
+    const size = layout === "a single member" ? 1 : 3;
+    const cluster =
+      bySize.get(size) ??
+      (await LastCopies.start(programFor(number), join(directory, `${number}`), size));
+    bySize.set(size, cluster);
+    let result = "FAILED";
+    try {
+      result = await cluster.run(layout, planCase(seed, number).random);
+      console.log(`case ${number}: ${layout}: ${result}`);
+    } catch (error) {
+      total.failures++;
+      console.log(`case ${number}: ${layout}: FAILED: ${errorText(error)}`);
+    }
+    total.cases++;
+    counts.set(`${layout}: ${result}`, (counts.get(`${layout}: ${result}`) ?? 0) + 1);
+  }
+  for (const cluster of bySize.values()) await cluster.dispose();
+}
+
 console.log(`damage: seed ${seed}`);
-await Promise.all(Array.from({ length: clusters }, work));
+await Promise.all(
+  Array.from({ length: clusters }, values["last-copies"] ? workOnLastCopies : work),
+);
 for (const [text, count] of [...counts].sort())
   console.log(`${String(count).padStart(6)}  ${text}`);
 console.log(
