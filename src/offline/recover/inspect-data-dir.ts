@@ -146,7 +146,12 @@ function corruptStore(disk: Disk, path: string): FoundStore[] {
     });
     let gaps = 0;
     for (const table of ETCD_TABLES) reader.each(table, { row: () => {}, gap: () => gaps++ });
-    const needsSalvage = gaps > 0 || reader.correctedPages.length > 0 || !reader.isNewest;
+    // Without checksums, nothing proves that only derived tables are corrupt.
+    const needsSalvage =
+      !reader.checksums.isComplete ||
+      gaps > 0 ||
+      reader.correctedPages.length > 0 ||
+      !reader.isNewest;
     const hasPosition = position.index > 0;
     return { ...position, hasPosition, isCorrupt: true, needsSalvage, mismatch: undefined };
   });

@@ -32,6 +32,8 @@ export function watchStore(assembly: Assembly): Scrubber {
       file: paths.storeFile,
       problem: "",
     };
+    // A start after a crash reads the rows that the index lacks, and would fail at a corrupt one.
+    if (finding.table === "key") backend.wantIndex("paced");
     repair.begin();
   });
   const repaired = (pages: readonly number[]): void => {

@@ -11,6 +11,7 @@ import { listRecords } from "../../../src/core/wal/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import { verifyWal } from "../../../src/offline/wal/verify.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { markRunning } from "../../../src/server/bootstrap/crash-count.ts";
 import { writeMarker } from "../../../src/server/bootstrap/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -70,14 +71,14 @@ test("members that have all reported corruption check their own stores, and star
 const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util recover --salvage.*\n$/;
 
 /** The directory of a single member, in which the value of `k0` is corrupt. */
-async function corruptDataDir(args: readonly string[], signal: NodeJS.Signals): Promise<string> {
+async function corruptDataDir(args: readonly string[]): Promise<string> {
   const dataDir = freshDataDir();
   const flags = ["--snapshot-count=5", "--log-level=info", ...args];
   const server = await startIn(dataDir, { args: flags });
   const client = clientOf(server);
   for (let at = 0; at < 20; at++) await put(client, `k${at}`, `<${at}>`.repeat(2000));
   await server.logged("saved snapshot");
-  await server.kill(signal);
+  await server.kill("SIGTERM");
   pretendPurge(dataDir);
   const { storeFile } = dataPaths(dataDir, undefined);
   const bytes = readFileSync(storeFile);
@@ -94,11 +95,14 @@ async function expectServing(dataDir: string, args: readonly string[]): Promise<
 }
 
 test("a start after a crash finds a corrupt page, and without peers serves the other keys", async () => {
-  await expectServing(await corruptDataDir(["--rejoin"], "SIGKILL"), ["--rejoin"]);
+  const dataDir = await corruptDataDir(["--rejoin"]);
+  // After a real crash the start would need the page, to complete the index.
+  markRunning(new NodeDisk(), dataPaths(dataDir, undefined));
+  await expectServing(dataDir, ["--rejoin"]);
 });
 
 test("without --rejoin, a read of a corrupt page stops the member with the remedy", async () => {
-  const dataDir = await corruptDataDir([], "SIGTERM");
+  const dataDir = await corruptDataDir([]);
   const server = await startIn(dataDir);
   await expect(
     clientOf(server).unary(KVService.range, { key: Buffer.from("k0") }),

@@ -114,7 +114,8 @@ export class SalvageReader {
     const descend = (number: number, height: number, { from, to }: KeyRange): void => {
       const page = this.#load(number, height);
       const kind = height === 1 ? "leaf" : "branch";
-      if (page === undefined) return lose({ kind, from, to, pages: { first: number, count: 1 } });
+      const isUsable = page && (this.checksums.isComplete || isInOrder(page, { from, to }));
+      if (!isUsable) return lose({ kind, from, to, pages: { first: number, count: 1 } });
       if (page.isLeaf) return visit(page);
       for (let at = 0; at < page.count; at++) {
         // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
@@ -199,6 +200,18 @@ function visitRows(leaf: TreePage, visitor: SalvageVisitor): void {
       visitor.gap({ kind: "value", from: key, to: Uint8Array.of(...key, 0), pages });
     }
   }
+}
+
+/** A page without a checksum may have a wrong key, with which no store can be built. */
+function isInOrder(page: TreePage, { from, to }: KeyRange): boolean {
+  let before = from;
+  for (let at = page.isLeaf ? 0 : 1; at < page.count; at++) {
+    const key = page.key(at);
+    if (before && compareBytes(before, key) >= (at === 0 ? 1 : 0)) return false;
+    if (to && compareBytes(key, to) >= 0) return false;
+    before = key;
+  }
+  return true;
 }
 
 /** The one bit without which the page is intact; -1 if there is none. The page is unchanged. */
