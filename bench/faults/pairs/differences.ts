@@ -29,7 +29,10 @@ const PEER_BYTES_FACTOR = 10;
 
 /** Which of the errors in one of these groups a request gets depends on chance. */
 const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
-  ["timeout or leader change", /timed out|deadline exceeded|leader changed|proposal dropped/i],
+  [
+    "timeout or leader change",
+    /timed out|no response in time|deadline exceeded|leader changed|proposal dropped/i,
+  ],
   ["lost connection", /connection (refused|reset|dropped)|error reading from server|\bEOF\b/i],
 ];
 

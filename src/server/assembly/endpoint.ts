@@ -82,7 +82,6 @@ export function buildEndpoint(
   const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
   const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
-  member.diskStall.listeners.add(() => loop.isUnhealthy && watch.sendPositions());
   const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
   const slowRequests = buildSlowRequests(base);
   const { access } = logins;

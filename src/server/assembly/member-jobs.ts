@@ -77,6 +77,7 @@ export function startMember(
     events: (events) => endpoint.fanout.onApplied(events),
     earlyEvents: (events) => endpoint.hub.stage(events),
     turned: () => {
+      endpoint.watch.onTurn(member.loop.store.compactRevision);
       storageVersion.onTurn();
       clusterVersion.onTurn();
       renewals.onTurn();

@@ -201,9 +201,12 @@ export class ServerWatchSession implements WatchSink {
     this.call.resume();
   }
 
-  sendPosition(): void {
-    if (this.call.metadata.get(WANTS_POSITION) === undefined) return;
-    if (this.#stream.laggingCount === 0) this.#control({ watchId: POSITION_WATCH_ID });
+  /** Returns false if that has to wait until all watchers have caught up. */
+  sendPosition(): boolean {
+    if (this.#closed || this.call.metadata.get(WANTS_POSITION) === undefined) return true;
+    if (this.#stream.laggingCount > 0) return false;
+    this.#control({ watchId: POSITION_WATCH_ID });
+    return true;
   }
 
   /** Ends the stream with this status. */

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { describe, expect, it } from "vitest";
+import { POSITION_WATCH_ID, WANTS_POSITION } from "../../../api/watch-position.ts";
 import { NaiveStore } from "../../../core/mvcc/watch/testing/naive-store.ts";
 import { eventRevisions, WatchRig } from "../testing/watch-rig.ts";
 
@@ -173,4 +174,19 @@ describe("progress on request", () => {
     client.progress();
     expect(client.take()).toMatchObject([{ watchId: -1n, header: { revision: 3 } }]);
   });
+});
+
+it("after a compaction, only a stream that has asked gets its position, behind all its events", () => {
+  const rig = new WatchRig();
+  const [asking, other] = [rig.connect({ [WANTS_POSITION]: "true" }), rig.connect()];
+  rig.put("a");
+  for (const client of [asking, other]) client.create("a", { startRevision: 1 });
+  rig.service.onTurn(2);
+  expect(asking.take()).toMatchObject([{ created: true }]);
+  rig.settle();
+  rig.put("b");
+  for (let turn = 0; turn < 2; turn++) rig.service.onTurn(2);
+  const position = { watchId: POSITION_WATCH_ID, header: { revision: 3 } };
+  expect(asking.take()).toMatchObject([{ events: [{}] }, position]);
+  expect(other.take()).toMatchObject([{ created: true }, { events: [{}] }]);
 });

@@ -62,6 +62,8 @@ export class WatchService {
   readonly #context: SessionContext;
   readonly #sessions = new Set<ServerWatchSession>();
   #stopped = false;
+  #compactRevision = 0;
+  #awaitPosition = new Set<ServerWatchSession>();
 
   constructor(options: WatchServiceOptions) {
     const { hub, access, startTimer, observer, wake, random } = options;
@@ -96,9 +98,15 @@ export class WatchService {
     }
   }
 
-  /** Clients are about to move to another member: those that have asked learn where to resume. */
-  sendPositions(): void {
-    for (const session of [...this.#sessions]) session.sendPosition();
+  /** After a compaction, tells the clients that have asked where their watches can resume. */
+  onTurn(compactRevision: number): void {
+    if (compactRevision !== this.#compactRevision) {
+      this.#compactRevision = compactRevision;
+      this.#awaitPosition = new Set(this.#sessions);
+    }
+    if (this.#awaitPosition.size === 0) return;
+    for (const session of this.#awaitPosition)
+      if (session.sendPosition()) this.#awaitPosition.delete(session);
   }
 
   /** The member stops: all streams end, and new ones are refused. */
