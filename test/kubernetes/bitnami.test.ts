@@ -19,7 +19,8 @@ function standIn(): object {
   const container = {
     name: "etcd",
     image: IMAGE,
-    command: ["etcd", "--data-dir=/bitnami/etcd/data"],
+    // With the default cost, a login on a busy node can exceed etcdctl's timeout.
+    command: ["etcd", "--data-dir=/bitnami/etcd/data", "--bcrypt-cost=4"],
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
     volumeMounts: [{ name: "data", mountPath: "/bitnami/etcd" }],
   };
