@@ -227,6 +227,12 @@ test("a slow handshake is not canceled for the attempts that follow it", async (
   expect([slow.puts, openLinks]).toEqual([1, 1]);
 });
 
+test("a failure is reported while another attempt at the same address waits", async () => {
+  const client = clientOf(["only:1"], () => member(dials === 1 ? "frozen" : "refusing"));
+  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 2000 });
+  await Promise.all([expect(put).rejects.toThrow("refused"), vi.advanceTimersByTimeAsync(2000)]);
+});
+
 test("while one endpoint serves, a frozen one gets few attempts", async () => {
   const client = clientOf(["bad:1", "good:1"], (to) =>
     member(to === "bad:1" ? "frozen" : "healthy"),

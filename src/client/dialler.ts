@@ -33,6 +33,8 @@ const PAUSES = {
   /** An earlier attempt still waits, and another endpoint serves the client. */
   spare: [6000, ATTEMPT_TIMEOUT_MS],
 } as const;
+/** A pause has several timers, so that a blocked event loop is not mistaken for a silent server. */
+const PAUSE_STEPS = 5;
 const PAUSE_GROWTH = 1.6;
 /** Each pause varies by this share, so that clients that failed together do not return together. */
 const JITTER = 0.25;
@@ -63,6 +65,8 @@ export interface Demand {
 export class Dialler {
   /** Why the last attempts failed; empty after a success. */
   problem = "";
+  /** An attempt has failed for every address, and the next one is not due. */
+  isFailing = false;
   readonly #options: DiallerOptions;
   readonly #addresses = new EndpointAddresses();
   /** The attempts that wait, oldest first, with their timeouts. */
@@ -85,11 +89,6 @@ export class Dialler {
   /** Whether an attempt still waits for TCP or TLS. */
   get isDialling(): boolean {
     return [...this.#pending.keys()].some(({ hasSocket }) => !hasSocket);
-  }
-
-  /** Every attempt has failed, and the next one is not due. */
-  get isFailing(): boolean {
-    return this.#pending.size === 0 && this.#next !== undefined;
   }
 
   /** Makes attempts until one succeeds, or until `pause` or `stop`. */
@@ -198,11 +197,12 @@ export class Dialler {
       this.#hasServerProblem = !isDialProblem(problem);
     }
     if (this.#addresses.hasUntried) return this.#attempt();
-    if (this.#pending.size > 0) return;
+    if (this.#pending.size > 0 && this.#addresses.hasSeveral) return;
     this.#addresses.endRound();
     this.#hasServerProblem = false;
     this.#pauses.unanswered = 0;
     this.#attemptAfter(pauseMs(problem === undefined ? "unfit" : "refused", this.#pauses.failed++));
+    this.isFailing = true;
     this.#options.onChange();
   }
 
@@ -215,13 +215,18 @@ export class Dialler {
   #attemptAfter(meanMs: number): void {
     this.#clearNext();
     const delayMs = meanMs * (1 + (Math.random() * 2 - 1) * JITTER);
-    this.#next = setTimeout(() => this.#attempt(), delayMs).unref();
+    const wait = (steps: number): void => {
+      const then = (): void => (steps > 1 ? wait(steps - 1) : this.#attempt());
+      this.#next = setTimeout(then, delayMs / PAUSE_STEPS).unref();
+    };
+    wait(PAUSE_STEPS);
   }
 
   #clearNext(): void {
     clearTimeout(this.#next);
     this.#next = undefined;
     this.#isNextSpare = false;
+    this.isFailing = false;
   }
 }
 

@@ -14,6 +14,8 @@ export class EndpointAddresses {
   /** How many addresses the last lookup returned. */
   #count = 0;
   #triedInRound = 0;
+  /** Whether the last answered lookup returned more than one address. */
+  hasSeveral = false;
   #isLookupUnanswered = false;
 
   /** Whether the current round of attempts has not reached every address. */
@@ -39,6 +41,7 @@ export class EndpointAddresses {
     if (rank(next) >= 0) this.#dialled.splice(rank(next), 1);
     if (this.#dialled.push(next.address) > REMEMBERED_MAX) this.#dialled.shift();
     this.#count = found.length;
+    this.hasSeveral = found.length > 1;
     this.#triedInRound++;
     return next;
   }
