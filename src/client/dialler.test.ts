@@ -229,7 +229,7 @@ test("a slow handshake is not canceled for the attempts that follow it", async (
 
 test("a failure is reported while another attempt at the same address waits", async () => {
   const client = clientOf(["only:1"], () => member(dials === 1 ? "frozen" : "refusing"));
-  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 2000 });
+  const put = client.call(KVService.put, {}, { deadlineMs: Date.now() + 2000, failsFast: true });
   await Promise.all([expect(put).rejects.toThrow("refused"), vi.advanceTimersByTimeAsync(2000)]);
 });
 

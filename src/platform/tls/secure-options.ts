@@ -18,7 +18,7 @@ interface ClientFiles {
  */
 export function secureOptions(tls: ClientFiles = {}): ConnectionOptions {
   const given = tls.authorities && authoritiesIn(tls.authorities).map(String);
-  const ca = given ?? clientAuthorities();
+  const ca = given ?? (tls.insecureSkipVerify === true ? undefined : clientAuthorities());
   return {
     allowPartialTrustChain: true,
     rejectUnauthorized: tls.insecureSkipVerify !== true,

@@ -20,14 +20,12 @@ const PLACES = [
 
 /** The certificates of a file, with any label, as Go reads them; what is none is skipped. */
 export function authoritiesIn(file: Uint8Array): X509Certificate[] {
-  return pemBlocks(file).flatMap(({ bytes }) => {
-    try {
-      const certificate = new X509Certificate(bytes);
-      return certificate.raw.length < bytes.length ? [] : [certificate];
-    } catch {
-      return [];
-    }
-  });
+  return pemBlocks(file).flatMap(({ bytes }) => certificateOrNone(bytes));
+}
+
+function certificateOrNone(bytes: Uint8Array): X509Certificate[] {
+  const parsed = orNone(() => [new X509Certificate(bytes)]);
+  return parsed.filter(({ raw }) => raw.length >= bytes.length);
 }
 
 /**
@@ -54,9 +52,15 @@ export function clientAuthorities(environment: Environment = process.env): Buffe
 
 /** As in Go and Node, a file that cannot be read is skipped. */
 function withFiles(authorities: Buffer | undefined, paths: readonly string[]): Buffer | undefined {
-  const read = (path: string) => (statSync(path).isFile() ? authoritiesIn(readFileSync(path)) : []);
-  const added = new Set(paths.flatMap((path) => orNone(() => read(path))).map(String));
-  return added.size === 0 ? authorities : Buffer.from([...added, authorities ?? ""].join(""));
+  if (paths.length === 0) return authorities;
+  const encodedIn = (file: Uint8Array): string[] =>
+    pemBlocks(file).map(({ bytes }) => Buffer.from(bytes).toString("latin1"));
+  const read = (path: string) => (statSync(path).isFile() ? encodedIn(readFileSync(path)) : []);
+  // These files often repeat the system's bundle, and parsing a certificate is slow.
+  const found = new Set(paths.flatMap((path) => orNone(() => read(path))));
+  for (const known of encodedIn(authorities ?? Buffer.of())) found.delete(known);
+  const added = [...found].flatMap((each) => certificateOrNone(Buffer.from(each, "latin1")));
+  return added.length === 0 ? authorities : Buffer.from([...added, authorities ?? ""].join(""));
 }
 
 function orNone<T>(list: () => T[]): T[] {
