@@ -20,7 +20,8 @@ image:
   pullPolicy: IfNotPresent
   pullSecrets: []
 
-# A member sizes its buffers for the memory limit, which must be at least 256Mi.
+# A member sizes its buffers for the memory limit, which must be at least 256Mi. With a bucket and the
+# audit log, set at least 384Mi: their child processes count too, as do 32Mi for the preStop hook.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }
