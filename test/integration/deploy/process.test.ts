@@ -62,6 +62,20 @@ test.each(["etcd", "etcdx", "etcdctl", "etcdutl"])("a copy of %s asks for a link
   expect({ status, stderr }).toEqual({ status: 1, stderr: expect.stringContaining("ln -s") });
 });
 
+test.each([["etcd"], ["etcdx", "server"], ["etcdctl"], ["etcdutl"]])(
+  "the launcher %s runs no start-up file of the shell, and keeps the caller's variables",
+  (name, ...words) => {
+    const home = tempDir();
+    for (const file of [".bashrc", "env"]) writeFileSync(join(home, file), `echo ${file}`);
+    const node = join(home, "node");
+    writeFileSync(node, '#!/bin/sh\necho "$f $n $k $v"', { mode: 0o755 });
+    const shell = { HOME: home, BASH_ENV: join(home, "env"), SSH_CLIENT: "127.0.0.1 1 22" };
+    const own = { f: "1", n: "2", k: "3", v: "4" };
+    const env = { PATH: process.env["PATH"], ETCDX_NODE: node, ...shell, ...own };
+    expect(spawnSync(join(bin, name), words, { env, encoding: "utf8" }).stdout).toBe("1 2 3 4\n");
+  },
+);
+
 test("npm's command keeps its path in the command line", () => {
   const program = join(bin, "portable/etcdx.js");
   const hook = join(tempDir(), "hook.cjs");
