@@ -233,6 +233,25 @@ test("a failure is reported while another attempt at the same address waits", as
   await Promise.all([expect(put).rejects.toThrow("refused"), vi.advanceTimersByTimeAsync(2000)]);
 });
 
+test("an endpoint that ends each connection after its handshake gets few attempts", async () => {
+  const dialer: Transport = (_route, _settings, events) => {
+    dials++;
+    setTimeout(() => {
+      events.onReady();
+      events.onEnd("GOAWAY");
+    }, 1);
+    const start = () => expect.unreachable();
+    return { socket: { bytesRead: 0 } as Socket, setRef: () => {}, destroy: () => {}, start };
+  };
+  const client = new Client({ endpoints: ["a:1"], dialer });
+  onTestFinished(() => client.close());
+  const reading = client.call(KVService.range, {}, { deadlineMs: Date.now() + 2000 }).catch(String);
+  await vi.advanceTimersByTimeAsync(2000);
+  expect(await reading).toContain("deadline exceeded");
+  expect(dials).toBeGreaterThan(5);
+  expect(dials).toBeLessThan(16);
+});
+
 test("while one endpoint serves, a frozen one gets few attempts", async () => {
   const client = clientOf(["bad:1", "good:1"], (to) =>
     member(to === "bad:1" ? "frozen" : "healthy"),

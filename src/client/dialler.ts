@@ -22,6 +22,9 @@ const NEXT_ADDRESS_MS = 250;
 /** While a lease is about to expire, this many attempts start at a fixed interval. */
 const URGENT_ATTEMPTS = 12;
 const URGENT_INTERVAL_MS = 400;
+/** After more than this many links in a row that lasted less than `SHORT_LINK_MS`, each is followed by a pause. */
+const SHORT_LINKS_MAX = 3;
+const SHORT_LINK_MS = 250;
 
 /** The first and the longest pause before the next attempt, in milliseconds. */
 const PAUSES = {
@@ -79,6 +82,8 @@ export class Dialler {
   /** Pauses since the last success, after a failure and after no response. */
   #pauses = { failed: 0, unanswered: 0 };
   #urgentAttempts = 0;
+  #lastFound: { readonly link: MonitoredLink; readonly atMs: number } | undefined;
+  #shortLinks = 0;
   /** Whether `problem` comes from a server that was reached since the last pause after a failure. */
   #hasServerProblem = false;
 
@@ -159,7 +164,7 @@ export class Dialler {
       },
       onEnd: (problem) => {
         if (this.#pending.has(link)) this.#failed(link, problem);
-        else this.#options.onLost(link);
+        else this.#lost(link);
       },
     };
     const link: MonitoredLink = new MonitoredLink(this.#options.open(lookUp, events), () =>
@@ -185,7 +190,19 @@ export class Dialler {
     this.#pending.delete(link);
     this.stop();
     this.problem = "";
+    this.#lastFound = { link, atMs: performance.now() };
     this.#options.onFound(link);
+  }
+
+  /** A proxy that is overloaded or shuts down may complete each handshake, and then send GOAWAY. */
+  #lost(link: MonitoredLink): void {
+    if (this.#lastFound?.link === link) {
+      const isShort = performance.now() - this.#lastFound.atMs < SHORT_LINK_MS;
+      this.#lastFound = undefined;
+      this.#shortLinks = isShort ? this.#shortLinks + 1 : 0;
+      if (this.#shortLinks > SHORT_LINKS_MAX) this.#attemptAfter(SHORT_LINK_MS);
+    }
+    this.#options.onLost(link);
   }
 
   /** @param problem undefined if the member responded, but cannot serve */
