@@ -140,6 +140,9 @@ function connect(to: string | readonly string[] | EtcdServer, given: EtcdOptions
   const options = checkProperties("the client's options", given, OPTIONS, (property, object) => {
     // `grpc.credentials` replaces `tls`.
     const tls = given.tls ?? given.grpc?.credentials;
+    const isEncrypted = endpoints.every((each) => parseEndpoint(each).security === "required");
+    if (isEncrypted && object[property] === true && asksFor(["tls"])(property, object))
+      return false;
     return (
       isPrefix(property, object) ||
       asksFor(["namespace", "tls"], OPTIONS)(property, { ...object, tls })
@@ -183,11 +186,21 @@ function loginOptions({ user, password }: EtcdOptions) {
   return {};
 }
 
+/** Node's `ca` is used, since ignoring it would trust all of the system's CAs, and 0.3.0 accepted it. */
+function withCaAsAuthorities(tls: EtcdTls): EtcdTls {
+  if (!isObject(tls) || tls["authorities"] !== undefined) return tls;
+  const { ca, ...others } = tls;
+  const files: unknown[] = [ca].flat();
+  if (files.length === 0 || files.some((file) => aPem(file) !== undefined)) return tls;
+  warn("`ca` in `tls` should be named `authorities`");
+  return { ...others, authorities: files.map((file) => Buffer.from(file as Pem)).join("\n") };
+}
+
 function tlsOptions(options: EtcdOptions, [first = ""]: readonly string[]) {
   if (!options.tls) return {};
   const tls = checkProperties(
     "`tls`",
-    options.tls,
+    withCaAsAuthorities(options.tls),
     TLS,
     asksFor(["authorities", "verification"], TLS),
   );

@@ -95,6 +95,8 @@ export function asksFor(effects: readonly Effect[], rules: Rules = {}): Misleads
   return (property, object) => {
     const [name, value] = [property.toLowerCase().replace(/[_-]/g, ""), object[property]];
     if (value === null) return false;
+    // The version of a key is an integer; this is a program's, such as "1.2.0".
+    if (name === "version" && typeof value === "string" && /\D/.test(value)) return false;
     const isOpen = (option: string): boolean => !(option in rules) || object[option] === undefined;
     const isAsked = (effect: Effect): boolean => {
       const { option, asks = Boolean }: Request = EFFECTS[effect];
