@@ -38,15 +38,12 @@ async function runPage(command: ServerCommand | undefined): Promise<void> {
   }
 }
 
-const TIMEOUT_MS = 60_000;
-
-test("the examples for Node do what they say", () => runPage(etcdxCommand()), TIMEOUT_MS);
+test("the examples for Node do what they say", () => runPage(etcdxCommand()));
 
 const genuine = genuineCommand();
 test.runIf(orLeftOut(genuine !== undefined, "genuine etcd is not built"))(
   "they do the same with genuine etcd",
   () => runPage(genuine),
-  TIMEOUT_MS,
 );
 
 test("the README's example runs as it is", async () => {
