@@ -161,9 +161,10 @@ export class Lessor {
   // Time, which only a leader measures.
 
   /** This member is running; `areRenewalsWaiting` if it cannot serve those that have arrived. */
-  tick(nowMs: number, areRenewalsWaiting = false): void {
+  tick(nowMs: number, areRenewalsWaiting = false, isSilent = false): void {
     this.#clock.observe(nowMs);
     this.#clock.areRenewalsWaiting = areRenewalsWaiting;
+    this.#clock.isSilent = isSilent;
   }
 
   /**

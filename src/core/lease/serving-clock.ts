@@ -11,6 +11,8 @@ export class ServingClock {
   lostMs = 0;
   /** Whether renewals have arrived that the leader cannot serve. */
   areRenewalsWaiting = false;
+  /** Whether the leader sends no heartbeats, so that it can neither renew nor revoke a lease. */
+  isSilent = false;
   readonly #tickMs: number;
   #seenMs = Number.NaN;
 
@@ -29,6 +31,7 @@ export class ServingClock {
     // Entries carry the time at which their slice began, which may be older.
     if (gapMs < 0) return;
     if (gapMs > BLOCKED_TICKS * this.#tickMs) this.lostMs += gapMs - this.#tickMs;
+    else if (this.isSilent && gapMs > 0) this.lostMs += gapMs;
     else if (this.areRenewalsWaiting && gapMs > 0) this.lostMs += gapMs * (1 - WAITING_RATE);
     this.#seenMs = nowMs;
   }

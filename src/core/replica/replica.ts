@@ -215,10 +215,11 @@ export class Replica<P extends Proposal, R> {
     this.#raft.holdCampaign(this.#stalls.campaignHold);
     if (this.#status.role === "leader") this.#lead();
     this.#memoryLog.dropReplicated(this.appliedIndex, this.confState);
+    const isSilentLeader = this.#status.role === "leader" && this.#isSilent;
     // A silent leader gets no responses, and must not take that for the loss of its quorum.
-    if (this.#status.role !== "leader" || !this.#isSilent) this.#raft.tick();
+    if (!isSilentLeader) this.#raft.tick();
     const renewalTicks = this.#tick - this.#reads.earlyWaitingSinceTick;
-    applier.leases.tick(clock.monotonicMs(), renewalTicks >= electionTicks / 2);
+    applier.leases.tick(clock.monotonicMs(), renewalTicks >= electionTicks / 2, isSilentLeader);
     this.#expire();
   }
 

@@ -176,6 +176,20 @@ test("with one member down, a stalled follower keeps the leader in place", () =>
     await cluster.run(HUNG_MS);
   }));
 
+test("with one member down, a lease outlasts the silence of a stalled leader only if it is renewed", () =>
+  story(3, async (cluster) => {
+    const leader = await cluster.leader();
+    for (const id of [1n, 2n]) await cluster.grant(id, 5);
+    cluster.stop(await cluster.follower());
+    hang(cluster, leader, "stallMs");
+    cluster.write(leader, "a", "1");
+    await cluster.run(HUNG_MS + 500);
+    expect(await renew(cluster, leader, 1n)).toBe(5);
+    await cluster.run(2000);
+    expect(await renew(cluster, leader, 1n)).toBe(5);
+    expect(await renew(cluster, leader, 2n)).not.toBeOneOf([5, "waits"]);
+  }));
+
 test("a stalled store stops a member only when its write buffer is full", () =>
   story(
     3,
