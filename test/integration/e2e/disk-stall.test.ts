@@ -151,31 +151,42 @@ test("a leader whose WAL stalls is replaced; its clients wait, and ours moves", 
   await cluster.sameHash();
 });
 
-test("at a stalled member, a failed Lock or Campaign leaves no key, and takes none from its retry", async () => {
-  const { cluster, stalled, healthy, stall, recover } = await stallingCluster(1);
+test("at a stalled member, a failed Lock or Campaign leaves no key, and takes none from a holder", async () => {
+  const { cluster, server, stalled, healthy, recover } = await stallingCluster(1);
   const [failing, retrying] = [await grant(healthy, 600), await grant(healthy, 600)];
-  await stall();
-  const name = Buffer.from("failed");
-  // The put and the delete each take the request timeout.
-  const [lease, patient] = [failing.ID, { deadlineMs: 30_000 }];
-  const failed = Promise.allSettled([
-    stalled.client.unary(LockService.lock, { name, lease }, patient),
-    stalled.client.unary(ElectionService.campaign, { name: name.subarray(1), lease }, patient),
-  ]);
-  const timeout = { reason: { details: rpcErrors.timeout.message } };
-  expect(await failed).toMatchObject([timeout, timeout]);
+  const holding = await grant(healthy, 600);
   const attached = async (ID: bigint) =>
     (await healthy.client.unary(LeaseService.leaseTimeToLive, { ID, keys: true })).keys;
-  expect(await attached(failing.ID)).toEqual([]);
-
-  const request = { name: Buffer.from("retried"), lease: retrying.ID };
   const abandoned = new GrpcClient(cluster.endpoints[0] ?? "");
-  abandoned.unary(LockService.lock, request).catch(() => {});
-  await expect.poll(() => attached(retrying.ID)).toHaveLength(1);
+  onTestFinished(() => abandoned.close());
+  await abandoned.unary(KVService.range, { key: Buffer.from("applied") });
+  process.kill(server.pid, "SIGUSR2");
+  await server.logged("the disk stands still");
+
+  // The put of this call is the first write that stalls. It and the delete each take the request timeout.
+  const [lease, patient] = [failing.ID, { deadlineMs: 30_000 }];
+  const name = Buffer.from("failed");
+  const first = Promise.allSettled([
+    stalled.client.unary(LockService.lock, { name, lease }, patient),
+  ]);
+  await expect.poll(() => attached(lease)).toHaveLength(1);
+  const held = { name: Buffer.from("held"), lease: holding.ID };
+  const holder = await healthy.client.unary(LockService.lock, held);
+  const retried = { name: Buffer.from("retried"), lease: retrying.ID };
+  abandoned.unary(LockService.lock, retried).catch(() => {});
+  const later = Promise.allSettled([
+    stalled.client.unary(ElectionService.campaign, { name: name.subarray(1), lease }, patient),
+    stalled.client.unary(LockService.lock, held, patient),
+  ]);
+  const { key } = await healthy.client.unary(LockService.lock, retried);
   abandoned.close();
-  const { key } = await healthy.client.unary(LockService.lock, request);
+  const timeout = { reason: { details: rpcErrors.timeout.message } };
+  expect([...(await first), ...(await later)]).toMatchObject([timeout, timeout, timeout]);
+  expect(await attached(lease)).toEqual([]);
+
   await recover();
   // The second write is behind anything that the member has proposed after its recovery.
   for (const each of ["first", "second"]) await put(stalled.client, each);
   expect(await attached(retrying.ID)).toEqual([key]);
+  expect(await attached(holding.ID)).toEqual([holder.key]);
 });

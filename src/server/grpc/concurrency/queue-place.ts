@@ -41,14 +41,19 @@ export async function inQueue<T>(
   { name, lease, value }: Place,
   wait: (joined: Participant) => Promise<T>,
 ): Promise<T> {
+  const key = queueKey(name, lease);
+  // Linearizable: a member that lags would take the key of a lock that the caller holds for a new one.
+  const earlier = await keys.ask(KVService.range, { key, countOnly: true });
   let joined: Participant;
   try {
     joined = await joinQueue(keys.uninterrupted(), name, lease, value);
   } catch (error) {
-    if (isUnavailable(error)) await deleteIfNew(keys, cleanup, queueKey(name, lease));
+    // The put may have been committed.
+    if (isUnavailable(error) && earlier.count === 0 && !keys.isGivenUp)
+      await commit(keys, cleanup, { success: [{ requestDeleteRange: { key } }] }, 1);
     throw error;
   }
-  const { key, revision } = joined;
+  const { revision } = joined;
   const deleteOwn = {
     compare: [createdAt(key, revision)],
     success: [{ requestDeleteRange: { key } }],
@@ -68,15 +73,6 @@ export async function inQueue<T>(
     await commit(keys, cleanup, deleteOwn);
     throw error;
   }
-}
-
-/** The put may have been committed. If this member has the key, an earlier call has created it. */
-async function deleteIfNew(keys: CallerKeys, cleanup: Cleanup, key: Uint8Array): Promise<void> {
-  const found = await cleanup.keys
-    .ask(KVService.range, { key, serializable: true })
-    .catch(() => undefined);
-  if (keys.isGivenUp || found?.kvs.length !== 0) return;
-  await commit(keys, cleanup, { success: [{ requestDeleteRange: { key } }] }, 1);
 }
 
 /** Repeats only while the caller waits: until then it cannot have made its next call. */
