@@ -87,6 +87,15 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect(periods).toEqual([seconds, 30, 30]);
   });
 
+  test.each([
+    [null, true, 31_536_000],
+    [false, false, 180],
+  ])("turn shareProcessNamespace %j into %j, with %i s to stop", async (value, ...expected) => {
+    const { spec } = (await render({ shareProcessNamespace: value }))("StatefulSet")[0].spec
+      .template;
+    expect([spec.shareProcessNamespace, spec.terminationGracePeriodSeconds]).toEqual(expected);
+  });
+
   test("add labels and annotations to the controller's pod", async () => {
     const [labels, annotations] = [{ "sidecar.istio.io/inject": "false" }, { a: "b" }];
     const of = await render({ controller: { podLabels: labels, podAnnotations: annotations } });

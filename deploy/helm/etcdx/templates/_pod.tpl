@@ -15,10 +15,11 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  {{- /* With an old image, only the end of this period kills a server that hangs. */}}
-  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (include "etcdx.oldImage" . | empty | ternary 31536000 180) | int64 }}
+  {{- $isShared := ne (toString .Values.shareProcessNamespace) "false" }}
+  {{- /* With an old image or separate processes, only the end of this period kills a server that hangs. */}}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (include "etcdx.oldImage" . | empty | and $isShared | ternary 31536000 180) | int64 }}
   # Lets the preStop hook kill a server that does not stop, and SIGTERM end a sidecar without a handler.
-  shareProcessNamespace: true
+  shareProcessNamespace: {{ $isShared }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}
   affinity: {{ toJson .Values.affinity }}
