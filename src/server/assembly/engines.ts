@@ -103,7 +103,7 @@ export function buildEngines(
   const timeoutMs = config.requestTimeoutMs;
   const leases = buildLessor(config, backend, observer);
   const alarms = new AlarmSet(backend, { changed: observer.alarmChanged });
-  const quota = new BackendQuota(config.quotaBackendBytes, backend);
+  const quota = new BackendQuota(config.quotaBackendBytes, backend, store);
   // Only entries of etcd 3.4 carry passwords; all others have the hash with them.
   const hash = (password: string) => hashPassword(password, config.bcryptCost);
   const tokens = new SimpleTokens(config.authTokenTtlMs);

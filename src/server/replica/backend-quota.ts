@@ -2,6 +2,7 @@
 
 import type { Space } from "../../base/space.ts";
 import type { SpaceQuota } from "../../core/apply/index.ts";
+import type { MvccStore } from "../../core/mvcc/index.ts";
 
 /** etcd's default quota. */
 export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
@@ -12,6 +13,8 @@ export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
  */
 export const TABLES_BYTES = 24 * 1024;
 
+type Compactions = Pick<MvccStore, "isCompacting" | "isCompactionSuspended">;
+
 /**
  * The quota of this member's store. Space freed by deletions and compactions is reused without a
  * defragmentation, so it counts as free: the quota applies to the size of the rows plus uncommitted
@@ -20,9 +23,15 @@ export const TABLES_BYTES = 24 * 1024;
 export class BackendQuota implements SpaceQuota {
   #bytes: number;
   readonly #backend: { readonly usedBytes: number };
+  readonly #store: Compactions | undefined;
 
   /** `configuredBytes`: 0 for the default, below zero for no quota. */
-  constructor(configuredBytes: number, backend: { readonly usedBytes: number }) {
+  constructor(
+    configuredBytes: number,
+    backend: { readonly usedBytes: number },
+    store?: Compactions,
+  ) {
+    this.#store = store;
     this.#bytes = effectiveBytes(configuredBytes);
     this.#backend = backend;
   }
@@ -48,7 +57,10 @@ export class BackendQuota implements SpaceQuota {
 
   hasRoomFor(cost: number): boolean {
     if (cost === 0 || this.#bytes < 0) return true;
-    return this.#usedBytes + cost < this.#bytes;
+    if (this.#usedBytes + cost < this.#bytes) return true;
+    // Compacted rows that a corrupt store has to keep must not stop the writes of the whole cluster.
+    // `FileWatch` still raises NOSPACE before the disk is full.
+    return this.#store?.isCompactionSuspended === true && this.#store.isCompacting;
   }
 }
 

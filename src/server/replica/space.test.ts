@@ -29,6 +29,15 @@ test("what costs nothing has room in a store that is full, all else needs some l
   expect([full.hasRoomFor(0), full.hasRoomFor(1)]).toEqual([true, false]);
 });
 
+test("the quota does not reject writes while corruption suspends a compaction", () => {
+  const hasRoom = (isCompacting: boolean, isCompactionSuspended: boolean): boolean => {
+    const store = { isCompacting, isCompactionSuspended };
+    return new BackendQuota(1000, { usedBytes: TABLES_BYTES + 5000 }, store).hasRoomFor(1);
+  };
+  expect(hasRoom(true, true)).toBe(true);
+  expect([hasRoom(true, false), hasRoom(false, true)]).toEqual([false, false]);
+});
+
 test("rows count against the quota before they are on disk, and once when they are", async () => {
   const backend = openMemoryBackend(new MemoryDisk());
   const before = backend.usedBytes;
