@@ -71,13 +71,13 @@ export class HashJob {
   constructor(backend: Pick<Backend, "scan">, input: HashInput) {
     this.#backend = backend;
     this.#input = input;
-    this.#release = input.hold();
     const { revision, compactRevision } = input;
     this.#pass = compactRevision >= 0 ? "collect" : "hash";
     const keepsOnlyCurrent = this.#pass === "collect" && input.hasKeys(revision);
     this.#collectTo = keepsOnlyCurrent ? revision : compactRevision;
     const start = this.#pass === "collect" ? input.finishedRevision + 1 : 0;
     this.#from = encodeRevision(Math.max(start, 0), 0, false);
+    this.#release = input.hold();
   }
 
   /** Whether the job has to start again, because its rows would be of two states. */

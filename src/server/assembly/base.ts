@@ -120,7 +120,7 @@ export function buildBase(opened: Opened): MemberBase {
     slices,
     memory,
     load: SharedLoad.create(memory.heldBytesMax),
-    hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
+    hashes: new HashJobs({ replica: member.loop, backend, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     backupStatus: new BackupStatus(),
     timeline: openTimeline(opened, engines),

@@ -107,7 +107,10 @@ test("a single member serves with a corrupt row that no client reads, also after
   const again = await startIn(dataDir, { args });
   expect(await metricsOf(again)).toContain("\netcdx_store_corrupt 1");
   const client = clientOf(again);
+  await expect(hashOf(client, 602)).rejects.toThrow("corrupt cluster");
+  await expect(client.unary(MaintenanceService.hash, {})).rejects.toThrow("corrupt cluster");
   await client.unary(KVService.compact, { revision: 602 });
+  await expect(client.unary(MaintenanceService.defragment, {})).rejects.toThrow("corrupt cluster");
   await put(client, "later", "v");
   expect(await pairOf(client)).toEqual({ value: VALUE, version: 2 });
   await again.kill("SIGTERM");

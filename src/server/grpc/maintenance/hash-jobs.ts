@@ -2,6 +2,7 @@
 
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
+import { type Backend, CorruptionError } from "../../../core/backend/index.ts";
 import type { StoredHash } from "../../../core/mvcc/index.ts";
 import type { ReplicaHandle, Slices } from "../../replica/index.ts";
 import type { MaintenanceTimes, Storage } from "./storage.ts";
@@ -25,6 +26,7 @@ export interface HashWaiter<T> {
 
 export interface HashJobsOptions {
   readonly replica: ReplicaHandle;
+  readonly backend: Pick<Backend, "inspect">;
   readonly storage: Storage;
   readonly slices: Slices;
   readonly clock: Clock;
@@ -43,8 +45,9 @@ export class HashJobs {
   /** The hash of all rows on disk. */
   whole(waiter: HashWaiter<number>): void {
     if (this.#running >= HASH_JOBS_MAX) return waiter.refused(rpcErrors.requestTooManyRequests);
-    this.#running++;
     const { replica, storage, clock, times } = this.#options;
+    if (replica.store.isCompactionSuspended) return waiter.refused(rpcErrors.corrupt);
+    this.#running++;
     // Only rows on disk are hashed, so commit first.
     replica.whenCompacted(() => {
       this.#running--;
@@ -68,7 +71,8 @@ export class HashJobs {
   ofRevision(revision: number, waiter: HashWaiter<StoredHash>): void {
     if (this.#running >= HASH_JOBS_MAX) return waiter.refused(rpcErrors.requestTooManyRequests);
     const { replica, clock, times } = this.#options;
-    const found = replica.store.hashByRevision(revision);
+    const found = this.#unlessCorrupt(() => replica.store.hashByRevision(revision));
+    if (found === undefined) return waiter.refused(rpcErrors.corrupt);
     if (found.kind === "hash") return waiter.done(found);
     if (found.kind !== "job") {
       return waiter.refused(found.kind === "future" ? rpcErrors.futureRev : rpcErrors.compacted);
@@ -91,6 +95,16 @@ export class HashJobs {
     });
   }
 
+  /** A hash reads overwritten values too, and a corrupt one must not stop the member (ADR 54). */
+  #unlessCorrupt<T>(work: () => T): T | undefined {
+    try {
+      return this.#options.backend.inspect(work);
+    } catch (error) {
+      if (error instanceof CorruptionError) return undefined;
+      throw error;
+    }
+  }
+
   #run(
     waiter: Pick<HashWaiter<never>, "isOver" | "refused" | "stopped">,
     job: { step(): boolean; close(): void },
@@ -100,7 +114,14 @@ export class HashJobs {
       if (waiter.isOver) {
         job.close();
         waiter.stopped?.();
-      } else if (!job.step()) return false;
+      } else {
+        const isDone = this.#unlessCorrupt(() => job.step());
+        if (isDone === false) return false;
+        if (isDone === undefined) {
+          job.close();
+          waiter.refused(rpcErrors.corrupt);
+        }
+      }
       this.#running--;
       return true;
     });
