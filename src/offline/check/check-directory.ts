@@ -140,7 +140,11 @@ function tellMissing(
   if (survey?.isWhole !== true || completeLog(disk, survey.directory) === undefined) {
     findings.error(snap, problem, REMEDY_RESTORE);
   } else if (survey.log.snapshots.some(({ index }) => index > 0)) {
-    findings.error(snap, problem, "etcdx rebuilds it from the WAL when it starts; Go etcd cannot");
+    findings.error(
+      snap,
+      problem,
+      `etcdx rebuilds it from the WAL when it starts; for Go etcd, ${REMEDY_RESTORE}`,
+    );
   } else findings.warning(snap, problem, "the member rebuilds it from the WAL when it starts");
 }
 

@@ -327,7 +327,10 @@ describe("a data directory of Go etcd", () => {
       at(DATABASE, (file) => rmSync(file)),
       {
         ...noDirectoryOfDatabase(),
-        check: [3, /d\/member\/snap: the store is missing.*; restore/],
+        check: [
+          3,
+          /d\/member\/snap: the store is missing.*; etcdx rebuilds it .*; for Go etcd, restore/,
+        ],
       },
     ],
     [
