@@ -126,18 +126,20 @@ const kindOf = ({ intact }: Member, page: number): number => intact[page * PAGE 
 const isRowLeaf = (of: Member, page: number): boolean =>
   kindOf(of, page) === 2 &&
   of.intact.subarray(page * PAGE, (page + 1) * PAGE).includes("_\0\0\0\0\0\0\0\0");
-/** The list of tables leads to everything else. */
-const isList = ({ intact }: Member, page: number): boolean =>
-  intact.subarray(page * PAGE, (page + 1) * PAGE).includes("authUsers\0");
+/** Without the list of tables or the position, a salvage reads the state before the last transaction. */
+const isRoot = ({ intact }: Member, page: number): boolean =>
+  ["authUsers\0", "consistent_index"].some((text) =>
+    intact.subarray(page * PAGE, (page + 1) * PAGE).includes(text),
+  );
 
 describe.each([false, true])("after a crash: %s", (hasCrashed) => {
   const sample = (of: Member): number[] =>
-    of.pages.filter((page, at) => !isList(of, page) && (isThorough || at % 8 === 0));
+    of.pages.filter((page, at) => !isRoot(of, page) && (isThorough || at % 8 === 0));
 
   test("a flipped bit loses nothing", async () => {
     const of = await member(hasCrashed);
     const random = new SeededRandom(2);
-    for (const page of of.pages.filter((each, at) => isList(of, each) || at % 30 === 0)) {
+    for (const page of of.pages.filter((each, at) => isRoot(of, each) || at % 30 === 0)) {
       const [bytes, at] = [Buffer.from(of.intact), page * PAGE + random.intBelow(PAGE)];
       bytes[at] = (bytes[at] as number) ^ 4;
       expect(lossLines(await salvage(of, bytes))).toEqual([]);
@@ -156,7 +158,7 @@ describe.each([false, true])("after a crash: %s", (hasCrashed) => {
       lost += lossLines(await salvage(of, both)).length;
     }
     expect(lost).toBeGreaterThan(0);
-  }, 120_000);
+  });
 });
 
 test("a lost leaf costs at most its keys, and a lost branch none", async () => {
@@ -175,7 +177,7 @@ test("a lost leaf costs at most its keys, and a lost branch none", async () => {
   expect([leaves.length > 5, branches.length > 1]).toEqual([true, true]);
   for (const page of branches)
     expect(lossLines(await salvage(of, zeroed(of.intact, page * PAGE, PAGE)))).toEqual([]);
-}, 60_000);
+});
 
 test("a large value is taken from the WAL if its pages confirm it, or from another store", async () => {
   const of = await member(false);

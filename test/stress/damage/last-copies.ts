@@ -108,7 +108,12 @@ export class LastCopies {
       else await this.#corrupt(members, victims, random, done);
       await this.#stopAll(members);
       const report = await this.#recover();
-      if (report === undefined) return "corruption; nothing can be read, and the command says so";
+      if (report === undefined) {
+        // Other corruption leaves the list of tables of one of the last two states.
+        if (!done.some((text) => text.startsWith("data.mdb: to ")))
+          throw new Error("nothing was salvaged of a store that is not truncated");
+        return "truncation; nothing can be read, and the command says so";
+      }
       done.push(report);
       await members[0]?.start(0);
       const found = await cluster.until("recovered member", () => currentPairs(cluster, 0));
