@@ -12,9 +12,9 @@ updateStrategy: RollingUpdate
 # only if a policy demands it: the server is killed after this time, even if that costs the quorum.
 terminationGracePeriodSeconds: 0
 
-# Set false if a sidecar must be process 1, or must not see the server's processes and files. The
-# default grace period is then 180 s, since nothing else kills a server that hangs.
-shareProcessNamespace: true
+# By default true without sidecars, and false with them: a sidecar may need to be process 1, and would see
+# the server's files. With false, the default grace period is 180 s, since nothing else kills a server that hangs.
+shareProcessNamespace: null
 
 image:
   # Built from deploy/Dockerfile.

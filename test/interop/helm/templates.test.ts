@@ -96,6 +96,15 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect([spec.shareProcessNamespace, spec.terminationGracePeriodSeconds]).toEqual(expected);
   });
 
+  test("keep the processes of sidecars separate unless that is set", async () => {
+    const sidecars = [{ name: "logs", image: "logs" }];
+    const isShared = async (values: object) =>
+      (await render({ sidecars, ...values }))("StatefulSet")[0].spec.template.spec
+        .shareProcessNamespace;
+    expect(await isShared({})).toBe(false);
+    expect(await isShared({ shareProcessNamespace: true })).toBe(true);
+  });
+
   test("add labels and annotations to the controller's pod", async () => {
     const [labels, annotations] = [{ "sidecar.istio.io/inject": "false" }, { a: "b" }];
     const of = await render({ controller: { podLabels: labels, podAnnotations: annotations } });

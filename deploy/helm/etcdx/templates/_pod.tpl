@@ -15,7 +15,7 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  {{- $isShared := ne (toString .Values.shareProcessNamespace) "false" }}
+  {{- $isShared := kindIs "bool" .Values.shareProcessNamespace | ternary .Values.shareProcessNamespace (empty .Values.sidecars) }}
   {{- /* With an old image or separate processes, only the end of this period kills a server that hangs. */}}
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (include "etcdx.oldImage" . | empty | and $isShared | ternary 31536000 180) | int64 }}
   # Lets the preStop hook kill a server that does not stop, and SIGTERM end a sidecar without a handler.
