@@ -106,6 +106,19 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is more than 80% full"
           runbook_url: docs/alerts.md#etcddisknearlyfull
+      - alert: EtcdPrefixQuotaNearlyFull
+        expr: max by (job, prefix) (etcdx_prefix_used_bytes / etcdx_prefix_quota_bytes) > 0.8
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.prefix }} in {{ $labels.job }} uses more than 80% of its quota"
+          runbook_url: docs/alerts.md#etcdprefixquotanearlyfull
+      - alert: EtcdQuotaRejectsWrites
+        expr: increase(etcdx_quota_exceeded_requests_total{action="rejected"}[5m]) > 0
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.instance }} rejects writes because of a quota: {{ $labels.rule }}"
+          runbook_url: docs/alerts.md#etcdquotarejectswrites
       - alert: EtcdMemoryNearlyFull
         expr: etcdx_memory_used_bytes / etcdx_memory_limit_bytes > 0.9
         for: 5m

@@ -16,6 +16,10 @@ const RELOADED: ReadonlySet<string> = new Set([
   "max-concurrent-streams",
   "rate-limits",
   "rate-limit-mode",
+  "quota-reserve",
+  "prefix-quotas",
+  "quota-exempt-prefixes",
+  "quota-mode",
   "max-snapshots",
   "max-wals",
 ]);

@@ -47,6 +47,10 @@ export class ProposalQueue<P extends Proposal> {
     return this.#waiting.length - this.#head;
   }
 
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   hasRoomFor(bytes: number): boolean {
     return this.size < PENDING_PROPOSALS_MAX && this.#bytes + bytes <= this.#bytesMax;
   }

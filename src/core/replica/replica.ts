@@ -142,6 +142,10 @@ export class Replica<P extends Proposal, R> {
     return this.#entries.appliedIndex;
   }
 
+  get pendingProposalBytes(): number {
+    return this.#proposals.bytes;
+  }
+
   get pendingProposals(): number {
     return this.#proposals.size;
   }

@@ -48,6 +48,7 @@ import { callTimes, clientRequests } from "./metrics/rare-metrics.ts";
 import { streamMetrics } from "./metrics/stream-metrics.ts";
 import type { Peers } from "./peers.ts";
 import type { ClientServer } from "./ports.ts";
+import { buildQuotas, type Quotas } from "./quotas.ts";
 import { withRateLimits } from "./rate-limits.ts";
 
 const CALLER = "assembly/endpoint.ts";
@@ -57,6 +58,7 @@ export interface ClientEndpoint extends ClientServer {
   readonly grpc: GrpcEndpoint;
   readonly hub: WatchHub;
   readonly fanout: WatchFanout;
+  readonly prefixCounter: Quotas["counter"];
   readonly watch: WatchService;
   readonly keepAlive: LeaseKeepAliveService;
   /** Undefined under etcd's name. */
@@ -89,7 +91,8 @@ export function buildEndpoint(
     ? new ActivityService({ replica: loop, slowRequests, access, clock, timers })
     : undefined;
   const { load } = base;
-  const services = { slowRequests, watch, keepAlive, activity, auditor };
+  const quotas = buildQuotas(base, logins);
+  const services = { slowRequests, quotas, watch, keepAlive, activity, auditor };
   const methods = buildMethods(base, peers, logins, services);
   const front = new Front({
     config,
@@ -117,6 +120,7 @@ export function buildEndpoint(
     },
     hub,
     fanout,
+    prefixCounter: quotas.counter,
     watch,
     keepAlive,
     activity,
@@ -198,6 +202,7 @@ function buildSlowRequests(base: MemberBase): SlowRequests {
 
 interface Services extends Pick<ClientEndpoint, "watch" | "keepAlive" | "activity"> {
   readonly slowRequests: SlowRequests;
+  readonly quotas: Quotas;
   readonly auditor: Auditor | undefined;
 }
 
@@ -206,7 +211,7 @@ function buildMethods(
   base: MemberBase,
   peers: Peers,
   logins: Logins,
-  { slowRequests, watch, keepAlive, activity, auditor }: Services,
+  { slowRequests, quotas, watch, keepAlive, activity, auditor }: Services,
 ): Map<string, Method> {
   const { member, state, metrics, clock, logger } = base;
   const { loop } = member;
@@ -221,7 +226,7 @@ function buildMethods(
   const watching = auditor?.watched(watch.watch) ?? watch.watch;
   const guarded = gate.guarded(
     new Map([
-      ...unaryMethods(base, peers, logins, slowRequests),
+      ...unaryMethods(base, peers, logins, slowRequests, quotas),
       ...streamMethods(base, logins, slowRequests),
       ...unary(activity?.methods() ?? new Map()),
       [WatchDescriptors.watch.path, { kind: "stream", handler: watching }],
@@ -247,6 +252,7 @@ function unaryMethods(
   { leader, changes }: Peers,
   logins: Logins,
   slowRequests: SlowRequests,
+  quotas: Quotas,
 ): Methods {
   const { config, live, engines, member, state, storage, slices, clock, logger } = base;
   const { loop: replica } = member;
@@ -258,6 +264,7 @@ function unaryMethods(
     txnOperationsMax: () => live.current.maxTxnOps,
     slowRequests,
     space,
+    quotas: quotas.check,
     slices,
     disk: {
       diskReads: () => process.resourceUsage().fsRead,

@@ -72,10 +72,17 @@ export function startMember(
     lostEntries: (reason) => writeMarker(disk, assembly.paths, "lost-entries", reason),
     restored: () => {
       follow();
+      endpoint.prefixCounter.onRestored();
       endpoint.fanout.onRestored();
     },
-    events: (events) => endpoint.fanout.onApplied(events),
-    earlyEvents: (events) => endpoint.hub.stage(events),
+    events: (events) => {
+      endpoint.prefixCounter.onApplied(events);
+      endpoint.fanout.onApplied(events);
+    },
+    earlyEvents: (events) => {
+      endpoint.prefixCounter.onApplied(events);
+      endpoint.hub.stage(events);
+    },
     turned: () => {
       endpoint.watch.onTurn(member.loop.store.compactRevision);
       storageVersion.onTurn();

@@ -44,7 +44,13 @@ const goTypes: ReadonlyMap<string, string> = new Map([
 ]);
 
 /** Fields that etcd keeps as lists in the file; everything else is a plain value. */
-const listKeys: ReadonlySet<string> = new Set(["log-outputs", "cipher-suites", "rate-limits"]);
+const listKeys: ReadonlySet<string> = new Set([
+  "log-outputs",
+  "cipher-suites",
+  "rate-limits",
+  "prefix-quotas",
+  "quota-exempt-prefixes",
+]);
 /** Fields of etcd's second, file-only structure; it shows in the error texts. */
 const fileOnlyKeys: ReadonlySet<string> = new Set([
   "listen-peer-urls",

@@ -19,6 +19,7 @@ import {
   switchedOn,
 } from "./feature-gates.ts";
 import { readMemoryLimit } from "./memory-limit.ts";
+import { readQuotaRules } from "./quotas.ts";
 import { readRateLimits } from "./rate-limits.ts";
 import type {
   GrpcKeepalive,
@@ -229,6 +230,7 @@ function readNumbers(settings: Settings) {
     clientThreads: number("client-threads"),
     audit: readAudit(settings),
     rateLimits: readRateLimits(settings),
+    quotaRules: readQuotaRules(settings),
     memoryLimitBytes: readMemoryLimit(settings),
     maxConcurrentStreams: number("max-concurrent-streams"),
     authTokenTtlMs: (number("auth-token-ttl") || AUTH_TOKEN_TTL_S_DEFAULT) * 1000,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { MemberUrl } from "../../cluster-urls/index.ts";
+import type { QuotaRules } from "../../core/quota/index.ts";
 import type { AuditConfig } from "./audit-config.ts";
 import type { BackendTuning } from "./backend-tuning.ts";
 import type { BackupConfig } from "./backup-config.ts";
@@ -186,6 +187,7 @@ export interface ServerConfig {
   /** `--memory-limit`; 0 for that of the cgroup or the machine. */
   readonly memoryLimitBytes: number;
   readonly rateLimits: RateLimitConfig;
+  readonly quotaRules: QuotaRules;
   readonly audit: AuditConfig | undefined;
   /** HTTP/2 streams per client connection. */
   readonly maxConcurrentStreams: number;

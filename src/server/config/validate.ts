@@ -16,6 +16,7 @@ import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./featur
 import { flagTable } from "./flag-table.ts";
 import { readLogRotation } from "./log-rotation.ts";
 import { memoryLimitProblem } from "./memory-limit.ts";
+import { quotaProblem } from "./quotas.ts";
 import { rateLimitProblem } from "./rate-limits.ts";
 import type { LoggingConfig, LogThreshold } from "./server-config.ts";
 import type { Settings } from "./settings.ts";
@@ -140,6 +141,7 @@ export function* settingsProblems(
   yield* found(backupProblem(settings));
   yield* found(memoryLimitProblem(settings));
   yield* found(rateLimitProblem(settings));
+  yield* found(quotaProblem(settings));
   yield* found(auditProblem(settings));
   const prefixes = wildcardPrefixes(settings);
   if (prefixes.length > 0)

@@ -28,6 +28,7 @@ export { timed } from "./interceptors.ts";
 export { readRangeAhead } from "./kv/cold-ranges.ts";
 export { KvService } from "./kv/kv.ts";
 export { deletesLeasedKey } from "./kv/leased-key-delete.ts";
+export { prefixText, QuotaCheck } from "./kv/quota-check.ts";
 export { RangeStreamService } from "./kv/range-stream-service.ts";
 export { SpaceCheck } from "./kv/space-check.ts";
 export type { LeaderLeases, LeaseAnswer } from "./lease/leader-leases.ts";

@@ -1,19 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString } from "../../base/binary-string.ts";
-import { copyBytes } from "../../base/bytes.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { FOLDER_LEVELS, folderCut } from "../../base/folder-sizes.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import { type Backend, etcdValueEnd } from "../../core/backend/index.ts";
-import { KvView, type MvccStore } from "../../core/mvcc/index.ts";
+import type { Backend } from "../../core/backend/index.ts";
+import type { MvccStore } from "../../core/mvcc/index.ts";
+import { PIECE, PIECE_PAUSE_MS, storedRevisions } from "./stored-revisions.ts";
 
 const FOLDERS = 3;
 /** Folders that are counted at a time; beyond it, the smaller half is forgotten. */
 const COUNTED_MAX = 4096;
-/** A piece takes less than a millisecond, and most of the time is left to others. */
-const PIECE = { rows: 500, pairs: 500, bytes: 256 * 1024 };
-const PAUSE_MS = 3;
 const ALL = Uint8Array.of(0);
 
 /** What fills a store, in bytes of keys and values. */
@@ -46,7 +43,7 @@ export async function largestFolders(
         if (before !== undefined) current.set(name, before + key.length + valueBytes);
       }
     }
-    await pause(timers, PAUSE_MS);
+    await pause(timers, PIECE_PAUSE_MS);
   }
   return {
     folders: largest.map(([name, bytes]) =>
@@ -60,25 +57,13 @@ async function storedBytes(backend: Pick<Backend, "scan">, timers: Pick<Timers, 
   let sizes = new Map<string, number>();
   const ranked = (count: number) => [...sizes].sort(([, a], [, b]) => b - a).slice(0, count);
   let totalBytes = 0;
-  for (let next: Uint8Array | undefined = new Uint8Array(0); next !== undefined; ) {
-    const from: Uint8Array = next;
-    const bytesMax = totalBytes + PIECE.bytes;
-    let rows = 0;
-    next = undefined;
-    backend.scan("key", from, undefined, (keys, keyStart, keyEnd, values, start, end) => {
-      if (rows++ >= PIECE.rows || totalBytes >= bytesMax) {
-        next = copyBytes(keys.subarray(keyStart, keyEnd));
-        return false;
-      }
-      const { key, valueBytes } = new KvView(values, start, etcdValueEnd(values, start, end));
-      const bytes = key.length + valueBytes;
-      totalBytes += bytes;
-      for (const name of foldersOf(key)) sizes.set(name, (sizes.get(name) ?? 0) + bytes);
-      return true;
-    });
+  await storedRevisions(backend, timers, ({ key, valueBytes }) => {
+    const bytes = key.length + valueBytes;
+    totalBytes += bytes;
+    for (const name of foldersOf(key)) sizes.set(name, (sizes.get(name) ?? 0) + bytes);
     if (sizes.size > COUNTED_MAX) sizes = new Map(ranked(COUNTED_MAX / 2));
-    await pause(timers, PAUSE_MS);
-  }
+    return true;
+  });
   return { largest: ranked(FOLDERS), totalBytes };
 }
 

@@ -34,6 +34,23 @@ export const runtimeMetrics = {
   etcdx_quota_waiting_writes: gauge(
     "Writes that wait at the quota for a compaction to free space.",
   ),
+  etcdx_quota_reserve_bytes: gauge("The part of the quota that --quota-reserve keeps; 0 for none."),
+  etcdx_quota_exceeded_requests_total: counter(
+    "Writes in the reserve or over a prefix quota, by rule; action is rejected or logged.",
+    ["rule", "action"],
+  ),
+  etcdx_prefix_used_bytes: gauge(
+    "Stored bytes, history included, of the 20 prefixes that are closest to their quotas.",
+    ["prefix"],
+  ),
+  etcdx_prefix_quota_bytes: gauge("The quotas of the prefixes in etcdx_prefix_used_bytes.", [
+    "prefix",
+  ]),
+  etcdx_build_info: gauge("Always 1; the labels have the release of etcdx.", ["version", "commit"]),
+  etcdx_setting_info: gauge("Always 1; a setting that should be the same on all members.", [
+    "name",
+    "value",
+  ]),
   etcdx_store_file_bound_bytes: gauge("Size within which the member keeps the store's file."),
   etcdx_corruption_detected_seconds: gauge(
     "Unix time at which this member last found corruption in one of its files; absent if never.",

@@ -258,6 +258,10 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#replica.isUnhealthy;
   }
 
+  get pendingProposalBytes(): number {
+    return this.#replica.pendingProposalBytes;
+  }
+
   get pendingProposals(): number {
     return this.#replica.pendingProposals;
   }

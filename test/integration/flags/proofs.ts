@@ -49,6 +49,10 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "audit-log-max-size": ["test/integration/audit/files.test.ts", "--audit-log-max-size"],
   "audit-log-max-files": ["test/integration/audit/files.test.ts", "--audit-log-max-size"],
   "rate-limits": ["test/integration/e2e/rate-limits.test.ts", "--rate-limits"],
+  "quota-reserve": ["test/integration/e2e/quotas.test.ts", "--quota-reserve"],
+  "prefix-quotas": ["test/integration/e2e/quotas.test.ts", "--prefix-quotas"],
+  "quota-exempt-prefixes": ["test/integration/e2e/quotas.test.ts", "--quota-exempt-prefixes"],
+  "quota-mode": ["test/integration/e2e/quotas.test.ts", "--quota-mode"],
   "rate-limit-mode": ["test/integration/e2e/rate-limits.test.ts", "--rate-limit-mode"],
   "max-concurrent-streams": [
     "test/integration/hostile/connections.test.ts",

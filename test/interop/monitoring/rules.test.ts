@@ -38,6 +38,9 @@ const HEALTHY: Series = {
   etcdx_store_file_bound_bytes: 200,
   etcdx_disk_used_bytes: 79,
   etcdx_disk_limit_bytes: 100,
+  'etcdx_prefix_used_bytes prefix="/a/"': 79,
+  'etcdx_prefix_quota_bytes prefix="/a/"': 100,
+  'etcdx_quota_exceeded_requests_total action="logged"': "0+1x30",
   etcdx_memory_used_bytes: 89,
   etcdx_memory_limit_bytes: 100,
   'etcdx_certificate_not_after_seconds port="peer"': NOW + 15 * DAY,
@@ -84,6 +87,12 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],
   ["file", { etcd_mvcc_db_total_size_in_bytes: 201 }, "EtcdStoreFileTooLarge"],
   ["disk", { etcdx_disk_used_bytes: 81 }, "EtcdDiskNearlyFull"],
+  ["prefix", { 'etcdx_prefix_used_bytes prefix="/a/"': 81 }, "EtcdPrefixQuotaNearlyFull"],
+  [
+    "rejections",
+    { 'etcdx_quota_exceeded_requests_total action="rejected"': "0+1x30" },
+    "EtcdQuotaRejectsWrites",
+  ],
   ["memory", { etcdx_memory_used_bytes: 91 }, "EtcdMemoryNearlyFull"],
   [
     "certificate",

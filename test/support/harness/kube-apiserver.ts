@@ -52,7 +52,11 @@ export class KubeApiserver {
     });
   }
 
-  static async start(endpoints: readonly string[], dir: string): Promise<KubeApiserver> {
+  static async start(
+    endpoints: readonly string[],
+    dir: string,
+    flags: readonly string[] = [],
+  ): Promise<KubeApiserver> {
     const port = await freePort();
     const [key, publicKey, tokens] = ["sa.key", "sa.pub", "tokens"].map((name) => join(dir, name));
     const pair = generateKeyPairSync("rsa", {
@@ -70,10 +74,15 @@ export class KubeApiserver {
       ...[`--service-account-key-file=${publicKey}`, `--service-account-signing-key-file=${key}`],
       ...["--service-account-issuer=https://test", `--token-auth-file=${tokens}`],
       ...["--authorization-mode=RBAC", "--endpoint-reconciler-type=none"],
+      ...flags,
     ];
     const server = new KubeApiserver(words, port, join(dir, "apiserver.crt"));
     await server.#untilReady();
     return server;
+  }
+
+  get log(): string {
+    return this.#log;
   }
 
   async #untilReady(): Promise<void> {

@@ -16,6 +16,7 @@ import { refuse, type UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
 import type { ColdDisk } from "./cold-ranges.ts";
 import { KvResponder, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-responder.ts";
+import type { QuotaCheck } from "./quota-check.ts";
 import type { SpaceCheck } from "./space-check.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./validate.ts";
 
@@ -25,6 +26,7 @@ export interface KvOptions {
   readonly txnOperationsMax: () => number;
   readonly slowRequests: SlowRequests;
   readonly space: SpaceCheck;
+  readonly quotas?: QuotaCheck;
   readonly slices: Slices;
   readonly disk: ColdDisk;
   readonly access: Access;
@@ -39,6 +41,7 @@ export class KvService {
   readonly #txnOperationsMax: () => number;
   readonly #responder: KvResponder;
   readonly #space: SpaceCheck;
+  readonly #quotas: KvOptions["quotas"];
   readonly #access: Access;
   readonly #deletes: DeleteCheck;
 
@@ -46,6 +49,7 @@ export class KvService {
     this.#replica = options.replica;
     this.#txnOperationsMax = options.txnOperationsMax;
     this.#space = options.space;
+    this.#quotas = options.quotas;
     this.#access = options.access;
     const { replica, slices, access, entryBytesMax: bytesMax = Number.POSITIVE_INFINITY } = options;
     const { until } = options;
@@ -119,7 +123,12 @@ export class KvService {
   /** As in etcd, the space is checked before the request. */
   #propose(call: UnaryCall, prepared: PreparedRequest, messageBytes: number): void {
     const { request } = prepared;
-    if (this.#space.admits(request)) this.#proposeWithRoom(call, prepared, messageBytes);
+    // Validation comes first here, because it bounds the work for a transaction.
+    const rejection = this.#quotas?.isOn
+      ? (checkWrite(request, this.#txnOperationsMax()) ?? this.#quotas.rejection(call, request))
+      : undefined;
+    if (rejection !== undefined) refuse(call, rejection);
+    else if (this.#space.admits(request)) this.#proposeWithRoom(call, prepared, messageBytes);
     else this.#space.wait(call, request, () => this.#proposeWithRoom(call, prepared, messageBytes));
   }
 

@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { RequestOp } from "../../api/gen/etcdserverpb.ts";
+import type { Init } from "../../api/message-codec.ts";
+import { excessOf } from "./admission.ts";
+import { mayBeDeletion } from "./kubernetes-deletion.ts";
+import { PREFIXES_MAX, PrefixUsage } from "./prefix-usage.ts";
+import { matchedLength, type QuotaRules } from "./rules.ts";
+
+const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
+const RULES: QuotaRules = {
+  reserve: { share: 0.1 },
+  prefixes: [
+    { text: "free", pattern: "/t/free/", limit: undefined },
+    { text: "each", pattern: "/t/*/", limit: { share: 0.01 } },
+  ],
+  exempt: ["/t/leases/", "compact"],
+  isEnforced: true,
+};
+const DELETION = '{"metadata":{"deletionTimestamp":"2026"}}';
+
+const put = (key: string, value: string | number = 1, ignoreValue = false) => ({
+  requestPut: {
+    key: bytes(key),
+    value: typeof value === "string" ? bytes(value) : new Uint8Array(value),
+    ignoreValue,
+  },
+});
+
+/** The quota is 100,000 bytes, so each tenant has 1,000. Keys that end in `old` exist. */
+function decide(operation: Init<RequestOp>, tenantBytes: number | undefined, usedBytes = 0) {
+  const usage = new PrefixUsage(RULES);
+  for (const name of ["a", "free", "leases"]) usage.add(bytes(`/t/${name}/k`), tenantBytes || 1);
+  const excess = excessOf([RequestOp.decode(RequestOp.encode(operation))], {
+    rules: RULES,
+    space: { usedBytes, limitBytes: 100_000 },
+    usage: tenantBytes === undefined ? undefined : usage,
+    valueBytes: (key) => (Buffer.from(key).toString().endsWith("old") ? 600 : undefined),
+  });
+  return excess?.kind === "prefix" ? excess.quota.name : (excess?.kind ?? "admitted");
+}
+
+test.each([
+  ["/t/*/", "/t/a/b/c", 5],
+  ["/t/*/", "/t/a", -1],
+  ["/t/", "/t/a/b", 3],
+  ["/r/*.*/*/", "/r/x.y.io/things/ns/a", 17],
+  ["/r/*.*/*/", "/r/pods/a.b/c/", -1],
+  ["/r/*-a/", "/r/b-a-a/k", 9],
+])("the pattern %s matches %s up to %i", (pattern, key, length) => {
+  expect(matchedLength(pattern, bytes(key))).toBe(length);
+});
+
+const txn = (success: Init<RequestOp>[], failure: Init<RequestOp>[] = []) => ({
+  requestTxn: { success, failure },
+});
+
+test.each([
+  ["a put that fits", put("/t/a/k", 494), 500, "admitted"],
+  ["a put that does not", put("/t/a/k", 495), 500, "/t/a/"],
+  ["another tenant", put("/t/b/k", 900), 5000, "admitted"],
+  ["a rule without a limit", put("/t/free/k"), 5000, "admitted"],
+  ["an exempt prefix", put("/t/leases/k"), 5000, "admitted"],
+  ["unknown usage", put("/t/a/k", 5000), undefined, "admitted"],
+  ["a delete", txn([{ requestDeleteRange: { key: bytes("/t/a/k") } }]), 5000, "admitted"],
+  ["ignore_value", put("/t/a/old", 0, true), 500, "/t/a/"],
+  ["nested puts together", txn([put("/t/a/1", 300), txn([], [put("/t/a/2", 300)])]), 500, "/t/a/"],
+  [
+    "a put after the larger branch",
+    txn([txn([], [put("/t/a/1", 300)]), put("/t/a/2", 300)]),
+    500,
+    "/t/a/",
+  ],
+  ["two branches", txn([put("/t/a/1", 300)], [put("/t/a/2", 300)]), 500, "admitted"],
+  ["a deletion", put("/t/a/old", DELETION), 2900, "admitted"],
+  ["a deletion beyond three times the limit", put("/t/a/old", DELETION), 3000, "/t/a/"],
+  ["a create that imitates a deletion", put("/t/a/new", DELETION), 1000, "/t/a/"],
+  ["another update", put("/t/a/old", "{}"), 1000, "/t/a/"],
+])("prefix quotas: %s", (_, operation, tenantBytes, expected) => {
+  expect(decide(operation, tenantBytes)).toBe(expected);
+});
+
+test.each([
+  [put("k", 99), 89_900, "admitted"],
+  [put("k", 100), 89_900, "reserve"],
+  [put("compact_rev_key"), 99_900, "admitted"],
+  [txn([put("compact_rev_key"), put("k")]), 95_000, "reserve"],
+  [put("old", DELETION), 94_000, "admitted"],
+  [put("old", DELETION), 95_000, "reserve"],
+])("the reserve: case %#", (operation, usedBytes, expected) => {
+  expect(decide(operation, 0, usedBytes)).toBe(expected);
+});
+
+test.each([
+  ["k8s\0\x0a\x00\x12\x07\x0a\x05\x0a\x01n\x4a\x00", true],
+  ["k8s\0\x0a\x00\x12\x07\x0a\x03\x0a\x01n\x4a\x00", false],
+  ["k8s\0\x12\x7f", false],
+  ["k8s:enc:aescbc:v1:", true],
+  ['{"data":"\\"deletionTimestamp\\":\\""}', false],
+])("%j may be a deletion: %s", (value, expected) => {
+  expect(mayBeDeletion(bytes(value))).toBe(expected);
+});
+
+test("the number of tracked prefixes is bounded, and the largest stays", () => {
+  const usage = new PrefixUsage(RULES);
+  usage.add(bytes("/t/large/k"), 900);
+  for (let at = 0; at < 2 * PREFIXES_MAX; at++) usage.add(bytes(`/t/${at}/k`), 1);
+  expect([...usage.quotas].length).toBeLessThanOrEqual(PREFIXES_MAX);
+  expect(usage.quotaOf(bytes("/t/large/other"))?.usedBytes).toBe(900);
+});

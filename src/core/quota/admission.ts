@@ -1,0 +1,80 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { PutRequest, RequestOp } from "../../api/gen/etcdserverpb.ts";
+import type { Space } from "../../base/space.ts";
+import { mayBeDeletion } from "./kubernetes-deletion.ts";
+import type { PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
+import { bytesOf, isExempt, type QuotaRules } from "./rules.ts";
+
+/** Deleting writes each object once more, and again for each finalizer but the last. */
+const DELETION_FACTOR = 3;
+/** The part of the reserve that deletions leave to the exempt prefixes. */
+const EXEMPT_SHARE = 0.5;
+
+/** What a member knows when it decides about a write. */
+export interface Admission {
+  readonly rules: QuotaRules;
+  /** Including the writes that this member has proposed. The limit is infinite without a quota. */
+  readonly space: Space;
+  /** Undefined until it has been counted. */
+  readonly usage: PrefixUsage | undefined;
+  /** The size of a key's current value; undefined if the key does not exist. */
+  valueBytes(key: Uint8Array): number | undefined;
+}
+
+export type Excess =
+  | { readonly kind: "reserve" }
+  | { readonly kind: "prefix"; readonly quota: PrefixQuota; readonly limitBytes: number };
+
+/** The first limit that any branch of these operations would exceed. */
+export function excessOf(
+  operations: readonly Pick<RequestOp, "requestPut" | "requestTxn">[],
+  admission: Admission,
+  added: Added = { total: 0, byPrefix: new Map() },
+): Excess | undefined {
+  for (const { requestPut, requestTxn } of operations) {
+    const excess = requestPut && putExcess(requestPut, admission, added);
+    if (excess !== undefined) return excess;
+    if (requestTxn === undefined) continue;
+    const other = { total: added.total, byPrefix: new Map(added.byPrefix) };
+    const nested =
+      excessOf(requestTxn.success, admission, added) ??
+      excessOf(requestTxn.failure, admission, other);
+    if (nested !== undefined) return nested;
+    // Only one branch runs, so the larger one counts.
+    added.total = Math.max(added.total, other.total);
+    for (const [name, bytes] of other.byPrefix)
+      added.byPrefix.set(name, Math.max(bytes, added.byPrefix.get(name) ?? 0));
+  }
+  return undefined;
+}
+
+/** The bytes of the earlier puts of a request. */
+interface Added {
+  total: number;
+  readonly byPrefix: Map<string, number>;
+}
+
+function putExcess(put: PutRequest, admission: Admission, added: Added): Excess | undefined {
+  const { rules, space, usage } = admission;
+  const { key, value, ignoreValue } = put;
+  const bytes = key.length + (ignoreValue ? (admission.valueBytes(key) ?? 0) : value.length);
+  const isDeletion = (): boolean => mayBeDeletion(value) && admission.valueBytes(key) !== undefined;
+
+  const quota = usage?.quotaOf(key);
+  if (quota !== undefined) {
+    const addedBytes = (added.byPrefix.get(quota.name) ?? 0) + bytes;
+    added.byPrefix.set(quota.name, addedBytes);
+    const limitBytes = bytesOf(quota.limit, space.limitBytes);
+    const usedBytes = quota.usedBytes + addedBytes;
+    if (usedBytes > limitBytes && !(usedBytes <= DELETION_FACTOR * limitBytes && isDeletion()))
+      return { kind: "prefix", quota, limitBytes };
+  }
+
+  added.total += bytes;
+  if (rules.reserve === undefined || !Number.isFinite(space.limitBytes)) return undefined;
+  const reserveBytes = bytesOf(rules.reserve, space.limitBytes);
+  const freeBytes = space.limitBytes - space.usedBytes - added.total;
+  if (freeBytes >= reserveBytes || isExempt(rules, key)) return undefined;
+  return freeBytes >= EXEMPT_SHARE * reserveBytes && isDeletion() ? undefined : { kind: "reserve" };
+}

@@ -1,0 +1,6 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** The reserve below the quota, and quotas by prefix: which puts a member proposes (ADR 60). */
+export { type Admission, type Excess, excessOf } from "./admission.ts";
+export { type PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
+export { bytesOf, type Limit, type PrefixRule, type QuotaRules } from "./rules.ts";

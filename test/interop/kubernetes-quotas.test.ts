@@ -1,0 +1,125 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// One custom resource floods the store of a real kube-apiserver.
+
+import { expect, onTestFinished, test } from "vitest";
+import { MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
+import { TestCluster } from "../support/harness/cluster.ts";
+import {
+  hasKubeApiserver,
+  KubeApiserver,
+  type KubeObject,
+} from "../support/harness/kube-apiserver.ts";
+import { orLeftOut } from "../support/harness/left-out.ts";
+import { etcdxCommand, genuineCommand } from "../support/harness/server-command.ts";
+import { tempDir } from "../support/harness/temp-dir.ts";
+
+const etcd = genuineCommand();
+const isHere = orLeftOut(
+  etcd !== undefined && hasKubeApiserver(),
+  "it needs kube-apiserver and etcd",
+);
+
+const THINGS = "/apis/test.example/v1/namespaces/default/things";
+const PODS = "/api/v1/namespaces/default/pods";
+const LEASES = "/apis/coordination.k8s.io/v1/namespaces/default/leases";
+const QUOTA = "--quota-backend-bytes=20000000";
+const FLOOD_MAX = 500;
+const DEFINITION = {
+  metadata: { name: "things.test.example" },
+  spec: {
+    ...{ group: "test.example", scope: "Namespaced", names: { plural: "things", kind: "Thing" } },
+    versions: [
+      {
+        ...{ name: "v1", served: true, storage: true },
+        schema: {
+          openAPIV3Schema: { type: "object", "x-kubernetes-preserve-unknown-fields": true },
+        },
+      },
+    ],
+  },
+};
+
+const thing = (name: string) => ({
+  ...{ apiVersion: "test.example/v1", kind: "Thing", data: { filler: "x".repeat(100_000) } },
+  metadata: { name, finalizers: ["test.example/keep"] },
+});
+
+/** Two etcdx members with these flags serve the API server, and an etcd member follows them. */
+async function start(...flags: string[]) {
+  const ours = etcdxCommand();
+  const argsOf = (at: number) => (at < 2 ? [QUOTA, ...flags] : []);
+  const cluster = await TestCluster.start([ours, ours, etcd ?? ours], tempDir(), { argsOf });
+  onTestFinished(() => cluster.dispose());
+  const often = ["--etcd-compaction-interval=3s", "--disable-admission-plugins=ServiceAccount"];
+  const api = await KubeApiserver.start(cluster.endpoints.slice(0, 2), tempDir(), often);
+  onTestFinished(() => api.stop());
+  await api.call("POST", "/apis/apiextensions.k8s.io/v1/customresourcedefinitions", DEFINITION);
+  await cluster.until("the custom resource", () => api.call("GET", THINGS));
+  let created = 0;
+  const create = async (): Promise<void> => {
+    await api.call("POST", THINGS, thing(`t${created}`));
+    created++;
+  };
+  /** As `kubectl delete` and the resource's controller do. */
+  const deleteThing = async (name: string): Promise<void> => {
+    const marked = await api.call<KubeObject>("DELETE", `${THINGS}/${name}`);
+    await api.call("PUT", `${THINGS}/${name}`, {
+      ...marked,
+      metadata: { ...marked.metadata, finalizers: [] },
+    });
+    await expect(api.call("GET", `${THINGS}/${name}`)).rejects.toThrow("404");
+  };
+  const update = async (count: number): Promise<void> => {
+    const old = await api.call<KubeObject>("GET", `${THINGS}/t0`);
+    await api.call("PUT", `${THINGS}/t0`, { ...old, data: { ...old.data, count: `${count}` } });
+  };
+  const alarms = async () =>
+    (await cluster.ask(0, (client) => client.unary(MaintenanceService.alarm, {}))).alarms;
+  return { cluster, api, create, update, deleteThing, alarms };
+}
+
+async function flood(write: (count: number) => Promise<void>): Promise<void> {
+  for (let count = 0; count < FLOOD_MAX; count++) await write(count);
+}
+
+test.runIf(isHere)(
+  "without a reserve, a full store stops the compactions of Kubernetes",
+  { timeout: 180_000 },
+  async () => {
+    const { api, create, deleteThing, alarms } = await start();
+    await expect(flood(create)).rejects.toThrow("database space exceeded");
+    expect(await alarms()).not.toEqual([]);
+    await expect(deleteThing("t0")).rejects.toThrow("database space exceeded");
+    await expect
+      .poll(() => api.log, { timeout: 30_000 })
+      .toMatch(/compact.*database space exceeded/i);
+  },
+);
+
+test.runIf(isHere).each([
+  ["--prefix-quotas=prefix=/registry/*.*/*/ bytes=25%", "prefix quota exceeded"],
+  ["--quota-reserve=20%", "database space exceeded"],
+])(
+  "with %s, Kubernetes recovers from a flood by itself",
+  { timeout: 180_000 },
+  async (flag, error) => {
+    const { cluster, api, create, update, deleteThing, alarms } = await start(flag);
+    for (const [round, write] of [create, update].entries()) {
+      await expect(flood(write)).rejects.toThrow(error);
+      const metadata = { name: `after-${round}` };
+      await api.call("POST", LEASES, { metadata });
+      // The reserve alone does not tell one resource from another.
+      if (flag.startsWith("--prefix-quotas"))
+        await api.call("POST", PODS, {
+          metadata,
+          spec: { containers: [{ name: "c", image: "none" }] },
+        });
+      for (const at of [1, 2, 3]) await deleteThing(`t${3 * round + at}`);
+      await cluster.until("room for an update", () => update(-1 - round).then(() => true));
+    }
+    expect(await alarms()).toEqual([]);
+    await api.stop();
+    await cluster.sameHash();
+  },
+);
