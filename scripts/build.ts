@@ -137,7 +137,7 @@ const requiredHttp: Plugin = {
 const lazyCommands: Plugin = {
   name: "lazy commands",
   setup: (hooks) => {
-    const filter = /\/src\/commands\/(?:(?:ctl|util)\/|top\.ts)/;
+    const filter = /\/src\/commands\/(?:(?:ctl|util)\/|(?:top|doctor)\.ts)/;
     hooks.onResolve({ filter: /^\./ }, ({ path, importer, resolveDir }) => {
       if (importer.includes("/node_modules/")) return undefined;
       const [file = "", query] = path.split("?");
@@ -170,6 +170,7 @@ async function buildMain(): Promise<Metafile> {
       elsewhere(/\/top\/run\.ts$/, "./top.js"),
       // Only few commands need these, but every start would have to load them.
       elsewhere(/\.\.\/statefulset\/index\.ts$/, "./statefulset.js"),
+      elsewhere(/\.\.\/doctor\/index\.ts$/, "./doctor.js"),
       elsewhere(/\/yaml-text\.ts$/, "./yaml-text.js"),
       elsewhere(/\/spinner\.ts$/, "./spinner.js"),
       elsewhere(/\/fitted-table\.ts$/, "./fitted-table.js"),
@@ -212,6 +213,7 @@ async function buildModules(): Promise<Metafile> {
       "server-programs": "src/commands/server/programs.ts",
       embed: "src/library/embed.ts",
       top: "src/top/run.ts",
+      doctor: "src/doctor/index.ts",
       statefulset: "src/statefulset/index.ts",
       "yaml-text": "src/cli/print/yaml-text.ts",
       spinner: "src/cli/terminal/spinner.ts",

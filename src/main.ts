@@ -44,6 +44,7 @@ async function runTopic(words: readonly string[]): Promise<number> {
   switch (topic) {
     case "ctl":
       return runCtl(rest, false);
+    case "doctor":
     case "top":
       return runCtl(words, false);
     case "server":
@@ -84,7 +85,7 @@ async function runOwn(words: readonly string[]): Promise<number> {
   return runOclif(words);
 }
 
-const TOPICS = ["ctl", "dev", "init", "server", "top", "util"];
+const TOPICS = ["ctl", "dev", "doctor", "init", "server", "top", "util"];
 
 /** Shows where a command is that was called without its topic, or the topic with a similar name. */
 async function unknownTopic(word: string): Promise<number> {
@@ -108,7 +109,8 @@ async function completeWords(verb: string, words: readonly string[]): Promise<nu
   const [topic = "", ...rest] = words;
   if (rest.length > 0 && topic === "ctl") return runCtl([verb, ...rest], false);
   if (rest.length > 0 && topic === "util") return runUtil([verb, ...rest], false);
-  if (rest.length > 0 && topic === "top") return runCtl([verb, ...words], false);
+  if (rest.length > 0 && (topic === "top" || topic === "doctor"))
+    return runCtl([verb, ...words], false);
   const { answerTopics } = await import("./cli/ctl/complete.ts");
   const described = verb === "__complete";
   const typed = rest.length === 0 ? topic : undefined;

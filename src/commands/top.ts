@@ -48,5 +48,6 @@ async function run(call: Call): Promise<number> {
   const allowsChanges = call.values.bool("allow-changes");
   const hasMouse = call.values.bool("mouse");
   const out = (text: string): void => call.terminal.out(text);
-  return runTop({ client, isInteractive: isLive, isJson, allowsChanges, hasMouse, out });
+  const error = (text: string): void => call.terminal.error(text);
+  return runTop({ client, isInteractive: isLive, isJson, allowsChanges, hasMouse, out, error });
 }

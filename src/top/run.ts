@@ -6,6 +6,7 @@ import type { Power } from "./changes.ts";
 import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";
 import { ClusterState } from "./cluster/cluster-state.ts";
+import { problemsOf } from "./cluster/member-advice.ts";
 import { Poll } from "./cluster/poll.ts";
 import { verdictOf } from "./cluster/verdict.ts";
 import { titleRow } from "./frame.ts";
@@ -26,6 +27,8 @@ export interface TopSettings {
   readonly allowsChanges: boolean;
   readonly hasMouse: boolean;
   readonly out: (text: string) => void;
+  /** Gets the advice that follows the text of a state that is printed once. */
+  readonly error?: (text: string) => void;
   /** The first lines of the list of events. */
   readonly notes?: readonly string[];
   /** Ends or starts the process of a member, if it is ours. */
@@ -40,6 +43,7 @@ export async function runTop({
   allowsChanges,
   hasMouse,
   out,
+  error,
   notes = [],
   power,
 }: TopSettings): Promise<number> {
@@ -50,6 +54,8 @@ export async function runTop({
     if (!isInteractive) {
       await poll.round({ isPatient: true });
       out(isJson ? clusterJson(state) : clusterText(state));
+      for (const { member, advice, command } of isJson ? [] : problemsOf(state))
+        error?.(`${member ? `${member.name}: ` : ""}${advice}\n  ${command}\n`);
       return verdictOf(state).word === "WELL" ? 0 : 1;
     }
     const access = {

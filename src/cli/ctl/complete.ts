@@ -15,6 +15,7 @@ interface AnswerOptions {
 const topics: Readonly<Record<string, string>> = {
   ctl: "client (etcdctl)",
   dev: "local cluster for development",
+  doctor: "diagnosis of the cluster",
   init: "certificates and configuration of a cluster",
   server: "server (etcd)",
   top: "live view of the cluster",

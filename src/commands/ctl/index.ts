@@ -3,6 +3,7 @@
 import type { Command, Program } from "../../cli/command.ts";
 import { globalFlags } from "../../cli/flags/global-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
+import { doctor } from "../doctor.ts";
 import { top } from "../top.ts";
 import { alarmDisarm } from "./alarm/disarm.ts";
 import { alarm } from "./alarm/index.ts";
@@ -103,6 +104,7 @@ const commands: readonly Command[] = [
   endpointHashKv,
   moveLeader,
   watch,
+  doctor,
   top,
   version,
   lease,

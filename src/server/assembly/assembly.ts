@@ -12,6 +12,7 @@ import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
 import { collectMetrics } from "./metrics/collect.ts";
 import { collectMemory } from "./metrics/memory-metrics.ts";
+import { collectSettings } from "./metrics/settings.ts";
 import { buildPeers, type Peers } from "./peers.ts";
 import { type CallTraces, callObservers } from "./traces.ts";
 
@@ -63,6 +64,7 @@ export function assemble(
     clock,
     certificateEnds,
   });
+  collectSettings(metrics, base.live);
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
   metrics.collect("etcdx_server_log_dropped_lines_total", () => logger.dropped ?? 0);
   metrics.collect("etcdx_stall_seconds", () => (diskStall.stall?.waitMs ?? 0) / 1000);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ClusterState } from "./cluster-state.ts";
-import { lagOf } from "./member-advice.ts";
-import { countedBytes, type MemberState, type Presence, quotaOf, roleOf } from "./member-state.ts";
+import { MEMBER_STATE } from "./facts.ts";
+import { lagOf, problemsOf } from "./member-advice.ts";
+import { countedBytes, type MemberState, quotaOf, roleOf } from "./member-state.ts";
 import { verdictOf, type Word } from "./verdict.ts";
 
 const STATUS: Readonly<Record<Word, string>> = {
@@ -11,14 +12,6 @@ const STATUS: Readonly<Record<Word, string>> = {
   "NO QUORUM": "no-quorum",
   ASKING: "unknown",
   UNKNOWN: "unknown",
-};
-
-const MEMBER_STATE: Readonly<Record<Presence, string>> = {
-  answers: "up",
-  silent: "down",
-  remote: "unreachable",
-  new: "unstarted",
-  asked: "unknown",
 };
 
 /** The output of `top --once -w json`. Every field is always present; what is unknown is null. */
@@ -37,6 +30,9 @@ export function clusterJson(state: ClusterState): string {
     alarms: state.alarms,
     diverged: state.diverged,
     lastBackup: lastBackupMs === 0 ? null : new Date(lastBackupMs).toISOString(),
+    advice: problemsOf(state).map(({ member, advice, command }) => {
+      return { member: member?.name ?? null, text: advice, command };
+    }),
     members: members.map((member) => memberFields(member, state)),
   };
   return `${JSON.stringify(cluster)}\n`;
@@ -53,6 +49,7 @@ function memberFields(member: MemberState, state: ClusterState) {
     role: roleOf(member) ?? null,
     clientURLs: member.urls,
     version: status?.version ?? null,
+    etcdxVersion: member.measured?.metrics.facts.release ?? null,
     latencyMs: ifKnown(Math.round(member.answerMs * 1000) / 1000),
     entriesBehind: ifKnown(lagOf(member, state.members)),
     usedBytes: ifKnown(countedBytes(member)),

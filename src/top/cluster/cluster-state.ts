@@ -2,12 +2,12 @@
 
 import type { Member, StatusResponse } from "../../api/gen/etcdserverpb.ts";
 import { SpaceWarnings, shareOf } from "../../base/space.ts";
+import { CLOCKS_APART_MS } from "../../core/diagnosis/index.ts";
 import { escapeForTerminal, spanText } from "../text.ts";
 import { EventLog } from "./event-log.ts";
 import { History } from "./history.ts";
 import {
   alarmsIn,
-  CLOCKS_APART_MS,
   countedBytes,
   type MemberState,
   nameOf,

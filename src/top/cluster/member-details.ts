@@ -15,11 +15,13 @@ import type { Metrics } from "./metrics.ts";
 
 const LABEL_WIDTH = 16;
 const OWNERS_SHOWN = 3;
+const PREFIXES_SHOWN = 3;
 
 /** Everything known about one member, one fact per row. */
 export function memberDetails(member: MemberState, state: ClusterState, nowMs: number): Row[] {
   const { status } = member;
   const { disk, memory, lastBackupMs } = member.measured?.metrics ?? {};
+  const { release, prefixes = [] } = member.measured?.metrics.facts ?? {};
   const isUseCounted = member.measured?.metrics.isEtcdx === true;
   const quota = quotaOf(member);
   const ofQuota = quota === undefined ? "" : ` of ${bytesText(quota)}`;
@@ -30,7 +32,10 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
     ["ID", member.id.toString(16)],
     ["Client URLs", escapeForTerminal(member.urls.join(" "))],
     ["Peer URLs", escapeForTerminal(member.peerUrls.join(" "))],
-    ["Version", status && escapeForTerminal(status.version)],
+    [
+      "Version",
+      status && escapeForTerminal(status.version) + (release ? ` (etcdx ${release})` : ""),
+    ],
     [
       "Storage version",
       status?.storageVersion ? escapeForTerminal(status.storageVersion) : undefined,
@@ -41,6 +46,12 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
     ["Database in use", status && bytesText(status.dbSizeInUse) + (isUseCounted ? ofQuota : "")],
     ["Database size", status && bytesText(status.dbSize) + (isUseCounted ? "" : ofQuota)],
     ["Disk", disk && `${bytesText(disk.usedBytes)} of ${bytesText(disk.limitBytes)} in use`],
+    ...prefixes.slice(0, PREFIXES_SHOWN).map(({ prefix, usedBytes, limitBytes }) => {
+      return [
+        "Prefix quota",
+        `${prefix} ${bytesText(usedBytes)} of ${bytesText(limitBytes)}`,
+      ] as const;
+    }),
     ["Memory", memoryText(memory)],
     [
       "Last backup",

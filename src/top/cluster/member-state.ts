@@ -10,9 +10,6 @@ import type { Metrics } from "./metrics.ts";
  */
 export type Presence = "new" | "asked" | "answers" | "remote" | "silent";
 
-/** From this difference on, clocks disagree: members tell the time in whole seconds. */
-export const CLOCKS_APART_MS = 3000;
-
 export interface Measurement {
   readonly atMs: number;
   readonly metrics: Metrics;

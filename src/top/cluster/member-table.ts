@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { LAG_SLOW, QUOTA_SHORT } from "../../core/diagnosis/index.ts";
 import type { Row, Span, Style } from "../row.ts";
 import {
   bytesText,
@@ -11,7 +12,7 @@ import {
   spanText,
   widthOf,
 } from "../text.ts";
-import { LAG_SLOW, lagOf, QUOTA_SHORT } from "./member-advice.ts";
+import { lagOf } from "./member-advice.ts";
 import { countedBytes, type MemberState, quotaOf, roleOf } from "./member-state.ts";
 import { slowestWithin } from "./metrics.ts";
 
@@ -47,6 +48,11 @@ const version: Column = {
   title: "VERSION",
   width: 7,
   cell: ({ status }) => ({ text: escapeForTerminal(status?.version ?? "-") }),
+};
+const release: Column = {
+  title: "ETCDX",
+  width: 7,
+  cell: ({ measured }) => ({ text: measured?.metrics.facts.release ?? "-" }),
 };
 const answer: Column = {
   title: "ANSWER",
@@ -122,7 +128,7 @@ const address: Column = {
 const NARROW: readonly Column[] = [role, answer, behind, quotaShort, alarms];
 const USUAL: readonly Column[] = [role, version, answer, behind, quota, alarms];
 /** Columns added for more width, in this order. */
-const FURTHER: readonly Column[] = [file, diskSync, memberId, address];
+const FURTHER: readonly Column[] = [file, diskSync, release, memberId, address];
 
 function widthTogether(columns: readonly Column[]): number {
   return columns.reduce((sum, { width }) => sum + GAP + width, MARK_WIDTH + NAME_WIDTH) - 1;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Space } from "../../base/space.ts";
+import type { MetricFacts } from "../../core/diagnosis/index.ts";
+import { escapeForTerminal } from "../text.ts";
 
 /** Upper bounds in seconds with the number of observations up to them, ascending. */
 export type Buckets = readonly (readonly [bound: number, count: number])[];
@@ -30,9 +32,14 @@ export interface Metrics {
   readonly diskSyncs: Buckets;
   /** IDs of the connected members; undefined if it reports none. */
   readonly peers: ReadonlySet<bigint> | undefined;
+  /** Their differences between two readings are used. */
+  readonly totals: Readonly<Record<"walSyncs" | "walSyncMs" | "usedBytes", number | undefined>>;
+  /** What only a diagnosis uses. */
+  readonly facts: Omit<MetricFacts, Exclude<keyof Metrics, "facts" | "totals">>;
 }
 
 const PUTS = 'etcd_server_request_duration_seconds_bucket{success="true",type="Put",';
+const SYNCS = "etcd_disk_wal_fsync_duration_seconds";
 const CORRUPTION = /^etcdx_corruption_detected_seconds\{.*\bfile="((?:[^"\\]|\\.)*)"/;
 /** As long as the alert lasts. */
 const CORRUPTION_SHOWN_MS = 86_400_000;
@@ -41,10 +48,10 @@ const PEER = /^etcd_network_active_peers\{.*Remote="([0-9a-f]+)"/;
 
 /** Parses Prometheus' text format. */
 export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
-  const lines = text.split("\n").filter((line) => /^etcdx?_/.test(line));
+  const lines = text.split("\n").filter((line) => /^(etcdx?_|process_start)/.test(line));
   const value = (name: string): number | undefined => {
     const line = lines.find((candidate) => candidate.startsWith(`${name} `));
-    return line === undefined ? undefined : numberIn(line);
+    return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
   };
   const [usedBytes, limitBytes] = [value("etcdx_disk_used_bytes"), value("etcdx_disk_limit_bytes")];
   const puts = value("etcd_mvcc_put_total");
@@ -52,7 +59,15 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     const id = PEER.exec(line)?.[1];
     return id === undefined ? [] : [{ id: BigInt(`0x${id}`), isActive: numberIn(line) > 0 }];
   });
+  const isEtcdx = /^etcdx_/m.test(text);
+  const diskSyncs = bucketsOf(lines, `${SYNCS}_bucket{`);
   return {
+    totals: {
+      walSyncs: value(`${SYNCS}_count`),
+      walSyncMs: inMs(value(`${SYNCS}_sum`)),
+      usedBytes: value(`etcd_mvcc_db_total_size_in_${isEtcdx ? "use_in_" : ""}bytes`),
+    },
+    facts: factsIn(lines, value, diskSyncs),
     writes: puts === undefined ? undefined : puts + (value("etcd_mvcc_delete_total") ?? 0),
     reads: value("etcd_mvcc_range_total"),
     disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
@@ -61,14 +76,70 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     isBackupFailing: value("etcdx_backup_failing") === 1,
     isStalled: (value("etcdx_stall_seconds") ?? 0) > 0,
     corruptFile: corruptFileIn(lines, nowMs),
-    isEtcdx: /^etcdx_/m.test(text),
+    isEtcdx,
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),
-    diskSyncs: bucketsOf(lines, "etcd_disk_wal_fsync_duration_seconds_bucket{"),
+    diskSyncs,
     peers:
       peers.length === 0
         ? undefined
         : new Set(peers.filter(({ isActive }) => isActive).map(({ id }) => id)),
+  };
+}
+
+const inMs = (seconds: number | undefined): number | undefined => seconds && seconds * 1000;
+
+/** The series of a metric: the value of each, and a function for its labels. */
+function seriesOf(lines: readonly string[], name: string) {
+  return lines
+    .filter((line) => line.startsWith(`${name}{`) && Number.isFinite(numberIn(line)))
+    .map((line) => {
+      const labels = new Map(
+        Array.from(line.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g), ([, key, text = ""]) => [
+          key,
+          text,
+        ]),
+      );
+      const label = (key: string): string =>
+        escapeForTerminal(labels.get(key)?.replace(/\\(.)/g, "$1") ?? "");
+      return { label, value: numberIn(line) };
+    });
+}
+
+function factsIn(
+  lines: readonly string[],
+  value: (name: string) => number | undefined,
+  syncs: Buckets,
+): Metrics["facts"] {
+  const series = (name: string) => seriesOf(lines, name);
+  const limits = new Map(
+    series("etcdx_prefix_quota_bytes").map((each) => [each.label("prefix"), each.value]),
+  );
+  return {
+    release: series("etcdx_build_info")[0]?.label("version"),
+    startedMs: inMs(value("process_start_time_seconds")),
+    stallMs: inMs(value("etcdx_stall_seconds")),
+    compactRevision: value("etcd_debugging_mvcc_compact_revision"),
+    reserveBytes: value("etcdx_quota_reserve_bytes"),
+    prefixes: series("etcdx_prefix_used_bytes").flatMap(({ label, value: usedBytes }) => {
+      const limitBytes = limits.get(label("prefix"));
+      return limitBytes === undefined ? [] : { prefix: label("prefix"), usedBytes, limitBytes };
+    }),
+    backupIntervalMs: inMs(value("etcdx_backup_interval_seconds")),
+    bucketLagMs: inMs(value("etcdx_bucket_lag_seconds")),
+    bucketIntervalMs: inMs(value("etcdx_bucket_interval_seconds")),
+    scrubOverdueMs: inMs(value("etcdx_scrub_overdue_seconds")),
+    certificates: series("etcdx_certificate_not_after_seconds").map((each) => ({
+      port: each.label("port"),
+      notAfterMs: each.value * 1000,
+    })),
+    settings: series("etcdx_setting_info").map(({ label }) => ({
+      name: label("name"),
+      value: label("value"),
+    })),
+    walSyncs: syncs
+      .map(([bound, count], at) => ({ ms: bound * 1000, count: count - (syncs[at - 1]?.[1] ?? 0) }))
+      .filter(({ ms }) => Number.isFinite(ms)),
   };
 }
 

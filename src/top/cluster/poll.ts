@@ -47,11 +47,16 @@ export class Poll {
   readonly #addresses = new Map<string, Address>();
   readonly #metrics: MetricsReader;
   #compared = { names: "", atMs: 0, isRunning: false };
+  readonly #compares: boolean;
   #readings = 0;
   #readAtMs = Number.NEGATIVE_INFINITY;
 
-  /** @throws {ClientOptionsError} without endpoints */
-  constructor(state: ClusterState, options: ClientOptions) {
+  /**
+   * @param compares whether to compare the hashes of the members
+   * @throws {ClientOptionsError} without endpoints
+   */
+  constructor(state: ClusterState, options: ClientOptions, { compares = true } = {}) {
+    this.#compares = compares;
     this.#state = state;
     this.#options = options;
     this.#seed = new Client(options);
@@ -96,7 +101,7 @@ export class Poll {
     const asked = this.#askAll();
     await (isPatient ? asked : Promise.race([asked, pause(ROUND_MS)]));
     const measured = this.#measure();
-    const compared = this.#compare();
+    const compared = this.#compares ? this.#compare() : undefined;
     if (isPatient) await Promise.all([measured, compared]);
     this.#state.settle(Date.now());
   }

@@ -3,7 +3,7 @@
 // What the components of a member count in plain fields, under etcd's names. The registry reads it
 // during a scrape.
 
-import { ETCD_VERSION, withoutPatch } from "../../../api/versions.ts";
+import { ETCD_VERSION, ETCDX_COMMIT, ETCDX_VERSION, withoutPatch } from "../../../api/versions.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
 import type { WatchHub } from "../../../core/mvcc/watch/index.ts";
 import type { MemberState } from "../../bootstrap/index.ts";
@@ -116,6 +116,7 @@ export function collectIdentity(
   },
 ): void {
   registry.collectEach("etcd_server_version", (emit) => emit(1, ETCD_VERSION));
+  registry.collectEach("etcdx_build_info", (emit) => emit(1, ETCDX_VERSION, ETCDX_COMMIT));
   // There is no Go here; the actual runtime takes its place.
   registry.collectEach("etcd_server_go_version", (emit) => emit(1, `node${process.version}`));
   registry.collectEach("etcd_server_id", (emit) => emit(1, hexId(identity.memberId)));

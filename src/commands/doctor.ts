@@ -1,0 +1,95 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { writeFile } from "node:fs/promises";
+import { type Call, command } from "../cli/command.ts";
+import { openSession, type Session } from "../cli/connect.ts";
+import { badArguments, CommandFailure, ExitCode } from "../cli/failures/exit-code.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
+import { boolFlag, textFlag } from "../cli/flags/flag.ts";
+import { CtlGroup } from "../cli/help/command-groups.ts";
+import { prefixRange } from "../cli/key-range.ts";
+import { largestPrefixes } from "../cli/keys/largest-prefixes.ts";
+import { withKeys } from "../cli/keys/open-keys.ts";
+import type { Facts, Status } from "../doctor/index.ts";
+
+/** Those of a Nagios plugin. */
+const EXIT_CODES: Readonly<Record<Status, number>> = { ok: 0, warning: 1, critical: 2, unknown: 3 };
+
+export const doctor = command({
+  words: ["doctor"],
+  group: CtlGroup.maintenance,
+  isOwn: true,
+  isTopic: true,
+  summary: "Says what is wrong with a cluster, and what to do",
+  description:
+    "Says what is wrong with a cluster, and what to do. It never writes, and also works on etcd\n" +
+    "and without a quorum.\n\n" +
+    "Exit codes: 0 no problem, 1 warning, 2 critical, 3 a check could not run.",
+  examples: [
+    "doctor --endpoints=10.0.0.1:2379",
+    "doctor --bundle facts.json --html report.html",
+    "doctor --from facts.json -w json",
+  ],
+  synopsis: "doctor [options]",
+  flags: {
+    bundle: textFlag("save the collected facts in this file"),
+    from: textFlag("diagnose the facts in this file of --bundle, without a cluster"),
+    html: textFlag("save the report as one web page in this file"),
+    scan: boolFlag(
+      "also read all keys: find the largest prefixes, and compare the members' hashes",
+    ),
+  },
+  run,
+});
+
+async function run(call: Call): Promise<number> {
+  const { values, terminal } = call;
+  if (call.positional.length > 0)
+    throw badArguments("doctor takes no arguments: --endpoints names members");
+  const [from, scans] = [values.text("from"), values.bool("scan")];
+  if (from !== "" && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
+  const session = await orUnknown(openSession(call));
+  const { format } = session;
+  if (format !== "simple" && format !== "json")
+    throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
+
+  const tools = await import("../doctor/index.ts");
+  // The report itself shows calls that fail or wait.
+  const { onAttemptFailure: _, onWait: __, ...options } = session.options;
+  let facts = await orUnknown(
+    from === "" ? tools.collectFacts(options, scans) : tools.readBundle(from),
+  );
+  if (scans) facts = { ...facts, scan: await scan(call, { ...session, options }) };
+  const diagnosis = tools.diagnose(facts);
+  terminal.out(format === "json" ? tools.reportJson(diagnosis) : tools.reportText(diagnosis));
+
+  const files = {
+    bundle: () => tools.bundleText(facts),
+    html: () => tools.reportHtml(facts, diagnosis),
+  };
+  for (const [flag, content] of Object.entries(files)) {
+    const path = values.text(flag);
+    if (path !== "") await orUnknown(writeFile(path, content()));
+  }
+  return EXIT_CODES[diagnosis.status];
+}
+
+/** A monitoring system would take the usual exit code 1 for a warning about the cluster. */
+async function orUnknown<T>(work: Promise<T>): Promise<T> {
+  try {
+    return await work;
+  } catch (error) {
+    throw new CommandFailure(EXIT_CODES.unknown, failureText(error), { cause: error });
+  }
+}
+
+async function scan(call: Call, session: Session): Promise<Facts["scan"]> {
+  const range = prefixRange("");
+  try {
+    const wanted = { range, revision: 0, snapshot: "" };
+    const prefixes = await withKeys(call, session, wanted, (keys) => largestPrefixes(keys, range));
+    return { problem: "", prefixes };
+  } catch (error) {
+    return { problem: `the keys could not be read: ${failureText(error)}`, prefixes: [] };
+  }
+}

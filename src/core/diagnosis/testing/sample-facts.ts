@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { FACTS_FORMAT, type Facts, factsShape } from "../facts.ts";
+
+export const NOW_MS = 1_800_000_000_000;
+const IDS = ["1", "2", "3"];
+
+/** Three members of etcdx with hourly backups. n1 leads. */
+export function healthyFacts(): Facts {
+  const members = IDS.map((id) => ({
+    ...{ id, name: `n${id}`, isLearner: false, state: "up", problem: "", alarms: [] },
+    peerUrl: `http://10.0.0.${id}:2380`,
+    status: {
+      version: "3.7.4",
+      leader: "1",
+      index: 9,
+      appliedIndex: 9,
+      usedBytes: 1e8,
+      quotaBytes: 1e9,
+      latencyMs: 1,
+    },
+    metrics: {
+      ...{
+        isEtcdx: true,
+        release: "0.4.0",
+        startedMs: 0,
+        clockAheadMs: 0,
+        stallMs: 0,
+        scrubOverdueMs: 0,
+      },
+      ...{ isBackupFailing: false, lastBackupMs: NOW_MS - 1000, backupIntervalMs: 3_600_000 },
+      ...{
+        peers: IDS.filter((other) => other !== id),
+        compactRevision: 5,
+        prefixes: [],
+        certificates: [],
+      },
+      settings: [{ name: "auto-compaction", value: "1h0m0s" }],
+      walSyncs: [{ ms: 1, count: 10 }],
+    },
+    sample: { ms: 3000, walSyncs: 10, walSyncMs: 10, grownBytes: 0 },
+    reads: { ms: [2, 300], failures: 0 },
+  }));
+  const cluster = { atMs: NOW_MS, problem: "", leader: "1", revision: 20_000, certificates: [] };
+  return factsShape({ format: FACTS_FORMAT, ...cluster, members }, "facts");
+}

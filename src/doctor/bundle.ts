@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { createReadStream } from "node:fs";
+import { buffer } from "node:stream/consumers";
+import { ShapeError } from "../base/json-shape.ts";
+import { type Facts, factsShape } from "../core/diagnosis/index.ts";
+
+/** A bundle of five members has about 20 kB. */
+const BUNDLE_BYTES_MAX = 4 * 1024 * 1024;
+
+/** Only the fields of the format, whatever else the object has. */
+export function bundleText(facts: Facts): string {
+  return `${JSON.stringify(factsShape(facts, "bundle"), undefined, 2)}\n`;
+}
+
+/** @throws with the cause if the file cannot be read, or is no bundle */
+export async function readBundle(path: string): Promise<Facts> {
+  const bytes = await buffer(createReadStream(path, { end: BUNDLE_BYTES_MAX }));
+  const wrong = (cause: string): Error =>
+    new Error(`${path} is not a file of this release's \`etcdx doctor --bundle\`: ${cause}`);
+  if (bytes.length > BUNDLE_BYTES_MAX) throw wrong("it is larger than 4 MiB");
+  // Editors and PowerShell add a byte order mark, which the decoder removes, or save as UTF-16.
+  const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
+  try {
+    return factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle");
+  } catch (error) {
+    // The parser's message would quote the file, which may be one with secrets.
+    throw wrong(error instanceof ShapeError ? error.message : "it is not valid JSON");
+  }
+}

@@ -1,0 +1,8 @@
+// SPDX-License-Identifier: Apache-2.0
+
+/** `etcdx doctor`: collects facts, and reports the diagnosis (ADR 61). */
+export { diagnose, type Facts, type Status } from "../core/diagnosis/index.ts";
+export { bundleText, readBundle } from "./bundle.ts";
+export { collectFacts } from "./collect.ts";
+export { reportJson, reportText } from "./report.ts";
+export { reportHtml } from "./report-html.ts";
