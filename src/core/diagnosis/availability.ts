@@ -76,11 +76,14 @@ export const members: Check = function* (facts) {
 const meanSyncMs = ({ sample }: MemberFacts): number =>
   sample?.walSyncs ? (sample.walSyncMs ?? 0) / sample.walSyncs : 0;
 
+const failsReads = ({ reads }: MemberFacts): boolean =>
+  reads !== undefined && reads.failures > 0 && reads.ms.length === 0;
+
 /** Why a member's disk counts as stalled, if it does. etcd does not report that itself. */
-function stallEvidence({ metrics, sample, reads, status }: MemberFacts): string | undefined {
+function stallEvidence(member: MemberFacts): string | undefined {
+  const { metrics, sample, status } = member;
   if (metrics?.stallMs) return `it reports no progress for ${spanText(metrics.stallMs)}`;
-  const failsReads = reads !== undefined && reads.failures > 0 && reads.ms.length === 0;
-  if (metrics?.isEtcdx || !failsReads || sample?.walSyncs !== 0 || !status?.leader)
+  if (metrics?.isEtcdx || !failsReads(member) || sample?.walSyncs !== 0 || !status?.leader)
     return undefined;
   return `it knows a leader, but for ${spanText(sample.ms)} it has synced nothing and served no linearizable read`;
 }
@@ -108,7 +111,7 @@ export const disks: Check = (facts) =>
         ...common,
         severity: "warning",
         summary: "has a slow WAL",
-        evidence: `its last ${member.sample?.walSyncs} syncs took ${millisecondsText(meanSyncMs(member))} on average`,
+        evidence: `its last ${member.sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`,
         advice: "Its disk is slow to sync the WAL. See what else writes to it. On its machine:",
         page: "troubleshooting.md#slow-requests",
       };
@@ -135,7 +138,9 @@ function unconnected(facts: Facts, { id, metrics }: MemberFacts): MemberFacts[] 
 export const links: Check = function* (facts) {
   const leader = facts.members.find(({ id }) => id === facts.leader);
   const isCutOff = (member: MemberFacts): boolean =>
-    leader !== undefined && isUp(member) && member.status?.leader === undefined;
+    leader !== undefined &&
+    isUp(member) &&
+    (member.status?.leader === undefined || (failsReads(member) && !failsReads(leader)));
   const common = { advice: "Check its peer port and its network. From another member:" };
   const page = "troubleshooting.md";
   const voters = facts.members.filter((member) => !member.isLearner || isCutOff(member));
@@ -147,12 +152,13 @@ export const links: Check = function* (facts) {
     const isDelayed = leader !== member && leader && roundTripMs(leader) >= ROUND_TRIP_SLOW_MS;
     const isExplained = isDelayed || hasDiskProblem(member) || (leader && hasDiskProblem(leader));
     if (isCutOff(member) && !hasDiskProblem(member)) {
-      const evidence = `it knows no leader, while ${leader?.name} leads${without && `; ${without}`}`;
+      const sign = member.status?.leader ? "serves no linearizable read" : "knows no leader";
+      const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
       yield { ...found, severity: "critical", summary: "is partitioned", evidence };
     } else if (lost.length > 0) {
       yield { ...found, severity: "warning", summary: "has a broken link", evidence: without };
     } else if (!isExplained && roundTripMs(member) >= ROUND_TRIP_SLOW_MS) {
-      const evidence = `its fastest linearizable read waited ${millisecondsText(roundTripMs(member))} for other members`;
+      const evidence = `its fastest linearizable read waited ${millisecondsText(roundTripMs(member))} for other members; overload has this effect too`;
       yield { ...found, severity: "warning", summary: "has a slow link", evidence };
     } else if (!member.reads?.ms.length)
       yield { unknown: `no linearizable read from ${member.name}` };

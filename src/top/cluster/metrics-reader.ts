@@ -6,8 +6,8 @@ import { httpGet, pagesOf, type TlsOptions } from "../../client/index.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
 
 const WAIT_MS = 3000;
-/** An answer within this time tells the clock to a second. */
-const PROMPT_MS = 500;
+/** A response within this time tells the clock to less than two seconds. */
+const PROMPT_MS = 1500;
 
 /** Reads the metrics of members, over persistent connections. */
 export class MetricsReader {
@@ -49,5 +49,5 @@ function clockOf(date: string | undefined, sentMs: number): Pick<Metrics, "clock
   const nowMs = Date.now();
   const toldMs = Date.parse(date ?? "");
   if (Number.isNaN(toldMs) || nowMs - sentMs > PROMPT_MS) return {};
-  return { clockAheadMs: toldMs - nowMs };
+  return { clockAheadMs: toldMs - (sentMs + nowMs) / 2 };
 }

@@ -40,6 +40,7 @@ export interface Metrics {
 
 const PUTS = 'etcd_server_request_duration_seconds_bucket{success="true",type="Put",';
 const SYNCS = "etcd_disk_wal_fsync_duration_seconds";
+const WRITES = "etcd_disk_wal_write_duration_seconds";
 const CORRUPTION = /^etcdx_corruption_detected_seconds\{.*\bfile="((?:[^"\\]|\\.)*)"/;
 /** As long as the alert lasts. */
 const CORRUPTION_SHOWN_MS = 86_400_000;
@@ -64,7 +65,8 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
   return {
     totals: {
       walSyncs: value(`${SYNCS}_count`),
-      walSyncMs: inMs(value(`${SYNCS}_sum`)),
+      // A disk can delay the write as well as the sync.
+      walSyncMs: inMs((value(`${SYNCS}_sum`) ?? 0) + (value(`${WRITES}_sum`) ?? 0)),
       usedBytes: value(`etcd_mvcc_db_total_size_in_${isEtcdx ? "use_in_" : ""}bytes`),
     },
     facts: factsIn(lines, value, diskSyncs),
