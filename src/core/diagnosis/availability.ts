@@ -69,6 +69,17 @@ export const members: Check = function* (facts) {
         command: isSafe ? `etcdx ctl member replace ${word} ${word} --peer-urls=${url}` : STATUS,
         page: "members.md#replace-a-member",
       };
+    } else if (state === "unreachable" && problem === "timed out") {
+      // etcd counts a peer that hangs as connected.
+      yield {
+        severity: "warning",
+        member,
+        summary: "does not respond",
+        evidence: "its status has timed out, although the other members are connected to it",
+        advice: "It hangs, or a firewall blocks its client URL. On its machine:",
+        command: "ps -C etcd,etcdx -o pid,stat,wchan:32,pcpu,rss",
+        page: "troubleshooting.md",
+      };
     } else if (state !== "up") yield { unknown: `${name} does not respond here: ${problem}` };
   }
 };

@@ -41,6 +41,7 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["critical n2 has a stalled disk", factsWith([{}, { metrics: { stallMs: 4000 } }])],
   ["warning n2 has a slow WAL", factsWith([{}, { ...SLOW_WAL, ...SLOW_READS }])],
   ["critical n2 is partitioned", factsWith([{}, { reads: FAILED_READS }])],
+  ["warning n2 does not respond", factsWith([{}, { state: "unreachable", problem: "timed out" }])],
   ["warning n2 has a slow link", factsWith([{}, SLOW_READS])],
   ["warning n1 has a slow link", factsWith(all(SLOW_READS))],
   [
