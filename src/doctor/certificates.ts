@@ -10,6 +10,7 @@ import { connect, type TLSSocket } from "node:tls";
 import { escapeForTerminal } from "../base/terminal-text.ts";
 import { pagesOf, type TlsOptions } from "../client/index.ts";
 import type { CertificateFacts } from "../core/diagnosis/index.ts";
+import { socketLookup } from "../platform/name-resolver.ts";
 
 const HANDSHAKE_MS = 2000;
 /** More than that is a bundle of public CAs, which nearly always has an expired one. */
@@ -59,7 +60,12 @@ export async function presentedCertificate(
   const unknown = [{ source, subject: "", notAfterMs: undefined }];
   let socket: TLSSocket | undefined;
   try {
-    socket = connect({ ...target, ...identity, rejectUnauthorized: false }).on("error", () => {});
+    socket = connect({
+      ...target,
+      ...identity,
+      lookup: socketLookup,
+      rejectUnauthorized: false,
+    }).on("error", () => {});
     await once(socket, "secureConnect", { signal: AbortSignal.timeout(HANDSHAKE_MS) });
     const presented = socket.getPeerX509Certificate();
     return presented === undefined ? unknown : [factsOf(source, presented)];

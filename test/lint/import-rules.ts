@@ -221,7 +221,7 @@ export const importRules: readonly ImportRule[] = [
     "base",
   ),
   rule("commands/util/statefulset", "statefulset", "cli", "offline", "base"),
-  rule("doctor", "top/cluster", "core/diagnosis", "client", "api", "base"),
+  rule("doctor", "top/cluster", "core/diagnosis", "client", "platform", "api", "base"),
   rule("commands/top.ts", "cli", "top"),
   rule("commands/doctor.ts", "cli", "doctor"),
   rule("commands/init", "cli", "platform", "base"),

@@ -17,6 +17,8 @@ export const CLOCKS_APART_MS = 3000;
 const WAL_SYNC_SLOW_MS = 50;
 /** The default heartbeat interval. */
 const ROUND_TRIP_SLOW_MS = 100;
+/** By how much a member's reads must be slower than those of all others to show a slow disk. */
+const READ_SLOW_FACTOR = 5;
 const STATUS = "etcdx ctl endpoint status --cluster -w table";
 
 export const quorum: Check = function* (facts) {
@@ -102,10 +104,28 @@ function stallEvidence(member: MemberFacts): string | undefined {
 const hasDiskProblem = (member: MemberFacts): boolean =>
   stallEvidence(member) !== undefined || meanSyncMs(member) >= WAL_SYNC_SLOW_MS;
 
+function medianReadMs({ reads }: MemberFacts): number {
+  const sorted = [...(reads?.ms ?? [])].sort((a, b) => a - b);
+  return sorted[Math.floor(sorted.length / 2)] ?? 0;
+}
+
+/** Why a member's WAL counts as slow, if it does. */
+function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string | undefined {
+  const { sample, metrics } = member;
+  if (meanSyncMs(member) >= WAL_SYNC_SLOW_MS)
+    return `its last ${sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`;
+  // etcd does not measure all of its writes. Unlike a slow link, they delay only some of the reads.
+  const others = all.filter((other) => other !== member).map(medianReadMs);
+  const limitMs = Math.max(ROUND_TRIP_SLOW_MS, READ_SLOW_FACTOR * Math.max(0, ...others));
+  if (metrics?.isEtcdx || !sample?.walSyncs || others.length === 0) return undefined;
+  if (medianReadMs(member) < limitMs || roundTripMs(member) >= ROUND_TRIP_SLOW_MS) return undefined;
+  return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
+}
+
 export const disks: Check = (facts) =>
   eachWith(facts.members, "metrics", function* (member, { walSyncs }) {
     const common = { member, command: "iostat -x 1" };
-    const evidence = stallEvidence(member);
+    const [evidence, slowness] = [stallEvidence(member), slowWalEvidence(member, facts)];
     if (evidence !== undefined) {
       const advice = "Its disk is stalled; its server log has the details. On its machine:";
       const page = "troubleshooting.md#a-stalled-disk";
@@ -117,12 +137,12 @@ export const disks: Check = (facts) =>
         advice,
         page,
       };
-    } else if (hasDiskProblem(member)) {
+    } else if (slowness !== undefined) {
       yield {
         ...common,
         severity: "warning",
         summary: "has a slow WAL",
-        evidence: `its last ${member.sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`,
+        evidence: slowness,
         advice: "Its disk is slow to sync the WAL. See what else writes to it. On its machine:",
         page: "troubleshooting.md#slow-requests",
       };

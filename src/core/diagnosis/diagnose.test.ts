@@ -42,6 +42,12 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["warning n2 has a slow WAL", factsWith([{}, { ...SLOW_WAL, ...SLOW_READS }])],
   ["critical n2 is partitioned", factsWith([{}, { reads: FAILED_READS }])],
   ["warning n2 does not respond", factsWith([{}, { state: "unreachable", problem: "timed out" }])],
+  [
+    "warning n2 has a slow WAL",
+    factsWith(
+      [2, 300, 3].map((ms) => ({ metrics: ETCD, reads: { ms: [1, ms, ms], failures: 0 } })),
+    ),
+  ],
   ["warning n2 has a slow link", factsWith([{}, SLOW_READS])],
   ["warning n1 has a slow link", factsWith(all(SLOW_READS))],
   [

@@ -51,12 +51,12 @@ export const alarms: Check = function* (facts) {
     }
     if (!names.includes("NOSPACE")) continue;
     const usage = status?.quotaBytes ? `; ${usageText(status.usedBytes, status.quotaBytes)}` : "";
-    const after = isEtcd(member) ? "defrag and alarm disarm" : "alarm disarm";
-    const advice = `Its quota is used up. Delete keys if necessary, compact, then run ${after}:`;
+    const advice = "Its quota is used up. Compact the history, and delete keys if necessary:";
+    const after = `afterwards it needs ${isEtcd(member) ? "defrag and " : ""}alarm disarm`;
     yield {
       ...common,
       summary: "has a full store, and the cluster rejects writes",
-      evidence: `alarm NOSPACE${usage}`,
+      evidence: `alarm NOSPACE${usage}; ${after}`,
       ...ifCommits(facts, advice, COMPACT),
       page: FULL_PAGE,
     };

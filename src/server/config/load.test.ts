@@ -51,6 +51,7 @@ test("every option of the reference is in the table once, with its variable", ()
     "memory-limit",
     "rate-limits",
     "rate-limit-mode",
+    ...["quota-reserve", "prefix-quotas", "quota-exempt-prefixes", "quota-mode"],
   ];
   for (const name of [...own, ...backups, ...archive, ...limits]) names.delete(name);
   for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
