@@ -24,5 +24,5 @@ export const BUCKET_URL_ADVICE =
 
 /** Hides what precedes the `@` in the URLs of a text. */
 export function withoutCredentials(text: string): string {
-  return text.replace(/\/\/[^\s/]*:\S*@/g, "//***@");
+  return text.replace(/\/\/[^\s/]*(?::\S*)?@/g, "//***@");
 }
