@@ -158,3 +158,9 @@ test("etcd 3.4 is not ready for a rolling migration, and 3.5 is", () => {
   expect(summaryOf("3.4.30")).toContain("is not ready");
   expect(summaryOf("3.5.21")).toContain("is ready");
 });
+
+test("a member that has not started does not make etcd pass the checks of etcdx", () => {
+  const facts = factsWith([{ metrics: ETCD }, { metrics: ETCD }, { state: "unstarted" }]);
+  const skipped = diagnose(facts).checks.filter(({ status }) => status === "skipped");
+  expect(skipped.map(({ check }) => check)).toEqual(expect.arrayContaining(["scrubs", "backups"]));
+});

@@ -24,6 +24,8 @@ const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
 const usageText = (usedBytes: number, limitBytes: number): string =>
   `${bytesText(usedBytes)} of ${bytesText(limitBytes)}`;
 const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
+const mayBeEtcdx = (member: MemberFacts): boolean =>
+  !isEtcd(member) && member.state !== "unstarted";
 
 /** Without a quorum, only the sizes can be shown. */
 const ifCommits = (facts: Facts, advice: string, command: string) =>
@@ -151,7 +153,7 @@ export const prefixes: Check = function* (facts) {
 };
 
 export const backups: Check = function* (facts) {
-  const ours = facts.members.filter((member) => !isEtcd(member));
+  const ours = facts.members.filter(mayBeEtcdx);
   if (ours.length === 0) return yield { skipped: "etcd does not schedule backups" };
   const known = ours.flatMap(({ metrics }) => metrics ?? []);
   const page = "backup.md#scheduled-backups";
@@ -190,7 +192,7 @@ export const backups: Check = function* (facts) {
 };
 
 export const scrubs: Check = function* (facts) {
-  const ours = facts.members.filter((member) => !isEtcd(member));
+  const ours = facts.members.filter(mayBeEtcdx);
   if (ours.length === 0) return yield { skipped: "etcd does not scrub its store" };
   yield* eachWith(ours, "metrics", function* (member, { corruptFile, scrubOverdueMs }) {
     const common = { severity: "warning", member } as const;
