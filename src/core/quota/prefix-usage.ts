@@ -15,6 +15,8 @@ export interface PrefixQuota {
   readonly rule: string;
   readonly limit: Limit;
   usedBytes: number;
+  /** A write has exceeded the limit, which a large one can do at any usage. */
+  wasExceeded?: boolean;
 }
 
 /** The stored bytes under each prefix that one set of rules limits. */

@@ -88,8 +88,9 @@ export class PrefixCounter {
     const counted = this.#counted;
     if (counted === undefined) return true;
     if (store.isCompacting || store.compactRevision === counted.compactRevision) return false;
-    for (const { usedBytes, limit } of counted.usage.quotas)
-      if (usedBytes >= RECOUNT_FROM_SHARE * bytesOf(limit, quotaBytes())) return true;
+    for (const { usedBytes, limit, wasExceeded } of counted.usage.quotas)
+      if (wasExceeded || usedBytes >= RECOUNT_FROM_SHARE * bytesOf(limit, quotaBytes()))
+        return true;
     return false;
   }
 

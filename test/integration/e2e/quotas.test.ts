@@ -47,7 +47,12 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
   expect(await metric(clientUrl, "etcdx_quota_exceeded_requests_total")).toBe(1);
   await compact(client);
   await expect.poll(() => used(clientUrl, "/t/a/")).toBeLessThan(31_000);
-  await put(client, "/t/a/k");
+  await put(client, "/t/a/k", 15_000);
+  // Below half of the limit, only the rejection shows that the usage must be counted again.
+  await expect(put(client, "/t/a/k", 70_000)).rejects.toMatchObject(overQuota);
+  await compact(client);
+  await expect.poll(() => used(clientUrl, "/t/a/")).toBeLessThan(16_000);
+  await put(client, "/t/a/k", 70_000);
 });
 
 test("--quota-reserve raises no alarm, keeps --quota-exempt-prefixes writable, and ends by itself", async () => {

@@ -57,6 +57,7 @@ export class QuotaCheck {
     if (excess === undefined) return undefined;
     const denied = access.write(call, request);
     if (denied !== undefined) return rules.isEnforced ? denied : undefined;
+    if (excess.kind === "prefix") excess.quota.wasExceeded = true;
     const rule = excess.kind === "prefix" ? excess.quota.rule : RESERVE;
     const action = rules.isEnforced ? "rejected" : "logged";
     exceeded(rule, action);
