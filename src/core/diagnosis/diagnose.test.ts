@@ -48,6 +48,10 @@ const CASES: readonly [expected: string, facts: Facts][] = [
       [2, 300, 3].map((ms) => ({ metrics: ETCD, reads: { ms: [1, ms, ms], failures: 0 } })),
     ),
   ],
+  [
+    "critical n1 has used up its quota, so puts can fail",
+    factsWith([{ status: { usedBytes: 0.8e9 }, metrics: { reserveBytes: 0.2e9 } }]),
+  ],
   ["warning n2 has a slow link", factsWith([{}, SLOW_READS])],
   ["warning n1 has a slow link", factsWith(all(SLOW_READS))],
   [

@@ -10,6 +10,8 @@ import { type Check, canCommit, eachWith, type Finding } from "./finding.ts";
 
 /** The share of a quota or disk from which on it is nearly used up. */
 export const QUOTA_SHORT = 0.8;
+/** From this share on, puts no longer fit. */
+const QUOTA_FULL = 0.99;
 /** A few seconds predict little, so growth is a warning only from this share on, and this soon. */
 const GROWTH = { share: 0.5, warnsMs: 86_400_000, shownMs: 7 * 86_400_000 };
 /** Revisions of history that suggest a missing compaction, without and with an earlier one. */
@@ -23,6 +25,8 @@ const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
 
 const usageText = (usedBytes: number, limitBytes: number): string =>
   `${bytesText(usedBytes)} of ${bytesText(limitBytes)}`;
+const usedUp = (share: number, what: string): string =>
+  share >= QUOTA_FULL ? `used up ${what}, so puts can fail` : `nearly used up ${what}`;
 const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
 const mayBeEtcdx = (member: MemberFacts): boolean =>
   !isEtcd(member) && member.state !== "unstarted";
@@ -79,9 +83,9 @@ function* quotaFindings(facts: Facts, member: MemberFacts): Iterable<Finding> {
   const isSoon = share >= GROWTH.share && leftMs < GROWTH.warnsMs;
   const advice = `Its quota ${isShort ? "is nearly used up" : "fills up"}. The largest folders:`;
   yield {
-    severity: share >= 0.99 ? "critical" : isShort || isSoon ? "warning" : "info",
+    severity: share >= QUOTA_FULL ? "critical" : isShort || isSoon ? "warning" : "info",
     member,
-    summary: isShort ? "has nearly used up its quota" : "grows toward its quota",
+    summary: isShort ? `has ${usedUp(share, "its quota")}` : "grows toward its quota",
     evidence: growth > 0 ? `${evidence}; ${rate}` : evidence,
     ...ifCommits(facts, advice, "etcdx ctl du /"),
     page: FULL_PAGE,
@@ -106,9 +110,9 @@ export const space: Check = (facts) =>
       if (usedBytes < QUOTA_SHORT * limitBytes) continue;
       const advice = `The quota of ${prefix} is nearly used up. Delete keys there, and compact. Its folders:`;
       yield {
-        severity: "warning",
+        severity: usedBytes >= QUOTA_FULL * limitBytes ? "critical" : "warning",
         member,
-        summary: `has nearly used up the quota of ${prefix}`,
+        summary: `has ${usedUp(usedBytes / limitBytes, `the quota of ${prefix}`)}`,
         evidence: `the prefix uses ${usageText(usedBytes, limitBytes)}, history included`,
         ...ifCommits(facts, advice, `etcdx ctl du --history -- ${shellWord(prefix)}`),
         page: "space.md#limit-a-prefix",
