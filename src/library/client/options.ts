@@ -129,7 +129,12 @@ export const WRITE: CallRules = { rules: LIMITS, effects: ["condition", "expiry"
  */
 export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unknown> = []): T {
   const { rules, effects, number } = call;
-  if (typeof options === "bigint" || (number !== undefined && isQuantity(options, all))) {
+  // As a revision, 0 is the current one.
+  const isDefault = options === 0 && "revision" in rules;
+  if (
+    typeof options === "bigint" ||
+    (number !== undefined && !isDefault && isQuantity(options, all))
+  ) {
     const example = number === undefined ? "" : `, such as ${number}`;
     throw new TypeError(`the options must be an object${example}, not ${describe(options)}`);
   }
