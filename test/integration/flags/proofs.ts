@@ -164,7 +164,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "enable-pprof": [`${ownFlags}/member.test.ts`, "--enable-pprof"],
   metrics: [`${ownFlags}/member.test.ts`, "--metrics"],
   "corrupt-check-time": [`${cases}/corruption.test.ts`, "S-264"],
-  "scrub-interval": ["test/integration/e2e/corrupt-store.test.ts", "the scrubber finds"],
+  "scrub-interval": ["test/integration/e2e/corrupt-store.test.ts", "row that no client reads"],
   "compact-hash-check-time": [`${cases}/corruption.test.ts`, "S-265"],
   "downgrade-check-time": [`${ownFlags}/clustering.test.ts`, "--downgrade-check-time"],
   "watch-progress-notify-interval": [`${cases}/watch-interval.test.ts`, "S-204"],
