@@ -56,3 +56,32 @@ export function backupsAmong(names: readonly string[]): readonly string[] {
     .sort()
     .reverse();
 }
+
+/**
+ * The record of a backup in a bucket: an empty object below `.records` whose name says everything,
+ * because members may list objects but not read them.
+ */
+export interface ObjectRecord {
+  /** The name of the backup's object. */
+  readonly backup: string;
+  readonly memberId: bigint;
+  /** Of the backup's last entry. */
+  readonly fingerprint: number;
+  readonly bytes: number;
+}
+
+export function objectRecordName({ backup, memberId, fingerprint, bytes }: ObjectRecord): string {
+  const suffix = isEncrypted(backup) ? "encrypted" : "plain";
+  const facts = `${memberId.toString(16)}-${fingerprint.toString(16)}-${bytes}`;
+  return backup.replace(/\.db(\.age)?$/, `_${facts}.${suffix}`);
+}
+
+/** Undefined for other names. */
+export function objectRecordIn(name: string): ObjectRecord | undefined {
+  const [, stem, member, fingerprint = "", bytes, suffix] =
+    /^(.+)_([0-9a-f]+)-([0-9a-f]+)-(\d+)\.(plain|encrypted)$/.exec(name) ?? [];
+  const backup = `${stem}.db${suffix === "plain" ? "" : ENCRYPTED_SUFFIX}`;
+  if (positionInName(backup) === undefined) return undefined;
+  const memberId = BigInt(`0x${member}`);
+  return { backup, memberId, fingerprint: Number.parseInt(fingerprint, 16), bytes: Number(bytes) };
+}

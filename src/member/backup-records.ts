@@ -21,8 +21,10 @@ import {
 
 const FORMAT = 1;
 
+export const RECORDS_NAME = ".records";
+
 export function recordsDirectory(directory: string): string {
-  return join(directory, ".records");
+  return join(directory, RECORDS_NAME);
 }
 
 export function recordPath(directory: string, name: string): string {
@@ -41,7 +43,7 @@ export function listBackups(disk: Disk, directory: string): BackupFile[] {
 /** Undefined unless there is a valid record, and the file is the one that it describes. */
 export function readRecord(disk: Disk, directory: string, name: string): BackupRecord | undefined {
   try {
-    const record = decodeRecord(readSmallFile(disk, recordPath(directory, name)));
+    const record = uncheckedRecord(disk, directory, name);
     const file = disk.open(join(directory, name), "read");
     try {
       if (file.size() !== record?.bytes) return undefined;
@@ -52,6 +54,19 @@ export function readRecord(disk: Disk, directory: string, name: string): BackupR
     }
   } catch {
     // Without a record a file is never deleted, which is the safe side.
+    return undefined;
+  }
+}
+
+/** The record even if the file no longer matches it; undefined if there is no valid one. */
+export function uncheckedRecord(
+  disk: Disk,
+  directory: string,
+  name: string,
+): BackupRecord | undefined {
+  try {
+    return decodeRecord(readSmallFile(disk, recordPath(directory, name)));
+  } catch {
     return undefined;
   }
 }
@@ -88,6 +103,7 @@ function decodeRecord(text: string): BackupRecord | undefined {
     isSuperseded: row.isSuperseded === true,
     ...(Number.isSafeInteger(row.index) && { index: row.index }),
     ...(Number.isSafeInteger(row.term) && { term: row.term }),
+    ...(Number.isSafeInteger(row.fingerprint) && { fingerprint: row.fingerprint }),
   };
 }
 

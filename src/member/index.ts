@@ -20,16 +20,21 @@ export {
   backupTime,
   ENCRYPTED_SUFFIX,
   isEncrypted,
+  type ObjectRecord,
+  objectRecordIn,
+  objectRecordName,
   positionInName,
 } from "./backup-files.ts";
 export {
   databasePosition,
   listBackups,
+  RECORDS_NAME,
   readRecord,
   recordPath,
   recordsDirectory,
   snapshotRevision,
   storedHash,
+  uncheckedRecord,
   uploadName,
   writeRecord,
 } from "./backup-records.ts";
@@ -43,3 +48,12 @@ export {
   type InitialMember,
 } from "./identity.ts";
 export { positionInLog } from "./log-position.ts";
+export {
+  decodeOrigin,
+  isOriginRecord,
+  originPath,
+  originRecordName,
+  type RecordedOrigin,
+  readOrigin,
+  writeOrigin,
+} from "./timeline-origin.ts";

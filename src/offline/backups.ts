@@ -9,11 +9,15 @@ import {
   backupTime,
   isEncrypted,
   positionInName,
+  type RecordedOrigin,
   readRecord,
   snapshotRevision,
   storedHash,
+  uncheckedRecord,
 } from "../member/index.ts";
 import { OfflineError } from "./errors.ts";
+
+export { ENCRYPTED_SUFFIX, isEncrypted } from "../member/index.ts";
 
 /** What a snapshot file, its name and its record say about it. Nothing is verified. */
 export interface BackupInfo {
@@ -25,6 +29,8 @@ export interface BackupInfo {
   readonly bytes: number;
   readonly sha256: string;
   readonly record: BackupRecord | undefined;
+  /** What its member has recorded, also if the file no longer matches that. */
+  readonly recorded?: (Partial<BackupRecord> & Pick<BackupRecord, "bytes">) | undefined;
 }
 
 /** The files in a backup directory or a bucket. */
@@ -32,6 +38,7 @@ export interface Listing {
   readonly backups: readonly BackupInfo[];
   /** The paths of all files next to the backups, and in their archive. */
   readonly paths: readonly string[];
+  readonly origins: readonly RecordedOrigin[];
   /** Reads a few pages of a backup. */
   inspect<T>(backup: BackupInfo, read: (file: ByteSource) => T): Promise<T>;
 }
@@ -42,6 +49,7 @@ export function describeBackup(disk: Disk, path: string): BackupInfo {
     path,
     unixMs: backupTime(name),
     record: readRecord(disk, dirname(resolve(path)), name),
+    recorded: uncheckedRecord(disk, dirname(resolve(path)), name),
   };
   if (isEncrypted(name)) {
     const bytes = disk.stat(resolve(path))?.size ?? 0;
@@ -69,6 +77,10 @@ export function describeBackup(disk: Disk, path: string): BackupInfo {
       revision: undefined,
     };
   }
+}
+
+export function isTruncated({ bytes, recorded }: BackupInfo): boolean {
+  return bytes < (recorded?.bytes ?? 0);
 }
 
 /** The scheduled backups in a directory, the newest first. */

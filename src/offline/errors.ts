@@ -7,3 +7,6 @@ export class OfflineError extends Error {
 
 /** A bucket could not be read, which says nothing about its files. */
 export class BucketFailure extends OfflineError {}
+
+/** The bytes of a backup or segment are not those that were written. */
+export class CorruptFile extends OfflineError {}

@@ -66,6 +66,12 @@ export class HeapSizes {
     this.#set("semi-space-growth-factor", mayGrow ? 2 : 1);
   }
 
+  /** For a process whose load is always light: its young generation keeps its size from now on. */
+  fix(): void {
+    this.adapt(false);
+    this.#set("semi-space-growth-factor", 1);
+  }
+
   #set(flag: string, value: number): void {
     if (this.#flags.get(flag) !== value) setV8Flag(`--${flag}=${value}`);
     this.#flags.set(flag, value);

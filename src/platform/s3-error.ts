@@ -32,7 +32,12 @@ export function bucketError(
   if (secrets.length === 0) return new BucketError(`${what}: ${NO_CREDENTIALS} (${nameOf(cause)})`);
   const status = httpStatusOf(cause);
   const message = String(Object(cause).message || (errorCode(cause) ?? nameOf(cause)));
-  const text = status === undefined ? message : `${nameOf(cause)} (HTTP ${status}): ${message}`;
+  const isUntrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/.test(errorCode(cause) ?? "");
+  // Node's message advises one of its own flags.
+  const local = isUntrusted
+    ? `${message.split(";")[0]}: set AWS_CA_BUNDLE to the file with the server's CA`
+    : message;
+  const text = status === undefined ? local : `${nameOf(cause)} (HTTP ${status}): ${message}`;
   const hidden = secrets.reduce<string>(
     (rest, secret) => (secret ? rest.replaceAll(secret, "***") : rest),
     withoutCredentials(text),

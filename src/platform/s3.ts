@@ -15,9 +15,12 @@ import {
   ListObjectsV2Command,
   PutObjectCommand,
   S3Client,
+  type ServerSideEncryption,
   UploadPartCommand,
 } from "@aws-sdk/client-s3";
 import { BUCKET_URL_ADVICE, parseBucketUrl } from "../base/bucket-url.ts";
+import { errorText } from "../base/error-text.ts";
+import { s3Agents } from "./s3-agents.ts";
 import { BucketError, bucketError, httpStatusOf } from "./s3-error.ts";
 
 /** The size of one request's body, and so the memory of a transfer. S3 needs at least 5 MiB. */
@@ -30,6 +33,8 @@ const REQUEST_MS_MAX = 10 * 60_000;
 const READ_ATTEMPTS_MAX = 3;
 const LISTED_MAX = 5_000_000;
 const NOT_FOUND = 404;
+/** Statuses that can mean expired credentials. */
+const UNAUTHORIZED = [400, 401, 403];
 const RANGE_NOT_SATISFIABLE = 416;
 
 interface Limits {
@@ -56,23 +61,31 @@ interface ObjectPart {
   readonly totalBytes: number;
 }
 
+/** The SDK passes this to its credential providers, which otherwise read a file once per process. */
+const UNCACHED: object = { ignoreCache: true };
+
 const clients = new Map<Limits, Promise<S3Client>>();
 
 async function createClient({ silenceMs, ...retries }: Limits): Promise<S3Client> {
   // The SDK's own configuration says what the variables and the profile have set.
-  const { config } = new S3Client({});
+  const { config } = new S3Client(UNCACHED);
   const endpoint = await config.serviceConfiguredEndpoint?.();
   const isCompatible = endpoint !== undefined && !/\.amazonaws\.com\b/.test(endpoint);
   return new S3Client({
     region: await config.region().catch(() => process.env["AWS_DEFAULT_REGION"] || "us-east-1"),
     followRegionRedirects: true,
+    ...UNCACHED,
     ...retries,
     // Few compatible servers have a DNS name for each bucket.
     forcePathStyle: isCompatible && process.env["AWS_S3_FORCE_PATH_STYLE"] !== "false",
     // Many reject the SDK's default checksums, or store their trailers as data. All verify Content-MD5.
     requestChecksumCalculation: "WHEN_REQUIRED",
     responseChecksumValidation: "WHEN_REQUIRED",
-    requestHandler: { connectionTimeout: CONNECT_MS_MAX, socketTimeout: silenceMs },
+    requestHandler: {
+      connectionTimeout: CONNECT_MS_MAX,
+      socketTimeout: silenceMs,
+      ...s3Agents(endpoint),
+    },
   });
 }
 
@@ -86,16 +99,21 @@ type Send<T> = (
 async function request<T>(verb: string, url: string, send: Send<T>, limits = SINGLE): Promise<T> {
   const parsed = parseBucketUrl(url);
   if (parsed === undefined) throw new BucketError(`invalid URL of a bucket: ${BUCKET_URL_ADVICE}`);
+  let isCreated = false;
   let secrets: readonly (string | undefined)[] = [];
   try {
     const created = clients.get(limits) ?? createClient(limits);
     clients.set(limits, created);
     const client = await created;
+    isCreated = true;
     const { accessKeyId, secretAccessKey, sessionToken } = await client.config.credentials();
     secrets = [accessKeyId, secretAccessKey, sessionToken];
     const options = { abortSignal: AbortSignal.timeout(REQUEST_MS_MAX) };
     return await send(client, { Bucket: parsed.bucket, Key: parsed.key }, options);
   } catch (error) {
+    // The next request loads the credentials again, which may have been rotated.
+    if (secrets.length === 0 || UNAUTHORIZED.includes(httpStatusOf(error) ?? 0)) clients.clear();
+    if (!isCreated) throw new BucketError(`cannot ${verb} ${url}: ${errorText(error)}`);
     throw bucketError(`cannot ${verb} ${url}`, error, secrets);
   }
 }
@@ -108,31 +126,41 @@ function ifStatus(status: number) {
 }
 
 /** The objects directly below a URL, whose names start with `prefix` and sort after `after`. */
-export async function listObjects(url: string, { prefix = "", after = "" } = {}) {
-  const objects: StoredObject[] = [];
-  let ContinuationToken: string | undefined;
+export async function* listPages(url: string, { prefix = "", after = "" } = {}) {
+  let token: string | undefined;
   do {
-    await request("list", url, async (client, { Bucket, Key }, options) => {
+    yield await request("list", url, async (client, { Bucket, Key }, options) => {
       const folder = Key.replace(/\/*$/, "/").replace(/^\/$/, "");
-      const range = {
-        Prefix: folder + prefix,
-        ...(after !== "" && { StartAfter: folder + after }),
-      };
-      const query = { Bucket, ...range, Delimiter: "/", ContinuationToken };
+      // Some servers reject a request that has both.
+      const start = token ? { ContinuationToken: token } : after && { StartAfter: folder + after };
+      const query = { Bucket, Prefix: folder + prefix, Delimiter: "/", ...start };
       const page = await client.send(new ListObjectsV2Command(query), options);
       // The SDK takes any web page with status 200 for an empty listing.
       if ((page.IsTruncated ?? page.Name ?? page.Contents) === undefined)
         throw new Error("the response is not a listing of S3: check AWS_ENDPOINT_URL");
-      for (const { Key = "", Size = 0 } of page.Contents ?? [])
-        objects.push({ name: Key.slice(folder.length), bytes: Size });
       const next = page.IsTruncated ? page.NextContinuationToken : undefined;
       // A partial listing would look like a shorter archive.
-      if (page.IsTruncated && (!next || next === ContinuationToken))
+      if (page.IsTruncated && (!next || next === token))
         throw new Error("the server does not continue the listing");
-      if (objects.length > LISTED_MAX) throw new Error(`it has more than ${LISTED_MAX} objects`);
-      ContinuationToken = next;
+      token = next;
+      return (page.Contents ?? []).map(
+        // A slice of the response would keep all of its text in memory.
+        ({ Key = "", Size = 0 }): StoredObject => ({
+          name: Buffer.from(Key.slice(folder.length)).toString(),
+          bytes: Size,
+        }),
+      );
     });
-  } while (ContinuationToken !== undefined);
+  } while (token !== undefined);
+}
+
+/** All objects directly below a URL. */
+export async function listObjects(url: string): Promise<StoredObject[]> {
+  const objects: StoredObject[] = [];
+  for await (const page of listPages(url)) {
+    if (objects.push(...page) > LISTED_MAX)
+      throw new BucketError(`cannot list ${url}: it has more than ${LISTED_MAX} objects`);
+  }
   return objects;
 }
 
@@ -181,13 +209,34 @@ export async function uploadFile(path: string, url: string): Promise<void> {
   try {
     const { size } = await file.stat();
     if (size > PART_BYTES) return await uploadParts(file, size, url);
-    const body = await bodyOf(file, Buffer.allocUnsafe(size), 0);
-    await request("upload", url, (client, object, options) =>
-      client.send(new PutObjectCommand({ ...object, ...body }), options),
-    );
+    await putObject(url, await bodyOf(file, Buffer.allocUnsafe(size), 0));
   } finally {
     await file.close();
   }
+}
+
+export function createEmpty(url: string): Promise<void> {
+  return putObject(url, withDigest(Buffer.alloc(0)));
+}
+
+async function putObject(url: string, body: ReturnType<typeof withDigest>): Promise<void> {
+  await request("upload", url, (client, object, options) =>
+    client.send(new PutObjectCommand({ ...object, ...body, ...serverSideEncryption() }), options),
+  );
+}
+
+/** The headers that some bucket policies demand. The SDK has no variables for them. */
+function serverSideEncryption() {
+  const key = process.env["AWS_S3_SSE_KMS_KEY_ID"];
+  const method = process.env["AWS_S3_SSE"] || (key && "aws:kms");
+  return {
+    ...(method && { ServerSideEncryption: method as ServerSideEncryption }),
+    ...(key && { SSEKMSKeyId: key }),
+  };
+}
+
+function withDigest(Body: Buffer) {
+  return { Body, ContentMD5: createHash("md5").update(Body).digest("base64") };
 }
 
 async function bodyOf(file: FileHandle, Body: Buffer, position: number) {
@@ -196,12 +245,15 @@ async function bodyOf(file: FileHandle, Body: Buffer, position: number) {
     if (bytesRead === 0) throw new Error("the file was truncated during its upload");
     at += bytesRead;
   }
-  return { Body, ContentMD5: createHash("md5").update(Body).digest("base64") };
+  return withDigest(Body);
 }
 
 async function uploadParts(file: FileHandle, size: number, url: string): Promise<void> {
   const { UploadId } = await request("upload", url, (client, object, options) =>
-    client.send(new CreateMultipartUploadCommand(object), options),
+    client.send(
+      new CreateMultipartUploadCommand({ ...object, ...serverSideEncryption() }),
+      options,
+    ),
   );
   try {
     const buffer = Buffer.allocUnsafe(Math.max(PART_BYTES, Math.ceil(size / PARTS_MAX)));

@@ -117,7 +117,8 @@ async function liveHistory(query: HistoryQuery, live: Live, advice: string) {
 async function archivedHistory(query: HistoryQuery, archive: Archive, live: Live) {
   const { oldest } = live;
   const { target, changes, lastRevision, problem } = await fromArchive(query, archive, oldest);
-  const history = { ...changes, targetRevision: target.revision, warning: undefined };
+  const warning = target.skipped.map((text) => `used an earlier backup, because ${text}`)[0];
+  const history = { ...changes, targetRevision: target.revision, warning };
   if (problem === undefined) {
     await addLiveChanges(query, history, lastRevision);
     return history;

@@ -7,10 +7,16 @@ import { tmpdir } from "node:os";
 import { basename, join } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { readCatalog } from "../../offline/archive/catalog.ts";
-import { type ChosenTimeline, chooseTimeline } from "../../offline/archive/choose-timeline.ts";
-import { storedBytes, writeCopy } from "../../offline/archive/stored-bytes.ts";
+import {
+  type ChosenTimeline,
+  chooseTimeline,
+  conflictError,
+  conflictIn,
+} from "../../offline/archive/choose-timeline.ts";
+import { plainSnapshot } from "../../offline/archive/decryption.ts";
+import { readIdentities } from "../../offline/archive/identities.ts";
 import type { Target } from "../../offline/archive/target.ts";
-import { newestBackup } from "../../offline/backups.ts";
+import { ENCRYPTED_SUFFIX, isEncrypted, newestBackup } from "../../offline/backups.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { isHangupIgnored } from "../../platform/signals.ts";
 import { badArguments } from "../failures/exit-code.ts";
@@ -43,15 +49,22 @@ export async function chosenBackup(
   const all = await offline(readCatalog(new NodeDisk(), location));
   return offlineNow(() => {
     const catalog = chooseTimeline(all, point, wanted);
+    const conflict = target ? undefined : conflictIn(catalog);
+    if (conflict !== undefined) throw conflictError(catalog, conflict.paths);
     const advice = "name the file to restore, or set --at";
     const path = target ? undefined : newestBackup(catalog.backups, location, unixMs, advice);
     return { catalog, path };
   });
 }
 
-/** Passes the path of a snapshot; one in a bucket is downloaded for the duration of the work. */
-export async function withLocalSnapshot<T>(path: string, work: (path: string) => Promise<T>) {
-  if (!isBucketUrl(path)) return work(path);
+/** Passes the path of a plain snapshot; if needed, a copy that exists for the duration of the work. */
+export async function withLocalSnapshot<T>(
+  path: string,
+  identityFile: string,
+  work: (path: string) => Promise<T>,
+) {
+  if (!isBucketUrl(path) && !isEncrypted(path) && identityFile === "") return work(path);
+  const identities = offlineNow(() => readIdentities(identityFile));
   const [disk, directory] = [new NodeDisk(), mkdtempSync(join(tmpdir(), "etcdx-snapshot-"))];
   const remove = (): void => rmSync(directory, { recursive: true, force: true });
   const interrupt = (signal: NodeJS.Signals): void => {
@@ -62,9 +75,8 @@ export async function withLocalSnapshot<T>(path: string, work: (path: string) =>
     if (signal !== "SIGHUP" || !isHangupIgnored()) process.once(signal, interrupt);
   }
   try {
-    const copy = join(directory, basename(path));
-    await offline(writeCopy(disk, copy, storedBytes(disk, path)));
-    return await work(copy);
+    const copy = join(directory, basename(path, ENCRYPTED_SUFFIX));
+    return await work(await offline(plainSnapshot(disk, path, identities, copy)));
   } finally {
     for (const signal of STOP_SIGNALS) process.off(signal, interrupt);
     remove();

@@ -57,6 +57,7 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
     ? "no segment has an entry between the backup and the target"
     : `${request.snapshot} and its subdirectory archive have no segment that continues the backup`;
   return [
+    ...replayed.skipped.map((problem) => `Warning: used an earlier backup, because ${problem}`),
     `Replayed ${backup} to ${pointText(replayed)}, entry ${index}`,
     `Applied ${entries} archived ${entries === 1 ? "entry" : "entries"} of timeline ${timeline ?? "unknown"}`,
     ...(entries === 0 ? [`Warning: the result is the backup alone: ${why}`] : []),

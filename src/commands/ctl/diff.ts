@@ -8,7 +8,7 @@ import { badArguments, ExitCode } from "../../cli/failures/exit-code.ts";
 import { boolFlag, int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { backupTimeFlag, decodeFlag, snapshotFlag } from "../../cli/flags/key-flags.ts";
 import { pointInTime } from "../../cli/flags/point-in-time.ts";
-import { timelineFlags, wantedTimeline } from "../../cli/flags/recovery-flags.ts";
+import { identityFlag, timelineFlags, wantedTimeline } from "../../cli/flags/recovery-flags.ts";
 import { CtlGroup } from "../../cli/help/command-groups.ts";
 import { type KeyRange, prefixRange } from "../../cli/key-range.ts";
 import { eachPair, type KeySource } from "../../cli/keys/key-source.ts";
@@ -53,6 +53,7 @@ export const diff = command({
     ),
     at: backupTimeFlag,
     ...timelineFlags,
+    identity: identityFlag,
     values: boolFlag("show old and new values"),
     decode: decodeFlag,
   },
@@ -93,10 +94,13 @@ async function run(call: Call): Promise<number> {
       ),
     );
   try {
-    if (values.text("from") === "") await compare(old.snapshot);
+    const identity = values.text("identity");
+    if (old.snapshot === "" || (values.text("from") === "" && identity === ""))
+      await compare(old.snapshot);
     else
       await (await import("../../cli/util/chosen-backup.ts")).withLocalSnapshot(
         old.snapshot,
+        identity,
         compare,
       );
   } finally {
@@ -123,6 +127,8 @@ async function startingPoint(
       "--from DIRECTORY";
     throw badArguments(text);
   }
+  if (values.changed("identity") && !isBackup && snapshot === "")
+    throw badArguments("--identity needs --from or --snapshot");
   if (since !== "") {
     const sinceMs = pointInTime("since", since);
     if (sinceMs > Date.now() + ROUNDING_MS) {

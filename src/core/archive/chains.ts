@@ -66,10 +66,29 @@ export function chainStart(last: Segment, segments: readonly Segment[]): number 
 /** The segments of a timeline that none of its kept backups needs; none if it has no backups. */
 export function expiredSegments<S extends Segment>(
   segments: readonly S[],
-  kept: readonly Pick<Base, "index" | "unixMs">[],
+  kept: readonly Pick<Base, "index">[],
 ): S[] {
-  // A backup that is being saved needs the newest, whatever their index is after a restore.
-  const newestMs = kept.reduce((latest, { unixMs }) => Math.max(latest, unixMs), 0);
   const firstIndex = kept.reduce((first, { index }) => Math.min(first, index), Infinity);
-  return segments.filter(({ unixMs, lastIndex }) => unixMs < newestMs && lastIndex < firstIndex);
+  return kept.length === 0 ? [] : segments.filter(({ lastIndex }) => lastIndex < firstIndex);
+}
+
+/** The order of one timeline's backups. Time only separates backups of the same state. */
+export function byPosition(a: Pick<Base, "index" | "unixMs">, b: typeof a): number {
+  return a.index - b.index || a.unixMs - b.unixMs;
+}
+
+/**
+ * The oldest backup that a bucket keeps; undefined if it keeps all. Several members may upload one
+ * each per interval, so it keeps them as far back as the last `keep` of one member reach.
+ */
+export function oldestKept<B extends Pick<Base, "index" | "unixMs"> & { memberId: bigint }>(
+  backups: readonly B[],
+  keep: number,
+): B | undefined {
+  const counts = new Map<bigint, number>();
+  return backups.toSorted(byPosition).findLast(({ memberId }) => {
+    const count = (counts.get(memberId) ?? 0) + 1;
+    counts.set(memberId, count);
+    return count >= keep;
+  });
 }

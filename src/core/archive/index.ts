@@ -1,21 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The archive of committed entries: the format of its segments, which of them continue a backup,
-// which are no longer needed, and which timeline a restore means. ADR 39 and 48 have the invariants.
+// which are no longer needed, and which timeline a restore means. ADR 39, 48 and 55 have the invariants.
 //
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).
 
+export { BucketLag, type Restorable } from "./bucket-lag.ts";
 export {
   type Base,
+  byPosition,
   chainStart,
   continues,
   expiredSegments,
   hasNext,
+  oldestKept,
   type Position,
   type Window,
   windowOf,
 } from "./chains.ts";
+export {
+  conflictAmong,
+  endOf,
+  isAhead,
+  type LogEnd,
+  type LogEntry,
+  overlapsAmong,
+  tipsOf,
+  type Verdict,
+  verdictOn,
+} from "./evidence.ts";
 export {
   decodeSegment,
   encodeSegment,
@@ -29,6 +43,7 @@ export { type TimeMark, TimeMarks } from "./time-marks.ts";
 export {
   clusterOf,
   EMPTY_GENERATION,
+  generationOf,
   highestTimeline,
   isTimelineId,
   nextTimeline,
@@ -40,6 +55,8 @@ export {
 } from "./timeline-id.ts";
 export {
   bumpAbove,
+  CAUSES,
+  type Origin,
   REVISIONS_AHEAD,
   type Target,
   type TimelineSpan,

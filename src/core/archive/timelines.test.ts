@@ -5,6 +5,7 @@ import {
   bumpAbove,
   highestTimeline,
   nextTimeline,
+  type Origin,
   supersededTimeline,
   type Target,
   timelineSpans,
@@ -20,8 +21,8 @@ type Life = readonly [string, number, number, number, number];
 
 function meant(target: Target, ...lives: readonly Life[]): string[] {
   const files = lives.flatMap(([timeline, first, last, lowest, highest]) => [
-    { timeline, unixMs: 1000 * first, revision: lowest },
-    { timeline, unixMs: 1000 * last, revision: highest },
+    { timeline, unixMs: 1000 * first, index: lowest, revision: lowest },
+    { timeline, unixMs: 1000 * last, index: highest, revision: highest },
   ]);
   return timelinesFor(timelineSpans(files), target).map(({ timeline }) => timeline);
 }
@@ -59,6 +60,43 @@ test("a higher generation does not make a timeline the later one", () => {
   expect(after(["b.2.1", 48.75, 48.75, 30, 30])).toEqual(["a.3.1", "b.2.1"]);
   expect(after(["b.1.1", 48.75, 48.75, 5, 5])).toEqual(["a.3.1", "b.1.1"]);
   expect(after(["b.2.1", 48.75, 60, BUMP + 30, BUMP + 40])).toEqual(["b.2.1"]);
+});
+
+const RESTORED: Origin = {
+  cause: "restored",
+  parent: OLD[0],
+  index: 50,
+  revision: 50,
+  unixMs: 105_000,
+};
+
+test.each<[string, Partial<Origin>, boolean]>([
+  ["the parent's last state", {}, true],
+  ["an earlier state", { index: 40, revision: 40 }, false],
+  ["the state of an idle parent that saved a later backup", { unixMs: 60_000 }, false],
+  ["an unnamed snapshot with the last revision", { parent: undefined }, true],
+  ["an unnamed snapshot with a higher revision", { parent: undefined, revision: 51 }, false],
+  ["another timeline's state", { parent: "c.1.1" }, false],
+  ["a fork", { cause: "forked" }, false],
+  ["nothing", { cause: "bootstrapped", parent: undefined, index: 0, revision: 1 }, false],
+])("a timeline that began with %s: %j replaces the old one: %s", (_, change, isReplaced) => {
+  const origins = new Map([["b.2.1", { ...RESTORED, ...change }]]);
+  // Its remaining files may have any time.
+  for (const unixMs of [0, 3 * DAY * 1000]) {
+    const files = [
+      { timeline: OLD[0], unixMs: 100_000, index: 50, revision: 50 },
+      { timeline: "b.2.1", unixMs, index: 9, revision: BUMP + 60 },
+    ];
+    const spans = timelinesFor(timelineSpans(files, origins), { kind: "latest" });
+    expect(spans.map(({ timeline }) => timeline).sort()).toEqual([
+      ...(isReplaced ? [] : [OLD[0]]),
+      "b.2.1",
+    ]);
+  }
+});
+
+test("a fork replaces nothing, also without its record", () => {
+  expect(meant({ kind: "latest" }, OLD, [nextTimeline(OLD[0]), 110, 200, 20, 60])).toHaveLength(2);
 });
 
 test("a time means the timeline that ran then", () => {

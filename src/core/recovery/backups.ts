@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { Clock } from "../../base/contracts/clock.ts";
+
 /** Six WAL segments: the five that `--max-wals` keeps, and the next. */
 const WAL_RESERVE_BYTES = 6 * 64_000_000;
 /** On a small volume, the WAL's reserve is at most this share. */
@@ -19,6 +21,8 @@ export interface BackupRecord {
   /** The last Raft entry that it includes. */
   readonly index?: number;
   readonly term?: number;
+  /** Of that entry; earlier releases omit it. */
+  readonly fingerprint?: number | undefined;
   readonly bytes: number;
   /** The hash at the end of the file, or of the whole file if it is encrypted, in hex. */
   readonly sha256: string;
@@ -37,12 +41,17 @@ export interface BackupFile {
 
 export type RecordedBackup = BackupFile & { readonly record: BackupRecord };
 
-/** The backups of a timeline, oldest first. Revisions order them even if a clock was wrong. */
+/** The backups of a timeline by their position, which 0.2.0 recorded only as a revision. */
 export function ownBackups(files: readonly BackupFile[], timeline: string): RecordedBackup[] {
   const isOwn = (file: BackupFile): file is RecordedBackup => file.record?.timeline === timeline;
   return files
     .filter(isOwn)
-    .sort((a, b) => a.record.revision - b.record.revision || a.unixMs - b.unixMs);
+    .sort(
+      (a, b) =>
+        a.record.revision - b.record.revision ||
+        (a.record.index ?? 0) - (b.record.index ?? 0) ||
+        a.unixMs - b.unixMs,
+    );
 }
 
 /** Free space that backups leave on a volume that also has the store or the WAL. */
@@ -61,20 +70,6 @@ export function expiredBackups(
   return surplus.filter(({ name, record }) => !(record.isUploadPending && willUpload(name)));
 }
 
-/**
- * The backups that a bucket no longer keeps. Several members may upload one each per interval, so
- * it keeps as long a time as a directory does.
- */
-export function expiredUploads<B extends { readonly unixMs: number }>(
-  oldestFirst: readonly B[],
-  keep: number,
-  intervalMs: number,
-): B[] {
-  const untilMs = (oldestFirst.at(-1)?.unixMs ?? 0) - keep * intervalMs;
-  const surplus = oldestFirst.slice(0, Math.max(oldestFirst.length - keep, 0));
-  return surplus.filter(({ unixMs }) => unixMs <= untilMs);
-}
-
 /** The backups that may be deleted for space, in order: uploaded ones first, and never the newest. */
 export function evictionOrder(own: readonly RecordedBackup[]): RecordedBackup[] {
   return own
@@ -82,14 +77,46 @@ export function evictionOrder(own: readonly RecordedBackup[]): RecordedBackup[] 
     .sort((a, b) => Number(a.record.isUploadPending) - Number(b.record.isUploadPending));
 }
 
-/** The latest of these backup times that is not in the future; 0 if there is none. */
-export function latestBackupMs(
-  times: readonly number[],
-  nowMs: number,
-  intervalMs: number,
-): number {
-  const latestMs = nowMs + Math.min(intervalMs, CLOCK_SKEW_MS_MAX);
-  return times.reduce((latest, ms) => (ms <= latestMs ? Math.max(latest, ms) : latest), 0);
+/**
+ * How long ago the last backup was saved, by the monotonic clock. Files and peers have only wall
+ * times, so each time is converted once, when it is first seen; one in the future never counts.
+ */
+export class BackupAge {
+  readonly #clock: Clock;
+  readonly #skewMs: number;
+  #seen = new Set<number>();
+  #last = { unixMs: 0, monotonicMs: -Infinity };
+
+  constructor(clock: Clock, intervalMs: number) {
+    this.#clock = clock;
+    this.#skewMs = Math.min(intervalMs, CLOCK_SKEW_MS_MAX);
+  }
+
+  /** Infinite if there is no backup. */
+  get ms(): number {
+    return this.#clock.monotonicMs() - this.#last.monotonicMs;
+  }
+
+  /** The time of the last backup, corrected if the wall clock has stepped since; 0 for none. */
+  get unixMs(): number {
+    const corrected = Math.max(Math.round(this.#clock.unixMs() - this.ms), 0);
+    return Math.abs(corrected - this.#last.unixMs) > this.#skewMs ? corrected : this.#last.unixMs;
+  }
+
+  /** @param times of all backups that are known now; 0 for none */
+  observe(times: readonly number[]): void {
+    for (const unixMs of times.filter((each) => each > 0 && !this.#seen.has(each))) {
+      const ageMs = this.#clock.unixMs() - unixMs;
+      if (ageMs >= -this.#skewMs)
+        this.saved(unixMs, this.#clock.monotonicMs() - Math.max(ageMs, 0));
+    }
+    this.#seen = new Set(times);
+  }
+
+  saved(unixMs: number, monotonicMs: number): void {
+    this.#seen.add(unixMs);
+    if (monotonicMs > this.#last.monotonicMs) this.#last = { unixMs, monotonicMs };
+  }
 }
 
 /** A member that has `--backup-dir` and responds. */

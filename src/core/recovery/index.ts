@@ -9,14 +9,13 @@
  * files (`server/bootstrap/rejoin`, `server/backups`), promotion (`core/membership/future-voter`).
  */
 export {
+  BackupAge,
   type BackupFile,
   type BackupMember,
   type BackupRecord,
   backupDelayMs,
   evictionOrder,
   expiredBackups,
-  expiredUploads,
-  latestBackupMs,
   ownBackups,
   type RecordedBackup,
   reserveBytes,

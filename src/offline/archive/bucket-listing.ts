@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { basename } from "node:path";
 import { joinBucketUrl } from "../../base/bucket-url.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { ByteSource } from "../../core/bolt/index.ts";
@@ -7,7 +8,12 @@ import {
   ARCHIVE_NAME,
   backupsAmong,
   backupTime,
+  decodeOrigin,
+  isOriginRecord,
+  objectRecordIn,
   positionInName,
+  RECORDS_NAME,
+  type RecordedOrigin,
   snapshotRevision,
 } from "../../member/index.ts";
 import type { BackupInfo, Listing } from "../backups.ts";
@@ -23,9 +29,18 @@ const s3 = () => import("../../platform/s3.ts");
 
 /** The files of a bucket, whether `--backup-to` or `--backup-command` has uploaded them. */
 export async function bucketListing(url: string): Promise<Listing> {
-  const { listObjects } = await s3();
+  const { listObjects, readRange } = await s3();
   const archive = joinBucketUrl(url, ARCHIVE_NAME);
-  const [top, archived] = await Promise.all([listObjects(url), listObjects(archive)]).catch(failed);
+  const records = joinBucketUrl(url, RECORDS_NAME);
+  const listings = [listObjects(url), listObjects(archive), listObjects(records)] as const;
+  const [top, archived, recorded] = await Promise.all(listings).catch(failed);
+  const objectRecords = recorded.flatMap(({ name }) => objectRecordIn(name) ?? []);
+  const recordOf = new Map(objectRecords.map((record) => [record.backup, record]));
+  const origins: RecordedOrigin[] = [];
+  for (const { name } of recorded.filter((each) => isOriginRecord(each.name))) {
+    const { bytes } = await readRange(joinBucketUrl(records, name), 0, BLOCK_BYTES).catch(failed);
+    origins.push(...[decodeOrigin(new TextDecoder().decode(bytes)) ?? []].flat());
+  }
   const sizes = new Map(top.map(({ name, bytes }) => [name, bytes]));
   const names = backupsAmong([...sizes.keys()]);
   const backups: BackupInfo[] = [];
@@ -39,7 +54,11 @@ export async function bucketListing(url: string): Promise<Listing> {
     ...top.map(({ name }) => joinBucketUrl(url, name)),
     ...archived.map(({ name }) => joinBucketUrl(archive, name)),
   ];
-  return { backups, paths, inspect };
+  const described = backups.map((each) => ({
+    ...each,
+    recorded: recordOf.get(basename(each.path)),
+  }));
+  return { backups: described, paths, origins, inspect };
 }
 
 export async function* objectBytes(url: string): AsyncGenerator<Uint8Array> {

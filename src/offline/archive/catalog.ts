@@ -8,6 +8,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import {
   type Base,
   continues,
+  endOf,
   type Position,
   type TimelineId,
   type TimelineSpan,
@@ -20,11 +21,14 @@ import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   archiveDirectory,
   databasePosition,
+  isOriginRecord,
   positionInName,
+  readOrigin,
+  recordsDirectory,
   type SegmentFile,
   segmentAt,
 } from "../../member/index.ts";
-import { type BackupInfo, backupsIn, type Listing } from "../backups.ts";
+import { type BackupInfo, backupsIn, isTruncated, type Listing } from "../backups.ts";
 
 /** The names of backups have whole seconds. */
 const NAME_PRECISION_MS = 1000;
@@ -32,6 +36,8 @@ const NAME_PRECISION_MS = 1000;
 export interface ChainBase extends Base {
   readonly path: string;
   readonly term: number;
+  /** Of its last entry, if its member has recorded that. */
+  readonly fingerprint: number | undefined;
   readonly window: Window;
 }
 
@@ -41,7 +47,7 @@ export interface Catalog {
   readonly location: string;
   /** The newest first. */
   readonly backups: readonly BackupInfo[];
-  /** The readable backups, the newest first. */
+  /** The backups whose position is known, the newest first. */
   readonly bases: readonly ChainBase[];
   /** Of all timelines, by their first index. */
   readonly segments: readonly SegmentFile[];
@@ -63,18 +69,20 @@ export async function readCatalog(disk: Disk, location: string): Promise<Catalog
     backups.flatMap(({ record }) => record?.timeline ?? []),
   );
   const bases: ChainBase[] = [];
-  for (const backup of backups.filter(({ revision }) => revision !== undefined)) {
-    const { path, unixMs = 0, record } = backup;
+  for (const backup of backups) {
+    const { path, unixMs = 0, record, recorded } = backup;
+    const known = positionInName(basename(path)) ?? positionOfTruncated(backup);
+    if (known === undefined && backup.revision === undefined) continue;
     const position =
-      positionInName(basename(path)) ??
-      (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
+      known ?? (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
     const base = { ...position, timeline: record?.timeline ?? position.timeline, path, unixMs };
-    bases.push({ ...base, window: windowOf(base, segments) });
+    bases.push({ ...base, fingerprint: recorded?.fingerprint, window: windowOf(base, segments) });
   }
   const assigned = bases.flatMap(({ timeline, ...rest }) =>
     timeline ? { ...rest, timeline } : [],
   );
-  const timelines = timelineSpans([...assigned, ...segments]);
+  const origins = new Map(listing.origins.map((origin) => [origin.timeline ?? "", origin]));
+  const timelines = timelineSpans([...assigned, ...segments.map(withIndex)], origins);
   const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
   const revisions = [
     ...timelines.map((span) => span.highestRevision),
@@ -84,11 +92,27 @@ export async function readCatalog(disk: Disk, location: string): Promise<Catalog
   return { location, backups, bases, segments, timelines, highestRevision, ignored };
 }
 
+function withIndex(segment: SegmentFile) {
+  return { ...segment, ...endOf(segment) };
+}
+
+/** A restore must know which state it has to reach from an earlier backup. */
+function positionOfTruncated(backup: BackupInfo) {
+  const { timeline, term, index, revision = 0 } = backup.recorded ?? {};
+  const isKnown = isTruncated(backup) && term !== undefined && index !== undefined;
+  return isKnown ? { timeline, term, index, revision } : undefined;
+}
+
 function directoryListing(disk: Disk, directory: string): Listing {
   const backups = backupsIn(disk, directory);
   const folders = [resolve(directory), archiveDirectory(resolve(directory))];
+  const records = recordsDirectory(resolve(directory));
   return {
     backups,
+    origins: disk
+      .list(records)
+      .filter(isOriginRecord)
+      .flatMap((name) => readOrigin(disk, resolve(records, name)) ?? []),
     paths: folders.flatMap((folder) => disk.list(folder).map((name) => resolve(folder, name))),
     inspect: async ({ path }, read) => {
       const file = disk.open(resolve(path), "read");
@@ -124,7 +148,7 @@ function timelineOf(
   const fitting = segments.filter((each) => fits(each) && isMember(each.memberId));
   const candidates = new Set(fitting.map(({ timeline }) => timeline));
   if (candidates.size < 2) return [...candidates][0];
-  const [running, other] = timelineSpans(segments).filter(
+  const [running, other] = timelineSpans(segments.map(withIndex)).filter(
     ({ timeline, firstMs, lastMs }) =>
       candidates.has(timeline) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
   );

@@ -45,6 +45,7 @@ export class ChainReader {
   readonly #base: ChainBase;
   readonly #all: Catalog["segments"];
   readonly #branch: number | undefined;
+  readonly #isLegacy: boolean;
   readonly #cache: SegmentCache;
   #own: Catalog["segments"];
   /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
@@ -54,6 +55,7 @@ export class ChainReader {
     this.#base = base;
     this.#all = catalog.segments;
     this.#branch = catalog.branch;
+    this.#isLegacy = catalog.isLegacy;
     this.#own = catalog.segments.filter(
       ({ timeline, lastIndex }) => timeline === base.timeline && lastIndex >= base.index,
     );
@@ -62,7 +64,7 @@ export class ChainReader {
 
   /** What the segments say about the backup's last entry; it was applied by `appliedMs`, if known. */
   async start(): Promise<Applied & { readonly appliedMs: number | undefined }> {
-    const start = { ...this.#base, fingerprint: 0 };
+    const start = { ...this.#base, fingerprint: this.#base.fingerprint ?? 0 };
     const { index, path } = start;
     let found: { file: SegmentFile; fingerprint: number; appliedMs: number }[] = [];
     for (const file of this.#own.filter(({ firstIndex }) => firstIndex <= index + 1)) {
@@ -72,10 +74,9 @@ export class ChainReader {
       found.push({ file, fingerprint: fingerprintIn(body, file, index), appliedMs });
     }
     const timelines = (): number[] => [...new Set(found.flatMap((each) => each.fingerprint || []))];
-    // An earlier timeline had ended before the backup was saved.
-    const later = found.filter(({ file }) => file.unixMs >= start.unixMs);
+    const later = found.filter(({ file }) => !this.#mayBeOfEarlierLog(file, start.unixMs));
     if (timelines().length > 1 && later.length > 0) found = later;
-    const [fingerprint = 0, other] = timelines();
+    const [fingerprint = start.fingerprint, other] = timelines();
     if (other !== undefined) {
       throw new OfflineError(
         `${path} is continued by two timelines with the same cluster ID; move the segments of the ` +
@@ -148,8 +149,11 @@ export class ChainReader {
     const first = entries[0]?.index ?? 0;
     for (const rival of this.#isInBranch ? [] : this.#own) {
       if (rival.firstIndex > (entries.at(-1)?.index ?? 0)) break;
-      // An earlier timeline had ended before the backup was saved.
-      if (rival === part.file || rival.lastIndex < first || rival.unixMs < this.#base.unixMs)
+      if (
+        rival === part.file ||
+        rival.lastIndex < first ||
+        this.#mayBeOfEarlierLog(rival, this.#base.unixMs)
+      )
         continue;
       const body = await this.#cache.read(rival);
       if (typeof body === "string") continue;
@@ -189,8 +193,8 @@ export class ChainReader {
 
   /** Why no segment of the timeline has the entry after this one. */
   lacking(at: Pick<Applied, "index" | "unixMs">): { kind: "end" | "broken"; reason: string } {
-    const isAhead = ({ lastIndex, unixMs }: SegmentFile): boolean =>
-      lastIndex > at.index && unixMs >= at.unixMs;
+    const isAhead = (file: SegmentFile): boolean =>
+      file.lastIndex > at.index && !this.#mayBeOfEarlierLog(file, at.unixMs);
     const resumed = this.#own.find((each) => isAhead(each) && each.firstIndex > at.index + 1);
     const foreign = this.#all.find(
       (each) => each.timeline !== this.#base.timeline && hasNext(at.index, each),
@@ -200,6 +204,11 @@ export class ChainReader {
       return { kind: "end", reason: `the archive ends at entry ${at.index}${other}` };
     const gap = `entries ${at.index + 1} to ${resumed.firstIndex - 1}`;
     return { kind: "broken", reason: `the archive has a gap: it lacks ${gap}${other}` };
+  }
+
+  /** 0.2.0 kept the ID for a new log, and only their time shows that segments are from before it. */
+  #mayBeOfEarlierLog(file: SegmentFile, logMs: number): boolean {
+    return this.#isLegacy && file.unixMs < logMs;
   }
 
   /** The contents of a segment, or why it cannot continue this position. */

@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Disk } from "../../base/contracts/disk.ts";
-import type { Window } from "../../core/archive/index.ts";
+import { byPosition, fingerprintOf, overlapsAmong, type Window } from "../../core/archive/index.ts";
 import { newestBackup } from "../backups.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
 import { type Applied, ChainReader } from "./chain-reader.ts";
-import type { ArchiveSource } from "./choose-timeline.ts";
+import { type ArchiveSource, conflictError, conflictIn } from "./choose-timeline.ts";
+import { SegmentCache } from "./segment-cache.ts";
 import { pointText, type Target, targetText } from "./target.ts";
 
 /** Unless a segment says when, a backup may have writes until this long after the time in its name. */
 const BACKUP_START_MS_MAX = 60_000;
+
+/** The overlapping segments that are read to find a fork, the latest first. */
+const OVERLAPS_MAX = 16;
 
 export interface Chain {
   readonly base: ChainBase;
@@ -18,8 +22,11 @@ export interface Chain {
   readonly start: Applied;
 }
 
-/** The newest backup before the target. Throws if it is known that the archive does not reach it. */
-export async function chooseChain(disk: Disk, source: ArchiveSource): Promise<Chain> {
+/**
+ * The chains that may lead to the target, from the newest backup before it on; further ones replace a
+ * corrupt backup. Throws if it is known that the archive does not reach the target.
+ */
+export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerator<Chain> {
   const { catalog, target, identities } = source;
   const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
   const newest = newestBackup(
@@ -29,21 +36,77 @@ export async function chooseChain(disk: Disk, source: ArchiveSource): Promise<Ch
     "set --to to a revision or a time",
   );
   const bases =
-    target.kind === "latest"
-      ? catalog.bases.filter(({ path }) => path === newest)
+    (await baseBeforeFork(disk, source)) ??
+    (target.kind === "latest"
+      ? basesForEndOf(newest, catalog)
       : target.kind === "time"
         ? catalog.bases.filter(({ unixMs }) => unixMs <= target.unixMs)
-        : basesFor(target.revision, catalog, readerOf);
+        : basesFor(target.revision, catalog, readerOf));
+  let isFound = false;
   for (const base of bases) {
     const reader = readerOf(base);
     const { appliedMs = Infinity, ...start } = await reader.start();
     const latestMs = Math.min(appliedMs, base.unixMs + BACKUP_START_MS_MAX);
-    if (target.kind !== "time" || latestMs <= target.unixMs || isOnlyAt(base, bases, target.unixMs))
-      return { base, reader, start };
+    if (target.kind === "time" && latestMs > target.unixMs && !isOnlyAt(base, bases, target.unixMs))
+      continue;
+    isFound = true;
+    yield { base, reader, start };
   }
+  if (isFound) return;
   if (target.kind === "latest" || catalog.bases.length === 0)
-    throw new OfflineError(`${newest} is unreadable; move it away to use an earlier backup`);
+    throw new OfflineError(
+      `${newest} is unreadable; set --to to a revision or a time, or move it away`,
+    );
   throw unreachable(catalog, target, "no backup is that old", undefined);
+}
+
+/** This backup, and the earlier ones whose chains reach as far. */
+function basesForEndOf(path: string, { bases }: Catalog): ChainBase[] {
+  const newest = bases.find((base) => base.path === path);
+  if (newest === undefined) return [];
+  const reachesEnd = ({ timeline, window }: ChainBase): boolean =>
+    timeline === newest.timeline && window.index >= newest.window.index;
+  return [newest, ...bases.filter((base) => base !== newest && reachesEnd(base))];
+}
+
+/**
+ * If two clusters have written one timeline, a later backup may be of either. A replay from the
+ * oldest one passes the fork, and stops there unless the user has selected a branch.
+ */
+async function baseBeforeFork(disk: Disk, { catalog, target, identities }: ArchiveSource) {
+  const conflict =
+    conflictIn(catalog) ?? (await differingOverlap(disk, { catalog, target, identities }));
+  if (conflict === undefined) return undefined;
+  const [oldest] = catalog.bases.toSorted(byPosition);
+  const forked = catalog.segments.filter(({ path }) => conflict.paths.includes(path));
+  if (
+    oldest === undefined ||
+    !conflict.isOfSegments ||
+    forked.some(({ lastIndex }) => lastIndex <= oldest.index)
+  )
+    throw conflictError(catalog, conflict.paths);
+  const isTooNew =
+    target.kind === "time"
+      ? oldest.unixMs > target.unixMs
+      : target.kind === "revision" && oldest.revision > target.revision;
+  return isTooNew ? [] : [oldest];
+}
+
+async function differingOverlap(disk: Disk, { catalog, identities }: ArchiveSource) {
+  if (catalog.isLegacy) return undefined;
+  const own = catalog.segments.filter(({ timeline }) => timeline === catalog.timeline);
+  for (const pair of overlapsAmong(own).slice(-OVERLAPS_MAX).reverse()) {
+    const cache = new SegmentCache(disk, pair, identities);
+    const index = Math.min(pair[0].lastIndex, pair[1].lastIndex);
+    const fingerprints = new Set<number>();
+    for (const file of pair) {
+      const body = await cache.read(file);
+      const entry = typeof body === "string" ? undefined : body.entries[index - file.firstIndex];
+      if (entry !== undefined) fingerprints.add(fingerprintOf(entry));
+    }
+    if (fingerprints.size > 1) return { isOfSegments: true, paths: pair.map(({ path }) => path) };
+  }
+  return undefined;
 }
 
 /** The time in a backup's name is printed as recoverable, also where no earlier chain reaches it. */

@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import {
+  byPosition,
   clusterOf,
+  conflictAmong,
+  endOf,
+  generationOf,
   type Target,
   type TimelineId,
   type TimelineSpan,
@@ -19,6 +23,8 @@ export interface ChosenTimeline extends Catalog {
   readonly unused: readonly string[];
   /** If the timeline has forked, the fingerprint of the first entry of the wanted branch. */
   readonly branch: number | undefined;
+  /** Whether 0.2.0 may have written an earlier log under the same ID, which only times tell apart. */
+  readonly isLegacy: boolean;
 }
 
 export interface ArchiveSource {
@@ -55,15 +61,26 @@ export function chooseTimeline(catalog: Catalog, target: Target, wanted: string)
   );
   if (span !== undefined && bases.length === 0 && catalog.bases.length > 0)
     throw timelineError(catalog, `timeline ${span.timeline} has no backup`, catalog.timelines);
-  const isListed = (among: readonly ChainBase[], path: string): boolean =>
-    among.some((base) => base.path === path);
+  const isLegacy =
+    span === undefined ||
+    own.length < bases.length ||
+    (generationOf(span.timeline) === 0 &&
+      own.every(({ fingerprint }) => fingerprint === undefined));
+  // An unreadable backup may be the newest one.
+  const paths = new Set(bases.map(({ path }) => path));
+  const placed = new Set(catalog.bases.map(({ path }) => path));
+  const backups = catalog.backups.filter(({ path }) => paths.has(path) || !placed.has(path));
+  if (!isLegacy && target.kind !== "time") {
+    bases.sort((a, b) => byPosition(b, a));
+    const newest = backups.findIndex(({ path }) => path === bases[0]?.path);
+    // Unless a backup without a position may be later still, the last position is the newest.
+    if (paths.has(backups[0]?.path ?? "")) backups.unshift(...backups.splice(newest, 1));
+  }
   return {
     ...catalog,
     bases,
-    // An unreadable backup may be the newest one.
-    backups: catalog.backups.filter(
-      ({ path, revision }) => revision === undefined || isListed(bases, path),
-    ),
+    backups,
+    isLegacy,
     timeline: span?.timeline,
     unused: catalog.timelines
       .filter((each) => wanted === "" && span !== undefined && each !== span)
@@ -96,12 +113,35 @@ export function timelineOfCluster(catalog: Catalog, clusterId: bigint, wanted: s
   return chooseTimeline(catalog, latest, current.timeline);
 }
 
-/** Segments whose backups were deleted matter only if their cluster may have run last. */
+/** Two files of the chosen timeline whose names show that a copy of the cluster has written one. */
+export function conflictIn({ isLegacy, timeline, bases, segments }: ChosenTimeline) {
+  if (isLegacy) return undefined;
+  const ends = segments
+    .filter((each) => each.timeline === timeline)
+    .map((each) => ({ ...endOf(each), path: each.path }));
+  const ofSegments = conflictAmong(ends);
+  const files = ofSegments ?? conflictAmong([...ends, ...bases]);
+  return files && { isOfSegments: ofSegments !== undefined, paths: files.map(({ path }) => path) };
+}
+
+export function conflictError(
+  { timeline }: ChosenTimeline,
+  paths: readonly string[],
+): OfflineError {
+  return new OfflineError(
+    `timeline ${timeline} has files of two clusters, such as ${paths.join(" and ")}: name the ` +
+      "backup to restore, or copy the files of one cluster to a directory for --from",
+  );
+}
+
+/** Segments without backups or a recorded origin matter only if their cluster may have run last. */
 function relevantTimelines({ timelines, bases }: Catalog): TimelineSpan[] {
   const hasBackup = (span: TimelineSpan): boolean =>
     bases.some((base) => base.timeline === span.timeline);
   const lastStartMs = timelines.findLast(hasBackup)?.firstMs ?? 0;
-  return timelines.filter((span) => hasBackup(span) || span.lastMs >= lastStartMs);
+  return timelines.filter(
+    (span) => hasBackup(span) || span.origin !== undefined || span.lastMs >= lastStartMs,
+  );
 }
 
 /** A cluster ID stands for its timelines. */
@@ -123,5 +163,7 @@ function timelineText({ bases }: Catalog, span: TimelineSpan): string {
   const [first, last] = [span.firstMs, span.lastMs].map((ms) => new Date(ms).toISOString());
   const count = bases.filter(({ timeline }) => timeline === span.timeline).length;
   const revisions = `revisions ${span.lowestRevision} to ${span.highestRevision}`;
-  return `${span.timeline}  (${first} to ${last}, ${revisions}, ${count} backup${count === 1 ? "" : "s"})`;
+  const { cause, parent, revision } = span.origin ?? {};
+  const origin = parent === undefined ? "" : ` ${cause} from ${parent} at revision ${revision}`;
+  return `${span.timeline}  (${first} to ${last}, ${revisions}, ${count} backup${count === 1 ? "" : "s"})${origin}`;
 }

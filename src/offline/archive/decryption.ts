@@ -6,7 +6,7 @@ import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
 import { decrypted, isWrongIdentity } from "../../platform/age.ts";
 import { isEncryptedFile } from "../database/database-file.ts";
-import { BucketFailure, OfflineError } from "../errors.ts";
+import { BucketFailure, CorruptFile, OfflineError } from "../errors.ts";
 import { storedBytes, writeCopy } from "./stored-bytes.ts";
 
 /** The bytes of a file or an object, decrypted if it is encrypted. */
@@ -31,7 +31,9 @@ export async function* plainBytes(
       : identities.length === 0
         ? "is encrypted: set --identity to the file with a private key"
         : "is encrypted to other keys than those in --identity";
-    throw new OfflineError(`${path} ${problem}`, { cause });
+    throw new (isWrongIdentity(cause) ? OfflineError : CorruptFile)(`${path} ${problem}`, {
+      cause,
+    });
   } finally {
     await stored.return(undefined);
   }

@@ -16,14 +16,15 @@ import { systemClock } from "../../platform/system-clock.ts";
 import { EntryReplayer } from "../../server/bootstrap/index.ts";
 import type { ChainBase } from "../archive/catalog.ts";
 import type { Applied, ChainPart } from "../archive/chain-reader.ts";
-import { type Chain, chooseChain, unreachable } from "../archive/choose-base.ts";
+import { type Chain, chainsTo, unreachable } from "../archive/choose-base.ts";
 import type { ArchiveSource } from "../archive/choose-timeline.ts";
 import { plainSnapshot } from "../archive/decryption.ts";
 import { addChange, type KeyChanges } from "../archive/key-changes.ts";
 import type { Target } from "../archive/target.ts";
 import { checkHash } from "../check/check-hash.ts";
-import { OfflineError } from "../errors.ts";
+import { CorruptFile, OfflineError } from "../errors.ts";
 
+const DECRYPTED = "decrypted.db";
 const COMPACTION_STEP = { maxOperations: 10_000 };
 /** Of writes that wait for the disk. */
 const BUFFER_BYTES_MAX = 32 * 1024 * 1024;
@@ -34,6 +35,8 @@ export interface Replayed extends Applied {
   readonly timeline: TimelineId | undefined;
   /** How many were applied to the backup. */
   readonly entries: number;
+  /** Why later backups were not used. */
+  readonly skipped: readonly string[];
 }
 
 export interface ChangesJob {
@@ -86,20 +89,41 @@ async function withReplay<T>(
   directory: string,
   work: (replay: Replay) => Promise<T>,
 ): Promise<T> {
-  const chain = await chooseChain(disk, source);
-  await importBase(disk, chain.base, source.identities, directory);
+  const { chain, skipped } = await importFirstIntact(disk, source, directory);
   const backend = await openLmdbBackend(directory);
   try {
-    const replay = new Replay(backend, chain);
+    const replay = new Replay(backend, chain, skipped);
     const problem = await replay.to(source.target);
     if (problem !== undefined)
-      throw unreachable(source.catalog, source.target, problem, replay.reached);
+      throw unreachable(
+        source.catalog,
+        source.target,
+        [...skipped, problem].join("; "),
+        replay.reached,
+      );
     const result = await work(replay);
     await backend.commit();
     return result;
   } finally {
     await backend.close();
   }
+}
+
+async function importFirstIntact(disk: Disk, source: ArchiveSource, directory: string) {
+  const skipped: string[] = [];
+  for await (const chain of chainsTo(disk, source)) {
+    try {
+      await importBase(disk, chain.base, source.identities, directory);
+      return { chain, skipped };
+    } catch (error) {
+      if (!(error instanceof CorruptFile)) throw error;
+      skipped.push(error.message);
+      disk.removeTree(join(directory, DECRYPTED));
+    }
+  }
+  const advice =
+    "no earlier backup and its archive reach the target: set --to to an earlier revision";
+  throw new OfflineError([...skipped, advice].join("; "));
 }
 
 async function importBase(
@@ -109,12 +133,11 @@ async function importBase(
   directory: string,
 ): Promise<void> {
   disk.makeDirectory(directory, DIRECTORY_MODE);
-  const copy = join(directory, "decrypted.db");
+  const copy = join(directory, DECRYPTED);
   const path = await plainSnapshot(disk, base.path, identities, copy);
   await checkHash(disk, path, new AbortController().signal).catch((cause: unknown) => {
     if (!(cause instanceof OfflineError)) throw cause;
-    const text = `${base.path} is corrupt: its hash is wrong; move it away to use an earlier backup`;
-    throw new OfflineError(text, { cause });
+    throw new CorruptFile(`${base.path} is corrupt: its hash is wrong`, { cause });
   });
   const file = disk.open(path, "read");
   try {
@@ -138,10 +161,12 @@ class Replay {
   readonly #backend: Backend;
   readonly #chain: Chain;
   readonly #replayer: EntryReplayer;
+  readonly #skipped: readonly string[];
   #at: Applied;
   #committed: Promise<unknown> = Promise.resolve();
 
-  constructor(backend: Backend, chain: Chain) {
+  constructor(backend: Backend, chain: Chain, skipped: readonly string[]) {
+    this.#skipped = skipped;
     backend.limitBuffer(BUFFER_BYTES_MAX);
     this.#backend = backend;
     this.#chain = chain;
@@ -157,7 +182,17 @@ class Replay {
     const { index, term, revision, fingerprint, unixMs } = this.#at;
     const { path: backup, timeline } = this.#chain.base;
     const entries = index - this.#chain.base.index;
-    return { index, term, revision, fingerprint, unixMs, backup, timeline, entries };
+    return {
+      index,
+      term,
+      revision,
+      fingerprint,
+      unixMs,
+      backup,
+      timeline,
+      entries,
+      skipped: this.#skipped,
+    };
   }
 
   /** Returns why the target was not reached, if it was not. */

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { sha1 } from "../../base/sha1.ts";
 import { importRows } from "../../convert/index.ts";
+import type { TimelineId } from "../../core/archive/index.ts";
 import { BoltError, BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   EtcdDbError,
@@ -24,11 +25,16 @@ import { Wal } from "../../core/wal/index.ts";
 import {
   bootstrapCluster,
   type DataPaths,
+  databasePosition,
   encodeMetadata,
   type Founding,
   type InitialMember,
+  originPath,
+  positionInName,
+  readRecord,
   snapshotRevision,
   storedHash,
+  writeOrigin,
 } from "../../member/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemClock } from "../../platform/system-clock.ts";
@@ -107,7 +113,7 @@ export async function buildRestored(
   let founding = bootstrapCluster(members, name, token);
   disk.makeDirectory(paths.snap, DIRECTORY_MODE);
   const written = join(paths.data, STORE_DATABASE);
-  const { database, salt, keepsHistory } = await databaseOf(disk, job, written, note);
+  const { database, salt, keepsHistory, timeline } = await databaseOf(disk, job, written, note);
   const file = disk.open(database, "read");
   try {
     const source = new CountedSource(file, passesOf(job), progress);
@@ -115,6 +121,7 @@ export async function buildRestored(
     const build = job.format === "go" ? buildGoDatabase : buildStore;
     checkOutcome(await build(disk, paths, source, options));
     founding = withClusterId(founding, file, { ...job, salt });
+    if (job.format === "etcdx") recordOrigin(disk, job, file, timeline);
     tell(file, job, founding, note);
   } finally {
     file.close();
@@ -122,6 +129,34 @@ export async function buildRestored(
   }
   await writeLog(disk, job, founding);
   for (const directory of [paths.snap, paths.member]) disk.syncDirectory(directory);
+}
+
+/** The new cluster copies this next to its backups, so that a later restore knows what it continues. */
+function recordOrigin(
+  disk: Disk,
+  job: RestoreJob,
+  file: ByteSource,
+  replayed: TimelineId | undefined,
+) {
+  const { snapshot, archive, paths } = job;
+  const name = basename(snapshot);
+  const parent =
+    replayed ??
+    positionInName(name)?.timeline ??
+    readRecord(disk, dirname(snapshot), name)?.timeline;
+  const { index, revision } = databasePosition(new BoltReader(file));
+  // The parent's files were there before the restore, whatever its clock has shown.
+  const endMs = archive?.catalog.timelines.find(({ timeline }) => timeline === parent)?.endMs ?? 0;
+  const unixMs = Math.max(systemClock.unixMs(), endMs);
+  const origin = {
+    cause: "restored",
+    timeline: undefined,
+    parent,
+    index,
+    revision,
+    unixMs,
+  } as const;
+  writeOrigin(disk, originPath(paths), origin);
 }
 
 /** Members that were restored from different states get different IDs, and reject each other. */
@@ -148,11 +183,13 @@ async function databaseOf(
   const { snapshot, isStore, plan, archive, decryption, paths, storageVersion } = job;
   const directory = join(paths.data, REPLAYED);
   let { salt, keepsHistory = false } = job;
+  let timeline: TimelineId | undefined;
   if (archive !== undefined) {
     const { replayArchive } = await import("./replay-archive.ts");
     const { store, replayed } = await replayArchive(disk, archive, directory);
     writeStoreDatabase(disk, store, written, storageVersion);
     note({ kind: "replayed", ...replayed });
+    timeline = replayed.timeline;
     // Members that reach one entry from different backups have the same state.
     salt = `replayed to ${replayed.term} ${replayed.index}`;
   } else if (plan !== undefined) {
@@ -168,9 +205,9 @@ async function databaseOf(
     if (decryption.checksHash) await checkHash(disk, written, new AbortController().signal);
   } else if (isStore) {
     note({ kind: "rescued", index: writeStoreDatabase(disk, snapshot, written, storageVersion) });
-  } else return { database: snapshot, salt, keepsHistory };
+  } else return { database: snapshot, salt, keepsHistory, timeline };
   disk.removeTree(directory);
-  return { database: written, salt, keepsHistory };
+  return { database: written, salt, keepsHistory, timeline };
 }
 
 /** The changes to the database, in etcd's order. */

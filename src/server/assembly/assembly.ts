@@ -73,6 +73,11 @@ export function assemble(
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
   metrics.collect("etcdx_backup_failures_total", () => backupStatus.allFailures);
+  metrics.collect("etcdx_bucket_lag_seconds", () => (backupStatus.bucketLag?.ms ?? 0) / 1000);
+  metrics.collect("etcdx_bucket_interval_seconds", () => {
+    const { bucket = "", intervalMs = 0, archiveIntervalMs = intervalMs } = config.backups ?? {};
+    return bucket === "" ? 0 : archiveIntervalMs / 1000;
+  });
   metrics.collect("etcdx_archive_failing", () => Number(backupStatus.isArchiveFailing));
   metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
   metrics.collect("etcdx_archive_lag_seconds", () => {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { BucketLag, type Position } from "../../core/archive/index.ts";
 import {
   Archive,
   Backups,
@@ -31,34 +32,36 @@ export class BackupJobs {
     this.#parts = parts;
     this.#config = config;
     const { state, paths, storage, backend, backupStatus: status, clock, timers, logger } = parts;
-    const common = { status, clock, timers, logger };
+    const applied = () => readLinearizably(parts);
+    const job = { config, identity: state.identity, paths };
+    const common = { job, applied, status, clock, timers, logger };
     const volume = new BackupVolume({
       ...common,
-      job: { config, identity: state.identity, paths },
       storeBytes: () => storage.sizeInUseBytes(),
       timeline: () => parts.timeline.id,
     });
     const uploading = {
-      config,
       timeline: () => this.#timeline,
       otherMemberIds: () => otherMemberIds(parts),
     };
-    const bucket =
-      config.bucket === "" ? undefined : new BucketUploads({ ...common, ...uploading });
+    const { commit } = state.storage.initialState().hardState;
+    const indexAtStart = Math.max(commit, backend.boundary.consistentIndex);
+    const lag = config.bucket === "" ? undefined : new BucketLag(clock, indexAtStart);
+    status.bucketLag = lag;
+    const bucket = lag && new BucketUploads({ ...common, ...uploading, lag });
     this.#volume = volume;
     this.#bucket = bucket;
     this.#timeline = new MemberTimeline({
       ...common,
       file: parts.timeline,
       ofPeers: () => askPeers(parts, (urls) => fetchTimeline(parts.client, urls, state.identity)),
-      applied: () => readLinearizably(parts),
       ofDirectory: async () =>
         (await volume.scan(clock.unixMs(), false)).flatMap(({ record }) =>
           record === undefined || record.isSuperseded ? [] : record.timeline,
         ),
-      directoryEnds: (timeline) => volume.logEnds(timeline),
-      bucketEnds: bucket && ((timeline) => bucket.logEnds(timeline)),
-      hasEnds: (ends, applied) => volume.hasEnds(ends, applied),
+      continuesDirectory: (timeline) => volume.continues(timeline, parts.timeline.origin),
+      continuesBucket: bucket && ((timeline) => bucket.continues(timeline)),
+      position: () => positionOf(parts),
       firstRequestTag: () => volume.firstRequestTag(backend.boundary.consistentIndex),
       changed: () => this.#archive?.writeNow(),
     });
@@ -90,6 +93,7 @@ export class BackupJobs {
   /** Entries may have been applied. */
   onTurn(): void {
     this.#archive?.onTurn();
+    this.#parts.backupStatus.bucketLag?.applied(this.#parts.backend.boundary.consistentIndex);
   }
 
   /** The member must have published its name, which is the first request of a new log. */
@@ -152,10 +156,13 @@ async function askPeers<T>(
 }
 
 /** Undefined without a quorum. */
-function readLinearizably({ member, backend, engines }: Parts) {
-  return new Promise<{ index: number; revision: number } | undefined>((resolve) => {
-    const serve = (): void =>
-      resolve({ index: backend.boundary.consistentIndex, revision: engines.store.currentRevision });
-    member.loop.read({ serve, unserved: () => resolve(undefined) });
+function readLinearizably(parts: Parts) {
+  return new Promise<Position | undefined>((resolve) => {
+    const serve = (): void => resolve(positionOf(parts));
+    parts.member.loop.read({ serve, unserved: () => resolve(undefined) });
   });
+}
+
+function positionOf({ backend, engines }: Parts): Position {
+  return { index: backend.boundary.consistentIndex, revision: engines.store.currentRevision };
 }

@@ -130,13 +130,16 @@ export function buildBase(opened: Opened): MemberBase {
   };
 }
 
-function openTimeline({ config, state, disk, paths, random }: Opened, { store }: Engines) {
+function openTimeline({ config, state, disk, paths, random, clock }: Opened, { store }: Engines) {
   // The removals of a forced cluster are not applied yet.
-  const isForced = config.forceNewCluster && state.membership.members().length !== 1;
+  const removed = config.forceNewCluster ? state.membership.members().length - 1 : 0;
+  const { term, commit } = state.storage.initialState().hardState;
   return new TimelineFile(disk, paths, {
     clusterId: state.identity.clusterId,
-    term: state.storage.initialState().hardState.term,
+    term,
+    index: commit - removed,
+    unixMs: clock.unixMs(),
     revision: store.currentRevision,
-    forcedTag: isForced ? random.intBelow(2 ** 32) : undefined,
+    forcedTag: removed !== 0 ? random.intBelow(2 ** 32) : undefined,
   });
 }

@@ -28,7 +28,7 @@ import {
   type SegmentFile,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { mayUpload, pendingDirectory } from "./own-files.ts";
+import { mayUpload, pendingDirectory, requireRecipients } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import type { PendingUpload } from "./uploads.ts";
 
@@ -102,8 +102,11 @@ export class ArchiveWriter {
 
   /** Archives all marked entries. After a failure, the next call continues. */
   async write(): Promise<void> {
-    const { disk } = this.#options;
+    const { disk, config } = this.#options;
     makeDurableDirectory(disk, this.#pendingPath, DIRECTORY_MODE);
+    requireRecipients(config, config.directory, () =>
+      [config.directory, this.#path].flatMap((path) => disk.list(path)),
+    );
     if (this.#marks.lastIndex === 0) return;
     const timeline = this.#options.timeline();
     if (timeline !== this.#timeline) {
@@ -131,7 +134,7 @@ export class ArchiveWriter {
     const isOfTimeline = ({ timeline }: SegmentFile): boolean => timeline === this.#timeline;
     const own = this.#own(this.#path).filter(isOfTimeline);
     const written = [...this.#own(this.#movedPath).filter(isOfTimeline), ...own];
-    const last = written.sort((a, b) => a.unixMs - b.unixMs || a.lastIndex - b.lastIndex).at(-1);
+    const last = written.sort((a, b) => a.lastIndex - b.lastIndex).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
       const [entry] = tail.read(last.lastIndex, 1);

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import type { Digest } from "../../base/contracts/digest.ts";
-import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
+import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import type { TimelineId } from "../../core/archive/index.ts";
+import { endOf, type TimelineId, tipsOf } from "../../core/archive/index.ts";
 import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
 import {
   backupName,
@@ -15,14 +16,19 @@ import {
   ENCRYPTED_SUFFIX,
   type Identity,
   listBackups,
+  originRecordName,
+  type RecordedOrigin,
   recordPath,
   recordsDirectory,
   uploadName,
+  writeOrigin,
   writeRecord,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
-import { mayUpload } from "./own-files.ts";
+import type { KnownFiles } from "./known-files.ts";
+import { backupsOf, mayUpload, requireRecipients, segmentsOf } from "./own-files.ts";
+import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
 
 const CALLER = "backups/backup-directory.ts";
@@ -41,6 +47,8 @@ export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
   readonly timeline: () => TimelineId;
+  readonly log: Pick<OwnLog, "unproven" | "entries">;
+  readonly known: KnownFiles;
   readonly retention: Retention;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
@@ -70,6 +78,34 @@ export class BackupDirectory implements BackupStore {
     const files = this.#list();
     this.#removeLeftovers(nowMs, isAlone);
     return files;
+  }
+
+  /**
+   * Whether all files of the timeline can be of this member's log; if so, records its origin. Undefined
+   * without a quorum. A file whose entry the WAL has lost is taken to be the cluster's own.
+   */
+  async continues(timeline: TimelineId, origin: RecordedOrigin | undefined) {
+    const { disk, log, known, identity } = this.#options;
+    const backups = backupsOf(disk, this.#path, timeline);
+    const tips = tipsOf(segmentsOf(disk, this.#path, timeline));
+    const files = [
+      ...backups.map(({ name, record }) => ({ ...record, name: `${name} ${record.sha256}` })),
+      ...tips.map((segment) => ({ ...endOf(segment), name: basename(segment.path) })),
+    ];
+    const unproven = await log.unproven(files, known);
+    if (unproven === undefined || unproven.foreign.length > 0) return unproven && false;
+    known.add(unproven.unknown.map(({ name }) => name));
+    known.forgetUnused();
+    const path = join(recordsDirectory(this.#path), originRecordName(timeline));
+    if (origin?.timeline !== timeline || disk.stat(path) !== undefined) return true;
+    try {
+      makeDurableDirectory(disk, recordsDirectory(this.#path), DIRECTORY_MODE);
+      writeOrigin(disk, path, origin, `.${identity.memberId.toString(16)}.tmp`);
+    } catch (error) {
+      // Only a successful check lets retention free space. The next one writes the record.
+      if (!(error instanceof DiskError)) throw error;
+    }
+    return true;
   }
 
   /** Creates the directory if it is missing. */
@@ -133,8 +169,10 @@ export class BackupDirectory implements BackupStore {
     unixMs: number,
     signal: AbortSignal,
   ): Promise<RecordedBackup | undefined> {
-    const { disk, identity, config } = this.#options;
+    const { disk, identity, config, log } = this.#options;
+    requireRecipients(config, this.#path, () => disk.list(this.#path));
     const { index, term } = source.snapshot.metadata;
+    const fingerprint = (await log.entries([index])).get(index)?.fingerprint;
     const position = { timeline: this.#options.timeline(), term, index, revision: source.revision };
     const isPlain = config.recipients.length === 0;
     const name = isPlain ? backupName(unixMs) : backupNameWith(position, unixMs) + ENCRYPTED_SUFFIX;
@@ -153,6 +191,7 @@ export class BackupDirectory implements BackupStore {
       const record = {
         ...identity,
         ...position,
+        fingerprint,
         bytes: file.size(),
         sha256: Buffer.from(hash).toString("hex"),
         isUploadPending: config.command !== "",

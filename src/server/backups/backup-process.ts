@@ -2,6 +2,7 @@
 //
 // The process that owns the backup directory: backups and archive.
 
+import { join } from "node:path";
 import { invariant } from "../../base/invariant.ts";
 import type { TimelineId } from "../../core/archive/index.ts";
 import type { DataPaths, Identity } from "../../member/index.ts";
@@ -14,9 +15,9 @@ import type { BackupConfig } from "../config/index.ts";
 import { type ArchiveRequest, ArchiveService } from "./archive-service.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import { backupSpace } from "./backup-space.ts";
-import type { BackupChunk, BackupSource, BackupStore } from "./backup-store.ts";
-import { type Applied, firstRequestTag, hasEnds, type LogEnd, logEnds } from "./log-ends.ts";
-import { backupsOf, segmentsOf } from "./own-files.ts";
+import type { BackupChunk, BackupSource } from "./backup-store.ts";
+import { KnownFiles } from "./known-files.ts";
+import { OwnLog, type OwnLogParent } from "./own-log.ts";
 import { type LoggingParent, parentLogger } from "./parent-logger.ts";
 import { Retention } from "./retention.ts";
 
@@ -26,7 +27,7 @@ export interface BackupJob {
   readonly paths: DataPaths;
 }
 
-export interface BackupParent extends LoggingParent {
+export interface BackupParent extends LoggingParent, OwnLogParent {
   /** The member's directory that is on the same volume as the backups, if any. */
   sharesVolumeWith(path: string | undefined): void;
   /** Of the backup that is being saved. */
@@ -53,20 +54,23 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
   const base = { config, identity, timeline, spareBytes, logger, digest: createSha256, disk };
   const common = { ...base, retention: new Retention({ ...base, storeBytes: () => storeBytes }) };
   const progress = (): void => parent.notify("progress");
-  const store: BackupStore = new BackupDirectory({ ...common, progress, timers: systemTimers });
+  const timers = systemTimers;
+  const log = new OwnLog({
+    disk,
+    timers,
+    walDirectory: paths.wal,
+    applied: () => parent.call("applied"),
+  });
+  const known = new KnownFiles(disk, join(paths.member, "known-backups"));
+  const store = new BackupDirectory({ ...common, log, known, progress, timers });
   const archive = new ArchiveService({ ...common, walDirectory: paths.wal });
   const stopping = new AbortController();
   return {
     setState: (bytes: number, id: TimelineId | undefined): void => {
       [storeBytes, knownTimeline] = [bytes, id];
     },
-    logEnds: (id: TimelineId): LogEnd[] => {
-      const newest = backupsOf(disk, config.directory, id).at(-1);
-      const backup = newest && { ...newest.record, unixMs: newest.unixMs };
-      return logEnds(backup, segmentsOf(disk, config.directory, id));
-    },
-    hasEnds: (ends: readonly LogEnd[], applied: Applied) => hasEnds(disk, paths.wal, ends, applied),
-    firstRequestTag: (appliedIndex: number) => firstRequestTag(disk, paths.wal, appliedIndex),
+    continues: store.continues.bind(store),
+    firstRequestTag: log.firstRequestTag.bind(log),
     scan: store.scan.bind(store),
     makeSpace: store.makeSpace.bind(store),
     removeExpired: store.removeExpired.bind(store),

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { BucketLag } from "../../core/archive/index.ts";
+
 /** The state of this member's backups, for metrics and peers. Times are Unix milliseconds, 0 for none. */
 export class BackupStatus {
   isEnabled = false;
@@ -22,6 +24,9 @@ export class BackupStatus {
     /** When the oldest entry that is not archived was applied. */
     waitingSinceMs: undefined as number | undefined,
   };
+
+  /** Undefined without `--backup-to`. */
+  bucketLag: BucketLag | undefined;
 
   readonly bucket = {
     backups: { isUploadFailing: false, failures: 0 },

@@ -32,6 +32,7 @@ function hungVolume() {
       identity: { clusterId: 1n, memberId: 1n },
       paths: dataPaths(directory, undefined),
     },
+    applied: async () => undefined,
     storeBytes: () => 0,
     timeline: () => "1",
     status,

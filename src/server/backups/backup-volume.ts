@@ -7,6 +7,7 @@ import { invariant } from "../../base/invariant.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { TimelineId } from "../../core/archive/index.ts";
 import type { RecordedBackup } from "../../core/recovery/index.ts";
+import type { RecordedOrigin } from "../../member/index.ts";
 import type { ArgumentsOf, ResultOf } from "../../platform/call-channel.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { ArchiveRequest, ArchiveResponse } from "./archive-service.ts";
@@ -14,7 +15,7 @@ import type { BackupCalls, BackupJob, BackupParent } from "./backup-process.ts";
 import { backupSpace } from "./backup-space.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
-import type { Applied, LogEnd } from "./log-ends.ts";
+import type { OwnLogParent } from "./own-log.ts";
 
 const CALLER = "backups/backup-volume.ts";
 /** An operation without progress for the backup interval, within these limits, counts as failing. */
@@ -27,7 +28,7 @@ const STOP_MS_MAX = 1000;
 /** Without an archive, the process runs only around a backup. */
 const IDLE_MS = 5000;
 
-export interface BackupVolumeOptions {
+export interface BackupVolumeOptions extends OwnLogParent {
   readonly job: BackupJob;
   readonly storeBytes: () => number;
   readonly timeline: () => TimelineId | undefined;
@@ -50,6 +51,7 @@ export class BackupVolume implements BackupStore {
     const { job, logger } = options;
     const handlers: BackupParent = {
       log: (...line) => logger.log(...line),
+      applied: options.applied,
       sharesVolumeWith: (path) => {
         this.#sharedWith = path;
       },
@@ -86,12 +88,8 @@ export class BackupVolume implements BackupStore {
     return this.#call("scan", nowMs, isAlone);
   }
 
-  logEnds(timeline: TimelineId) {
-    return this.#call("logEnds", timeline);
-  }
-
-  hasEnds(ends: readonly LogEnd[], applied: Applied) {
-    return this.#call("hasEnds", ends, applied);
+  continues(timeline: TimelineId, origin: RecordedOrigin | undefined) {
+    return this.#call("continues", timeline, origin);
   }
 
   firstRequestTag(appliedIndex: number) {

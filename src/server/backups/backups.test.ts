@@ -14,6 +14,7 @@ import { systemTimers } from "../../platform/system-timers.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import type { BackupSource } from "./backup-store.ts";
 import { BackupStatus, Backups, commandUploads, pendingBackup, Uploads } from "./index.ts";
+import { KnownFiles } from "./known-files.ts";
 import { Retention } from "./retention.ts";
 
 /** At revision 35. */
@@ -51,12 +52,18 @@ class Site {
       .sort();
   }
 
-  member({ timeline = "1", memberId = 1n, command = "", recipients = [] as string[] } = {}) {
+  member({
+    timeline = "1",
+    memberId = 1n,
+    command = "",
+    recipients = [] as string[],
+    hasBlankRecipients = false,
+  } = {}) {
     const { path, clock } = this;
     const status = new BackupStatus();
     const config = { directory: path, intervalMs: HOUR_MS, keep: 2, command, bucket: "" };
     const files = {
-      config: { ...config, archiveIntervalMs: undefined, recipients },
+      config: { ...config, archiveIntervalMs: undefined, recipients, hasBlankRecipients },
       timeline: () => timeline,
       spareBytes: () => (this.capacity - this.files.length) * SNAPSHOT.length,
       disk: this.disk,
@@ -66,6 +73,8 @@ class Site {
       ...files,
       identity: { clusterId: clusterOf(timeline), memberId },
       retention: new Retention({ ...files, storeBytes: () => SNAPSHOT.length }),
+      log: { unproven: async () => ({ foreign: [], unknown: [] }), entries: async () => new Map() },
+      known: new KnownFiles(this.disk, join(path, "../known")),
       progress: () => {},
       digest: createSha256,
       timers: systemTimers,
@@ -103,7 +112,7 @@ class Site {
       },
       uploads: command === "" ? [] : [uploads],
       others: async () => member.peers,
-      timeline: { check: async () => {}, checked: timeline },
+      timeline: { check: async () => {}, checkDirectory: async () => true, checked: timeline },
       isCurrent: async () => true,
     });
     return member;
@@ -283,4 +292,26 @@ test("new recipients cause a backup, and earlier files are not uploaded but expi
   expect(uploaded).toEqual([expect.stringMatching(/\.age$/)]);
   await second.pass(1);
   expect(site.files).toEqual(uploaded);
+});
+
+test("blank recipients save plain backups only where none is encrypted", async () => {
+  const site = new Site();
+  await site.member({ hasBlankRecipients: true }).pass(1);
+  await site.member({ recipients: ["age1"] }).pass(1);
+  const saved = site.files;
+  const member = site.member({ hasBlankRecipients: true });
+  await member.pass(2);
+  expect([saved.length, site.files, member.status.isFailing]).toEqual([2, saved, true]);
+});
+
+test.each([24, -24])("a clock step of %i hours neither stops nor adds backups", async (hours) => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(1);
+  const saved = site.files;
+  site.clock.jumpTo(site.clock.unixMs() + hours * HOUR_MS);
+  await member.pass(3, HOUR_MS / 4);
+  expect(site.files).toEqual(saved);
+  await member.pass(1, HOUR_MS / 4);
+  expect(site.files).toContain(backupName(site.clock.unixMs()));
 });

@@ -6,9 +6,9 @@ import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { TimelineId } from "../../core/archive/index.ts";
 import {
+  BackupAge,
   type BackupMember,
   backupDelayMs,
-  latestBackupMs,
   ownBackups,
 } from "../../core/recovery/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
@@ -29,7 +29,7 @@ export interface BackupsOptions {
   readonly intervalMs: number;
   readonly recipients: readonly string[];
   readonly directory: BackupStore;
-  readonly timeline: Pick<MemberTimeline, "check" | "checked">;
+  readonly timeline: Pick<MemberTimeline, "check" | "checkDirectory" | "checked">;
   readonly uploads: readonly Pick<Uploads, "added" | "check" | "stop">[];
   readonly status: BackupStatus;
   readonly memberId: bigint;
@@ -59,6 +59,8 @@ export class Backups {
   #isOvertaken = false;
   /** Whether the newest backup is from before the recipients were set. */
   #lacksEncrypted = false;
+  /** Of the backups in the directory, and of those that peers report. */
+  #ages: { readonly own: BackupAge; readonly peers: BackupAge };
   #dueSinceMs: number | undefined;
   #pauseMs = 0;
   #retryAtMs = 0;
@@ -71,6 +73,18 @@ export class Backups {
     const part = options.intervalMs / CHECKS_PER_INTERVAL;
     this.#checkMs = Math.min(Math.max(part, CHECK_MS_MIN), CHECK_MS_MAX);
     options.status.isEnabled = true;
+    this.#ages = this.#newAges();
+  }
+
+  #newAges() {
+    const { clock, intervalMs } = this.#options;
+    return { own: new BackupAge(clock, intervalMs), peers: new BackupAge(clock, intervalMs) };
+  }
+
+  #publishTimes(): void {
+    const { own, peers } = this.#ages;
+    this.#options.status.ownMs = own.unixMs;
+    this.#options.status.latestMs = (own.ms <= peers.ms ? own : peers).unixMs;
   }
 
   start(): void {
@@ -103,32 +117,39 @@ export class Backups {
   }
 
   async #checkOnce(): Promise<void> {
-    const { directory, timeline, status, others, clock, intervalMs } = this.#options;
+    const { timeline, status, others, clock } = this.#options;
     const peers = await others();
     const mayRetry = clock.monotonicMs() >= this.#retryAtMs;
     // The archive waits for this too, so it does not pause after a failure.
     await timeline.check().catch((error: unknown) => mayRetry && Promise.reject(error));
     if (mayRetry && this.#timeline !== timeline.checked)
       await this.#readDirectory(peers.length === 0);
-    const times = [status.ownMs, status.latestMs, ...peers.map(({ lastMs }) => lastMs)];
-    status.latestMs = latestBackupMs(times, clock.unixMs(), intervalMs);
+    this.#ages.peers.observe(peers.map(({ lastMs }) => lastMs));
+    this.#publishTimes();
     if (this.#timeline === undefined || this.#abort.signal.aborted) return;
     // A failing member retries out of order: only a success shows that the cause is gone.
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
-    else if (mayRetry && this.#options.usesReserve()) await directory.makeSpace(0);
+    else if (mayRetry && this.#options.usesReserve()) await this.#makeSpace();
   }
 
-  /** False without a quorum. */
+  /** False without a quorum, and if the timeline has to change first. */
+  async #makeSpace(): Promise<boolean> {
+    const { directory, timeline } = this.#options;
+    if (!(await timeline.checkDirectory())) return false;
+    await directory.makeSpace(0);
+    return true;
+  }
+
+  /** False if nothing may be saved now. */
   async #readDirectory(isAlone: boolean): Promise<boolean> {
-    const { directory, status, isCurrent, clock, intervalMs } = this.#options;
+    const { directory, isCurrent, clock } = this.#options;
     const timeline = this.#options.timeline.checked;
     if (timeline === undefined) return false;
     const files = await directory.scan(clock.unixMs(), isAlone);
-    if (!(await isCurrent())) return false;
-    await directory.makeSpace(0);
+    if (!(await isCurrent()) || !(await this.#makeSpace())) return false;
     if (timeline !== this.#timeline) {
-      [status.ownMs, status.latestMs, this.#savedIndex, this.#newChainAtMs] = [0, 0, 0, 0];
+      [this.#ages, this.#savedIndex, this.#newChainAtMs] = [this.#newAges(), 0, 0];
       this.#isOvertaken = true;
     }
     const newest = files.find(({ record }) => record !== undefined)?.record;
@@ -137,8 +158,7 @@ export class Backups {
     const uploadable = own.findLast(({ name }) => mayUpload(this.#options, name));
     this.#lacksEncrypted = uploadable !== own.at(-1);
     this.#savedIndex = Math.max(this.#savedIndex, uploadable?.record.index ?? 0);
-    const times = own.map(({ unixMs }) => unixMs);
-    status.ownMs = latestBackupMs([status.ownMs, ...times], clock.unixMs(), intervalMs);
+    this.#ages.own.observe(own.map(({ unixMs }) => unixMs));
     this.#timeline = timeline;
     return true;
   }
@@ -157,10 +177,10 @@ export class Backups {
 
   /** An archive is useless without backups in its own directory, whatever other members save. */
   get #isNeeded(): boolean {
-    const { status, clock, intervalMs } = this.#options;
-    const lastMs =
-      status.archive.chainStart > 0 ? status.ownMs : Math.max(status.ownMs, status.latestMs);
-    return clock.unixMs() - lastMs >= intervalMs || this.#needsNewChain;
+    const { status, intervalMs } = this.#options;
+    const { own, peers } = this.#ages;
+    const ageMs = status.archive.chainStart > 0 ? own.ms : Math.min(own.ms, peers.ms);
+    return ageMs >= intervalMs || this.#needsNewChain;
   }
 
   #isDue(peers: readonly BackupMember[]): boolean {
@@ -180,13 +200,18 @@ export class Backups {
     if (!(await this.#readDirectory(isAlone))) return;
     // In a shared directory, another member may have saved it.
     if (!status.isSaveFailing && !this.#isNeeded) return;
-    const startedMs = Math.floor(clock.unixMs() / 1000) * 1000;
+    const nowMs = clock.unixMs();
+    // A name has whole seconds.
+    const startedMs = Math.floor(nowMs / 1000) * 1000;
+    const startedAtMs = clock.monotonicMs() - (nowMs - startedMs);
     const source = await open();
     const saved = await directory
       .save(source, startedMs, this.#abort.signal)
       .finally(() => source.close());
     if (saved === undefined) return;
-    Object.assign(status, { ownMs: startedMs, latestMs: startedMs, isSaveFailing: false });
+    status.isSaveFailing = false;
+    this.#ages.own.saved(startedMs, startedAtMs);
+    this.#publishTimes();
     if (this.#needsNewChain && this.#savedIndex > 0)
       this.#newChainAtMs = clock.monotonicMs() + intervalMs * NEW_CHAIN_PAUSE_SHARE;
     this.#savedIndex = source.snapshot.metadata.index;

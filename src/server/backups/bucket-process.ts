@@ -2,23 +2,69 @@
 //
 // The process that copies the backup directory to the bucket.
 
+import { readdir } from "node:fs/promises";
+import { join } from "node:path";
+import { errorCode } from "../../base/system-error.ts";
+import type { Restorable, TimelineId } from "../../core/archive/index.ts";
+import type { CallChannel } from "../../platform/call-channel.ts";
+import { HeapSizes } from "../../platform/memory.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import * as s3 from "../../platform/s3.ts";
-import { systemClock } from "../../platform/system-clock.ts";
+import { systemClock as clock } from "../../platform/system-clock.ts";
+import { systemTimers as timers } from "../../platform/system-timers.ts";
 import { serveParentProcess } from "../../platform/worker-process.ts";
-import type { BackupConfig } from "../config/index.ts";
+import type { BackupJob } from "./backup-process.ts";
 import { BucketMirror } from "./bucket-mirror.ts";
+import { BucketPosition } from "./bucket-position.ts";
+import { KnownFiles } from "./known-files.ts";
+import { OwnLog, type OwnLogParent } from "./own-log.ts";
 import { type LoggingParent, parentLogger } from "./parent-logger.ts";
 
-export type BucketCalls = Pick<BucketMirror, "logEnds" | "nextSegment" | "nextBackup" | "upload">;
+const HEAP_GROWTH_PERCENT = 30;
 
-serveParentProcess<BackupConfig, LoggingParent>((config, parent): BucketCalls => {
-  const logger = parentLogger(parent);
-  const mirror = new BucketMirror({ config, s3, disk: new NodeDisk(), clock: systemClock, logger });
+export interface BucketParent extends LoggingParent, OwnLogParent {
+  forked(timeline: TimelineId): void;
+  restorable(position: Restorable): void;
+}
+
+export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "nextBackup" | "upload">;
+
+function bucketCalls(
+  { config, identity, paths }: BackupJob,
+  parent: CallChannel<BucketParent>,
+): BucketCalls {
+  // Listings produce much garbage, for which V8 would size the heap by the machine's memory.
+  new HeapSizes(HEAP_GROWTH_PERCENT).fix();
+  const disk = new NodeDisk();
+  const changed = (position: Restorable): void => parent.notify("restorable", position);
+  const path = join(paths.member, "bucket-position");
+  const mirror = new BucketMirror({
+    config,
+    memberId: identity.memberId,
+    s3,
+    log: new OwnLog({
+      disk,
+      timers,
+      walDirectory: paths.wal,
+      applied: () => parent.call("applied"),
+    }),
+    known: new KnownFiles(disk, join(paths.member, "known-objects")),
+    position: new BucketPosition({ url: config.bucket, path, changed, disk }, clock.unixMs()),
+    forked: (timeline) => parent.notify("forked", timeline),
+    listNames: (directory) =>
+      readdir(directory).catch((error: unknown) =>
+        errorCode(error) === "ENOENT" ? [] : Promise.reject(error),
+      ),
+    disk,
+    clock,
+    logger: parentLogger(parent),
+  });
   return {
-    logEnds: mirror.logEnds.bind(mirror),
+    continues: mirror.continues.bind(mirror),
     nextSegment: mirror.nextSegment.bind(mirror),
     nextBackup: mirror.nextBackup.bind(mirror),
     upload: mirror.upload.bind(mirror),
   };
-});
+}
+
+serveParentProcess(bucketCalls);

@@ -4,14 +4,13 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { threadUrl } from "../../base/thread-url.ts";
-import type { TimelineId } from "../../core/archive/index.ts";
+import type { BucketLag, TimelineId } from "../../core/archive/index.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
-import type { BackupConfig } from "../config/index.ts";
+import type { BackupJob } from "./backup-process.ts";
 import type { BackupStatus } from "./backup-status.ts";
-import type { BucketCalls } from "./bucket-process.ts";
-import type { LogEnd } from "./log-ends.ts";
+import type { BucketCalls, BucketParent } from "./bucket-process.ts";
 import type { MemberTimeline } from "./member-timeline.ts";
-import type { LoggingParent } from "./parent-logger.ts";
+import type { OwnLogParent } from "./own-log.ts";
 import { Uploads } from "./uploads.ts";
 
 /** Short, since writes are not safe from the loss of all hosts until the bucket has caught up. */
@@ -20,12 +19,17 @@ const RETRY_MS_MAX = 15_000;
 const CALL_MS_MAX = 6 * 3_600_000;
 /** How long a stop waits for the upload of the last segment. */
 const STOP_MS_MAX = 5000;
+/** From this lag on, a member looks whether other members have uploaded a backup. */
+const COMPARE_LAG_MS_MIN = 10_000;
 /** Without an archive, the process runs only around a backup. */
 const IDLE_MS = 5000;
 
-export interface BucketUploadsOptions {
-  readonly config: BackupConfig;
-  readonly timeline: () => Pick<MemberTimeline, "checked" | "checkBucket">;
+export interface BucketUploadsOptions extends OwnLogParent {
+  readonly job: BackupJob;
+  readonly lag: BucketLag;
+  /** Starts the bucket process; a simulation runs its code directly. */
+  readonly start?: (parent: BucketParent) => Pick<WorkerProcess<BucketCalls>, "call" | "stop">;
+  readonly timeline: () => Pick<MemberTimeline, "checked" | "checkBucket" | "leave">;
   readonly otherMemberIds: () => readonly bigint[];
   readonly status: BackupStatus;
   readonly clock: Clock;
@@ -35,28 +39,54 @@ export interface BucketUploadsOptions {
 
 /** The main thread's part of `--backup-to`: it tells the bucket process when to upload, and never waits. */
 export class BucketUploads {
-  readonly backups: Uploads;
+  readonly #backups: Uploads;
   readonly #segments: Uploads;
   readonly #options: BucketUploadsOptions;
-  readonly #worker: WorkerProcess<BucketCalls>;
+  readonly #worker: Pick<WorkerProcess<BucketCalls>, "call" | "stop">;
+  #compareAtMs = 0;
 
   constructor(options: BucketUploadsOptions) {
     this.#options = options;
-    const { config, status, logger } = options;
-    this.#worker = new WorkerProcess(threadUrl("bucket-process", import.meta.url), {
-      name: "bucket",
-      data: config,
-      handlers: { log: (...line) => logger.log(...line) } satisfies LoggingParent,
-      callMs: CALL_MS_MAX,
-      ...(config.archiveIntervalMs === undefined && { idleMs: IDLE_MS }),
-    });
+    const { job, status, lag, applied, timeline, logger } = options;
+    const { config } = job;
+    const handlers: BucketParent = {
+      log: (...line) => logger.log(...line),
+      applied,
+      forked: (id) => timeline().leave(id),
+      restorable: (position) => lag.restorable(position),
+    };
+    this.#worker =
+      options.start?.(handlers) ??
+      new WorkerProcess<BucketCalls>(threadUrl("bucket-process", import.meta.url), {
+        name: "bucket",
+        data: job,
+        handlers,
+        callMs: CALL_MS_MAX,
+        ...(config.archiveIntervalMs === undefined && { idleMs: IDLE_MS }),
+      });
     const { backups, segments } = status.bucket;
-    this.backups = this.#uploads("nextBackup", backups, config.intervalMs);
+    this.#backups = this.#uploads("nextBackup", backups, config.intervalMs);
     this.#segments = this.#uploads("nextSegment", segments, config.archiveIntervalMs ?? 0);
   }
 
-  logEnds(timeline: TimelineId): Promise<LogEnd[]> {
-    return this.#worker.call("logEnds", timeline);
+  /** For the schedule of backups. */
+  get backups(): Pick<Uploads, "added" | "check" | "stop"> {
+    const uploads = this.#backups;
+    const check = (): Promise<void> => {
+      const { job, lag, clock } = this.#options;
+      const { intervalMs, archiveIntervalMs = intervalMs } = job.config;
+      const isLate = lag.ms > archiveIntervalMs + COMPARE_LAG_MS_MIN;
+      if (isLate && clock.monotonicMs() >= this.#compareAtMs) {
+        this.#compareAtMs = clock.monotonicMs() + Math.min(lag.ms, intervalMs / 2);
+        uploads.added();
+      }
+      return uploads.check();
+    };
+    return { added: () => uploads.added(), check, stop: () => uploads.stop() };
+  }
+
+  continues(timeline: TimelineId): Promise<boolean | undefined> {
+    return this.#worker.call("continues", timeline);
   }
 
   /** To be called often, so that failures are retried and late uploads reported. */
@@ -72,10 +102,10 @@ export class BucketUploads {
 
   /** What is not uploaded by then follows after the next start. */
   async stop(): Promise<void> {
-    const { config, status, timers } = this.#options;
-    if (config.archiveIntervalMs !== undefined && !status.bucket.segments.isUploadFailing)
+    const { job, status, timers } = this.#options;
+    if (job.config.archiveIntervalMs !== undefined && !status.bucket.segments.isUploadFailing)
       await settlesWithin(timers, this.#checkSegments(true), STOP_MS_MAX);
-    const stopped = [this.backups.stop(), this.#segments.stop()];
+    const stopped = [this.#backups.stop(), this.#segments.stop()];
     this.#worker.stop();
     await Promise.all(stopped);
   }
@@ -97,7 +127,7 @@ export class BucketUploads {
         });
         return file && { ...file, done: () => {} };
       },
-      run: ({ path, name }) => this.#worker.call("upload", { path, name }),
+      run: ({ path, name, record }) => this.#worker.call("upload", { path, name, record }),
       failureText: "upload to the bucket failed; will retry",
       retryMsMax: RETRY_MS_MAX,
       status,

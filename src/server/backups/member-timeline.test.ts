@@ -22,17 +22,17 @@ function site() {
       file: new TimelineFile(disk, paths, {
         clusterId: 10n,
         term: 5,
+        index: 1,
         revision: 1,
+        unixMs: 0,
         forcedTag: undefined,
         ...log,
       }),
       ofPeers: async () => [],
       ofDirectory: async () => ["b.5.5", "a.1.7"],
-      applied: async () => ({ index: 10, revision: 10 }),
-      directoryEnds: async (timeline) =>
-        ends.has(timeline) ? [{ revision: ends.get(timeline) ?? 0 }] : [],
-      bucketEnds: undefined,
-      hasEnds: async (all, { revision }) => all.every((end) => end.revision <= revision),
+      position: () => ({ index: 10, revision: 10 }),
+      continuesDirectory: async (timeline) => (ends.get(timeline) ?? 0) <= 10,
+      continuesBucket: undefined,
       firstRequestTag: async () => 0xff,
       changed: () => {},
       clock,
@@ -70,15 +70,15 @@ test("a member that has joined takes the ID of its peers, and waits only a while
 test("a disk that was rolled back twice continues neither of the abandoned timelines", async () => {
   const { ends, checked } = site();
   ends.set("a", 11).set(nextTimeline("a"), 12);
-  expect(await checked({}, { applied: async () => undefined })).toBeUndefined();
+  expect(await checked({}, { continuesDirectory: async () => undefined })).toBeUndefined();
   expect(await checked({})).toBe(nextTimeline(nextTimeline("a")));
 });
 
 test("an unreachable bucket delays nothing, and its evidence counts when it arrives", async () => {
   let isReachable = false;
-  const bucketEnds = async (timeline: string) =>
-    isReachable ? [{ revision: timeline === "a" ? 11 : 0 }] : Promise.reject(new Error("down"));
-  const timeline = site().start({}, { bucketEnds });
+  const continuesBucket = async (timeline: string) =>
+    isReachable ? timeline !== "a" : Promise.reject(new Error("down"));
+  const timeline = site().start({}, { continuesBucket });
   await timeline.check();
   expect(timeline.checked).toBe("a");
   isReachable = true;

@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Under which timeline a member writes its backups and segments.
+//
+// Files of two Raft logs must never share a timeline: a restore would mix them, and the retention of
+// one would delete the other's. The ID is in the data directory, so a copy of a disk has it too.
+//
+// For example, staging starts from a copy of production's disk, with production's bucket. Both write
+// as timeline A. Production then finds a segment that ends at entry 900, while its own log ends at
+// 500. It moves to B, saves a backup there, and leaves all files of A alone. Staging finds an entry
+// 500 that differs from its own, tries B, finds production's backup there, and moves to C.
+//
+// A member checks at its start, before it writes a file, and again before each deletion. The next ID
+// is a hash of the current one, so members of one cluster reach the same ID without an agreement; one
+// that has not seen the evidence adopts the highest ID of its peers. ADR 48 and 55 have the rules.
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -8,10 +22,10 @@ import {
   EMPTY_GENERATION,
   highestTimeline,
   nextTimeline,
+  type Position,
   type TimelineId,
   timelineId,
 } from "../../core/archive/index.ts";
-import type { Applied, LogEnd } from "./log-ends.ts";
 import type { TimelineFile } from "./timeline-file.ts";
 
 const CALLER = "backups/member-timeline.ts";
@@ -20,20 +34,19 @@ const BUCKET_MS_MAX = 5000;
 /** A member that cannot compute the ID waits this long for a peer that knows it. */
 const PEERS_MS_MAX = 10_000;
 
-type Ends = (timeline: TimelineId) => Promise<readonly LogEnd[]>;
+/** Whether all files of a timeline can be of this member's log. Undefined without a quorum. */
+type Continues = (timeline: TimelineId) => Promise<boolean | undefined>;
 
 export interface MemberTimelineOptions {
-  readonly file: Pick<TimelineFile, "clusterId" | "id" | "beginning" | "set">;
+  readonly file: TimelineFile;
   /** The timelines of the peers that list this member. */
   readonly ofPeers: () => Promise<readonly TimelineId[]>;
-  /** Makes a linearizable read; undefined without a quorum. */
-  readonly applied: () => Promise<Applied | undefined>;
   /** The timelines of the backups in the directory. */
   readonly ofDirectory: () => Promise<readonly TimelineId[]>;
-  readonly directoryEnds: Ends;
-  readonly bucketEnds: Ends | undefined;
-  readonly hasEnds: (ends: readonly LogEnd[], applied: Applied) => Promise<boolean>;
+  readonly continuesDirectory: Continues;
+  readonly continuesBucket: Continues | undefined;
   readonly firstRequestTag: () => Promise<number | undefined>;
+  readonly position: () => Position;
   /** Called when `checked` has changed. */
   readonly changed: () => void;
   readonly clock: Clock;
@@ -41,7 +54,6 @@ export interface MemberTimelineOptions {
   readonly logger: Logger;
 }
 
-/** Finds out under which timeline this member writes its files. ADR 48 has the rules. */
 export class MemberTimeline {
   readonly #options: MemberTimelineOptions;
   #isChecked = false;
@@ -71,11 +83,20 @@ export class MemberTimeline {
     return this.#running;
   }
 
+  /** Must succeed before each deletion from the directory, which a copy of this member may share. */
+  async checkDirectory(): Promise<boolean> {
+    const timeline = this.checked;
+    if (timeline === undefined) return false;
+    const isContinued = await this.#options.continuesDirectory(timeline);
+    if (isContinued === false) this.leave(timeline);
+    return isContinued === true && timeline === this.checked;
+  }
+
   /** Must succeed once before the first upload: a disk that was rolled back has lost the other evidence. */
   checkBucket(): Promise<void> {
-    const { bucketEnds } = this.#options;
+    const { continuesBucket } = this.#options;
     const check = async (): Promise<void> => {
-      if (bucketEnds !== undefined && !(await this.#leaveForks(bucketEnds)))
+      if (continuesBucket !== undefined && !(await this.#leaveForks(continuesBucket)))
         throw new Error("the cluster has no quorum");
     };
     this.#bucketCheck ??= check().catch((error: unknown) => {
@@ -85,14 +106,22 @@ export class MemberTimeline {
     return this.#bucketCheck;
   }
 
+  /** A file of this timeline is of another log. Nothing is written until the next one is checked. */
+  leave(timeline: TimelineId): void {
+    if (timeline !== this.#options.file.id) return;
+    this.#isChecked = false;
+    this.#bucketCheck = undefined;
+    this.#fork(timeline);
+  }
+
   async #checkOnce(): Promise<void> {
-    const { file, ofPeers, directoryEnds, timers, changed } = this.#options;
+    const { file, ofPeers, continuesDirectory, timers, changed } = this.#options;
     const reported = await ofPeers();
     const known = highestTimeline([...reported, ...(file.id === undefined ? [] : [file.id])]);
     const timeline = known ?? (await this.#firstTimeline());
     if (timeline === undefined) return;
     this.#set(timeline);
-    if (this.#isChecked || !(await this.#leaveForks(directoryEnds))) return;
+    if (this.#isChecked || !(await this.#leaveForks(continuesDirectory))) return;
     // The uploads repeat a failed check, and report it.
     await settlesWithin(timers, this.checkBucket(), BUCKET_MS_MAX).catch(() => {});
     this.#isChecked = true;
@@ -112,32 +141,33 @@ export class MemberTimeline {
   }
 
   /** Goes on to the next timeline until the log continues its files. False without a quorum. */
-  async #leaveForks(endsOf: Ends): Promise<boolean> {
-    const { file, applied, hasEnds, logger } = this.#options;
+  async #leaveForks(continues: Continues): Promise<boolean> {
+    const { file } = this.#options;
     for (let timeline = file.id; timeline !== undefined; timeline = file.id) {
-      const ends = await endsOf(timeline);
-      if (ends.length === 0) return true;
-      const state = await applied();
-      if (state === undefined) return false;
-      const isContinued = await hasEnds(ends, state);
+      const isContinued = await continues(timeline);
+      if (isContinued === undefined) return false;
       if (timeline !== file.id) continue;
       if (isContinued) return true;
-      const next = nextTimeline(timeline);
-      const text = "the Raft log does not continue the backups; starting a new timeline";
-      logger.log("warn", CALLER, text, {
-        "previous-history": timeline,
-        history: next,
-        timeline: next,
-      });
-      this.#set(next);
+      this.#fork(timeline);
     }
     return false;
   }
 
+  #fork(timeline: TimelineId): void {
+    const next = nextTimeline(timeline);
+    const text =
+      "the Raft log does not continue the backups; starting a new timeline. " +
+      "Unless the disks were rolled back, a copy of this cluster uses the same directory or bucket";
+    const fields = { "previous-history": timeline, history: next, timeline: next };
+    this.#options.logger.log("warn", CALLER, text, fields);
+    this.#set(next);
+  }
+
   #set(timeline: TimelineId): void {
-    const { file, changed } = this.#options;
+    const { file, position, clock, changed } = this.#options;
     if (timeline === file.id) return;
-    file.set(timeline);
+    if (file.id === undefined) file.begin(timeline);
+    else file.branch(timeline, { cause: "forked", ...position(), unixMs: clock.unixMs() });
     if (this.#isChecked) changed();
   }
 }

@@ -80,7 +80,7 @@ export class Retention {
   }
 
   /**
-   * The same for a segment. One that would leave no space for the next backup waits for that backup:
+   * Makes space for a segment. One that would leave no space for the next backup waits for that backup:
    * otherwise no segment could ever be deleted again.
    */
   async makeSpaceForSegment(bytes: number): Promise<"fits" | "afterBackup" | "full"> {
@@ -124,9 +124,7 @@ export class Retention {
   #segmentsBefore(kept: readonly RecordedBackup[]): SegmentFile[] {
     const { disk, config, timeline } = this.#options;
     if (disk.stat(archiveDirectory(config.directory)) === undefined) return [];
-    const bases = kept.flatMap(({ unixMs, record: { index } }) =>
-      index === undefined ? [] : [{ index, unixMs }],
-    );
+    const bases = kept.flatMap(({ record: { index } }) => (index === undefined ? [] : [{ index }]));
     return expiredSegments(segmentsOf(disk, config.directory, timeline()), bases);
   }
 

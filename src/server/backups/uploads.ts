@@ -11,13 +11,15 @@ const CALLER = "backups/uploads.ts";
 /** The pause after a failure doubles from this on. */
 const RETRY_MS_MIN = 1000;
 const COMMAND_RETRY_MS_MAX = 5 * 60_000;
-/** An upload that runs for longer than the interval, and than this, is reported as failing. */
+/** Uploads that have not caught up for the interval, and for this long, are reported as failing. */
 const SLOW_MS_MIN = 10_000;
 
 export interface PendingUpload {
   readonly path: string;
   /** A name with its timeline and position. */
   readonly name: string;
+  /** The name of an empty object to create first. */
+  readonly record?: string | undefined;
   /** Records the success. */
   done(): void | Promise<void>;
 }
@@ -80,11 +82,10 @@ export class Uploads {
 
   /** Starts pending uploads, unless one is running or has just failed. Never rejects. */
   check(): Promise<void> {
-    const { clock, status, intervalMs } = this.#options;
+    const { clock, status } = this.#options;
     const nowMs = clock.monotonicMs();
     if (this.#running !== undefined) {
-      if (nowMs - this.#startedMs > Math.max(intervalMs, SLOW_MS_MIN))
-        status.isUploadFailing = true;
+      if (this.#isBehind) status.isUploadFailing = true;
       return this.#running;
     }
     if (!this.#mayHavePending || nowMs < this.#retryAtMs || this.#abort.signal.aborted)
@@ -103,11 +104,16 @@ export class Uploads {
     await this.#running;
   }
 
+  get #isBehind(): boolean {
+    const { clock, intervalMs } = this.#options;
+    return clock.monotonicMs() - this.#startedMs > Math.max(intervalMs, SLOW_MS_MIN);
+  }
+
   async #uploadAll(): Promise<void> {
     const { pending, status, run, clock } = this.#options;
     const { signal } = this.#abort;
+    this.#startedMs = clock.monotonicMs();
     while (!signal.aborted) {
-      this.#startedMs = clock.monotonicMs();
       // A file may be added while the directory is being read.
       this.#mayHavePending = false;
       const upload = await pending();
@@ -116,7 +122,7 @@ export class Uploads {
       await run(upload, signal);
       await upload.done();
       this.#pauseMs = 0;
-      status.isUploadFailing = false;
+      status.isUploadFailing = this.#isBehind;
     }
     status.isUploadFailing = false;
   }

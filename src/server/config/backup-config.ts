@@ -19,6 +19,8 @@ export interface BackupConfig {
   readonly archiveIntervalMs: number | undefined;
   /** Public keys of age to which all files are encrypted; empty for no encryption. */
   readonly recipients: readonly string[];
+  /** Whether `--backup-recipients` was given blank, which must not turn encryption off. */
+  readonly hasBlankRecipients?: boolean;
 }
 
 /** Undefined without `--backup-dir`. */

@@ -4,12 +4,13 @@
 
 import type { Settings } from "./settings.ts";
 
-/** Blank, these would leave backups unencrypted or on the machine. */
-const REJECTED: readonly string[] = ["backup-recipients", "backup-to"];
+/** Blank, these would leave backups on the machine. */
+const REJECTED: readonly string[] = ["backup-to"];
 /** For these, a blank value has always been a way to say "off". */
 const WARNED: readonly string[] = [
   "backup-dir",
   "backup-command",
+  "backup-recipients",
   "archive",
   "audit-log",
   "audit-log-read-prefixes",

@@ -165,7 +165,12 @@ function* evaluateWith(
     const error = String(failure.at(-1)?.fields["error"]);
     yield { kind: "problem", error, lines: failure };
   }
-  return { settings, values, source, file, config: finished.config };
+  const { config } = finished;
+  const hasBlankRecipients = warned.includes("backup-recipients");
+  if (config?.backups === undefined || !hasBlankRecipients)
+    return { settings, values, source, file, config };
+  const backups = { ...config.backups, hasBlankRecipients };
+  return { settings, values, source, file, config: { ...config, backups } };
 }
 
 function withSuccessors(given: Given): Given {

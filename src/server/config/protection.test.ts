@@ -10,7 +10,18 @@ const withFile = (text: string) =>
 const withVariables = (variables: Record<string, string>) =>
   checkConfig(["--backup-dir=b"], variables, () => "", { programName: "etcdx" });
 
-test.each(["backup-recipients", "backup-to"])("a blank %s is rejected in every form", (name) => {
+test("blank recipients get a warning, and are told apart from none", () => {
+  for (const { config, warnings } of [
+    withFile("backup-recipients:"),
+    withVariables({ ETCD_BACKUP_RECIPIENTS: "" }),
+  ]) {
+    expect(config?.backups?.hasBlankRecipients).toBe(true);
+    expect(warnings.join()).toContain("are blank");
+  }
+  expect(withFile("").config?.backups?.hasBlankRecipients).toBeUndefined();
+});
+
+test.each(["backup-to"])("a blank %s is rejected in every form", (name) => {
   const variable = `ETCD_${name.toUpperCase().replace("-", "_")}`;
   for (const { problems } of [
     withFile(`${name}:`),

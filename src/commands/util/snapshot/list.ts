@@ -10,7 +10,7 @@ import { offline } from "../../../cli/util/database.ts";
 import { reportFormat } from "../../../cli/util/report.ts";
 import { type Catalog, readCatalog } from "../../../offline/archive/catalog.ts";
 import { pointText } from "../../../offline/archive/target.ts";
-import type { BackupInfo } from "../../../offline/backups.ts";
+import { type BackupInfo, isTruncated } from "../../../offline/backups.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 
 const TITLES = [
@@ -34,7 +34,7 @@ export const list = command({
 s3:// URL, the newest first. The table shows the timeline of each, which begins with its cluster ID.
 
 The state is ok, upload pending, superseded (an earlier timeline with the same cluster ID), no record
-(saved by an earlier release, or copied) or unreadable. snapshot status verifies a file.
+(saved by an earlier release, or copied), truncated or unreadable. snapshot status verifies a file.
 
 With an archive, every point from a backup to the one in the last column can be restored, provided
 that the segments are intact.`,
@@ -58,6 +58,7 @@ async function run(call: Call): Promise<number> {
   }
   const format = reportFormat(call);
   const backups = listed(await offline(readCatalog(new NodeDisk(), directory)));
+  if (backups.length === 0) terminal.error(`Warning: ${directory} has no backups\n`);
   const [rows, objects] = [backups.map((each) => cellsOf(each, format)), backups.map(objectOf)];
   if (format === "simple") terminal.out(rows.map((row) => `${row.join(", ")}\n`).join(""));
   else if (format === "table") terminal.out(drawTable({ titles: TITLES, rows }));
@@ -78,7 +79,8 @@ interface Listed extends BackupInfo {
 function listed({ backups, bases }: Catalog): Listed[] {
   return backups.map((backup) => {
     const base = bases.find(({ path }) => path === backup.path);
-    const window = base && base.window.index > base.index ? base.window : undefined;
+    const window =
+      base && base.window.index > base.index && !isTruncated(backup) ? base.window : undefined;
     return { ...backup, window, timeline: backup.record?.timeline ?? base?.timeline };
   });
 }
@@ -87,8 +89,10 @@ function clusterText({ timeline }: Listed): string | undefined {
   return timeline?.split(".")[0];
 }
 
-function stateOf({ path, revision, record, timeline }: Listed): string {
+function stateOf(backup: Listed): string {
+  const { path, revision, record, timeline } = backup;
   if (revision === undefined) return "unreadable";
+  if (isTruncated(backup)) return "truncated";
   if (record === undefined) return isBucketUrl(path) && timeline !== undefined ? "ok" : "no record";
   if (record.isSuperseded) return "superseded";
   return record.isUploadPending ? "upload pending" : "ok";

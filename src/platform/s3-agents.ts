@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The connections to a bucket. By itself, AWS's SDK uses no proxy, and trusts only Node's list of CAs.
+
+import { readFileSync } from "node:fs";
+import http from "node:http";
+import https from "node:https";
+import { BlockList, isIP } from "node:net";
+import tls from "node:tls";
+import { systemAuthorities } from "./tls/system-authorities.ts";
+
+/** The SDK's own settings. */
+const POOL = { keepAlive: true, maxSockets: 50 };
+const LOOPBACK = ["localhost", "127.0.0.0/8", "::1/128"];
+
+let agents: { readonly httpAgent: http.Agent; readonly httpsAgent: https.Agent } | undefined;
+
+/** They must be instances: given options, the SDK sends large bodies through an agent without them. */
+export function s3Agents(endpoint: string | undefined) {
+  if (agents !== undefined) return agents;
+  const proxyEnv = proxyVariables(process.env, endpoint);
+  const trust = endpoint?.startsWith("http:")
+    ? {}
+    : { secureContext: tls.createSecureContext({ ca: authorities() }) };
+  agents = {
+    httpAgent: new http.Agent({ ...POOL, proxyEnv }),
+    httpsAgent: new https.Agent({ ...POOL, ...trust, proxyEnv }),
+  };
+  return agents;
+}
+
+/** Node's own CAs, which include `NODE_EXTRA_CA_CERTS`, the system's, and `AWS_CA_BUNDLE`. */
+function authorities(): (string | Buffer)[] {
+  const files = [process.env["AWS_CA_BUNDLE"]].flatMap((path) => (path ? readFileSync(path) : []));
+  const own = tls.getCACertificates?.("default") ?? tls.rootCertificates;
+  return [...own, ...[systemAuthorities() ?? []].flat(), ...files];
+}
+
+/**
+ * The variables in the form in which Node reads them as Go does: a proxy needs no scheme, loopback is
+ * never proxied, and an exception may be a network or stand for its subdomains.
+ */
+export function proxyVariables(
+  environment: NodeJS.ProcessEnv,
+  endpoint: string | undefined,
+): NodeJS.ProcessEnv {
+  const value = (name: string): string =>
+    environment[name] || environment[name.toLowerCase()] || "";
+  const proxy = (name: string): string => value(name).replace(/^(?!\w+:\/\/|$)/, "http://");
+  const exceptions = [
+    ...LOOPBACK,
+    ...value("NO_PROXY")
+      .split(",")
+      .map((item) => item.trim()),
+  ].filter(Boolean);
+  const host = URL.canParse(endpoint ?? "")
+    ? new URL(endpoint ?? "").hostname.replace(/^\[|\]$/g, "")
+    : "";
+  if (exceptions.some((item) => item === "*" || item === host || isInNetwork(host, item)))
+    return {};
+  const names = exceptions.flatMap((item) => (/^\w/.test(item) ? [item, `.${item}`] : [item]));
+  return {
+    HTTP_PROXY: proxy("HTTP_PROXY"),
+    HTTPS_PROXY: proxy("HTTPS_PROXY"),
+    NO_PROXY: names.join(","),
+  };
+}
+
+function isInNetwork(host: string, network: string): boolean {
+  const [address = "", bits = ""] = network.split("/");
+  const version = isIP(host);
+  if (version === 0 || version !== isIP(address) || !/^\d+$/.test(bits)) return false;
+  if (Number(bits) > (version === 4 ? 32 : 128)) return false;
+  const [list, family] = [new BlockList(), version === 4 ? "ipv4" : "ipv6"] as const;
+  list.addSubnet(address, Number(bits), family);
+  return list.check(host, family);
+}

@@ -1,0 +1,35 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { isThorough } from "../../support/harness/thorough.ts";
+import type { Defect } from "./member.ts";
+import { World } from "./world.ts";
+
+const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 200 : 20));
+const TIMEOUT = { timeout: 120_000 + 1000 * SEEDS };
+
+test(
+  "the invariants of backups hold through clones, clock steps and changed settings",
+  TIMEOUT,
+  async () => {
+    const outcomes = { exact: 0, refused: 0 };
+    for (let seed = 1; seed <= SEEDS; seed++) {
+      const world = new World(seed);
+      await expect(world.run(), `seed ${seed}`).resolves.toBeUndefined();
+      outcomes.exact += world.outcomes.exact;
+      outcomes.refused += world.outcomes.refused;
+    }
+    // Refusing every restore would satisfy the invariants too.
+    expect(outcomes.exact).toBeGreaterThan(outcomes.refused / 2);
+  },
+);
+
+test.each<[Defect, number, RegExp]>([
+  ["uploads plaintext", 1, /^plaintext/],
+  ["checks only at its start", 1, /^deleted/],
+  ["infers the origin", 1, /^restore/],
+  ["schedules by wall time", 1, /^resumption/],
+  ["measures attempts", 1, /^lag/],
+])("the model fails if a member %s", TIMEOUT, async (defect, seed, violation) => {
+  await expect(new World(seed, defect).run()).rejects.toThrow(violation);
+});

@@ -1,0 +1,338 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The life cycle of backups: clusters that share one bucket go through a seeded sequence of events.
+// The invariants of ADR 55 and 56 are checked after each, against the logs that only the model knows.
+
+import { basename } from "node:path";
+import { setImmediate } from "node:timers/promises";
+import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
+import { originPath, positionInName, segmentAt, writeOrigin } from "../../../src/member/index.ts";
+import { readCatalog } from "../../../src/offline/archive/catalog.ts";
+import { chainsTo } from "../../../src/offline/archive/choose-base.ts";
+import { chooseTimeline } from "../../../src/offline/archive/choose-timeline.ts";
+import { OfflineError } from "../../../src/offline/errors.ts";
+import { SeededRandom } from "../../support/harness/seeded-random.ts";
+import { SimClock } from "../../support/harness/sim-clock.ts";
+import { SimDisk } from "../../support/harness/sim-disk.ts";
+import { BUCKET_PATH, CONDITIONS, SimBucket } from "./bucket.ts";
+import { type Committed, PATHS, type Settings, SimCluster } from "./cluster.ts";
+import { type Defect, INTERVAL_MS, SimMember, TICK_MS } from "./member.ts";
+
+const EVENTS = 40;
+const CLUSTERS_MAX = 3;
+const HOUR_MS = 3_600_000;
+
+interface Life {
+  readonly cluster: SimCluster;
+  members: SimMember[];
+  /** The highest index that the bucket has been able to restore. */
+  safeIndex: number;
+  /** The lag of earlier entries is unknown: they precede the bucket, or a clock step. */
+  lagFromMs: number;
+  hasStepped: boolean;
+}
+
+export class World {
+  readonly trace: string[] = [];
+  readonly outcomes = { exact: 0, refused: 0 };
+  readonly #random: SeededRandom;
+  readonly #defect: Defect | undefined;
+  readonly #bucket = new SimBucket();
+  readonly #lives: Life[] = [];
+  readonly #entries = new Map<number, Committed>();
+  readonly #calls = { count: 0 };
+  readonly #violations: string[] = [];
+  readonly #time = new SimClock();
+
+  constructor(seed: number, defect?: Defect) {
+    this.#random = new SeededRandom(seed);
+    this.#defect = defect;
+  }
+
+  /** @throws {Error} with the violated invariant and the events */
+  async run(): Promise<void> {
+    this.#bucket.disk.makeDirectory(BUCKET_PATH);
+    this.#add(new SimCluster(1n, this.#newDisks(), this.#newClock(), this.#settings()));
+    for (let count = 0; count < EVENTS; count++) {
+      await this.#event(this.#random.pick(this.#running));
+      await this.#tick();
+      if (count % 2 === 1) await this.#checkRestore();
+    }
+    await this.#checkResumption();
+  }
+
+  get #running(): Life[] {
+    return this.#lives.filter(({ members }) => members.length > 0);
+  }
+
+  async #event(life: Life): Promise<void> {
+    const [random, { cluster }] = [this.#random, life];
+    const mayAdd = this.#lives.length < CLUSTERS_MAX;
+    const write = (count: number) => () => {
+      for (let left = 1 + random.intBelow(count); left > 0; left--) this.#commit(life, true);
+    };
+    const events: Record<string, [weight: number, () => unknown]> = {
+      idle: [4, () => {}],
+      write: [14, write(3)],
+      "many writes": [2, () => [write(60)(), cluster.purge()]],
+      "leader change": [2, () => this.#elect(life)],
+      restart: [2, () => this.#start(life)],
+      "lost directory": [
+        1,
+        () => this.#start(life, () => random.pick(cluster.machines).disk.removeTree("/backups")),
+      ],
+      "clock step": [
+        2,
+        () => {
+          cluster.clock.jumpTo(this.#time.unixMs() + random.pick([-30, -2, 0, 0, 2, 30]) * HOUR_MS);
+          life.hasStepped = true;
+        },
+      ],
+      settings: [
+        2,
+        () =>
+          this.#start(life, () => {
+            if (!cluster.settings.hasBucket) life.lagFromMs = this.#time.monotonicMs();
+            cluster.settings = this.#settings();
+          }),
+      ],
+      bucket: [
+        3,
+        () => {
+          const condition = random.chance(40) ? "healthy" : random.pick(CONDITIONS);
+          this.#bucket.condition = condition;
+          this.trace.push(condition);
+        },
+      ],
+      clone: [Number(mayAdd), () => this.#add(cluster.copy(this.#newClock(), random.chance(50)))],
+      restore: [Number(mayAdd), () => this.#restoreCluster(life)],
+      loss: [2 * Number(this.#running.length > 1), () => this.#stop(life)],
+    };
+    const name = random.pick(
+      Object.entries(events).flatMap(([each, [weight]]) => Array<string>(weight).fill(each)),
+    );
+    this.trace.push(`${name} ${this.#lives.indexOf(life)}`);
+    await events[name]?.[1]();
+  }
+
+  #settings(): Settings {
+    const random = this.#random;
+    const settings = {
+      hasArchive: random.chance(75),
+      hasBucket: random.chance(85),
+      isEncrypted: random.chance(40),
+      keep: 1 + random.intBelow(3),
+    };
+    this.trace.push(JSON.stringify(settings));
+    return settings;
+  }
+
+  #newDisks(): SimDisk[] {
+    return Array.from({ length: 1 + this.#random.intBelow(2) }, () => new SimDisk());
+  }
+
+  #newClock(): SimClock {
+    const clock = new SimClock();
+    clock.advance(this.#time.monotonicMs());
+    return clock;
+  }
+
+  #add(cluster: SimCluster): void {
+    const life = {
+      cluster,
+      members: [],
+      safeIndex: 0,
+      lagFromMs: this.#time.monotonicMs(),
+      hasStepped: false,
+    };
+    this.#lives.push(life);
+    this.#start(life);
+  }
+
+  #stop(life: Life): void {
+    for (const member of life.members.splice(0)) member.isStopped = true;
+  }
+
+  #start(life: Life, whileStopped = (): void => {}): void {
+    this.#stop(life);
+    whileStopped();
+    if (life.hasStepped) life.lagFromMs = Infinity;
+    life.members = life.cluster.machines.map(
+      (machine) =>
+        new SimMember(life.cluster, machine, {
+          bucket: this.#bucket,
+          defect: this.#defect,
+          calls: this.#calls,
+          peers: () => life.members.filter(({ memberId }) => memberId !== machine.memberId),
+          violated: (text) => this.#violations.push(text),
+        }),
+    );
+    this.#elect(life);
+  }
+
+  #elect(life: Life): void {
+    life.cluster.term++;
+    life.cluster.leaderId = this.#random.pick(life.cluster.machines).memberId;
+    this.#commit(life, false);
+  }
+
+  #commit({ cluster, members }: Life, isWrite: boolean): void {
+    const entry = cluster.commit(BigInt(this.#entries.size + 1), isWrite);
+    this.#entries.set(entry.fingerprint, entry);
+    for (const { lag } of members) lag.applied(entry.index);
+  }
+
+  /** Staging, or the successor of a lost cluster, with the same settings. */
+  async #restoreCluster({ cluster: source, members }: Life): Promise<void> {
+    const parent = members[0]?.file.id;
+    const last = parent && (await this.#restore(parent));
+    if (!last) return;
+    const id = BigInt(this.#lives.length + 1);
+    const cluster = new SimCluster(id, this.#newDisks(), this.#newClock(), source.settings);
+    Object.assign(cluster, { last, revision: last.revision + REVISIONS_AHEAD });
+    const { index, revision } = last;
+    const origin = {
+      cause: "restored",
+      timeline: undefined,
+      parent,
+      index,
+      revision,
+      unixMs: this.#time.unixMs(),
+    } as const;
+    for (const { disk } of cluster.machines) writeOrigin(disk, originPath(PATHS), origin);
+    this.#add(cluster);
+  }
+
+  async #tick(): Promise<void> {
+    this.#bucket.tick();
+    for (const { members } of this.#running) for (const member of members) await member.tick();
+    for (
+      let quiet = 0;
+      quiet < 2;
+      quiet = this.#calls.count > this.#bucket.waitingCount ? 0 : quiet + 1
+    )
+      await setImmediate();
+    for (const clock of [this.#time, ...this.#lives.map(({ cluster }) => cluster.clock)])
+      clock.advance(TICK_MS);
+    for (const life of this.#lives) this.#checkBucket(life);
+    this.#require(this.#violations.length === 0, this.#violations.join());
+  }
+
+  #checkBucket(life: Life): void {
+    const { cluster, members } = life;
+    const index = this.#restorableIndex(cluster);
+    const others = this.#lives.filter((other) => other !== life);
+    // A copy may expire a state that is its own past too.
+    const safe = cluster.log[life.safeIndex - 1];
+    const isShared = others.some((other) => other.cluster.log[life.safeIndex - 1] === safe);
+    this.#require(
+      index >= life.safeIndex || isShared,
+      `deleted: the newest restorable point of ${this.#lives.indexOf(life)}`,
+    );
+    life.safeIndex = index;
+    const lacking = cluster.log[index];
+    if (
+      !cluster.settings.hasBucket ||
+      lacking === undefined ||
+      lacking.monotonicMs < life.lagFromMs
+    )
+      return;
+    // Until its next comparison, a member does not know what a copy of it has deleted.
+    if (others.some((other) => other.cluster.id === cluster.id)) return;
+    const realMs = cluster.clock.monotonicMs() - lacking.monotonicMs;
+    for (const { lag } of members)
+      this.#require(lag.ms >= realMs, `lag: ${lag.ms} ms is below ${realMs} ms`);
+  }
+
+  /** The end of the best chain of this cluster's log, whichever other files the bucket has. */
+  #restorableIndex({ log }: SimCluster): number {
+    const { paths } = this.#bucket;
+    const segments = paths
+      .flatMap((path) => segmentAt(path) ?? [])
+      .filter(({ lastIndex, fingerprint }) => log[lastIndex - 1]?.fingerprint === fingerprint)
+      .sort((a, b) => a.firstIndex - b.firstIndex);
+    const ends = paths.map((path) => {
+      const base = positionInName(basename(path));
+      if (base === undefined || log[base.index - 1] !== this.#stateOf(path)) return 0;
+      return segments
+        .filter(({ timeline }) => timeline === base.timeline)
+        .reduce(
+          (end, each) => (each.firstIndex <= end + 1 ? Math.max(end, each.lastIndex) : end),
+          base.index,
+        );
+    });
+    return Math.max(0, ...ends);
+  }
+
+  #stateOf(backup: string): Committed | undefined {
+    return this.#entries.get(Buffer.from(this.#bucket.disk.readFile(backup)).readUInt32BE());
+  }
+
+  /** The last entry of `--to latest`; undefined if that is refused. */
+  async #restore(timeline: string): Promise<Committed | undefined> {
+    const [{ disk }, target] = [this.#bucket, { kind: "latest" } as const];
+    try {
+      const catalog = chooseTimeline(await readCatalog(disk, BUCKET_PATH), target, timeline);
+      const { value: chain } = await chainsTo(disk, { catalog, target, identities: [] }).next();
+      let [at, state] = [chain.start, this.#stateOf(chain.base.path)];
+      for (;;) {
+        const part = await chain.reader.next(at, Infinity);
+        if (part.kind !== "entries") return part.kind === "end" ? state : undefined;
+        for (const entry of part.entries) {
+          const next = this.#entries.get(fingerprintOf(entry));
+          this.#require(next?.previous === state, "restore: it mixes two logs");
+          state = next;
+        }
+        at = { ...at, ...state };
+      }
+    } catch (error) {
+      if (error instanceof OfflineError) return undefined;
+      throw error;
+    }
+  }
+
+  /** Without `--timeline`, a restore has every write that the bucket can restore of any cluster. */
+  async #checkRestore(): Promise<void> {
+    const restored = await this.#restore("");
+    this.outcomes[restored === undefined ? "refused" : "exact"]++;
+    if (restored === undefined) return;
+    const included = new Set<Committed>();
+    for (let at: Committed | undefined = restored; at !== undefined; at = at.previous)
+      included.add(at);
+    for (const { cluster, safeIndex } of this.#lives) {
+      const write = cluster.log.slice(0, safeIndex).findLast(({ isWrite }) => isWrite);
+      this.#require(
+        write === undefined || included.has(write),
+        "restore: it lacks a cluster's last write",
+      );
+    }
+  }
+
+  async #checkResumption(): Promise<void> {
+    this.trace.push("end");
+    this.#bucket.condition = "healthy";
+    const savedBy = ({ members }: Life): number =>
+      members.reduce((sum, each) => sum + each.savedCount, 0);
+    const before = this.#running.map(savedBy);
+    for (const life of this.#running) this.#commit(life, true);
+    for (let ms = 0; ms < 3 * INTERVAL_MS; ms += TICK_MS) await this.#tick();
+    for (const [at, life] of this.#running.entries()) {
+      const { cluster, members } = life;
+      this.#require(savedBy(life) > (before[at] ?? 0), "resumption: no backup in three intervals");
+      if (!cluster.settings.hasBucket) continue;
+      const restored = await this.#restore(members[0]?.file.id ?? "");
+      this.#require(
+        restored === cluster.last,
+        `resumption: the last write of ${this.#lives.indexOf(life)} is not restored`,
+      );
+      this.#require(
+        members.every(({ lag }) => lag.ms === 0),
+        "resumption: the lag stays",
+      );
+    }
+  }
+
+  #require(holds: boolean, text: string): void {
+    if (!holds) throw new Error([text, this.trace.join(", "), ...this.#bucket.paths].join("\n"));
+  }
+}
