@@ -156,6 +156,16 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} cannot write or upload its archive"
           runbook_url: docs/alerts.md#etcdarchivefailing
+      # Any member's upload is enough.
+      - alert: EtcdBucketBehind
+        expr: >-
+          min by (job) (etcdx_bucket_lag_seconds and etcdx_bucket_interval_seconds > 0)
+          > 2 * max by (job) (etcdx_bucket_interval_seconds) + 60
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "The bucket of {{ $labels.job }} cannot restore the recent writes"
+          runbook_url: docs/alerts.md#etcdbucketbehind
       - alert: EtcdAuditLogFailing
         expr: >-
           etcdx_audit_failing == 1

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { readFileSync } from "node:fs";
+import { readdirSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
 import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
@@ -16,13 +16,32 @@ export function systemMemoryBytes(): number {
  * The process's memory that the kernel cannot reclaim, without the mapped store. Undefined where the
  * system does not report it.
  */
-export function anonymousBytes(): number | undefined {
+export function anonymousBytes(pid = "self"): number | undefined {
+  const [, kilobytes] = /RssAnon:\s+(\d+)/.exec(procText(`${pid}/status`)) ?? [];
+  return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
+}
+
+/** The anonymous memory of all processes that descend from one, which its cgroup counts too. */
+export function descendantBytes(pid = String(process.pid)): number {
+  return tasksOf(pid)
+    .flatMap((thread) => procText(`${pid}/task/${thread}/children`).match(/\d+/g) ?? [])
+    .reduce((sum, child) => sum + (anonymousBytes(child) ?? 0) + descendantBytes(child), 0);
+}
+
+function tasksOf(pid: string): string[] {
   try {
-    const [, kilobytes] =
-      /RssAnon:\s+(\d+)/.exec(readFileSync("/proc/self/status", "latin1")) ?? [];
-    return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
+    return readdirSync(`/proc/${pid}/task`);
   } catch {
-    return undefined;
+    return [];
+  }
+}
+
+/** Empty if the process has exited, or the system has no such file. */
+function procText(path: string): string {
+  try {
+    return readFileSync(`/proc/${path}`, "latin1");
+  } catch {
+    return "";
   }
 }
 

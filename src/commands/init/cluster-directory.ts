@@ -17,7 +17,14 @@ import {
 import { type CaName, caFiles, newCa, openCa, readKey, validity } from "./authority.ts";
 import { CLIENT_FILE, clientFileText, jsonText } from "./client-file.ts";
 import { createDirectory, type Files, replaceFile } from "./files.ts";
-import { CONFIG_FILE, memberFiles, type Placement, withMembers } from "./member-files.ts";
+import {
+  CONFIG_FILE,
+  INSTALL_SCRIPT,
+  installScript,
+  memberFiles,
+  type Placement,
+  withMembers,
+} from "./member-files.ts";
 import {
   checkMembers,
   checkName,
@@ -27,7 +34,7 @@ import {
   memberText,
   parseMember,
 } from "./members.ts";
-import { checkProtection, type Protection } from "./protection.ts";
+import { checkProtection, environmentText, type Protection } from "./protection.ts";
 
 const STATE_FILE = "cluster.json";
 /** For members that are added later. */
@@ -149,7 +156,7 @@ export class ClusterDirectory {
       const variables = join(path, ENVIRONMENT_COPY);
       return new ClusterDirectory(path, id, parsed, {
         protection: protection === undefined ? undefined : checkProtection(Object(protection)),
-        environment: existsSync(variables) ? readTextFile(variables) : undefined,
+        environment: existsSync(variables) ? environmentText(readTextFile(variables)) : undefined,
       });
     } catch (cause) {
       throw new Error(`${file}: ${errorText(cause)}`, { cause });
@@ -224,6 +231,7 @@ export class ClusterDirectory {
       const files = await this.#certificatesOf(holder, issue, oldKey);
       for (const [name, text] of Object.entries(files)) writes.push([join(directory, name), text]);
     }
+    writes.push(...this.#scriptsOf(holders.flatMap(({ member }) => member ?? [])));
     for (const [path, text] of writes) replaceFile(path, text);
     return holders;
   }
@@ -265,7 +273,17 @@ export class ClusterDirectory {
       .filter(({ member }) => member === undefined)
       .map(({ path }) => join(this.path, path, CLIENT_FILE))
       .map((path): [string, string] => [path, jsonText({ ...readJsonObject(path), endpoints })]);
-    return [...configs, ...clients];
+    return [...configs, ...clients, ...this.#scriptsOf(members)];
+  }
+
+  /** An earlier release may have written the members' scripts. */
+  #scriptsOf(members: readonly Member[]): [path: string, text: string][] {
+    return members
+      .map((member): [string, string] => [
+        join(this.path, member.name, INSTALL_SCRIPT),
+        installScript(member, this.#id),
+      ])
+      .filter(([path]) => existsSync(path));
   }
 
   async #filesOf(holder: Holder, state: "new" | "existing", issue: Issue): Promise<Files> {

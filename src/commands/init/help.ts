@@ -46,6 +46,12 @@ export const initHelp: readonly CommandHelp[] = [
         "public keys of age that encrypt backups and the archive, comma-separated",
         undefined,
       ),
+      "audit-log-read-prefixes": manifestFlag(
+        "audit-log-read-prefixes",
+        "prefixes",
+        "also record who reads the keys with these prefixes, comma-separated",
+        undefined,
+      ),
       "environment-file": manifestFlag(
         "environment-file",
         "path",

@@ -16,6 +16,7 @@ import { ENVIRONMENT_FILE, type Protection, protectionText } from "./protection.
 import { SYSTEMD_UNIT } from "./systemd-unit.ts";
 
 export const CONFIG_FILE = "etcdx.yml";
+export const INSTALL_SCRIPT = "install.sh";
 
 export interface Placement {
   readonly clusterId: string;
@@ -36,7 +37,7 @@ export function memberFiles(member: Member, placement: Placement): Files {
     ...config,
     ...(placement.environment !== undefined && { [ENVIRONMENT_FILE]: placement.environment }),
     "etcdx.service": SYSTEMD_UNIT,
-    "install.sh": installScript(member, placement),
+    [INSTALL_SCRIPT]: installScript(member, placement.clusterId),
   };
 }
 
@@ -87,18 +88,21 @@ export function withMembers(config: string, members: readonly Member[]): string 
   return lines.length === 0 ? rest : `${rest.trimEnd()}\n${lines.join("")}`;
 }
 
-function installScript({ name }: Member, { clusterId }: Placement): string {
+export function installScript({ name }: Member, clusterId: string): string {
   return `#!/bin/sh
 # Installs and starts the member ${name}. Run it as root on the member's machine.
-# When run again, it updates the certificates, the variables and the list of members, keeps all other
-# settings in /etc/etcdx.yml and the unit, and does not restart the member.
-# With --no-start, it prepares the machine for a restore: the member is not started, and never creates
-# an empty cluster.
+# When run again, it updates the certificates and the list of members, and does not restart the member.
+# It updates the other settings and the variables only if they were edited here and not on the machine.
+# With --no-start, the member is not started, and never creates an empty cluster.
+# --restore also restores its data from the bucket; further flags go to snapshot restore.
 set -eu
 cd "$(dirname "$0")"
 umask 027
 fail() { echo "Error: $*" >&2; exit 1; }
-case "$*" in "" | --no-start) ;; *) fail "usage: sh install.sh [--no-start]" ;; esac
+case "$*" in
+  "" | --no-start | --restore | "--restore "*) mode=\${1:-} ;;
+  *) fail "usage: sh install.sh [--no-start | --restore [FLAG...]]" ;;
+esac
 
 [ -x /opt/etcdx/bin/etcdx ] || fail "/opt/etcdx/bin/etcdx is missing: install the release tarball first"
 identity="${name} of cluster ${clusterId}"
@@ -119,13 +123,27 @@ chgrp etcdx /etc/etcdx
 put() { cat >"$1.part"; chgrp etcdx "$1.part"; sync "$1.part"; mv "$1.part" "$1"; }
 echo "$identity" | put /etc/etcdx/identity
 for file in *.key *.pem; do put "/etc/etcdx/$file" <"$file"; done
-[ ! -e ${ENVIRONMENT_FILE} ] || put /etc/etcdx/${ENVIRONMENT_FILE} <${ENVIRONMENT_FILE}
 
-config=/etc/etcdx.yml
-[ -e "$config" ] || config=etcdx.yml
+# Prints the copy of a file to use: $1 from this directory, or $2 on the machine.
+choose() {
+  last=/etc/etcdx/.installed-$1
+  if [ ! -e "$2" ] || [ "$(edits "$1")" = "$(edits "$2")" ] ||
+    { [ -e "$last" ] && [ "$(edits "$last")" = "$(edits "$2")" ]; }; then
+    echo "$1"
+  else
+    echo "Warning: keeping $2, which differs from ${name}/$1. New hosts get ${name}/$1: copy $2 there" >&2
+    echo "$2"
+  fi
+}
+edits() { grep -Ev '^initial-cluster(-state)?:' "$1" || true; }
+if [ -e ${ENVIRONMENT_FILE} ] && [ "$(choose ${ENVIRONMENT_FILE} /etc/etcdx/${ENVIRONMENT_FILE})" = ${ENVIRONMENT_FILE} ]; then
+  for file in ${ENVIRONMENT_FILE} .installed-${ENVIRONMENT_FILE}; do put "/etc/etcdx/$file" <${ENVIRONMENT_FILE}; done
+fi
+
+config=$(choose etcdx.yml /etc/etcdx.yml)
 configure() {
   members=$(grep '^initial-cluster:' etcdx.yml) || fail "etcdx.yml has no initial-cluster"
-  settings=$(grep -Ev '^initial-cluster(-state)?:' "$config")
+  settings=$(edits "$config")
   printf '%s\\n' "$settings" "$members" "initial-cluster-state: $1" | put /etc/etcdx/next.yml
   report=$(/opt/etcdx/bin/etcdx server --check-config --config-file=/etc/etcdx/next.yml) ||
     fail "$config is invalid: $(echo "$report" | grep '^Problem')"
@@ -134,15 +152,31 @@ configure() {
 }
 # A member of a cluster that has run must never bootstrap, even after the loss of its disk.
 state=new
-if [ "$*" = --no-start ] || [ -d /var/lib/etcdx/data/member/wal ] ||
-  grep -q '^initial-cluster-state:.*existing' etcdx.yml "$config"; then
+if [ -n "$mode" ] || [ -d /var/lib/etcdx/data/member/wal ] ||
+  grep -qs '^initial-cluster-state:.*existing' etcdx.yml /etc/etcdx.yml; then
   state=existing
 fi
 configure $state
+[ "$config" != etcdx.yml ] || put /etc/etcdx/.installed-etcdx.yml <etcdx.yml
 
 [ -e /etc/systemd/system/etcdx.service ] || install -D -m 644 etcdx.service /etc/systemd/system/etcdx.service
 systemctl daemon-reload
-if [ "$*" = --no-start ]; then
+if [ "$mode" = --restore ]; then
+  shift
+  setting() { sed -n "s/^$1: *//p" /etc/etcdx.yml | sed -E "s/ +#.*//; s/^[\\"'](.*)[\\"'] *\\$/\\1/"; }
+  bucket=$(setting backup-to) data=$(setting data-dir)
+  case "$bucket $*" in s3://* | *--from*) ;; *) fail "/etc/etcdx.yml has no backup-to: add --from" ;; esac
+  mkdir -p /var/lib/etcdx
+  set -a
+  [ ! -e /etc/etcdx/${ENVIRONMENT_FILE} ] || . /etc/etcdx/${ENVIRONMENT_FILE}
+  set +a
+  /opt/etcdx/bin/etcdx util snapshot restore --from "$bucket" --to latest --name ${name} \\
+    --data-dir "$data" --wal-dir "$(setting wal-dir)" --initial-cluster "$(setting initial-cluster)" \\
+    --initial-advertise-peer-urls "$(setting initial-advertise-peer-urls)" "$@"
+  chown -R etcdx: /var/lib/etcdx "$data" $(setting wal-dir)
+  echo "${name} is restored, but not started. Once all members are: systemctl enable --now --no-block etcdx"
+  exit
+elif [ "$mode" = --no-start ]; then
   echo "${name} is installed, but not started. After the restore: systemctl enable --now --no-block etcdx"
   exit
 elif [ $state = new ] && [ "\${members#*,}" = "$members" ]; then

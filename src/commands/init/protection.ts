@@ -11,10 +11,16 @@ export interface Protection {
   readonly backupTo?: string | undefined;
   /** Separated by commas. */
   readonly backupRecipients?: string | undefined;
+  /** The key prefixes whose reads are audited, separated by commas. */
+  readonly auditedPrefixes?: string | undefined;
 }
 
 /** @throws {Error} that quotes no value, since it may be a secret */
-export function checkProtection({ backupTo, backupRecipients }: Protection): Protection {
+export function checkProtection({
+  backupTo,
+  backupRecipients,
+  auditedPrefixes,
+}: Protection): Protection {
   if (backupTo !== undefined && parseBucketUrl(String(backupTo)) === undefined)
     throw new Error(`--backup-to is not the URL of a bucket: ${BUCKET_URL_ADVICE}`);
   const keys = backupRecipients === undefined ? [] : String(backupRecipients).split(",");
@@ -22,7 +28,8 @@ export function checkProtection({ backupTo, backupRecipients }: Protection): Pro
     throw new Error(
       "--backup-recipients needs public keys of age; print one with age-keygen -y KEY_FILE",
     );
-  return { backupTo, backupRecipients };
+  if (auditedPrefixes === "") throw new Error("--audit-log-read-prefixes is empty");
+  return { backupTo, backupRecipients, auditedPrefixes };
 }
 
 /**
@@ -30,10 +37,28 @@ export function checkProtection({ backupTo, backupRecipients }: Protection): Pro
  * @throws {Error} that quotes no line
  */
 export function environmentText(text: string): string {
-  const lines = text.split(/\r?\n/).map((line) => line.replace(/^\s*(?:export\s+)?/, ""));
+  const lines = text.split(/\r\n?|\n/).map((line) => line.replace(/^\s*(?:export\s+)?/, ""));
   const wrong = lines.findIndex((line) => !/^(?:$|#|[A-Za-z_]\w*=)/.test(line));
   if (wrong >= 0) throw new Error(`line ${wrong + 1} of --environment-file is not NAME=VALUE`);
-  return lines.join("\n");
+  return lines
+    .map((line) => line.replace(/^(\w+=)(.*)$/, (_, name, value) => name + quoted(unquoted(value))))
+    .join("\n");
+}
+
+/** A value as systemd reads it, which expands nothing, but without a comment after it. */
+function unquoted(text: string): string {
+  const [, single, double] =
+    /^\s*(?:'([^']*)'|"((?:[^"\\]|\\.)*)")(?:\s+#.*|\s*)$/.exec(text) ?? [];
+  const bare = text
+    .replace(/\s+#.*$/, "")
+    .trim()
+    .replace(/\\(.)/g, "$1");
+  return single ?? double?.replace(/\\(["\\$`])/g, "$1") ?? bare;
+}
+
+function quoted(value: string): string {
+  if (/^[\w@%+=:,./-]*$/.test(value)) return value;
+  return value.includes("'") ? `"${value.replace(/["\\$`]/g, "\\$&")}"` : `'${value}'`;
 }
 
 /** The lines of a member's configuration that follow its backup settings. */
@@ -48,5 +73,7 @@ ${option("backup-to", protection.backupTo, "s3://my-backups/etcd")}
 ${option("backup-recipients", protection.backupRecipients, "age1...")}
 # Records who changed what, in up to 1.1 GiB. It is not uploaded.
 audit-log: ${auditLog}
+# Also records who reads the keys with these prefixes.
+${option("audit-log-read-prefixes", protection.auditedPrefixes, "/secrets/")}
 `;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { execFileSync } from "node:child_process";
 import { createPrivateKey, X509Certificate } from "node:crypto";
 import { readdirSync, readFileSync, renameSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -9,6 +10,7 @@ import { parse } from "yaml";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { withMembers } from "./member-files.ts";
 import { parseMember } from "./members.ts";
+import { environmentText } from "./protection.ts";
 import { runInit } from "./run.ts";
 import { SYSTEMD_UNIT } from "./systemd-unit.ts";
 
@@ -200,4 +202,33 @@ test("a file in place of the directory is reported, and kept", async () => {
   expect(await runInit(["n1=a", `--dir=${join(dir, "file")}`], terminal)).toBe(1);
   expect(errors.join()).toContain("is not a directory: set --dir");
   expect(read("file")).toBe("kept");
+});
+
+test.each([
+  ["Xy$k9&pQ", "Xy$k9&pQ"],
+  ["two words # a comment", "two words"],
+  ["a#b`c`", "a#b`c`"],
+  [String.raw`"it's \"$HOME\""`, `it's "$HOME"`],
+  ["'a\\b' ", "a\\b"],
+])("a shell reads the variable %s as %s", (written, value) => {
+  const text = environmentText(`A=${written}\rB=2\n`);
+  const script = `${text}printf %s "$A|$B"`;
+  expect(execFileSync("sh", ["-c", script], { encoding: "utf8" })).toBe(`${value}|2`);
+  expect(environmentText(text)).toBe(text);
+});
+
+test("the auditing of reads is offered, and its absence reported", async () => {
+  expect(await workspace().init("n1=a")).toContain("The audit log records no reads");
+  const { init, read } = workspace();
+  expect(await init("n1=a --audit-log-read-prefixes=/a/,/b/")).not.toContain("records no reads");
+  expect(parse(read("n1/etcdx.yml"))["audit-log-read-prefixes"]).toBe("/a/,/b/");
+});
+
+test("a renewal replaces the installation script of an earlier release", async () => {
+  const { dir, init, read } = workspace();
+  await init("n1=a");
+  const script = read("n1/install.sh");
+  writeFileSync(join(dir, "n1/install.sh"), "earlier");
+  await init("renew");
+  expect(read("n1/install.sh")).toBe(script);
 });

@@ -40,6 +40,7 @@ function parse(words: readonly string[]) {
       "new-keys": { type: "boolean" },
       "backup-to": { type: "string" },
       "backup-recipients": { type: "string" },
+      "audit-log-read-prefixes": { type: "string" },
       "environment-file": { type: "string" },
     },
   });
@@ -74,6 +75,7 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
       protection: checkProtection({
         backupTo: call["backup-to"],
         backupRecipients: call["backup-recipients"],
+        auditedPrefixes: call["audit-log-read-prefixes"],
       }),
       environment: file === undefined ? undefined : environmentText(readTextFile(file)),
     });

@@ -119,12 +119,16 @@ export function createdText(cluster: ClusterDirectory, expiry: string): string {
     bucket === undefined
       ? `Backups and archive are on the members' data volumes: set backup-to in ${CONFIG_FILE} to upload them.`
       : `Verify the uploads with etcdx util snapshot list ${shellWord(bucket)}.`;
+  const reads =
+    cluster.protection?.auditedPrefixes === undefined
+      ? `The audit log records no reads: set audit-log-read-prefixes in ${CONFIG_FILE} for keys with secrets.\n`
+      : "";
   return `Created ${pathIn(cluster)}:
 
 ${table.join("")}${members.length % 2 === 0 ? even : ""}${steps}
 For an application's certificate, run etcdx init add-client NAME.
 The certificates expire on ${expiry}: run etcdx init renew before that.
-${backups}
+${reads}${backups}
 `;
 }
 

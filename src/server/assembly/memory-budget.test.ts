@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { parseByteSize } from "../config/index.ts";
+import { checkConfig, parseByteSize } from "../config/index.ts";
 import { memoryBudget } from "./memory-budget.ts";
 
 const MIB = 2 ** 20;
@@ -50,4 +50,16 @@ test.each([
   ["lots", undefined],
 ])("the size %j is %s", (text, bytes) => {
   expect(parseByteSize(text)).toBe(bytes);
+});
+
+test("child processes raise the minimum, and reduce the buffers", () => {
+  const words = [
+    "--backup-dir=b",
+    "--backup-to=s3://bucket",
+    "--audit-log=a",
+    "--log-outputs=stderr,f",
+  ];
+  const checked = checkConfig(words, {}, () => "", { programName: "etcdx" }).config;
+  const budget = memoryBudget({ ...checked, ...config, clientThreads: 0 }, 1024 * MIB);
+  expect([budget.minimumBytes / MIB, budget.heldBytesMax / MIB]).toEqual([360, 404]);
 });

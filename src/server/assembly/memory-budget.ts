@@ -14,6 +14,8 @@ const MEMORY_BYTES_MIN = 256 * MIB;
 const BASE_BYTES = 112 * MIB;
 /** One client thread under load, with its rings. */
 const THREAD_BYTES = 32 * MIB;
+/** The child processes under load. The backup and bucket processes each hold a segment of 8 MiB. */
+const CHILD_BYTES = { backup: 40 * MIB, bucket: 40 * MIB, audit: 12 * MIB, logFile: 12 * MIB };
 /** Memory above the minimum for each client thread that is not asked for explicitly. */
 const BYTES_PER_DEFAULT_THREAD = 128 * MIB;
 /** Heaps may double in 800 MiB, and grow fourfold from 2.4 GiB on. */
@@ -25,7 +27,7 @@ const HELD_BYTES_MAX = 4096 * MIB;
 /** How a member divides its memory limit; ADR 30 explains the shares. */
 export interface MemoryBudget {
   readonly limitBytes: number;
-  /** The least limit for this number of threads. */
+  /** The least limit for these threads and child processes. */
   readonly minimumBytes: number;
   readonly clientThreads: number;
   /** Responses and incomplete requests of all clients, in all threads. */
@@ -46,8 +48,23 @@ export interface MemoryBudget {
   readonly nurseryMib: number | undefined;
 }
 
+type Children = Pick<ServerConfig, "backups" | "audit"> & {
+  readonly logging: Pick<ServerConfig["logging"], "outputs">;
+};
+
+function childBytes({ backups, audit, logging }: Partial<Children>): number {
+  const logFiles = logging?.outputs.filter((name) => name !== "stderr" && name !== "stdout") ?? [];
+  return (
+    (backups === undefined ? 0 : CHILD_BYTES.backup) +
+    (backups?.bucket ? CHILD_BYTES.bucket : 0) +
+    (audit === undefined ? 0 : CHILD_BYTES.audit) +
+    logFiles.length * CHILD_BYTES.logFile
+  );
+}
+
 export function memoryBudget(
-  config: Pick<ServerConfig, "memoryLimitBytes" | "clientThreads" | "maxRequestBytes">,
+  config: Pick<ServerConfig, "memoryLimitBytes" | "clientThreads" | "maxRequestBytes"> &
+    Partial<Children>,
   systemBytes: number = systemMemoryBytes(),
   cpus: number = availableParallelism(),
   machineBytes: number = totalmem(),
@@ -59,7 +76,8 @@ export function memoryBudget(
   );
   const wanted = clientThreadCount(config.clientThreads, cpus);
   const clientThreads = config.clientThreads < 0 ? Math.min(wanted, fitting) : wanted;
-  const usable = Math.max(limitBytes - BASE_BYTES - clientThreads * THREAD_BYTES, USABLE_BYTES_MIN);
+  const addedBytes = clientThreads * THREAD_BYTES + childBytes(config);
+  const usable = Math.max(limitBytes - BASE_BYTES - addedBytes, USABLE_BYTES_MIN);
   // The largest request that the configuration allows must fit everywhere.
   const share = (divisor: number, bytesMax: number): number =>
     Math.max(Math.min(Math.floor(usable / divisor), bytesMax), 2 * config.maxRequestBytes);
@@ -67,7 +85,7 @@ export function memoryBudget(
   const isLimited = config.memoryLimitBytes > 0 || systemBytes < machineBytes;
   return {
     limitBytes,
-    minimumBytes: MEMORY_BYTES_MIN + clientThreads * THREAD_BYTES,
+    minimumBytes: MEMORY_BYTES_MIN + addedBytes,
     clientThreads,
     heldBytesMax,
     writeResponseBytesMax: Math.floor(heldBytesMax / 2),

@@ -65,7 +65,7 @@ export class BucketContents {
     this.#options = options;
   }
 
-  /** @param local the names of the backups in the directory */
+  /** @param local the object names of the backups in the directory, and of their records */
   async backups(timeline: TimelineId, local: readonly string[]) {
     const { config, known } = this.#options;
     const fileOf = (name: string, backup: string): StoredFile[] => {
@@ -87,10 +87,12 @@ export class BucketContents {
         ...record,
       }));
     });
+    const localNames = new Set(local);
+    known.add(listed.map(({ name }) => name).filter((name) => localNames.has(name)));
     const unknown = await this.#unknownAmong(listed);
+    this.#requireNoCopy([...unknown]);
     const records = listed.filter((record) => !unknown.has(record));
     const recordOf = new Map(records.map((record) => [record.backup, record]));
-    const localNames = new Set(local);
     known.add(
       objects.map(({ name }) => name).filter((name) => recordOf.has(name) || localNames.has(name)),
     );
@@ -115,7 +117,7 @@ export class BucketContents {
     local: ReadonlySet<string>,
     ownFrom: number,
   ) {
-    const { config, s3, known, memberId } = this.#options;
+    const { config, s3, known } = this.#options;
     const url = joinBucketUrl(config.bucket, ARCHIVE_NAME);
     for await (const page of s3.listPages(url, { after: segmentNamesFrom(sinceMs) })) {
       const files = page
@@ -126,13 +128,16 @@ export class BucketContents {
         .map((segment) => ({ ...segment, ...endOf(segment), name: segment.path }));
       known.add(files.map(({ name }) => name).filter((name) => local.has(basename(name))));
       const unknown = await this.#unknownAmong(files);
-      // Only a copy of this member writes under its ID, however far the two logs are apart by now.
-      const copied = [...unknown].find(
-        (each) => each.memberId === memberId && each.firstIndex > ownFrom,
-      );
-      if (copied !== undefined && known.isComplete) throw new ForeignFile(copied.name);
+      this.#requireNoCopy([...unknown].filter(({ firstIndex }) => firstIndex > ownFrom));
       yield files.filter((file) => !unknown.has(file));
     }
+  }
+
+  /** Only a copy of this member writes under its ID, however far the two logs are apart by now. */
+  #requireNoCopy(unknown: readonly { readonly name: string; readonly memberId: bigint }[]): void {
+    const { known, memberId } = this.#options;
+    const copied = unknown.find((file) => file.memberId === memberId);
+    if (copied !== undefined && known.isComplete) throw new ForeignFile(copied.name);
   }
 
   async #unknownAmong<F extends LogEnd & { readonly name: string }>(files: readonly F[]) {

@@ -226,7 +226,8 @@ export class BucketMirror {
       return { path, name, record, timeline, memberId, index, unixMs: backup.unixMs };
     });
     const writers = new Map(local.map(({ name, memberId }) => [name, memberId]));
-    const listed = await this.#contents.backups(timeline, [...writers.keys()]);
+    const names = local.flatMap(({ name, record }) => (record ? [name, record] : [name]));
+    const listed = await this.#contents.backups(timeline, names);
     const records = new Set(listed.records.map(({ name }) => name));
     return {
       ...listed,

@@ -34,6 +34,12 @@ test.runIf(canRun)(
     follow_printed etcdx init n1=10.0.0.1:2379 n2=10.0.0.2:2379 n3=10.0.0.3:2379 \\
       --backup-to s3://my-backups/etcd --backup-recipients ${await identityToRecipient(key)} --environment-file aws.env
     follow_printed etcdx init add-client app
+    # A renewal keeps what was edited on a machine, and installs what was edited in the directory.
+    echo ROTATED=1 | tee -a $MACHINES/n1/et?/etcdx/environment etcdx-cluster/n2/environment
+    echo 'max-txn-ops: 200' >>etcdx-cluster/n3/etcdx.yml
+    follow_printed etcdx init renew
+    [ $(cat $MACHINES/n?/et?/etcdx/environment | grep -c ROTATED) = 2 ] || exit 1
+    grep -q max-txn-ops $MACHINES/n3/et?/etcdx.yml
     lease=$(etcdx ctl lease grant 3600 | cut -d' ' -f2); etcdx ctl put leased v --lease=$lease
     # Each acknowledged write is noted with its revision.
     (for ((n = 1; ; n++)); do
@@ -59,6 +65,7 @@ test.runIf(canRun)(
     book.add(`etcdx ctl get --prefix w/ --keys-only | sort >restored
     awk -v last=$revision '$2 <= last { print $1 }' written | sort >needed
     [ -s needed ] && [ -z "$(comm -13 restored needed)" ] || exit 1
+    etcdx ctl auth status | grep true
     etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
     etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);
     await book.run();

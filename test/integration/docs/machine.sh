@@ -63,7 +63,7 @@ copy_directory() {
 ssh() (
   export ROOT=$MACHINES/n${1##*.} PATH=$MACHINES/bin:$PATH
   mkdir -p "$MACHINES/bin"
-  for name in systemctl useradd chgrp; do
+  for name in systemctl useradd chgrp chown; do
     printf '#!/bin/bash\n. "%s"\n%s "$@"\n' "${BASH_SOURCE[0]}" $name >"$MACHINES/bin/$name"
     chmod +x "$MACHINES/bin/$name"
   done

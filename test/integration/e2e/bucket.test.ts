@@ -99,6 +99,10 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     expect(s3.requests.join()).toContain("continuation-token");
     expect(await restored(...from, "--to=latest")).toBe("k=last");
     expect(await restored(...from)).toBe("");
+    const { clientUrl, etcd } = await connected();
+    await etcd.put("new", "v");
+    const diff = await etcdx("ctl", `--endpoints=${clientUrl}`, "diff", ...from);
+    expect(diff.stdout, diff.stderr).toContain("+ new\n");
   });
 
   test.each(["hang", "throttle"] as const)(

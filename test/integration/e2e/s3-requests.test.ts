@@ -4,11 +4,19 @@
 
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { createServer } from "node:http";
+import { createServer, type IncomingHttpHeaders } from "node:http";
 import type { AddressInfo } from "node:net";
 import { join } from "node:path";
 import { afterAll, beforeAll, expect, test, vi } from "vitest";
-import { deleteObject, listObjects, readObject, uploadFile } from "../../../src/platform/s3.ts";
+import {
+  createEmpty,
+  deleteObject,
+  listObjects,
+  listPages,
+  readObject,
+  uploadFile,
+} from "../../../src/platform/s3.ts";
+import { proxyVariables } from "../../../src/platform/s3-agents.ts";
 import { s3Environment } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -17,7 +25,9 @@ const PREFIX = "s3://bucket/etcd";
 type Response = readonly [status: number, body?: string];
 
 let respond: (method: string, query: URLSearchParams) => Response;
+let headers: IncomingHttpHeaders = {};
 const server = createServer((request, response) => {
+  headers = request.headers;
   request.resume().once("end", () => {
     const { searchParams } = new URL(request.url ?? "", "http://server");
     const [status, body] = respond(request.method ?? "", searchParams);
@@ -77,4 +87,38 @@ test("a part outlasts failures, and other uploads of the file are aborted only a
   };
   await uploadFile(path, `${PREFIX}/a`);
   expect([...new Set(steps)]).toEqual(["POST new", "PUT own", "POST own", "DELETE other"]);
+});
+
+test("only the first page of a listing has its start", async () => {
+  const starts: (string | null)[] = [];
+  respond = (_, query) =>
+    success(
+      starts.push(query.get("start-after")) === 1
+        ? "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
+        : "<IsTruncated>false</IsTruncated>",
+    );
+  await Array.fromAsync(listPages(PREFIX, { after: "b" }));
+  expect(starts).toEqual(["etcd/b", null]);
+});
+
+test("uploads name the KMS key, and rejected credentials are loaded again", async () => {
+  vi.stubEnv("AWS_S3_SSE_KMS_KEY_ID", "alias/etcd");
+  vi.stubEnv("AWS_ACCESS_KEY_ID", "ROTATED");
+  respond = () =>
+    headers.authorization?.includes("ROTATED") ? [200] : failure(400, "ExpiredToken");
+  await createEmpty(`${PREFIX}/a`).catch(() => createEmpty(`${PREFIX}/a`));
+  expect(headers).toMatchObject({
+    "x-amz-server-side-encryption": "aws:kms",
+    "x-amz-server-side-encryption-aws-kms-key-id": "alias/etcd",
+  });
+});
+
+test.each([
+  ["https://10.1.2.3:9000", undefined],
+  ["http://127.0.0.1:9000", undefined],
+  ["https://10.2.0.1", "http://proxy.test:3128"],
+  [undefined, "http://proxy.test:3128"],
+])("the endpoint %s has the proxy %s", (endpoint, proxy) => {
+  const variables = { https_proxy: "proxy.test:3128", NO_PROXY: "corp.test, 10.1.0.0/16" };
+  expect(proxyVariables(variables, endpoint)["HTTPS_PROXY"]).toBe(proxy);
 });

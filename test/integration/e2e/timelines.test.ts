@@ -64,8 +64,8 @@ test("a restore replaces its source, exceeds its revisions, and is in doubt afte
   await stop();
   const from = ["--from", directory];
   const second = join(tempDir(), "second");
-  await snapshot("restore", ...from, "--to=2", "--data-dir", second);
-  expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 3);
+  await snapshot("restore", ...from, "--to=latest", "--data-dir", second);
+  expect(await runOn(second, directory, 2, "restored")).toBe(BUMP + 4);
   const [old = "", next = ""] = await timelinesIn(directory);
   expect((await restore(...from, "--to=latest")).stderr).toMatch(
     new RegExp(`Warning: using timeline ${next}.*\\n  --history ${old} .*, [1-9]\\d* backups?\\)`),

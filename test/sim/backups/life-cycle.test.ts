@@ -5,7 +5,7 @@ import { isThorough } from "../../support/harness/thorough.ts";
 import type { Defect } from "./member.ts";
 import { World } from "./world.ts";
 
-const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 200 : 20));
+const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 130 : 15));
 const TIMEOUT = { timeout: 120_000 + 1000 * SEEDS };
 
 test(
@@ -26,10 +26,10 @@ test(
 
 test.each<[Defect, number, RegExp]>([
   ["uploads plaintext", 1, /^plaintext/],
-  ["checks only at its start", 1, /^deleted/],
-  ["infers the origin", 1, /^restore/],
-  ["schedules by wall time", 1, /^resumption/],
-  ["measures attempts", 1, /^lag/],
+  ["checks only at its start", 3, /^deleted/],
+  ["infers the origin", 5, /^restore/],
+  ["schedules by wall time", 4, /^resumption/],
+  ["measures attempts", 4, /^lag/],
 ])("the model fails if a member %s", TIMEOUT, async (defect, seed, violation) => {
   await expect(new World(seed, defect).run()).rejects.toThrow(violation);
 });

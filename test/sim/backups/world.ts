@@ -295,7 +295,12 @@ export class World {
   async #checkRestore(): Promise<void> {
     const restored = await this.#restore("");
     this.outcomes[restored === undefined ? "refused" : "exact"]++;
-    if (restored === undefined) return;
+    // A fork shows only once the member that has found it has uploaded a file of its new timeline.
+    const isUnpublished = ({ file }: SimMember): boolean =>
+      file.origin?.cause === "forked" &&
+      !this.#bucket.paths.some((path) => path.includes(`-${file.id}-`));
+    if (restored === undefined || this.#running.some(({ members }) => members.some(isUnpublished)))
+      return;
     const included = new Set<Committed>();
     for (let at: Committed | undefined = restored; at !== undefined; at = at.previous)
       included.add(at);
@@ -314,7 +319,11 @@ export class World {
     const savedBy = ({ members }: Life): number =>
       members.reduce((sum, each) => sum + each.savedCount, 0);
     const before = this.#running.map(savedBy);
-    for (const life of this.#running) this.#commit(life, true);
+    for (const life of this.#running) {
+      const { clock } = life.cluster;
+      if (this.#random.chance(30)) clock.jumpTo(clock.unixMs() - 5 * HOUR_MS);
+      this.#commit(life, true);
+    }
     for (let ms = 0; ms < 3 * INTERVAL_MS; ms += TICK_MS) await this.#tick();
     for (const [at, life] of this.#running.entries()) {
       const { cluster, members } = life;

@@ -92,11 +92,11 @@ export class S3Server implements AsyncDisposable {
     return join(this.#directory, url.replace("s3://", ""));
   }
 
-  /** The keys below a URL, relative to it. */
+  /** The keys of the backups and segments below a URL, relative to it. */
   keys(url: string): string[] {
     try {
       const all = readdirSync(this.pathOf(url), { recursive: true, encoding: "utf8" });
-      return all.filter((name) => name !== "archive").sort();
+      return all.filter((name) => name !== "archive" && !name.startsWith(".records")).sort();
     } catch {
       return [];
     }

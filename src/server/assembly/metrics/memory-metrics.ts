@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { anonymousBytes } from "../../../platform/memory.ts";
+import { anonymousBytes, descendantBytes } from "../../../platform/memory.ts";
 import {
   LMDB_BUFFER_BYTES,
   ownThreadMemory,
@@ -29,7 +29,7 @@ function threadBytes(): Map<string, number> {
   return threads;
 }
 
-/** The member's anonymous memory, in total and by owner. */
+/** The anonymous memory of the member's processes, in total and by owner. */
 export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBytes">): void {
   const { metrics, state, backend, timers } = base;
   metrics.beforeScrape = async () => {
@@ -37,7 +37,7 @@ export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBy
     const cancel = timers.after(WORKERS_WAIT_MS, resolve);
     await Promise.race([sampleWorkers(), late]).finally(cancel);
   };
-  metrics.collect("etcdx_memory_used_bytes", () => anonymousBytes() ?? 0);
+  metrics.collect("etcdx_memory_used_bytes", () => (anonymousBytes() ?? 0) + descendantBytes());
   metrics.collect("etcdx_memory_limit_bytes", () => base.memory.limitBytes);
   metrics.collectEach("etcdx_memory_owned_bytes", (emit) => {
     let total = 0;
@@ -53,5 +53,6 @@ export function collectMemory(base: MemberBase, grpc: Pick<GrpcEndpoint, "heldBy
     add("heap", heapBytes);
     for (const [owner, bytes] of threadBytes()) add(owner, bytes);
     add("runtime", (anonymousBytes() ?? 0) - total);
+    add("child_processes", descendantBytes());
   });
 }
