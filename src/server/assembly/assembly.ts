@@ -10,6 +10,7 @@ import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
+import { collectBackups } from "./metrics/backup-metrics.ts";
 import { collectMetrics } from "./metrics/collect.ts";
 import { collectMemory } from "./metrics/memory-metrics.ts";
 import { collectSettings } from "./metrics/settings.ts";
@@ -68,22 +69,7 @@ export function assemble(
   metrics.collect("etcdx_log_write_seconds", () => diskStall.waitsForMs / 1000);
   metrics.collect("etcdx_server_log_dropped_lines_total", () => logger.dropped ?? 0);
   metrics.collect("etcdx_stall_seconds", () => (diskStall.stall?.waitMs ?? 0) / 1000);
-  const { backupStatus } = base;
-  metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
-  metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
-  metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
-  metrics.collect("etcdx_backup_failures_total", () => backupStatus.allFailures);
-  metrics.collect("etcdx_bucket_lag_seconds", () => (backupStatus.bucketLag?.ms ?? 0) / 1000);
-  metrics.collect("etcdx_bucket_interval_seconds", () => {
-    const { bucket = "", intervalMs = 0, archiveIntervalMs = intervalMs } = config.backups ?? {};
-    return bucket === "" ? 0 : archiveIntervalMs / 1000;
-  });
-  metrics.collect("etcdx_archive_failing", () => Number(backupStatus.isArchiveFailing));
-  metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
-  metrics.collect("etcdx_archive_lag_seconds", () => {
-    const nowMs = clock.unixMs();
-    return Math.max(nowMs - (backupStatus.archive.waitingSinceMs ?? nowMs), 0) / 1000;
-  });
+  collectBackups(base);
   metrics.collect("etcdx_disk_used_bytes", () => diskSpace(paths.member).usedBytes);
   metrics.collect("etcdx_disk_limit_bytes", () => diskSpace(paths.member).limitBytes);
   collectMemory(base, grpc);

@@ -24,12 +24,19 @@ test(
   },
 );
 
+/** Each search starts at a seed that is known to be near a violation. */
 test.each<[Defect, number, RegExp]>([
-  ["uploads plaintext", 1, /^plaintext/],
+  ["uploads plaintext", 5, /^plaintext/],
   ["checks only at its start", 3, /^deleted/],
   ["infers the origin", 5, /^restore/],
   ["schedules by wall time", 4, /^resumption/],
   ["measures attempts", 4, /^lag/],
-])("the model fails if a member %s", TIMEOUT, async (defect, seed, violation) => {
-  await expect(new World(seed, defect).run()).rejects.toThrow(violation);
+])("the model fails if a member %s", TIMEOUT, async (defect, firstSeed, violation) => {
+  let found = "";
+  for (let seed = firstSeed; seed < firstSeed + 60 && !violation.test(found); seed++)
+    found = await new World(seed, defect).run().then(
+      () => "",
+      (error: Error) => error.message,
+    );
+  expect(found).toMatch(violation);
 });

@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import type { MemberBase } from "../base.ts";
+
+export function collectBackups({ metrics, config, clock, backupStatus }: MemberBase): void {
+  metrics.collect("etcdx_last_backup_seconds", () => backupStatus.latestMs / 1000);
+  metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
+  metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
+  metrics.collect("etcdx_backup_failures_total", () => backupStatus.allFailures);
+  metrics.collect("etcdx_bucket_lag_seconds", () => (backupStatus.bucketLag?.ms ?? 0) / 1000);
+  metrics.collect("etcdx_bucket_interval_seconds", () => {
+    const { bucket = "", intervalMs = 0, archiveIntervalMs = intervalMs } = config.backups ?? {};
+    return bucket === "" ? 0 : archiveIntervalMs / 1000;
+  });
+  metrics.collect("etcdx_archive_failing", () => Number(backupStatus.isArchiveFailing));
+  metrics.collect("etcdx_archive_gaps_total", () => backupStatus.archive.gaps);
+  metrics.collect("etcdx_archive_lag_seconds", () => {
+    const nowMs = clock.unixMs();
+    return Math.max(nowMs - (backupStatus.archive.waitingSinceMs ?? nowMs), 0) / 1000;
+  });
+}
