@@ -42,11 +42,12 @@ export function listBackups(disk: Disk, directory: string): BackupFile[] {
 
 /** Undefined unless there is a valid record, and the file is the one that it describes. */
 export function readRecord(disk: Disk, directory: string, name: string): BackupRecord | undefined {
+  const record = uncheckedRecord(disk, directory, name);
+  if (record === undefined) return undefined;
   try {
-    const record = uncheckedRecord(disk, directory, name);
     const file = disk.open(join(directory, name), "read");
     try {
-      if (file.size() !== record?.bytes) return undefined;
+      if (file.size() !== record.bytes) return undefined;
       // The name of an encrypted backup already identifies its state.
       return isEncrypted(name) || storedHash(file) === record.sha256 ? record : undefined;
     } finally {

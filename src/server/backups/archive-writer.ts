@@ -134,7 +134,7 @@ export class ArchiveWriter {
     const isOfTimeline = ({ timeline }: SegmentFile): boolean => timeline === this.#timeline;
     const own = this.#own(this.#path).filter(isOfTimeline);
     const written = [...this.#own(this.#movedPath).filter(isOfTimeline), ...own];
-    const last = written.sort((a, b) => a.lastIndex - b.lastIndex).at(-1);
+    const last = written.sort((a, b) => a.lastIndex - b.lastIndex || a.unixMs - b.unixMs).at(-1);
     if (last !== undefined) {
       const tail = new WalTail(disk, walDirectory, last.lastIndex);
       const [entry] = tail.read(last.lastIndex, 1);

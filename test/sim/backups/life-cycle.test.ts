@@ -26,7 +26,7 @@ test(
 
 /** Each search starts at a seed that is known to be near a violation. */
 test.each<[Defect, number, RegExp]>([
-  ["uploads plaintext", 5, /^plaintext/],
+  ["uploads plaintext", 6, /^plaintext/],
   ["checks only at its start", 3, /^deleted/],
   ["infers the origin", 5, /^restore/],
   ["schedules by wall time", 4, /^resumption/],
