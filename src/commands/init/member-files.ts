@@ -124,23 +124,7 @@ put() { cat >"$1.part"; chgrp etcdx "$1.part"; sync "$1.part"; mv "$1.part" "$1"
 echo "$identity" | put /etc/etcdx/identity
 for file in *.key *.pem; do put "/etc/etcdx/$file" <"$file"; done
 
-# Prints the copy of a file to use: $1 from this directory, or $2 on the machine.
-choose() {
-  last=/etc/etcdx/.installed-$1
-  if [ ! -e "$2" ] || [ "$(edits "$1")" = "$(edits "$2")" ] ||
-    { [ -e "$last" ] && [ "$(edits "$last")" = "$(edits "$2")" ]; }; then
-    echo "$1"
-  else
-    echo "Warning: keeping $2, which differs from ${name}/$1. New hosts get ${name}/$1: copy $2 there" >&2
-    echo "$2"
-  fi
-}
-edits() { grep -Ev '^initial-cluster(-state)?:' "$1" || true; }
-if [ -e ${ENVIRONMENT_FILE} ] && [ "$(choose ${ENVIRONMENT_FILE} /etc/etcdx/${ENVIRONMENT_FILE})" = ${ENVIRONMENT_FILE} ]; then
-  for file in ${ENVIRONMENT_FILE} .installed-${ENVIRONMENT_FILE}; do put "/etc/etcdx/$file" <${ENVIRONMENT_FILE}; done
-fi
-
-config=$(choose etcdx.yml /etc/etcdx.yml)
+${choiceOfFiles(name)}
 configure() {
   members=$(grep '^initial-cluster:' etcdx.yml) || fail "etcdx.yml has no initial-cluster"
   settings=$(edits "$config")
@@ -161,7 +145,32 @@ configure $state
 
 [ -e /etc/systemd/system/etcdx.service ] || install -D -m 644 etcdx.service /etc/systemd/system/etcdx.service
 systemctl daemon-reload
-if [ "$mode" = --restore ]; then
+${restoreOrStart(name)}`;
+}
+
+/** The part of the script that installs the variables, and sets `config`. */
+function choiceOfFiles(name: string): string {
+  return `# Prints the copy of a file to use: $1 from this directory, or $2 on the machine.
+choose() {
+  last=/etc/etcdx/.installed-$1
+  if [ ! -e "$2" ] || [ "$(edits "$1")" = "$(edits "$2")" ] ||
+    { [ -e "$last" ] && [ "$(edits "$last")" = "$(edits "$2")" ]; }; then
+    echo "$1"
+  else
+    echo "Warning: keeping $2, which differs from ${name}/$1. New hosts get ${name}/$1: copy $2 there" >&2
+    echo "$2"
+  fi
+}
+edits() { grep -Ev '^initial-cluster(-state)?:' "$1" || true; }
+if [ -e ${ENVIRONMENT_FILE} ] && [ "$(choose ${ENVIRONMENT_FILE} /etc/etcdx/${ENVIRONMENT_FILE})" = ${ENVIRONMENT_FILE} ]; then
+  for file in ${ENVIRONMENT_FILE} .installed-${ENVIRONMENT_FILE}; do put "/etc/etcdx/$file" <${ENVIRONMENT_FILE}; done
+fi
+
+config=$(choose etcdx.yml /etc/etcdx.yml)`;
+}
+
+function restoreOrStart(name: string): string {
+  return `if [ "$mode" = --restore ]; then
   shift
   setting() { sed -n "s/^$1: *//p" /etc/etcdx.yml | sed -E "s/ +#.*//; s/^[\\"'](.*)[\\"'] *\\$/\\1/"; }
   bucket=$(setting backup-to) data=$(setting data-dir)

@@ -97,7 +97,7 @@ test("only the first page of a listing has its start", async () => {
         ? "<IsTruncated>true</IsTruncated><NextContinuationToken>t</NextContinuationToken>"
         : "<IsTruncated>false</IsTruncated>",
     );
-  await Array.fromAsync(listPages(PREFIX, { after: "b" }));
+  for await (const page of listPages(PREFIX, { after: "b" })) expect(page).toEqual([]);
   expect(starts).toEqual(["etcd/b", null]);
 });
 

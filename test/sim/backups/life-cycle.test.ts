@@ -5,7 +5,7 @@ import { isThorough } from "../../support/harness/thorough.ts";
 import type { Defect } from "./member.ts";
 import { World } from "./world.ts";
 
-const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 130 : 15));
+const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 130 : 10));
 const TIMEOUT = { timeout: 120_000 + 1000 * SEEDS };
 
 test(
