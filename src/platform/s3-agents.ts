@@ -30,10 +30,20 @@ export function s3Agents(endpoint: string | undefined) {
 }
 
 /** Node's own CAs, which include `NODE_EXTRA_CA_CERTS`, the system's, and `AWS_CA_BUNDLE`. */
-function authorities(): (string | Buffer)[] {
-  const files = [process.env["AWS_CA_BUNDLE"]].flatMap((path) => (path ? readFileSync(path) : []));
+export function authorities(): (string | Buffer)[] {
+  const bundle = unlessUnreadable(() => readFileSync(process.env["AWS_CA_BUNDLE"] ?? ""));
   const own = tls.getCACertificates?.("default") ?? tls.rootCertificates;
-  return [...own, ...[systemAuthorities() ?? []].flat(), ...files];
+  return [...own, ...unlessUnreadable(systemAuthorities), ...bundle];
+}
+
+/** A variable may be meant for other programs, and must not stop the uploads to a trusted server. */
+function unlessUnreadable(read: () => Buffer | undefined): Buffer[] {
+  try {
+    const file = read();
+    return file === undefined ? [] : [file];
+  } catch {
+    return [];
+  }
 }
 
 /**
@@ -46,7 +56,11 @@ export function proxyVariables(
 ): NodeJS.ProcessEnv {
   const value = (name: string): string =>
     environment[name] || environment[name.toLowerCase()] || "";
-  const proxy = (name: string): string => value(name).replace(/^(?!\w+:\/\/|$)/, "http://");
+  const proxy = (name: string): string => {
+    const url = value(name).replace(/^(?!\w+:\/\/|$)/, "http://");
+    // Go ignores an invalid URL. Node would throw an error that quotes its password.
+    return URL.canParse(url) ? url : "";
+  };
   const exceptions = [
     ...LOOPBACK,
     ...value("NO_PROXY")

@@ -35,7 +35,7 @@ export function bucketError(
   const isUntrusted = /SELF_SIGNED|UNABLE_TO_(GET_ISSUER|VERIFY)/.test(errorCode(cause) ?? "");
   // Node's message advises one of its own flags.
   const local = isUntrusted
-    ? `${message.split(";")[0]}: set AWS_CA_BUNDLE to the file with the server's CA`
+    ? `${message.split(";")[0]}: set AWS_CA_BUNDLE to a readable file with the server's CA`
     : message;
   const text = status === undefined ? local : `${nameOf(cause)} (HTTP ${status}): ${message}`;
   const hidden = secrets.reduce<string>(

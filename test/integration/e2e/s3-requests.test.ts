@@ -16,7 +16,7 @@ import {
   readObject,
   uploadFile,
 } from "../../../src/platform/s3.ts";
-import { proxyVariables } from "../../../src/platform/s3-agents.ts";
+import { authorities, proxyVariables } from "../../../src/platform/s3-agents.ts";
 import { s3Environment } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -121,4 +121,14 @@ test.each([
 ])("the endpoint %s has the proxy %s", (endpoint, proxy) => {
   const variables = { https_proxy: "proxy.test:3128", NO_PROXY: "corp.test, 10.1.0.0/16" };
   expect(proxyVariables(variables, endpoint)["HTTPS_PROXY"]).toBe(proxy);
+});
+
+test("an invalid proxy is ignored", () => {
+  const variables = { HTTPS_PROXY: "http://user:pass#word@proxy.test" };
+  expect(proxyVariables(variables, undefined)["HTTPS_PROXY"]).toBe("");
+});
+
+test.each(["SSL_CERT_FILE", "AWS_CA_BUNDLE"])("a missing file in %s is skipped", (name) => {
+  vi.stubEnv(name, join(tempDir(), "missing.pem"));
+  expect(authorities().length).toBeGreaterThan(0);
 });
