@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseGrantRequest, PutRequest } from "../../../src/api/gen/etcdserverpb.ts";
+import { RETRY_MS } from "../../../src/server/peers/renewal-batches.ts";
 import type { SimMachine, SimMember, SimWorld } from "../contracts.ts";
 import { expectThat, SimFailure } from "../failure.ts";
 import type { Slowness } from "../slowness.ts";
@@ -39,7 +40,9 @@ export class ProgressCheck {
     this.#settledMs = atMs + SETTLE_TIMEOUTS * electionTicks * tickMs;
     // A leader behind a slow link that still carries its heartbeats stays, as in etcd.
     const isOnPath = target === "all" || (part === "link" && ms < electionTicks * tickMs);
-    this.#boundMs = REQUEST_MS + (isOnPath ? SLOW_STEPS[part] * ms : 0);
+    // A leader with a stalled store stays until its write buffer has been full for a timeout.
+    const transferMs = part === "store" && target === "leader" ? electionTicks * tickMs : 0;
+    this.#boundMs = REQUEST_MS + transferMs + (isOnPath ? SLOW_STEPS[part] * ms : 0);
   }
 
   /** Call this when the machines have become slow. */
@@ -67,7 +70,10 @@ export class ProgressCheck {
       // The first member to notice may not know yet that the others are slow too.
       expectThat(elections <= 1, "leadership settles", () => `${elections} elections`);
       coverage.saw("all members stayed slow");
-    } else if (part === "wal" || part === "store") {
+    } else if (part === "store") {
+      const isSettled = elections <= (target === "leader" ? 1 : 0);
+      expectThat(isSettled, "leadership settles", () => `${elections} elections`);
+    } else if (part === "wal") {
       const leader = this.#world.leader()?.machine;
       const isHealthy = leader !== undefined && !this.#slow.includes(leader);
       expectThat(isHealthy, "leadership settles", () => `${leader?.name} leads`);
@@ -151,7 +157,12 @@ export class ProgressCheck {
       else world.fail(new SimFailure("leases are kept", `the renewed lease ${id} has ended`));
       renewed();
     };
-    member.renewLease(id, answered, () => {});
+    // A leader that steps down leaves a renewal undecided. The server then asks the next one by HTTP.
+    const ask = (): void =>
+      member.renewLease(id, answered, () => {
+        if (!world.isCalm) world.schedule.after(RETRY_MS, () => member.machine.guard(ask));
+      });
+    ask();
   }
 }
 
