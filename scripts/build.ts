@@ -174,6 +174,7 @@ async function buildMain(): Promise<Metafile> {
       elsewhere(/\/yaml-text\.ts$/, "./yaml-text.js"),
       elsewhere(/\/spinner\.ts$/, "./spinner.js"),
       elsewhere(/\/fitted-table\.ts$/, "./fitted-table.js"),
+      elsewhere(/\/platform\/age\.ts$/, "./age.js"),
       elsewhere(/\/platform\/s3\.ts$/, "./s3.js"),
       lazyCommands,
     ],
@@ -218,6 +219,7 @@ async function buildModules(): Promise<Metafile> {
       "yaml-text": "src/cli/print/yaml-text.ts",
       spinner: "src/cli/terminal/spinner.ts",
       "fitted-table": "src/cli/print/fitted-table.ts",
+      age: "src/platform/age.ts",
       s3: "src/platform/s3.ts",
       // Their parents look for them in their own folder, so chunks must be in the same one.
       ...threads,

@@ -4,7 +4,6 @@ import { resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { errorText } from "../../base/error-text.ts";
-import { decrypted, isWrongIdentity } from "../../platform/age.ts";
 import { isEncryptedFile } from "../database/database-file.ts";
 import { BucketFailure, CorruptFile, OfflineError } from "../errors.ts";
 import { storedBytes, writeCopy } from "./stored-bytes.ts";
@@ -15,6 +14,7 @@ export async function* plainBytes(
   path: string,
   identities: readonly string[],
 ): AsyncGenerator<Uint8Array> {
+  const { decrypted, isWrongIdentity } = await import("../../platform/age.ts");
   const stored = storedBytes(disk, path);
   try {
     const { value: first = new Uint8Array() } = await stored.next();
