@@ -145,10 +145,13 @@ test("--unsafe-no-fsync leaves the log to the system", async () => {
   ] as const) {
     const sync = vi.spyOn(fs, "fdatasyncSync");
     const aside = vi.spyOn(fs, "fdatasync");
-    const ofDirectory = vi.spyOn(fs, "fsyncSync");
+    let hasSyncedDirectory = false;
+    const ofDirectory = vi.spyOn(fs, "fsyncSync").mockImplementation((descriptor) => {
+      hasSyncedDirectory ||= fs.fstatSync(descriptor).isDirectory();
+    });
     const { client } = await startMember(flag);
     await client.unary(KVService.put, { key: bytes("k"), value: bytes("v") });
-    expect(ofDirectory.mock.calls.length > 0).toBe(isSynced);
+    expect(hasSyncedDirectory).toBe(isSynced);
     ofDirectory.mockRestore();
     expect(sync.mock.calls.length + aside.mock.calls.length > 0).toBe(isSynced);
     sync.mockRestore();
