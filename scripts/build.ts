@@ -15,20 +15,13 @@
  * reports whether the generated files are up to date.
  */
 import { spawnSync } from "node:child_process";
-import {
-  copyFileSync,
-  cpSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  writeFileSync,
-} from "node:fs";
+import { copyFileSync, cpSync, existsSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import { type BuildOptions, build, type Metafile, type Plugin } from "esbuild";
 import { apiReference } from "./api-reference.ts";
 import { buildLibrary, grpcLoader, VERSION_CHECK } from "./build-library.ts";
 import { commandFiles } from "./command-reference.ts";
+import { writeBundledNotices } from "./release/components.ts";
 import { threads } from "./threads.ts";
 
 const root = join(import.meta.dirname, "..");
@@ -241,31 +234,6 @@ async function buildModules(): Promise<Metafile> {
   return metafile;
 }
 
-/** The licences of bundled packages and data, which must be distributed with them. */
-function licences(metafiles: readonly Metafile[]): string {
-  const inputs = metafiles.flatMap(({ inputs }) => Object.keys(inputs));
-  const folders = inputs.map((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0]);
-  const packages = [...new Set(folders)].filter((folder) => folder !== undefined).sort();
-  const texts = packages.map((folder) => {
-    const { name, version } = JSON.parse(readFileSync(join(root, folder, "package.json"), "utf8"));
-    const text = readFileSync(licenceFile(folder, name), "utf8");
-    return `${name} ${version}\n\n${text.trim()}\n`;
-  });
-  const data = readFileSync(join(import.meta.dirname, "licences/kubernetes.txt"), "utf8");
-  return [...texts, data].join(`\n${"-".repeat(80)}\n\n`);
-}
-
-/** For packages that name their licence but lack its text, the text is in `scripts/licences`. */
-function licenceFile(folder: string, name: string): string {
-  const file = readdirSync(join(root, folder)).find((entry) => /^licen[cs]e/i.test(entry));
-  if (file !== undefined) return join(root, folder, file);
-  // All packages of AWS's SDK come from one repository.
-  if (name.startsWith("@aws-sdk/")) return join(root, "node_modules/@aws-sdk/client-s3/LICENSE");
-  const own = join(import.meta.dirname, "licences", `${name.replace("/", "-")}.txt`);
-  if (existsSync(own)) return own;
-  throw new Error(`${folder} is bundled and has no licence file: put its text into ${own}`);
-}
-
 /** Generated files that are checked in, and that differ from what the sources give. */
 function outdatedFiles(): (readonly [path: string, text: string])[] {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
@@ -303,5 +271,5 @@ if (process.argv.includes("--check")) {
   writeFileSync(embed, `${VERSION_CHECK}${readFileSync(embed, "utf8")}`);
   copyFileSync(join(root, "src/cli/kubernetes", KUBERNETES_FIELDS), join(dist, KUBERNETES_FIELDS));
   if (hasFailpoints) cpSync(join(root, "bin"), join(output, "bin"), { recursive: true });
-  else writeFileSync(join(dist, "bundled-licences.txt"), licences(metafiles));
+  else writeBundledNotices(metafiles, dist);
 }

@@ -33,7 +33,7 @@ const outside = [
  * Programs, their threads and shared parts, with source maps; declarations; licences; the field tables of Kubernetes.
  */
 const built =
-  /^dist\/(?:[\w-]+\.c?js(?:\.map)?|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|fields\.json\.br)$/;
+  /^dist\/(?:[\w-]+\.c?js(?:\.map)?|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|bundled-packages\.json|fields\.json\.br)$/;
 
 test("the package holds what runs, its declarations, and nothing else", () => {
   const text = runNpm(["pack", "--dry-run", "--json", "--ignore-scripts"]);
@@ -70,4 +70,11 @@ test("what is bundled is not installed a second time", () => {
     bundled.some((line) => line.startsWith(`${name} `)),
   );
   expect(twice, "these belong to devDependencies").toEqual([]);
+});
+
+test("the licence file has the notices of bundled packages, beside their licences", () => {
+  const text = readFileSync(join(root, "dist/bundled-licences.txt"), "utf8");
+  for (const name of ["es-toolkit", "pprof-format"]) {
+    expect(text).toContain(readFileSync(join(root, "node_modules", name, "NOTICE"), "utf8").trim());
+  }
 });
