@@ -1,48 +1,88 @@
 // SPDX-License-Identifier: Apache-2.0
 // `npm run bench`. See bench/README.md.
 
+import { buildsSeconds, listBuilds, runBuilds } from "./builds.ts";
 import { requireGoLoad } from "./cluster/go-load.ts";
-import { listWorkloadRows, runWorkloads } from "./cluster/main.ts";
+import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
+import { headline } from "./headline.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
-import { SMOKE_NOTICE } from "./pages.ts";
-import { listScenarios, runScenarios } from "./scenarios/main.ts";
-import { listSteadyStates, runSteadyStates } from "./scenarios/steady-state.ts";
+import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
+import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
 import { selectNames } from "./select.ts";
+import { reportFailure } from "./starts.ts";
+import { listSteadyState, runSteadyState, steadySeconds } from "./steady-state.ts";
+
+const [PAGE, README] = ["bench/README.md", "README.md"];
+
+interface Row {
+  readonly name: string;
+  readonly text: string;
+  /** It runs only with `--only` or `--smoke`, and is not published. */
+  readonly isOptional?: boolean;
+}
 
 interface Part {
-  list(options: Options): readonly { readonly name: string; readonly text: string }[];
-  run(names: readonly string[], options: Options): Promise<void>;
+  list(options: Options): readonly Row[];
+  /** Returns the part's section of bench/README.md, if it has one. */
+  run(names: readonly string[], options: Options): Promise<string> | Promise<void>;
+  /** The expected duration on two idle cores. */
+  seconds?(names: readonly string[], options: Options): number;
 }
 
 const PARTS: Record<Options["parts"][number], Part> = {
-  steady: { list: listSteadyStates, run: runSteadyStates },
-  workloads: { list: listWorkloadRows, run: runWorkloads },
-  scenarios: { list: listScenarios, run: runScenarios },
+  steady: { list: listSteadyState, run: runSteadyState, seconds: (_, it) => steadySeconds(it) },
+  workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
+  scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
+  builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   faults: { list: listFaults, run: compareFaults },
   pairs: { list: listPairs, run: comparePairs },
 };
+
+function publish(part: string, section: string): void {
+  updatePage(PAGE, (page) => replacePart(page, part, () => section));
+  if (part !== "steady" && part !== "workloads") return;
+  const table = headline(readPage(PAGE), MACHINE);
+  updatePage(README, (page) => replacePart(page, "results", () => table));
+}
 
 async function main(args: string[], signal: AbortSignal): Promise<void> {
   if (args.includes("--help")) return console.log(USAGE);
   requireGoLoad();
   const options = readOptions(args, signal);
-  const parts = options.parts.map((name) => ({ ...PARTS[name], rows: PARTS[name].list(options) }));
-  const rows = parts.flatMap((part) => part.rows);
-  const selected = selectNames(
-    rows.map(({ name }) => name),
-    options.only,
+  const rows = options.parts.flatMap((part) =>
+    PARTS[part].list(options).map((row) => ({ ...row, part })),
   );
+  const all = rows.map(({ name }) => name);
+  const selected = selectNames(all, options.only);
+  const matching = rows.filter(({ name }) => selected.includes(name));
   if (options.listsRows) {
-    for (const { name, text } of rows) {
-      if (selected.includes(name)) console.log(`${name.padEnd(28)}${text}`);
+    for (const { name, text, isOptional } of matching) {
+      console.log(`${(isOptional ? `(${name})` : name).padEnd(28)}${text}`);
     }
     return;
   }
-  for (const part of parts) {
-    const names = part.rows.map(({ name }) => name).filter((name) => selected.includes(name));
-    if (names.length > 0) await part.run(names, options);
+  const runsOptional = options.only !== undefined || options.isSmoke;
+  const chosen = matching.filter(({ isOptional }) => runsOptional || !isOptional);
+  const parts = [...Map.groupBy(chosen, ({ part }) => part)].map(([part, own]) => ({
+    part,
+    names: own.map(({ name }) => name),
+  }));
+  for (const { part, names } of options.isSmoke ? [] : parts) {
+    const seconds = PARTS[part].seconds?.(names, options);
+    if (seconds) console.error(`${part}: about ${(seconds / 60).toFixed(1)} min on two idle cores`);
+  }
+  for (const { part, names } of parts) {
+    try {
+      const section = await PARTS[part].run(names, options);
+      if (typeof section !== "string") continue;
+      console.log(`\n${section}\n`);
+      if (options.updatesDocs) publish(part, section);
+    } catch (error) {
+      if (signal.aborted) throw error;
+      reportFailure(part, error);
+    }
   }
   if (options.isSmoke) console.log(`\n${SMOKE_NOTICE}`);
 }

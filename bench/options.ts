@@ -4,7 +4,6 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
-import { ROUND_SECONDS } from "./cluster/go-load.ts";
 import { serverNamed, shipped } from "./servers.ts";
 
 export const OUT_DIR = join(import.meta.dirname, "out");
@@ -14,36 +13,45 @@ Without PART, the first three run.
   steady         three members under the fixed-rate load of a Kubernetes control plane
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
+  builds         a little of the first two, against itself and the builds of --against
   faults         what clients see under one fault at a time; needs root
   pairs          where clients fare worse under a seed's one or two overlapping faults; needs root
 
   --subject S    etcdx (default), etcd, the path of a built checkout of etcdx, or of a program;
                  flags may follow, as in 'etcdx --client-threads=2'
-  --against S    the reference, named the same way, or none (etcd)
+  --against S    a reference, named the same way, or none (etcd). Repeat it for more, or use commas
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
-  --list         prints the rows
+  --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
-  --rounds N     rounds per server; the median counts (workloads 2, others 1); pairs: seeds
-  --seconds N    length of a round on etcd and two cores (1.5), or of a fault (12)
-  --members N    workloads: members of each cluster; the disk rows always have one (3)
+  --starts N     how often new servers are measured; a ratio needs 3 (4; most scenarios 1)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 40)
+  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs)
+  --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
+  --seconds N    length of a workload's round (0.2), or of a fault (12)
+  --members N    workloads: members of each cluster; the rows of the store always have one (3)
+  --tls          workloads: mutual TLS on all ports
   --keys N       size of the data set, a multiple of 100; lists and scenarios scale with it (100000)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
   --parallel N   faults: rows that run concurrently (the number of CPUs); pairs: seeds (1)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
-  --smoke        everything once and tiny, but only one fault: checks the program, measures nothing`;
+  --smoke        every row once and tiny, but only one fault: checks the program, measures nothing`;
 
-const PARTS = ["steady", "workloads", "scenarios", "faults", "pairs"] as const;
+const PARTS = ["steady", "workloads", "scenarios", "builds", "faults", "pairs"] as const;
 /** A fault outlasts the leases' TTL of 8 s. */
-const SECONDS = { round: { full: ROUND_SECONDS, smoke: 0.03 }, fault: { full: 12, smoke: 2 } };
+const SECONDS = { round: { full: 0.2, smoke: 0.01 }, fault: { full: 12, smoke: 2 } };
 const SMOKE_FAULT = "stalled-wal-leader";
+/** A smoke run of the steady state has no pauses, but one window after the first minute. */
+const SMOKE = { starts: 1, duration: 70, nodes: 10, rounds: 1, keys: 1000 };
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
 /** Published figures have the default of each of these. */
 const FIXED_IN_DOCS = [
   "subject",
   "against",
+  "only",
+  "tls",
   "members",
   "keys",
   "seconds",
@@ -53,9 +61,13 @@ const FIXED_IN_DOCS = [
 
 export interface Options {
   readonly parts: readonly (typeof PARTS)[number][];
-  /** The subject, then the reference, if any. */
+  /** The subject, then the references. */
   readonly commands: readonly ServerCommand[];
   readonly only: string | undefined;
+  readonly starts: number | undefined;
+  readonly duration: number | undefined;
+  readonly nodes: number | undefined;
+  readonly isSecure: boolean;
   readonly rounds: number | undefined;
   readonly seconds: number;
   readonly parallel: number | undefined;
@@ -70,27 +82,38 @@ export interface Options {
   readonly signal: AbortSignal;
 }
 
-export function readOptions(args: string[], signal: AbortSignal): Options {
-  const { values, positionals } = parseArgs({
-    args,
-    allowPositionals: true,
-    options: {
-      subject: TEXT,
-      against: TEXT,
-      only: TEXT,
-      rounds: TEXT,
-      seconds: TEXT,
-      members: TEXT,
-      keys: TEXT,
-      seed: TEXT,
-      parallel: TEXT,
-      dir: TEXT,
-      list: SWITCH,
-      shipped: SWITCH,
-      smoke: SWITCH,
-      "update-docs": SWITCH,
-    },
+const FLAGS = {
+  subject: TEXT,
+  against: { ...TEXT, multiple: true },
+  only: TEXT,
+  starts: TEXT,
+  duration: TEXT,
+  nodes: TEXT,
+  rounds: TEXT,
+  seconds: TEXT,
+  members: TEXT,
+  keys: TEXT,
+  seed: TEXT,
+  parallel: TEXT,
+  dir: TEXT,
+  list: SWITCH,
+  tls: SWITCH,
+  shipped: SWITCH,
+  smoke: SWITCH,
+  "update-docs": SWITCH,
+} as const;
+
+/** Servers with equal names are numbered. */
+function serversNamed(texts: readonly string[]): ServerCommand[] {
+  const servers = texts.filter((text) => text !== "none").map(serverNamed);
+  return servers.map((server, at) => {
+    const isRepeated = servers.findIndex(({ name }) => name === server.name) < at;
+    return isRepeated ? { ...server, name: `${server.name} #${at + 1}` } : server;
   });
+}
+
+export function readOptions(args: string[], signal: AbortSignal): Options {
+  const { values, positionals } = parseArgs({ args, allowPositionals: true, options: FLAGS });
   const positive = (flag: keyof typeof values, step = 1): number | undefined => {
     if (values[flag] === undefined) return undefined;
     const value = Number(values[flag]);
@@ -103,22 +126,33 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (positionals.length > 0 && part === undefined) {
     throw new Error(`there is no part "${positionals.join(" ")}"; there are ${PARTS.join(", ")}`);
   }
-  const fixed = part === "faults" ? FIXED_IN_DOCS : ([...FIXED_IN_DOCS, "only"] as const);
-  const changed = fixed.find((flag) => values[flag]);
+  const free = part === "faults" ? "only" : part === "builds" ? "against" : undefined;
+  const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
   if (values["update-docs"] && part === "pairs") throw new Error("pairs have no --update-docs");
-  const names = values.list ? [] : [values.subject ?? "etcdx", values.against ?? "etcd"];
-  const commands = names.filter((name) => name !== "none").map(serverNamed);
+  // The flags of a server may contain commas.
+  const against = (values.against ?? (part === "builds" ? [] : ["etcd"])).flatMap((text) =>
+    text.includes(" ") ? [text] : text.split(","),
+  );
+  if (against.length > 1 && (part === "faults" || part === "pairs")) {
+    throw new Error(`${part} have one reference: give --against once`);
+  }
+  const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
+  const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
   return {
     parts: part === undefined ? ["steady", "workloads", "scenarios"] : [part],
     commands: values.shipped ? commands.map(shipped) : commands,
     only: values.only ?? (values.smoke && part === "faults" ? SMOKE_FAULT : undefined),
-    rounds: positive("rounds") ?? (values.smoke ? 1 : undefined),
+    starts: positive("starts") ?? smoke.starts,
+    duration: positive("duration", 10) ?? smoke.duration,
+    nodes: positive("nodes") ?? smoke.nodes,
+    isSecure: values.tls,
+    rounds: positive("rounds") ?? smoke.rounds,
     seconds: positive("seconds", 0) ?? (values.smoke ? seconds.smoke : seconds.full),
     parallel: positive("parallel"),
     members: positive("members") ?? 3,
-    keys: positive("keys", 100) ?? (values.smoke ? 1000 : 100_000),
+    keys: positive("keys", 100) ?? smoke.keys ?? 100_000,
     seed: positive("seed") ?? 1,
     parentDir: values.dir ?? tmpdir(),
     isSmoke: values.smoke,

@@ -7,6 +7,7 @@ import { join } from "node:path";
 
 export type Cells = readonly string[];
 
+const ROOT = join(import.meta.dirname, "..");
 export const MACHINE = `${cpus().length} × ${cpus()[0]?.model}, Node ${process.versions.node}`;
 export const SMOKE_NOTICE = "A smoke run only checks the program: these figures mean nothing.";
 
@@ -26,19 +27,27 @@ export function rowsOf(text: string): Cells[] {
   return lines.slice(2).map((line) => cells(line).map((cell) => cell.trim()));
 }
 
-/** Replaces what is between `<!-- NAME -->` and `<!-- end of NAME -->`. */
+/** Matches what is between `<!-- NAME -->` and `<!-- end of NAME -->`. */
+function patternOf(name: string): RegExp {
+  return new RegExp(`(?<=<!-- ${name} -->\n).*?(?=<!-- end of ${name} -->)`, "s");
+}
+
+export function partOf(page: string, name: string): string {
+  const [part] = patternOf(name).exec(page) ?? [];
+  if (part === undefined) throw new Error(`the page has no part "${name}"`);
+  return part;
+}
+
 export function replacePart(page: string, name: string, update: (old: string) => string): string {
-  const part = new RegExp(`(?<=<!-- ${name} -->\n).*?(?=<!-- end of ${name} -->)`, "s");
-  if (!part.test(page)) throw new Error(`the page has no part "${name}"`);
-  return page.replace(part, (old) => `\n${update(old)}\n\n`);
+  const text = update(partOf(page, name));
+  return page.replace(patternOf(name), () => `\n${text}\n\n`);
 }
 
-/** Rewrites a file of this repository. */
+/** Reads a file of this repository. */
+export function readPage(path: string): string {
+  return readFileSync(join(ROOT, path), "utf8");
+}
+
 export function updatePage(path: string, update: (page: string) => string): void {
-  const file = join(import.meta.dirname, "..", path);
-  writeFileSync(file, update(readFileSync(file, "utf8")));
-}
-
-export function publish(path: string, part: string, text: string): void {
-  updatePage(path, (page) => replacePart(page, part, () => text));
+  writeFileSync(join(ROOT, path), update(readPage(path)));
 }

@@ -8,15 +8,7 @@ let ticksPerSecond = 0;
 
 /** User and system time of a process with all its threads so far, in microseconds (Linux). */
 export function processCpuMicros(pid: number): number {
-  return cpuMicros(`/proc/${pid}/stat`);
-}
-
-/** The same for the thread that a process began with. */
-export function mainThreadCpuMicros(pid: number): number {
-  return cpuMicros(`/proc/${pid}/task/${pid}/stat`);
-}
-
-function cpuMicros(path: string): number {
+  const path = `/proc/${pid}/stat`;
   if (ticksPerSecond === 0) {
     ticksPerSecond = Number(execFileSync("getconf", ["CLK_TCK"], { encoding: "utf8" }));
   }

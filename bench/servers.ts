@@ -1,8 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync } from "node:fs";
-import { dirname, join, resolve } from "node:path";
+import { existsSync, readFileSync } from "node:fs";
+import { basename, dirname, join, resolve } from "node:path";
 import { resolveServer, type ServerCommand } from "../test/support/harness/server-command.ts";
+
+function checkoutName(path: string): string {
+  const { version } = JSON.parse(readFileSync(join(path, "package.json"), "utf8"));
+  return `${version} (${basename(resolve(path))})`;
+}
 
 /** Resolves `etcdx`, `etcd`, a built checkout of etcdx or a program, each with optional flags. */
 export function serverNamed(text: string): ServerCommand {
@@ -10,7 +15,7 @@ export function serverNamed(text: string): ServerCommand {
   const launcher = resolve(first, "bin/etcdx");
   const command =
     first.includes("/") && existsSync(launcher)
-      ? { name: `etcdx in ${first}`, words: [process.execPath, launcher, "server"] }
+      ? { name: checkoutName(first), words: [process.execPath, launcher, "server"] }
       : resolveServer(first);
   if (command === undefined) throw new Error(`${first} is not here: run npm run interop:build`);
   return { ...withFlags(command, ...flags), name: [command.name, ...flags].join(" ") };

@@ -8,43 +8,40 @@ import { LineProcess } from "../line-process.ts";
 
 const program = join(import.meta.dirname, "../../test/interop/bin/go-load");
 
-/** The generator's workloads are sized to take etcd about this long on two cores. */
-export const ROUND_SECONDS = 1.5;
-
 export interface Workload {
   readonly name: string;
   /** Describes one operation and its callers. */
   readonly text: string;
+  readonly callers: number;
 }
 
-export interface RoundSize {
-  /** Scales the operations of a round to about this time on etcd and two cores. */
-  readonly seconds: number;
+export interface Order {
+  readonly name: string;
+  readonly operations: number;
   /** Replaces the workload's number of concurrent callers. */
   readonly callers?: number;
+  /** The round does not wait for the members' background work. */
+  readonly isWarmUp?: boolean;
 }
 
-/** One round of a workload, without its warm-up. */
+/** One round of a workload. */
 export interface Round {
   readonly operations: number;
   readonly seconds: number;
   readonly p99Millis: number;
-  readonly slowestMillis: number;
-  /** Of all members together. */
+  /** Of all members together, with the work that the operations have left in the background. */
   readonly cpuMicros: number;
-  readonly threadMicros: Readonly<Partial<Record<keyof typeof CPU_PARTS, number>>>;
+  /** Of the member whose main thread has used most. */
+  readonly mainThreadMicros: number;
+  /** Why this machine cannot run the workload. */
+  readonly skipped?: string;
 }
-
-/** How the generator divides the CPU time of a member. etcd's own code runs in all of its threads. */
-export const CPU_PARTS = {
-  kernel: "kernel",
-  main: "main thread",
-  v8: "V8's compiler and collector threads",
-  others: "other threads",
-} as const;
 
 export function requireGoLoad(): void {
   if (!existsSync(program)) throw new Error("the benchmark needs Go: run npm run interop:build");
+  if (listWorkloads()[0]?.callers === undefined) {
+    throw new Error("the load generator is outdated: run npm run interop:build");
+  }
 }
 
 export function listWorkloads(): readonly Workload[] {

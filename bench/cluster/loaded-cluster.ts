@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import { TestAuthority } from "../../test/support/harness/certificates.ts";
 import { type SecurityFiles, TestCluster } from "../../test/support/harness/cluster.ts";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import type { LineProcess } from "../line-process.ts";
-import { anonymousMegabytes } from "../process-memory.ts";
-import { ROUND_SECONDS, type Round, type RoundSize, startGoLoad } from "./go-load.ts";
+import { newDirectory } from "../starts.ts";
+import { type Order, type Round, startGoLoad } from "./go-load.ts";
 
 const QUOTA_BYTES = 8 * 1024 ** 3;
 const LOG_CHARACTERS_SHOWN = 2000;
@@ -39,8 +37,7 @@ export class LoadedCluster {
     plan: ClusterPlan,
     cleanup: AsyncDisposableStack,
   ): Promise<LoadedCluster> {
-    const directory = mkdtempSync(join(plan.parentDir, "etcdx-bench-"));
-    cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+    const directory = newDirectory(plan.parentDir, cleanup);
     const security = plan.isSecure ? await issueCertificate(directory) : undefined;
     const commands = Array.from({ length: plan.members }, () => command);
     const args = [`--quota-backend-bytes=${QUOTA_BYTES}`];
@@ -67,13 +64,12 @@ export class LoadedCluster {
   }
 
   /** Throws if a request fails or a response is wrong. */
-  async run(workload: string, { seconds, callers }: RoundSize): Promise<Round> {
-    const order = { name: workload, scale: seconds / ROUND_SECONDS, callers };
+  async run(order: Order): Promise<Round> {
     try {
       return JSON.parse(await this.#load.request(JSON.stringify(order))) as Round;
     } catch (cause) {
       const logs = this.#cluster.processes.map(({ log }) => log.slice(-LOG_CHARACTERS_SHOWN));
-      throw new Error(`${workload} failed on ${this.name}\n${logs.join("\n---\n")}`, { cause });
+      throw new Error(`${order.name} failed on ${this.name}\n${logs.join("\n---\n")}`, { cause });
     }
   }
 
@@ -93,11 +89,6 @@ export class LoadedCluster {
   /** Throws unless all members hold the same keys and history. */
   async verify(): Promise<void> {
     await this.#cluster.sameHash();
-  }
-
-  /** Of the member that has most. */
-  anonymousMegabytes(): number {
-    return Math.max(...this.pids.map(anonymousMegabytes));
   }
 }
 

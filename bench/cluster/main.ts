@@ -1,66 +1,138 @@
 // SPDX-License-Identifier: Apache-2.0
-// The workloads: etcd's Go client against three members. See bench/README.md.
+// The workloads: etcd's Go client sends requests as fast as the members respond. See bench/README.md.
 
-import { mkdirSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
-import { type Options, OUT_DIR } from "../options.ts";
-import { MACHINE, publish } from "../pages.ts";
-import { listWorkloads, type Workload } from "./go-load.ts";
+import type { Options } from "../options.ts";
+import { type Cells, table } from "../pages.ts";
 import {
-  COMPACTION_ROWS,
-  DISK_ROWS,
-  diskPart,
-  type Plan,
-  plainPart,
-  TLS_ROWS,
-  tlsPart,
-} from "./parts.ts";
-import { cpuTable, headline, summaryTable, totalsTable, workloadTable } from "./report.ts";
+  type Comparison,
+  caption,
+  cellsOf,
+  type Figure,
+  headOf,
+  ratioCell,
+  references,
+  rowNames,
+  valueIn,
+} from "../report.ts";
+import { isEtcdx } from "../servers.ts";
+import { allEnded, repeatStarts, STARTS } from "../starts.ts";
+import { median, sum } from "../statistics.ts";
+import { listWorkloads, type Round, type Workload } from "./go-load.ts";
+import { LoadedCluster } from "./loaded-cluster.ts";
+import { alternate, ROUNDS } from "./rounds.ts";
 
-const ROUNDS = 2;
-const SPECIAL_ROWS = [...TLS_ROWS, ...DISK_ROWS, ...COMPACTION_ROWS];
+/**
+ * These measure the store, and would take too long with replication. Each runs on one member, and
+ * takes about this many seconds per server and start.
+ */
+const STORE_ROWS: Readonly<Record<string, number>> = {
+  "list-cold": 3,
+  "put-index-flush": 11,
+  "delete-prefix": 4,
+  "list-deleted": 2,
+};
+const PUBLISHED = [
+  ...["get", "list-10000", "list-old-revision", "count", "watch-fanout", "put", "put-one-caller"],
+  ...["txn-update", "lease-renew", ...Object.keys(STORE_ROWS)],
+];
+const SETUP_SECONDS_PER_MEMBER = 3;
+/** Waiting for background work, and verification. */
+const SECONDS_BETWEEN_ROUNDS = 0.05;
 
-export function listWorkloadRows({ members }: Options): Workload[] {
-  const plain = listWorkloads().filter(({ name }) => members > 1 || name !== "put-follower");
-  return [...plain, ...SPECIAL_ROWS.map((name) => ({ name, text: "see bench/README.md" }))];
+export const MEDIAN_ROW = "median of the workloads";
+export const MEASURES = {
+  throughput: "operations/s",
+  cpu: "server CPU per operation, µs",
+  mainThread: "main thread per operation, µs",
+  p99: "p99, ms",
+} as const;
+
+export function listWorkloadRows({ members }: Options) {
+  return listWorkloads()
+    .filter(({ name }) => members > 1 || name !== "put-follower")
+    .map((workload) => ({ ...workload, isOptional: !PUBLISHED.includes(workload.name) }));
 }
 
-export async function runWorkloads(selected: readonly string[], options: Options): Promise<void> {
-  const plan: Plan = { ...options, rounds: options.rounds ?? ROUNDS };
-  const run = async (part: typeof plainPart, rows: readonly string[]) => {
-    const names = rows.filter((name) => selected.includes(name));
-    return names.length === 0 ? { workloads: [], totals: [] } : await part(names, plan);
-  };
-  const plain = await run(
-    plainPart,
-    selected.filter((name) => !SPECIAL_ROWS.includes(name)),
-  );
-  const parts = [
-    plain,
-    await run(tlsPart, TLS_ROWS),
-    await run(diskPart, DISK_ROWS),
-    await run(diskPart, COMPACTION_ROWS),
+export function workloadRow(workload: string, measure: string): string {
+  return `${workload}: ${measure}`;
+}
+
+/** Totals, since a median of the rounds would omit the few that contain background work. */
+function figuresOf(name: string, rounds: readonly Round[], hasMainThread: boolean): Figure[] {
+  const total = (of: Exclude<keyof Round, "skipped">) => sum(rounds.map((round) => round[of]));
+  const figure = (measure: string, value: number) => ({ row: workloadRow(name, measure), value });
+  const mainThread = total("mainThreadMicros") / total("operations");
+  return [
+    figure(MEASURES.throughput, total("operations") / total("seconds")),
+    figure(MEASURES.cpu, total("cpuMicros") / total("operations")),
+    ...(hasMainThread ? [figure(MEASURES.mainThread, mainThread)] : []),
+    figure(MEASURES.p99, median(rounds.map((round) => round.p99Millis))),
   ];
-  const workloads = parts.flatMap((part) => part.workloads);
-  const totals = parts.flatMap((part) => part.totals);
+}
 
-  const names = plan.commands.map(({ name }) => name);
-  const hasSummary = names.length > 1 && plain.workloads.length > 0;
-  const summary = hasSummary ? [summaryTable(plain.workloads, plan.members)] : [];
-  const head = `${names.join(" / ")} on ${MACHINE}; one run with ${plan.rounds} × ${plan.seconds} s per workload.`;
-  const sums = totals.length > 0 ? [totalsTable(names, totals)] : [];
-  const parted = hasSummary ? [cpuTable(workloads)] : [];
-  const report = [head, ...summary, ...sums, workloadTable(workloads), ...parted].join("\n\n");
-  console.log(`\n${report}`);
+/** The workloads that share clusters, by the number of members. */
+function groupsOf(names: readonly string[], { members }: Options): Map<number, Workload[]> {
+  const workloads = listWorkloads().filter(({ name }) => names.includes(name));
+  return Map.groupBy(workloads, ({ name }) => (name in STORE_ROWS ? 1 : members));
+}
 
-  mkdirSync(OUT_DIR, { recursive: true });
-  const date = new Date().toISOString();
-  const file = join(OUT_DIR, date.replaceAll(":", "-"));
-  writeFileSync(`${file}.md`, `${report}\n`);
-  const results = { date, machine: MACHINE, names, workloads, totals };
-  writeFileSync(`${file}.json`, `${JSON.stringify(results)}\n`);
-  if (!options.updatesDocs) return;
-  publish("bench/README.md", "results", report);
-  const conditions = { ...plan, reference: names[1] ?? "", machine: MACHINE };
-  publish("README.md", "results", headline(plain.workloads, plain.totals, conditions));
+export function compareWorkloads(names: readonly string[], options: Options): Promise<Comparison> {
+  return repeatStarts("workloads", options, async (start) => {
+    const servers = options.commands.map((command) => ({ command, figures: [] as Figure[] }));
+    for (const [members, workloads] of groupsOf(names, options)) {
+      await using cleanup = new AsyncDisposableStack();
+      const plan = { ...options, members, seed: options.seed + start };
+      const clusters = await allEnded(
+        servers.map(({ command }) => LoadedCluster.start(command, plan, cleanup)),
+      );
+      for (const workload of workloads) {
+        const results = await alternate(clusters, workload, start, options);
+        for (const [at, { command, figures }] of servers.entries()) {
+          if (results[at]) figures.push(...figuresOf(workload.name, results[at], isEtcdx(command)));
+        }
+      }
+      await allEnded(clusters.map((cluster) => cluster.verify()));
+    }
+    return servers.map(({ figures }) => figures);
+  });
+}
+
+export function workloadSeconds(names: readonly string[], options: Options): number {
+  const { starts = STARTS, rounds = ROUNDS, seconds, commands } = options;
+  const ordinary = 2 * rounds * (seconds + SECONDS_BETWEEN_ROUNDS);
+  const setup = SETUP_SECONDS_PER_MEMBER * sum([...groupsOf(names, options).keys()]);
+  const rows = sum(names.map((name) => STORE_ROWS[name] ?? ordinary));
+  return starts * commands.length * (setup + rows);
+}
+
+/** A table of the workloads that have this measure. */
+export function measureTable(comparison: Comparison, names: readonly string[], measure: string) {
+  const measured = rowNames(comparison);
+  const shown = names.filter((name) => measured.includes(workloadRow(name, measure)));
+  const keys = shown.map((name) => workloadRow(name, measure));
+  const rows: Cells[] = shown.map((name, at) => [name, ...cellsOf(comparison, keys[at] ?? "")]);
+  const medians = references(comparison).map((at) =>
+    ratioCell(
+      comparison.starts.map((start) =>
+        median(keys.map((key) => valueIn(start, 0, key) / valueIn(start, at, key))),
+      ),
+    ),
+  );
+  if (shown.length > 2 && medians.some((cell) => cell !== "")) {
+    rows.push([MEDIAN_ROW, ...comparison.names.map(() => ""), ...medians]);
+  }
+  return table(headOf(comparison, measure), rows);
+}
+
+export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
+  const comparison = await compareWorkloads(names, options);
+  const { members, keys, only } = options;
+  const tables = Object.values(MEASURES).map((measure) => {
+    const isBrief = only === undefined && measure === MEASURES.mainThread;
+    return measureTable(comparison, isBrief ? ["get", "put"] : names, measure);
+  });
+  const conditions = `Clusters of ${members} with ${keys.toLocaleString("en-US")} keys`;
+  // Under saturation, the p99 mostly follows from the throughput.
+  const shown = only === undefined ? tables.slice(0, -1) : tables;
+  return [caption(conditions, comparison), ...shown].join("\n\n");
 }

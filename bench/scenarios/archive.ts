@@ -24,6 +24,8 @@ export const archive: Scenario = {
   name: "archive",
   text: "64 clients write to one member for 6 s, without and then with `--archive` and `--audit-log`. Then the archive is restored.",
   needsEtcdx: true,
+  seconds: 20,
+  isOptional: true,
   async round(context) {
     const { command, directory } = context;
     const backups = join(directory, "backups");

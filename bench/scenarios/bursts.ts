@@ -2,9 +2,10 @@
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { processCpuMicros } from "../process-cpu.ts";
+import type { Figure } from "../report.ts";
 import { get, keyAt, put } from "../rows.ts";
 import { millisOf, startMember } from "./members.ts";
-import type { Figure, Scenario } from "./scenario.ts";
+import type { Scenario } from "./scenario.ts";
 import { sendRequests } from "./steady-load.ts";
 
 const KEYS = 1000;
@@ -12,6 +13,8 @@ const KEYS = 1000;
 export const bursts: Scenario = {
   name: "bursts",
   text: "A minimal client sends 100,000 puts and as many gets of 256 bytes to one member, 1,000 at a time. This shows the member's limit when the client costs little.",
+  seconds: 10,
+  isOptional: true,
   async round(context) {
     const { server, client } = await startMember(context);
     const revision = async () =>

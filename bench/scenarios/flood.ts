@@ -19,6 +19,7 @@ const KEYS_PER_CONNECTION = 3000;
 export const putFlood: Scenario = {
   name: "flood",
   text: "About 100,000 puts are in flight at three members for 15 s, while a client renews ten leases of 5 s. The benchmark fails if etcdx has an election, loses a lease, or uses more than 1 GiB.",
+  seconds: 20,
   async round(context) {
     const { cleanup, keys } = context;
     const cluster = await startThree(context);

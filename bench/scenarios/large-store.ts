@@ -16,6 +16,7 @@ const ALL = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 export const largeStore: Scenario = {
   name: "large-store",
   text: "A snapshot of a million keys is restored. Its member is started, killed and started again, and saves a snapshot while ten clients write.",
+  seconds: 27,
   async round(context) {
     const { command, directory } = context;
     const keys = context.keys * KEYS_FACTOR;

@@ -1,25 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 // The scenarios: situations that a workload cannot show. See bench/README.md.
 
-import { mkdtempSync, rmSync } from "node:fs";
-import { join } from "node:path";
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-import { type Total, totalsTable } from "../cluster/report.ts";
 import type { Options } from "../options.ts";
-import { MACHINE, publish } from "../pages.ts";
+import { MACHINE } from "../pages.ts";
+import { comparisonTable, type Figure, startsText, violations } from "../report.ts";
 import { isEtcdx } from "../servers.ts";
+import { newDirectory, repeatStarts, reportFailure } from "../starts.ts";
+import { balancedOrder, sum } from "../statistics.ts";
 import { archive } from "./archive.ts";
 import { bursts } from "./bursts.ts";
 import { clientThreads } from "./client-threads.ts";
+import { ctlGet } from "./ctl-get.ts";
 import { putFlood } from "./flood.ts";
 import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
 import { nodeClient } from "./node-client.ts";
 import { repair } from "./repair.ts";
-import { medians, violations } from "./report.ts";
 import { followerRestart } from "./restarts.ts";
-import type { Figure, Scenario } from "./scenario.ts";
+import type { Scenario } from "./scenario.ts";
+import { slowDisks } from "./slow-disk.ts";
 import { tlsReconnect } from "./tls-reconnect.ts";
 
 const SCENARIOS: readonly Scenario[] = [
@@ -34,60 +35,64 @@ const SCENARIOS: readonly Scenario[] = [
   archive,
   clientThreads,
   nodeClient,
+  ctlGet,
+  ...slowDisks,
 ];
+const SECONDS = { full: 1.5, smoke: 0.03 };
 
 export function listScenarios(): readonly Scenario[] {
   return SCENARIOS;
 }
 
+/** The options of one scenario, with only the servers that can run it. */
+function optionsOf({ needsEtcdx, starts = 1 }: Scenario, options: Options) {
+  const commands = needsEtcdx ? options.commands.filter(isEtcdx) : options.commands;
+  return { ...options, commands, starts: options.starts ?? starts };
+}
+
+export function scenarioSeconds(names: readonly string[], options: Options): number {
+  const secondsOf = (scenario: Scenario) => {
+    const { starts, commands } = optionsOf(scenario, options);
+    return scenario.seconds * starts * commands.length;
+  };
+  return sum(SCENARIOS.filter(({ name }) => names.includes(name)).map(secondsOf));
+}
+
 async function runRound(scenario: Scenario, command: ServerCommand, options: Options) {
   options.signal.throwIfAborted();
-  if (scenario.needsEtcdx === true && !isEtcdx(command)) return [];
   await using cleanup = new AsyncDisposableStack();
-  const directory = mkdtempSync(join(options.parentDir, "etcdx-bench-"));
-  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const startMs = performance.now();
-  const figures = await scenario.round({ ...options, command, directory, cleanup });
-  const seconds = (performance.now() - startMs) / 1000;
-  console.error(`  ${scenario.name}, ${command.name}: took ${seconds.toFixed(0)} s`);
-  return figures;
+  const directory = newDirectory(options.parentDir, cleanup);
+  const seconds = options.isSmoke ? SECONDS.smoke : SECONDS.full;
+  return await scenario.round({ ...options, seconds, command, directory, cleanup });
 }
 
-export async function runScenarios(selected: readonly string[], options: Options): Promise<void> {
-  const scenarios = SCENARIOS.filter(({ name }) => selected.includes(name));
-  await compare(scenarios, "scenarios", options);
-}
-
-/** Prints a table for each scenario, and returns their rows. `part` is their place on the page. */
-export async function compare(scenarios: readonly Scenario[], part: string, options: Options) {
-  const { commands, rounds = 1 } = options;
-  const names = commands.map(({ name }) => name);
-  const method =
-    rounds === 1 ? "each figure is a single measurement" : `medians of ${rounds} rounds`;
-  const sections = [`On ${MACHINE}; ${method}.`];
-  const failures: string[] = [];
-  const tables: Total[][] = [];
-  for (const scenario of scenarios) {
-    const servers = commands.map((command) => ({ command, figures: [] as Figure[] }));
-    for (let round = 0; round < rounds; round++) {
-      for (const { command, figures } of servers) {
-        figures.push(...(await runRound(scenario, command, options)));
-      }
+async function runScenario(scenario: Scenario, options: Options): Promise<string> {
+  const { commands } = options;
+  const comparison = await repeatStarts(scenario.name, options, async (start) => {
+    const figures: (readonly Figure[])[] = [];
+    for (const [at, command] of balancedOrder([...commands.entries()], start)) {
+      figures[at] = await runRound(scenario, command, options);
     }
-    const measured = servers.filter(({ figures }) => figures.length > 0);
-    const rows = medians(measured.map(({ figures }) => figures));
-    tables.push(rows);
-    const columns = names.filter((_, at) => servers[at]?.figures.length);
-    sections.push(`### ${scenario.name}`, scenario.text, totalsTable(columns, rows));
-    const [subject] = servers;
-    if (subject !== undefined && isEtcdx(subject.command)) {
-      failures.push(...violations(subject.figures).map((text) => `${scenario.name}: ${text}`));
-    }
+    return figures;
+  });
+  if (commands[0] !== undefined && isEtcdx(commands[0])) {
+    const own = comparison.starts.flatMap(([subject = []]) => subject);
+    for (const text of violations(own)) reportFailure(scenario.name, text);
   }
-  const report = sections.join("\n\n");
-  console.log(`\n${report}`);
-  if (options.updatesDocs) publish("bench/README.md", part, report);
-  for (const failure of failures) console.error(`Failed: ${failure}`);
-  if (failures.length > 0) process.exitCode = 1;
-  return tables;
+  return `${scenario.text} From ${startsText(comparison)}:\n\n${comparisonTable(comparison)}`;
+}
+
+export async function runScenarios(names: readonly string[], given: Options): Promise<string> {
+  const sections = [`On ${MACHINE}.`];
+  for (const scenario of SCENARIOS.filter(({ name }) => names.includes(name))) {
+    const options = optionsOf(scenario, given);
+    if (options.commands.length === 0) continue;
+    const text = await runScenario(scenario, options).catch((error: unknown) => {
+      if (given.signal.aborted) throw error;
+      reportFailure(scenario.name, error);
+      return "This scenario has failed.";
+    });
+    sections.push(`### ${scenario.name}`, text);
+  }
+  return sections.join("\n\n");
 }

@@ -2,10 +2,11 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
+import type { Figure } from "../report.ts";
 import { put } from "../rows.ts";
 import { localReadsUntil } from "./local-reads.ts";
 import { LONG_CALL, millisOf, startMember } from "./members.ts";
-import type { Figure, Scenario } from "./scenario.ts";
+import type { Scenario } from "./scenario.ts";
 import { putsUntil, sendRequests } from "./steady-load.ts";
 
 const REVISIONS_PER_KEY = 3;
@@ -13,6 +14,7 @@ const REVISIONS_PER_KEY = 3;
 export const maintenance: Scenario = {
   name: "maintenance",
   text: "A member with 300,000 revisions of 100,000 keys is compacted and then defragmented, while ten clients write and one sends serializable reads.",
+  seconds: 22,
   async round(context) {
     const { keys: keyCount, seconds } = context;
     const { server, client } = await startMember(context);

@@ -30,6 +30,7 @@ async function fill(context: ScenarioContext, args: readonly string[]) {
 export const memory: Scenario = {
   name: "memory",
   text: "The anonymous memory of one member that takes 25,000 values of 10 kB, in transactions of 50.",
+  seconds: 10,
   async round(context) {
     const { empty, peak } = await fill(context, []);
     const figures = [

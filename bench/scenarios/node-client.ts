@@ -2,8 +2,9 @@
 
 import { Etcd3 } from "etcd3";
 import { Etcd } from "../../src/library/client.ts";
+import type { Figure } from "../report.ts";
 import { startMember } from "./members.ts";
-import type { Figure, Scenario } from "./scenario.ts";
+import type { Scenario } from "./scenario.ts";
 
 const CONCURRENCY = 50;
 const KEYS_SHARE = 1 / 20;
@@ -23,6 +24,8 @@ export const nodeClient: Scenario = {
   name: "node-client",
   text: "The client's CPU time per get, with 50 concurrent callers: this checkout's library on both transports, and the package `etcd3`.",
   needsEtcdx: true,
+  seconds: 10,
+  isOptional: true,
   async round(context) {
     const { cleanup, keys } = context;
     const { endpoint } = (await startMember(context)).server;

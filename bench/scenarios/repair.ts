@@ -15,6 +15,8 @@ export const repair: Scenario = {
   name: "repair",
   text: "Three members with `--rejoin` have 1 GiB of values. One is killed, its store is truncated, and it is started again.",
   needsEtcdx: true,
+  seconds: 60,
+  isOptional: true,
   async round(context) {
     const cluster = await startThree(context, { args: ["--rejoin"] });
     const leader = await cluster.leader();

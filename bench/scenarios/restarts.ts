@@ -8,6 +8,7 @@ import { PIPELINED, requestsUntil } from "./steady-load.ts";
 export const followerRestart: Scenario = {
   name: "follower-restart",
   text: "A follower of three members is killed and started again, while 1,000 puts are in flight at the leader.",
+  seconds: 7,
   async round(context) {
     const cluster = await startThree(context);
     const leader = await cluster.leader();

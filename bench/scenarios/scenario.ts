@@ -1,22 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-
-/** One measured value of one round. */
-export interface Figure {
-  /** Ends with the unit. */
-  readonly row: string;
-  readonly value: number;
-  /** If etcdx exceeds it, the benchmark fails. */
-  readonly limit?: number;
-}
+import type { Figure } from "../report.ts";
 
 export interface ScenarioContext {
   readonly command: ServerCommand;
   /** The size of the workloads' data set; scenarios use multiples of it. */
   readonly keys: number;
-  /** The length of a workload's round; scenarios use multiples of it. */
+  /** Scenarios run for multiples of this time. */
   readonly seconds: number;
+  readonly isSmoke: boolean;
   /** Empty, and removed after `cleanup`. */
   readonly directory: string;
   readonly cleanup: AsyncDisposableStack;
@@ -28,6 +21,12 @@ export interface ScenarioContext {
 export interface Scenario {
   readonly name: string;
   readonly text: string;
+  /** About how long one round takes on two idle cores. */
+  readonly seconds: number;
+  /** How often it is measured, unless `--starts` is given; once by default. */
+  readonly starts?: number;
+  /** It runs only on request, and is not published. */
+  readonly isOptional?: boolean;
   /** It measures something that etcd lacks. */
   readonly needsEtcdx?: boolean;
   round(context: ScenarioContext): Promise<readonly Figure[]>;

@@ -21,6 +21,8 @@ const REQUEST = encodeMessage(KVService.range.request.encode({ key: Buffer.from(
 export const tlsReconnect: Scenario = {
   name: "tls-reconnect",
   text: "2,000 clients with certificates (P-256) connect to one member at the same time, as after its restart, and each reads a key. A client gives up after 20 s.",
+  seconds: 10,
+  isOptional: true,
   async round(context) {
     const authority = await TestAuthority.create("bench", context.directory);
     const { certFile, keyFile } = await authority.issue("member");

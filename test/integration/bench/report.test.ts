@@ -1,78 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { readFileSync } from "node:fs";
-import { expect, test } from "vitest";
-import {
-  cpuTable,
-  headline,
-  MEMORY_AT_END,
-  MEMORY_HIGHEST,
-  summaryTable,
-  totalsTable,
-  workloadTable,
-} from "../../../bench/cluster/report.ts";
+import { expect, onTestFinished, test, vi } from "vitest";
+import { buildTables } from "../../../bench/builds.ts";
+import { measureTable } from "../../../bench/cluster/main.ts";
+import { headline } from "../../../bench/headline.ts";
 import { readOptions } from "../../../bench/options.ts";
-import { replacePart } from "../../../bench/pages.ts";
-import { medians, violations } from "../../../bench/scenarios/report.ts";
+import { MACHINE, replacePart, rowsOf } from "../../../bench/pages.ts";
+import { type Comparison, caption, comparisonTable, violations } from "../../../bench/report.ts";
 import { selectNames } from "../../../bench/select.ts";
+import { repeatStarts } from "../../../bench/starts.ts";
 
-function round(seconds: number, slowestMillis = 9) {
-  const cpuMicros = seconds * 1e5;
-  const threadMicros = { kernel: 0.25 * cpuMicros, main: 0.75 * cpuMicros };
-  return { operations: 1000, seconds, p99Millis: seconds, slowestMillis, cpuMicros, threadMicros };
+const { signal } = new AbortController();
+
+/** Each row has one value for each server. The subject's varies by 1 % between the starts. */
+function comparisonOf(rows: Record<string, number[]>, factors = [1, 1.01, 1 / 1.01]): Comparison {
+  const names = ["a", "b", "c"].slice(0, Object.values(rows)[0]?.length);
+  const figures = (at: number, factor: number) =>
+    Object.entries(rows).flatMap(([row, values]) =>
+      values[at] === undefined ? [] : { row, value: values[at] * factor },
+    );
+  const starts = factors.map((factor) => names.map((_, at) => figures(at, at === 0 ? factor : 1)));
+  return { names, starts };
 }
 
-test("the CPU time is divided only for the workloads that are behind", () => {
-  const results = [1, 4].map((seconds) => ({
-    name: `takes-${seconds}`,
-    rounds: [[round(seconds)], [round(2)]],
-  }));
-  expect(cpuTable(results).split("\n").slice(2)).toEqual([
-    "| takes-4 | 100 / 50 | 300 / 150 | 0 / 0 | 0 / 0 |",
-  ]);
-});
-
-test("a row has the medians of its rounds, but the slowest request of all", () => {
-  const rounds = [[round(1), round(4, 90), round(0.5)], [round(2)]];
-  expect(workloadTable([{ name: "put", rounds }]).split("\n")[2]).toBe(
-    "| put | 1,000 / 500 = **2.00×** | 1 / 2 = **0.50×** | 90 / 9 = **10.00×** | 100 / 200 = **0.50×** |",
+test("a row has each server's value, and the subject's ratio to each reference", () => {
+  const table = comparisonTable(comparisonOf({ cpu: [200, 100, 201], own: [7], lost: [0, 3, 0] }));
+  expect(table).toContain(
+    "| a | b | c | ratio to b (95 % interval) | ratio to c (95 % interval) |",
   );
-});
-
-test("the summary has the median ratio, and names the slower workloads", () => {
-  const results = [1, 2, 4, 8].map((seconds) => ({
-    name: `takes-${seconds}`,
-    rounds: [[round(seconds)], [round(4)]],
-  }));
-  expect(summaryTable(results, 3)).toContain("| median throughput | 1.50× |");
-  expect(summaryTable(results, 3)).toContain("| workloads with a lower throughput | takes-8 |");
-});
-
-test("the README gets three figures with their conditions", () => {
-  const results = [1, 2, 4, 8].map((seconds) => ({
-    name: `takes-${seconds}`,
-    rounds: [[round(seconds)], [round(4)]],
-  }));
-  const totals = [
-    { name: MEMORY_AT_END, values: [300.4, 100] },
-    { name: MEMORY_HIGHEST, values: [400, 500] },
-  ];
-  const conditions = { reference: "etcd 3.7.4", members: 3, keys: 100_000, machine: "2 × Z80" };
-  const text = headline(results, totals, conditions);
-  expect(text.split("\n")).toEqual([
-    "One run of 4 workloads (reads, writes, lists, watches, leases and locks) against etcdx and etcd 3.7.4.",
-    "Each cluster has 3 members and starts with 100,000 keys, with fsync on and without TLS.",
-    "The members and etcd's Go client share one machine (CPUs: 2 × Z80).",
-    "",
-    "- **Throughput:** 1.50× etcd's, as the median of the workloads. It is lower than etcd's in 1 of them.",
-    "- **Latency (p99):** 0.75× etcd's, as the median of the workloads. It is higher than etcd's in 1 of them.",
-    "- **Memory of a member,** without cached files: up to 400 MiB (etcd: 500 MiB) after a workload, and 300 MiB (etcd: 100 MiB) at the end.",
+  expect(rowsOf(table)).toEqual([
+    ["cpu", "200", "100", "201", "**2.00 (1.95–2.05)**", "1.00 (0.97–1.02), level"],
+    ["own", "7", "", "", "", ""],
+    ["lost", "0", "3", "0", "", ""],
   ]);
+});
+
+test("too few starts give no ratio", () => {
+  const table = comparisonTable(comparisonOf({ cpu: [200, 100] }, [1, 1]));
+  expect(rowsOf(table)).toEqual([["cpu", "200", "100"]]);
+});
+
+test("the build against itself has its own table, and a count of the level rows", () => {
+  const comparison = comparisonOf({ cpu: [2, 1, 2], p99: [2, 1, 4], failed: [0, 0, 0] });
+  const [others = "", count, itself = ""] = buildTables(comparison, ["cpu", "p99", "failed"]);
+  expect(rowsOf(others)[1]).toEqual(["p99", "2", "1", "**2.00 (1.95–2.05)**"]);
+  expect(rowsOf(itself)[1]).toEqual(["p99", "2", "4", "**0.50 (0.49–0.51)**"]);
+  expect(count).toContain("1 of 2 intervals include");
+});
+
+test("the README has the worst rows, and only figures of one machine", () => {
+  const steady = comparisonOf({
+    "write, p99, ms": [2, 1],
+    "get, p99, ms": [12, 1],
+    "write, median, ms": [3, 1],
+    "failed requests": [0, 0],
+  });
+  const workloads = comparisonOf({ "x: ops": [8, 1], "y: ops": [1, 2], "z: ops": [3, 1] });
+  const part = (name: string, table: string) =>
+    `<!-- ${name} -->\n\n${caption("A load", steady)}\n\n${table}\n\n<!-- end of ${name} -->\n`;
+  const page =
+    part("steady", comparisonTable(steady)) +
+    part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"));
+  const rows = [
+    ["steady load: write, p99, ms", "2", "1", "**2.00 (1.95–2.05)**"],
+    ["steady load, worst row: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
+    ["saturation: median throughput of 3 workloads", "", "", "**3.00 (2.93–3.08)**"],
+    ["saturation, worst row: `y`, operations/s", "1", "2", "**0.50 (0.49–0.51)**"],
+  ];
+  expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
+  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(2));
+});
+
+test("a failed start keeps the earlier ones, and fails the run", async () => {
+  const said = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => {
+    said.mockRestore();
+    process.exitCode = undefined;
+  });
+  const { starts } = await repeatStarts("x", readOptions(["--list"], signal), async (start) => {
+    if (start === 3) throw new Error("no leader");
+    return [[{ row: "cpu", value: start }]];
+  });
+  expect([starts.length, process.exitCode]).toEqual([3, 1]);
+});
+
+test("references are repeated or separated by commas, which may also occur in flags", () => {
+  const args = ["--subject", "a", "--against", "b,a", "--against", "c --urls=x,y"];
+  const names = readOptions(args, signal).commands.map(({ name }) => name);
+  expect(names).toEqual(["a", "b", "a #3", "c --urls=x,y"]);
 });
 
 test.each([
   ["README.md", "results"],
-  ["bench/README.md", "results"],
+  ["bench/README.md", "steady"],
+  ["bench/README.md", "workloads"],
+  ["bench/README.md", "builds"],
   ["bench/README.md", "scenarios"],
 ])("%s has a place for the %s", (path, part) => {
   const page = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
@@ -89,15 +112,6 @@ test("workloads are selected by name or pattern, and keep their order", () => {
   expect(() => selectNames(names, "get,list")).toThrow('no row matches "list"');
 });
 
-test("a scenario's rows are matched by name, also if one server lacks some", () => {
-  const subject = [3, 1, 2].map((value) => ({ row: "peak", value }));
-  const rows = medians([[{ row: "limited", value: 7 }, ...subject], [{ row: "peak", value: 4 }]]);
-  expect(totalsTable(["a", "b"], rows).split("\n").slice(2)).toEqual([
-    "| limited | 7 |  |  |",
-    "| peak | 2 | 4 | 0.50× |",
-  ]);
-});
-
 test("one round beyond a limit fails a scenario", () => {
   const rounds = [0, 1, 0].map((value) => ({ row: "elections", value, limit: 0 }));
   expect(violations([...rounds, { row: "puts", value: 9 }])).toEqual([
@@ -108,8 +122,11 @@ test("one round beyond a limit fails a scenario", () => {
 test.each([
   ["--update-docs --only put", "--update-docs excludes --only"],
   ["faults --update-docs --seconds 2", "--update-docs excludes --seconds"],
+  ["steady --update-docs --against etcdx", "--update-docs excludes --against"],
+  ["faults --against a,b", "faults have one reference"],
+  ["--list --duration 15", "--duration must be a positive multiple of 10"],
   ["fault", 'there is no part "fault"'],
   ["--list --keys 150", "--keys must be a positive multiple of 100"],
 ])("the arguments %s are rejected", (words, message) => {
-  expect(() => readOptions(words.split(" "), new AbortController().signal)).toThrow(message);
+  expect(() => readOptions(words.split(" "), signal)).toThrow(message);
 });

@@ -4,7 +4,6 @@ package main
 
 import (
 	"os"
-	"path/filepath"
 	"strconv"
 	"strings"
 	"time"
@@ -24,40 +23,23 @@ func serverCPU() (sum time.Duration) {
 	return sum
 }
 
-// The unit of times in /proc.
-const tick = 10 * time.Millisecond
-
-// The CPU time of all members so far, by the kind of thread. It omits threads that have ended.
-func threadCPU() map[string]time.Duration {
-	sums := map[string]time.Duration{}
+// The CPU time so far of the thread that each member began with.
+func mainThreadCPU() (times []time.Duration) {
 	for pid := range strings.SplitSeq(*pids, ",") {
-		for _, task := range must(filepath.Glob("/proc/" + pid + "/task/*")) {
-			stat, err := os.ReadFile(task + "/stat")
-			if err != nil {
-				continue
-			}
-			name, rest, _ := strings.Cut(string(stat), ") ")
-			fields := strings.Fields(rest)
-			user := time.Duration(must(strconv.Atoi(fields[11]))) * tick
-			sums["kernel"] += time.Duration(must(strconv.Atoi(fields[12]))) * tick
-			switch {
-			case filepath.Base(task) == pid:
-				sums["main"] += user
-			case strings.HasSuffix(name, "V8Worker"):
-				sums["v8"] += user
-			default:
-				sums["others"] += user
-			}
-		}
+		fields := strings.Fields(string(must(os.ReadFile("/proc/" + pid + "/schedstat"))))
+		times = append(times, time.Duration(must(strconv.Atoi(fields[0]))))
 	}
-	return sums
+	return times
 }
 
-// The microseconds that each kind of thread has used since an earlier threadCPU.
-func threadMicrosSince(before map[string]time.Duration) map[string]float64 {
-	micros := map[string]float64{}
-	for kind, used := range threadCPU() {
-		micros[kind] = (used - before[kind]).Seconds() * 1e6
+// Waits until the members together use less than a quarter of a CPU, but at most for two seconds.
+func awaitQuiet() {
+	const period, periodsMax = 20 * time.Millisecond, 100
+	for range periodsMax {
+		before := serverCPU()
+		time.Sleep(period)
+		if serverCPU()-before < period/4 {
+			return
+		}
 	}
-	return micros
 }

@@ -15,9 +15,9 @@ const (
 )
 
 var leases = []workload{
-	{"lease", "a grant, a put with the lease and a revoke; 32 callers", 32, 2500, leaseCycles},
-	{"lease-renew", "a renewal on a new stream; 32 callers", 32, 6000, renewals},
-	{"lock", "a lock and an unlock of one mutex; 20 callers", lockCallers, 300, locks},
+	{"lease", "a grant, a put with the lease and a revoke; 32 callers", 32, leaseCycles},
+	{"lease-renew", "a renewal on a new stream; 32 callers", 32, renewals},
+	{"lock", "a lock and an unlock of one mutex; 20 callers", lockCallers, locks},
 }
 
 func leaseCycles(operations int) round {
@@ -31,7 +31,7 @@ func leaseCycles(operations int) round {
 		verifyRevisions()
 		expect(keys.count() == 0, "keys have outlived their leases")
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }
 
 func renewals(int) round {
@@ -49,7 +49,7 @@ func renewals(int) round {
 			must(client.Revoke(ctx, granted[at]))
 		})
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }
 
 func locks(int) round {
@@ -76,5 +76,5 @@ func locks(int) round {
 			must(0, (<-sessions).Close())
 		}
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }

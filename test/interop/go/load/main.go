@@ -45,8 +45,8 @@ const (
 	clientCount = 6
 	// Ends a round whose responses or events never arrive.
 	roundTimeout = 3 * time.Minute
-	// One in this many operations runs before the measurement.
-	warmUpShare = 5
+	// Longer than either server waits before it commits its store under load.
+	commitPause = 110 * time.Millisecond
 )
 
 var (
@@ -54,15 +54,12 @@ var (
 	clients []*clientv3.Client
 )
 
-// A workload is a fixed amount of work, so that all clusters of a run hold the same data.
 type workload struct {
 	Name string `json:"name"`
 	// Describes one operation and its callers.
 	Text    string `json:"text"`
-	callers int
-	// Operations in a round at scale 1, which take etcd about 1.5 s on two cores.
-	operations int
-	// Prepares a round of so many operations, warm-up included. It is not measured.
+	Callers int    `json:"callers"`
+	// Prepares a round of so many operations. It is not measured.
 	begin func(operations int) round
 }
 
@@ -71,23 +68,29 @@ type round struct {
 	operate func(client *clientv3.Client, number int)
 	// Verifies the final state, and releases what the round holds. Optional.
 	end func()
+	// Why this machine cannot run the round. Optional.
+	skipped string
 }
 
+// An order is a fixed amount of work, so that all clusters of a run hold the same data.
 type order struct {
-	Name  string  `json:"name"`
-	Scale float64 `json:"scale"`
+	Name       string `json:"name"`
+	Operations int    `json:"operations"`
 	// Replaces the workload's own number, unless it is 0.
-	Callers int `json:"callers"`
+	Callers  int  `json:"callers"`
+	IsWarmUp bool `json:"isWarmUp"`
 }
 
 type result struct {
-	Operations    int     `json:"operations"`
-	Seconds       float64 `json:"seconds"`
-	P99Millis     float64 `json:"p99Millis"`
-	SlowestMillis float64 `json:"slowestMillis"`
-	CPUMicros     float64 `json:"cpuMicros"`
-	// The same by the kind of thread.
-	ThreadMicros map[string]float64 `json:"threadMicros"`
+	Operations int     `json:"operations"`
+	Seconds    float64 `json:"seconds"`
+	P99Millis  float64 `json:"p99Millis"`
+	// Of all members, with the work that the operations have left in the background.
+	CPUMicros float64 `json:"cpuMicros"`
+	// Of the member whose main thread has used most.
+	MainThreadMicros float64 `json:"mainThreadMicros"`
+	// Why this machine cannot run the workload.
+	Skipped string `json:"skipped,omitempty"`
 }
 
 func must[T any](value T, err error) T {
@@ -133,27 +136,37 @@ func concurrently(callers, first, end int, operate func(*clientv3.Client, int)) 
 	return latencies
 }
 
-func measure(chosen workload, scale float64) result {
+func measure(chosen workload, next order) result {
 	watchdog := time.AfterFunc(roundTimeout, func() { fail("no result after %v", roundTimeout) })
 	defer watchdog.Stop()
-	operations := max(1, int(float64(chosen.operations)*scale))
-	warmUp := operations / warmUpShare
-	current := chosen.begin(warmUp + operations)
-	concurrently(chosen.callers, 0, warmUp, current.operate)
-	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
-	latencies := concurrently(chosen.callers, warmUp, warmUp+operations, current.operate)
-	seconds, cpu := time.Since(start).Seconds(), serverCPU()-cpu
-	threadMicros := threadMicrosSince(threads)
+	current := chosen.begin(next.Operations)
+	if current.skipped != "" {
+		return result{Skipped: current.skipped}
+	}
+	before := revision()
+	threads, cpu, start := mainThreadCPU(), serverCPU(), time.Now()
+	latencies := concurrently(cmp.Or(next.Callers, chosen.Callers), 0, next.Operations, current.operate)
+	seconds := time.Since(start).Seconds()
+	// Otherwise a server would defer work into the next round, which is its competitor's.
+	if !next.IsWarmUp {
+		if revision() != before {
+			time.Sleep(commitPause)
+		}
+		awaitQuiet()
+	}
+	cpu = serverCPU() - cpu
+	for at, used := range mainThreadCPU() {
+		threads[at] = used - threads[at]
+	}
 	if current.end != nil {
 		current.end()
 	}
 	return result{
-		Operations:    operations,
-		Seconds:       seconds,
-		P99Millis:     percentileMillis(latencies, 99),
-		SlowestMillis: percentileMillis(latencies, 100),
-		CPUMicros:     cpu.Seconds() * 1e6,
-		ThreadMicros:  threadMicros,
+		Operations:       next.Operations,
+		Seconds:          seconds,
+		P99Millis:        percentileMillis(latencies, 99),
+		CPUMicros:        cpu.Seconds() * 1e6,
+		MainThreadMicros: slices.Max(threads).Seconds() * 1e6,
 	}
 }
 
@@ -188,8 +201,6 @@ func main() {
 		must(0, json.Unmarshal(lines.Bytes(), &next))
 		at := slices.IndexFunc(workloads, func(each workload) bool { return each.Name == next.Name })
 		expect(at >= 0, "no workload %q", next.Name)
-		chosen := workloads[at]
-		chosen.callers = cmp.Or(next.Callers, chosen.callers)
-		must(0, output.Encode(measure(chosen, next.Scale)))
+		must(0, output.Encode(measure(workloads[at], next)))
 	}
 }

@@ -39,7 +39,6 @@ type series struct {
 	lastSuccess time.Time
 	longestGap  time.Duration
 	latencies   []time.Duration
-	starts      []time.Time
 	failures    int
 }
 
@@ -48,14 +47,16 @@ type outcomes struct {
 	longestGap time.Duration
 	// Of the successes.
 	latencies []time.Duration
-	starts    []time.Time
 	failures  int
 }
 
-func (s *series) reset() {
+// Returns the outcomes up to now.
+func (s *series) reset() outcomes {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	s.lastSuccess, s.longestGap, s.latencies, s.starts, s.failures = time.Now(), 0, nil, nil, 0
+	before := outcomes{s.longestGap, s.latencies, s.failures}
+	s.lastSuccess, s.longestGap, s.latencies, s.failures = time.Now(), 0, nil, 0
+	return before
 }
 
 func (s *series) record(due time.Time, err error) {
@@ -68,13 +69,13 @@ func (s *series) record(due time.Time, err error) {
 	now := time.Now()
 	s.longestGap = max(s.longestGap, now.Sub(s.lastSuccess))
 	s.lastSuccess = now
-	s.latencies, s.starts = append(s.latencies, now.Sub(due)), append(s.starts, due)
+	s.latencies = append(s.latencies, now.Sub(due))
 }
 
 func (s *series) outcomes() outcomes {
 	s.mutex.Lock()
 	defer s.mutex.Unlock()
-	return outcomes{max(s.longestGap, time.Since(s.lastSuccess)), slices.Clone(s.latencies), slices.Clone(s.starts), s.failures}
+	return outcomes{max(s.longestGap, time.Since(s.lastSuccess)), slices.Clone(s.latencies), s.failures}
 }
 
 // By nearest rank; 0 without latencies. Sorts its argument.

@@ -3,23 +3,25 @@
 package main
 
 import (
+	"strings"
 	"sync"
 
 	clientv3 "go.etcd.io/etcd/client/v3"
 )
 
 var reads = []workload{
-	{"get", "a linearizable get; 64 callers", 64, 15_000, gets()},
-	{"get-one-caller", "a linearizable get; 1 caller", 1, 2000, gets()},
-	{"get-serializable", "a serializable get; 64 callers", 64, 18_000, gets(clientv3.WithSerializable())},
-	{"get-1mb", "a get of a 1 MB value; 16 callers", 16, 800, largeGets},
-	{"list-100", "a list of 100 keys; 16 callers", 16, 2000, lists(1000, value)},
-	{"list-10000", "a list of 10,000 keys; 4 callers", 4, 40, lists(10, value)},
-	{"list-keys-only", "the same without values", 4, 150, lists(10, noValue, clientv3.WithKeysOnly())},
-	{"list-old-revision", "10,000 keys, each overwritten twice since; 4 callers", 4, 40, oldLists},
-	{"list-pages", "10,000 keys in pages of 500; 4 callers", 4, 20, pagedLists},
-	{"last-key", "the last of 10,000 keys (descending, limit 1); 4 callers", 4, 100, lastKeys},
-	{"count", "a count of 10,000 keys; 4 callers", 4, 600, counts},
+	{"get", "a linearizable get; 64 callers", 64, gets()},
+	{"get-one-caller", "a linearizable get; 1 caller", 1, gets()},
+	{"get-serializable", "a serializable get; 64 callers", 64, gets(clientv3.WithSerializable())},
+	{"get-1mb", "a get of a 1 MB value; 16 callers", 16, largeGets},
+	{"list-100", "a list of 100 keys; 16 callers", 16, lists(1000, value)},
+	{"list-10000", "a list of 10,000 keys; 4 callers", 4, lists(10, value)},
+	{"list-keys-only", "the same without values", 4, lists(10, noValue, clientv3.WithKeysOnly())},
+	{"list-old-revision", "10,000 keys, each overwritten twice since; 4 callers", 4, oldLists},
+	{"list-pages", "10,000 keys in pages of 500; 4 callers", 4, pagedLists},
+	{"list-cold", "all keys in ten ranges, with a tenth of the store file evicted from the page cache; 1 caller", 1, coldLists},
+	{"last-key", "the last of 10,000 keys (descending, limit 1); 4 callers", 4, lastKeys},
+	{"count", "a count of 10,000 keys; 4 callers", 4, counts},
 }
 
 func noValue(int, int) string { return "" }
@@ -114,6 +116,19 @@ func pagedLists(int) round {
 			}
 		}
 	})
+}
+
+// Only the first operation of a round finds pages missing.
+func coldLists(int) round {
+	if err := evictTenthOfStore(strings.Split(*pids, ",")[0]); err != nil {
+		return round{skipped: err.Error()}
+	}
+	length, member := *keyCount/10, members()[0]
+	return round{operate: func(*clientv3.Client, int) {
+		for first := 0; first < *keyCount; first += length {
+			dataSet.verifyList(dataSet.list(member, first, first+length), first, first+length, value)
+		}
+	}}
 }
 
 func lastKeys(int) round {

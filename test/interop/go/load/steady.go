@@ -24,9 +24,9 @@ const (
 	heartbeatRate, podRate, eventRate, getRate = 100, 40, 40, 50
 	heartbeatBytes, eventBytes                 = 500, 700
 	podBytesMin, podBytesMax                   = 4000, 10_000
-	eventTTL                                   = 120
+	eventTTL                                   = 40
 	pageKeys                                   = 500
-	countPeriod, listPeriod, compactionPeriod  = 10 * time.Second, 30 * time.Second, time.Minute
+	countPeriod, compactionPeriod              = 10 * time.Second, 30 * time.Second
 	// A value begins with the time at which it was sent, in so many digits.
 	stampDigits = 19
 
@@ -45,7 +45,6 @@ type objects struct {
 type controlPlane struct {
 	heartbeats, pods      objects
 	writes, reads, events series
-	lists                 series
 	eventLease, revision  atomic.Int64
 }
 
@@ -119,7 +118,7 @@ func (c *controlPlane) watch(client *clientv3.Client, watched prefix) {
 	fail("the watch of %s has ended", watched)
 }
 
-func (c *controlPlane) list(number int) {
+func (c *controlPlane) list(number int) time.Duration {
 	start, found := time.Now(), 0
 	from, end := string(c.pods.prefix), clientv3.WithRange(clientv3.GetPrefixRangeEnd(string(c.pods.prefix)))
 	for revision, more := int64(0), true; more; {
@@ -130,7 +129,7 @@ func (c *controlPlane) list(number int) {
 		found, more, from = found+len(page.Kvs), page.More, string(page.Kvs[len(page.Kvs)-1].Key)+"\x00"
 	}
 	expect(found == len(c.pods.revisions), "a list has %d pods", found)
-	c.lists.record(start, nil)
+	return time.Since(start)
 }
 
 func (c *controlPlane) count(number int) {
@@ -151,13 +150,34 @@ func every(period time.Duration, work func(number int)) {
 	}
 }
 
-func (c *controlPlane) start(nodes int) {
+// Returns random intervals, as between independent callers. They are scaled in blocks to the exact
+// mean, since clusters that got different numbers of requests would differ in CPU time by chance.
+func randomIntervals(mean float64) func() time.Duration {
+	var block [100]float64
+	left, sum := 0, 0.0
+	return func() time.Duration {
+		if left == 0 {
+			left, sum = len(block), 0
+			for at := range block {
+				block[at] = rand.ExpFloat64()
+				sum += block[at]
+			}
+		}
+		left--
+		return time.Duration(block[left] / sum * float64(len(block)) * mean)
+	}
+}
+
+func (c *controlPlane) create(nodes int) {
 	c.heartbeats = objects{"/registry/leases/", make([]atomic.Int64, nodes), func(int) int { return heartbeatBytes }}
 	c.pods = objects{"/registry/pods/", make([]atomic.Int64, nodes*podsPerNode), func(index int) int {
 		return podBytesMin + hash(index, -1)%(podBytesMax-podBytesMin)
 	}}
 	c.heartbeats.create()
 	c.pods.create()
+}
+
+func (c *controlPlane) start(nodes int) {
 	c.newEventLease(0)
 	for _, client := range clients {
 		// After a linearizable read, the member has applied all of the above.
@@ -167,14 +187,13 @@ func (c *controlPlane) start(nodes int) {
 	}
 	run := func(rate int, into *series, request func(context.Context, int) error) {
 		mean := float64(time.Second) * 1000 / float64(rate*nodes)
-		go openLoop(ctx, func() time.Duration { return time.Duration(rand.ExpFloat64() * mean) }, into, request)
+		go openLoop(ctx, randomIntervals(mean), into, request)
 	}
 	run(heartbeatRate, &c.writes, c.update(&c.heartbeats))
 	run(podRate, &c.writes, c.update(&c.pods))
 	run(eventRate, &c.writes, c.addEvent)
 	run(getRate, &c.reads, c.get)
 	go every(countPeriod, c.count)
-	go every(listPeriod, c.list)
 	// As kube-apiserver does, it compacts to the revision that it saw the time before.
 	compacted := c.revision.Load()
 	go every(compactionPeriod, func(number int) {
@@ -184,57 +203,38 @@ func (c *controlPlane) start(nodes int) {
 	})
 }
 
-// The latencies of the requests that did not overlap with any of `others`.
-func (o outcomes) outside(others outcomes) (latencies []time.Duration) {
-	for at, start := range o.starts {
-		end, overlaps := start.Add(o.latencies[at]), false
-		for other, from := range others.starts {
-			overlaps = overlaps || (end.After(from) && start.Before(from.Add(others.latencies[other])))
-		}
-		if !overlaps {
-			latencies = append(latencies, o.latencies[at])
-		}
+// The latencies since the last call, in nanoseconds.
+func (c *controlPlane) take() map[string]any {
+	writes, reads, events := c.writes.reset(), c.reads.reset(), c.events.reset()
+	return map[string]any{
+		"writes":   append([]time.Duration{}, writes.latencies...),
+		"reads":    append([]time.Duration{}, reads.latencies...),
+		"events":   append([]time.Duration{}, events.latencies...),
+		"failures": writes.failures + reads.failures,
 	}
-	return latencies
 }
 
-// Measures until the next line of input.
-func (c *controlPlane) measure(lines *bufio.Scanner) map[string]float64 {
-	for _, each := range []*series{&c.writes, &c.reads, &c.events, &c.lists} {
-		each.reset()
-	}
-	threads, cpu, start := threadCPU(), serverCPU(), time.Now()
-	fmt.Println("measuring")
-	expect(lines.Scan(), "the input has ended")
-	writes, reads, events, lists := c.writes.outcomes(), c.reads.outcomes(), c.events.outcomes(), c.lists.outcomes()
-	betweenLists := writes.outside(lists)
-	figures := map[string]float64{
-		"writeMedianMillis":          percentileMillis(writes.latencies, 50),
-		"writeP99Millis":             percentileMillis(writes.latencies, 99),
-		"writeP99BetweenListsMillis": percentileMillis(betweenLists, 99),
-		"readMedianMillis":           percentileMillis(reads.latencies, 50),
-		"readP99Millis":              percentileMillis(reads.latencies, 99),
-		"watchP99Millis":             percentileMillis(events.latencies, 99),
-		"listMedianMillis":           percentileMillis(lists.latencies, 50),
-		"failures":                   float64(writes.failures + reads.failures),
-		"cpuMillisPerSecond":         1e3 * (serverCPU() - cpu).Seconds() / time.Since(start).Seconds(),
-	}
-	for kind, micros := range threadMicrosSince(threads) {
-		figures[kind] = micros / 1e3 / time.Since(start).Seconds()
-	}
-	return figures
-}
-
-// Prints "ready" when the load runs. Each line of input then starts a measurement, or ends it and
-// prints the result.
+// Prints "ready" when the keys exist. Then it answers each line of input with a line of JSON: "start"
+// starts the load, "list" lists the pods at the next member, and "take" returns the latencies.
 func steady(nodes int) {
 	for url := range strings.SplitSeq(*endpoints, ",") {
 		clients = append(clients, connect(url))
 	}
-	plane := &controlPlane{}
-	plane.start(nodes)
+	plane, lists, output := &controlPlane{}, 0, json.NewEncoder(os.Stdout)
+	plane.create(nodes)
 	fmt.Println("ready")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		must(0, json.NewEncoder(os.Stdout).Encode(plane.measure(lines)))
+		switch lines.Text() {
+		case "start":
+			plane.start(nodes)
+			must(0, output.Encode("started"))
+		case "list":
+			lists++
+			must(0, output.Encode(plane.list(lists)))
+		case "take":
+			must(0, output.Encode(plane.take()))
+		default:
+			fail("no order %q", lines.Text())
+		}
 	}
 }

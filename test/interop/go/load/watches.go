@@ -13,9 +13,9 @@ import (
 )
 
 var watches = []workload{
-	{"watch-resume", "a watch of one key catches up on the whole history; 50 callers", 50, 100, resumes(1)},
-	{"watch-resume-range", "the same for 1,000 keys; 10 callers", 10, 30, resumes(1000)},
-	{"watch-fanout", "a put, until 500 watchers have its event; 4 callers", 4, 250, fanOut},
+	{"watch-resume", "a watch of one key catches up on the whole history; 50 callers", 50, resumes(1)},
+	{"watch-resume-range", "the same for 1,000 keys; 10 callers", 10, resumes(1000)},
+	{"watch-fanout", "a put, until 500 watchers have its event; 4 callers", 4, fanOut},
 }
 
 // The client opens one stream for each distinct set of metadata.
@@ -106,5 +106,5 @@ func fanOut(operations int) round {
 			cancel()
 		}
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }

@@ -9,22 +9,23 @@ import (
 )
 
 var writes = []workload{
-	{"put", "a put to a random key; 64 callers", 64, 9000, overwrites},
-	{"put-new-keys", "a put of a new key; 512 callers", 512, 12_000, inserts},
-	{"put-one-caller", "a put; 1 caller that rotates over the members", 1, 700, overwrites},
-	{"put-leader", "a put; 1 caller at the leader", 1, 700, overwritesAt(true)},
-	{"put-follower", "a put; 1 caller at a follower", 1, 700, overwritesAt(false)},
-	{"put-1mb", "a put of a 1 MB value; 4 callers", 4, 50, largePuts},
-	{"mixed", "nine linearizable gets to one put; 64 callers", 64, 12_000, mixed},
-	{"txn-update", "a get, then a put if the key is unchanged; 64 callers", 64, 4500, updates},
-	{"txn-batch", "a transaction of 32 puts; 16 callers", 16, 1000, batches},
-	{"delete-prefix", "a delete of 50,000 keys; 1 caller", 1, 1, prefixDeletes},
-	{"count-new", "a count of 10,000 of 20,000 keys that were just written; 4 callers", 4, 600, newCounts},
-	{"list-deleted", "a list of 10,000 keys that were just deleted; 4 callers", 4, 600, deletedLists},
+	{"put", "a put to a random key; 64 callers", 64, overwrites},
+	{"put-new-keys", "a put of a new key; 512 callers", 512, inserts},
+	{"put-one-caller", "a put; 1 caller that rotates over the members", 1, overwrites},
+	{"put-leader", "a put; 1 caller at the leader", 1, overwritesAt(true)},
+	{"put-follower", "a put; 1 caller at a follower", 1, overwritesAt(false)},
+	{"put-1mb", "a put of a 1 MB value; 4 callers", 4, largePuts},
+	{"mixed", "nine linearizable gets to one put; 64 callers", 64, mixed},
+	{"txn-update", "a get, then a put if the key is unchanged; 64 callers", 64, updates},
+	{"txn-batch", "a transaction of 32 puts; 16 callers", 16, batches},
+	{"put-index-flush", "a put to a random key, in a round of as many puts as there are keys; 64 callers", 64, overwrites},
+	{"delete-prefix", "a delete of 50,000 keys; 1 caller", 1, prefixDeletes},
+	{"count-new", "a count of 10,000 of 20,000 keys that were just written; 4 callers", 4, newCounts},
+	{"list-deleted", "a list of 10,000 keys that were just deleted; 4 callers", 4, deletedLists},
 }
 
 // How many of a round's writes are read back.
-const readBackMax = 200
+const readBackMax = 20
 
 // Measures puts, and verifies that each has its own revision, at which its value is stored.
 func puts(operations int, keys prefix, indexOf func(int) int, valueOf func(int) string) round {
@@ -46,7 +47,7 @@ func puts(operations int, keys prefix, indexOf func(int) int, valueOf func(int) 
 			expect(found == before+1+int64(at), "no put has revision %d", before+1+int64(at))
 		}
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }
 
 // The data set keeps its values, so that reads can verify them at any time.
@@ -59,7 +60,7 @@ func overwrites(operations int) round {
 func overwritesAt(isLeader bool) func(int) round {
 	return func(operations int) round {
 		member, all := memberThat(isLeader), overwrites(operations)
-		return round{func(_ *clientv3.Client, number int) { all.operate(member, number) }, all.end}
+		return round{operate: func(_ *clientv3.Client, number int) { all.operate(member, number) }, end: all.end}
 	}
 }
 
@@ -81,7 +82,7 @@ func mixed(operations int) round {
 			reading.operate(client, number)
 		}
 	}
-	return round{operate, writing.end}
+	return round{operate: operate, end: writing.end}
 }
 
 func expectRevisions(count int) func() {
@@ -111,7 +112,7 @@ func updates(operations int) round {
 			pair = newer
 		}
 	}
-	return round{operate, expectRevisions(operations)}
+	return round{operate: operate, end: expectRevisions(operations)}
 }
 
 func batches(operations int) round {
@@ -124,7 +125,7 @@ func batches(operations int) round {
 		verifyRevisions()
 		keys.verifyList(keys.list(clients[0], 0, operations*size, clientv3.WithLimit(size)), 0, size, value)
 	}
-	return round{operate, end}
+	return round{operate: operate, end: end}
 }
 
 func prefixDeletes(operations int) round {

@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+// This build against other builds, and against itself. The true ratio to itself is 1, so that column
+// shows whether the intervals are honest.
+
+import { compareWorkloads, MEASURES, workloadRow, workloadSeconds } from "./cluster/main.ts";
+import type { Options } from "./options.ts";
+import { rowsOf } from "./pages.ts";
+import { type Comparison, caption, comparisonTable, LEVEL } from "./report.ts";
+import { compareSteady, STEADY_ROWS, steadySeconds } from "./steady-state.ts";
+
+const WORKLOADS = ["get", "list-10000", "put"];
+const STEADY = [STEADY_ROWS.cpu, STEADY_ROWS.writeP99, STEADY_ROWS.list, STEADY_ROWS.memory];
+const DURATION_SECONDS = 40;
+
+function withItself(options: Options): Options {
+  const [subject, ...others] = options.commands;
+  if (subject === undefined) throw new Error("builds need a subject");
+  const commands = [subject, ...others, { ...subject, name: `${subject.name} again` }];
+  return { ...options, commands, members: 1, duration: options.duration ?? DURATION_SECONDS };
+}
+
+export function listBuilds() {
+  return [{ name: "builds", text: "this build against those of --against, and against itself" }];
+}
+
+export function buildsSeconds(options: Options): number {
+  return steadySeconds(withItself(options)) + workloadSeconds(WORKLOADS, withItself(options));
+}
+
+/** A table for the other builds, if there are any, and one for the last server, which is the subject again. */
+export function buildTables({ names, starts }: Comparison, rows: string[]): string[] {
+  const tableOf = (isShown: (server: unknown, at: number) => boolean) => {
+    const shown = starts.map((start) => start.filter(isShown));
+    return comparisonTable({ names: names.filter(isShown), starts: shown }, rows);
+  };
+  const last = names.length - 1;
+  const itself = tableOf((_, at) => at === 0 || at === last);
+  const ratios = rowsOf(itself).flatMap(([, , , ratio]) => (ratio ? [ratio] : []));
+  const level = ratios.filter((ratio) => ratio.endsWith(LEVEL));
+  return [
+    ...(last > 1 ? [tableOf((_, at) => at < last)] : []),
+    `Against itself in the same run, ${level.length} of ${ratios.length} intervals include the true ratio of 1:`,
+    itself,
+  ];
+}
+
+export async function runBuilds(_names: readonly string[], given: Options): Promise<string> {
+  const options = withItself(given);
+  const { comparison: steady, conditions } = await compareSteady(options);
+  const { names, starts: saturated } = await compareWorkloads(WORKLOADS, options);
+  const starts = steady.starts
+    .slice(0, saturated.length)
+    .map((start, at) => start.map((own, server) => [...own, ...(saturated[at]?.[server] ?? [])]));
+  const rows = WORKLOADS.flatMap((name) =>
+    [MEASURES.throughput, MEASURES.cpu].map((measure) => workloadRow(name, measure)),
+  );
+  const head = caption(`${conditions}. The workloads ran on one member`, { names, starts });
+  return [head, ...buildTables({ names, starts }, [...STEADY, ...rows])].join("\n\n");
+}

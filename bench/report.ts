@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: Apache-2.0
+// Results as Markdown. Every list of servers has the subject first, then the references.
+
+import { type Cells, MACHINE, table } from "./pages.ts";
+import { estimate, geometricMean, isLevel, mean, SAMPLES_MIN } from "./statistics.ts";
+
+export const LEVEL = "level";
+
+/** One measured value of one server in one start. */
+export interface Figure {
+  /** Ends with the unit. */
+  readonly row: string;
+  readonly value: number;
+  /** If etcdx exceeds it, the benchmark fails. */
+  readonly limit?: number;
+}
+
+/** The figures of each server. */
+export type Start = readonly (readonly Figure[])[];
+
+export interface Comparison {
+  readonly names: readonly string[];
+  readonly starts: readonly Start[];
+}
+
+/** NaN if the server lacks the row. */
+export function valueIn(start: Start, server: number, row: string): number {
+  return start[server]?.find((figure) => figure.row === row)?.value ?? Number.NaN;
+}
+
+export function rowNames({ starts }: Comparison): string[] {
+  return [...new Set(starts.flat(2).map(({ row }) => row))];
+}
+
+function valueCell(values: readonly number[]): string {
+  // Geometric, so that the ratio of two cells is the row's ratio. Counts may be zero.
+  const value = values.includes(0) ? mean(values) : geometricMean(values);
+  return Number.isNaN(value) ? "" : value.toLocaleString("en-US", { maximumSignificantDigits: 3 });
+}
+
+/** Empty unless there is an interval. */
+export function ratioCell(ratios: readonly number[]): string {
+  const found = estimate(ratios);
+  if (found === undefined) return "";
+  const text = (value: number) => value.toFixed(2);
+  const cell = `${text(found.ratio)} (${text(found.low)}–${text(found.high)})`;
+  return isLevel(found) ? `${cell}, ${LEVEL}` : `**${cell}**`;
+}
+
+/** The positions of the servers for which a table has a column of ratios. */
+export function references({ names, starts }: Comparison): number[] {
+  return starts.length < SAMPLES_MIN ? [] : [...names.keys()].slice(1);
+}
+
+/** The value of each server, then the ratio of the subject to each reference. */
+export function cellsOf(comparison: Comparison, row: string): Cells {
+  const { names, starts } = comparison;
+  const ratios = (at: number) => starts.map((it) => valueIn(it, 0, row) / valueIn(it, at, row));
+  return [
+    ...names.map((_, at) => valueCell(starts.map((start) => valueIn(start, at, row)))),
+    ...references(comparison).map((at) => ratioCell(ratios(at))),
+  ];
+}
+
+export function headOf(comparison: Comparison, title = ""): Cells {
+  const { names } = comparison;
+  const ratio = (at: number) => (names.length > 2 ? `ratio to ${names[at]}` : "ratio");
+  return [title, ...names, ...references(comparison).map((at) => `${ratio(at)} (95 % interval)`)];
+}
+
+export function comparisonTable(comparison: Comparison, rows = rowNames(comparison)): string {
+  return table(
+    headOf(comparison),
+    rows.map((row) => [row, ...cellsOf(comparison, row)]),
+  );
+}
+
+export function startsText({ starts }: Comparison): string {
+  return starts.length === 1 ? "a single measurement" : `${starts.length} starts`;
+}
+
+/** The line above a table. */
+export function caption(conditions: string, comparison: Comparison): string {
+  return `${conditions}; ${startsText(comparison)} on ${MACHINE}.`;
+}
+
+/** Describes the figures that exceed their limits. One bad start is enough. */
+export function violations(figures: readonly Figure[]): string[] {
+  return figures
+    .filter(({ value, limit }) => limit !== undefined && !(value <= limit))
+    .map(({ row, value, limit }) => `${row}: ${value}, but at most ${limit} is allowed`);
+}
