@@ -56,12 +56,10 @@ spec:
     spec:
       # Variables for the service "etcd" would begin like those of etcd's flags.
       enableServiceLinks: false
-      serviceAccountName: etcd
+      serviceAccountName: etcd-controller
       automountServiceAccountToken: false
       # The preStop hook waits for as long as the quorum needs this member.
       terminationGracePeriodSeconds: 31536000
-      # Lets the hook kill a server that does not stop.
-      shareProcessNamespace: true
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379
@@ -92,6 +90,15 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
           command:
+            # Kills a server that still runs 30 s after SIGTERM. The kubelet would wait for a year.
+            - sh
+            - -c
+            - |
+              "$@" & child=$!
+              trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
+              while wait $child; status=$?; kill -0 $child 2>/dev/null; do :; done
+              exit $status
+            - sh
             - etcdx
             - server
             - --name=$(POD_NAME)
@@ -150,7 +157,8 @@ spec:
         - name: account
           projected:
             sources:
-              - serviceAccountToken: { path: token }
+              # The kubelet does not renew the token of a terminating pod.
+              - serviceAccountToken: { path: token, expirationSeconds: 31536000 }
               - configMap: { name: kube-root-ca.crt }
               - downwardAPI:
                   items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]
@@ -163,28 +171,6 @@ spec:
           # Needs twice the database, 1 GB for the WAL, and one more database per backup. Backups are
           # deleted early to fit: this holds all 48 up to 180 MB, and two at the default quota of 2 GiB.
           requests: { storage: 10Gi }
----
-apiVersion: v1
-kind: ServiceAccount
-metadata:
-  name: etcd
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata:
-  name: etcd
-rules:
-  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get] }
-  # A Role grants this only for its own namespace.
-  - { apiGroups: [""], resources: [namespaces], verbs: [get] }
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata:
-  name: etcd
-roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd }
-subjects:
-  - { kind: ServiceAccount, name: etcd }
 ---
 apiVersion: v1
 kind: ServiceAccount

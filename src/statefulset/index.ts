@@ -5,7 +5,6 @@
  * the steps of `core/scaling`; ADR 38 has the invariants.
  */
 export { runController, scaleAndRestart } from "./controller.ts";
-export { setKillDeadline } from "./kill-deadline.ts";
 export { KubernetesApi } from "./kubernetes-api.ts";
 export { podFate } from "./pod-fate.ts";
 export { Pods } from "./pods.ts";

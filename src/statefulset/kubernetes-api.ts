@@ -30,12 +30,15 @@ export interface Metadata {
   readonly ownerReferences?: readonly { readonly uid: string }[];
 }
 
-class ApiError extends Error {
+export class ApiError extends Error {
   readonly status: number;
+  /** Machine-readable reasons, such as `NamespaceTerminating`. */
+  readonly causes: readonly string[];
 
-  constructor(message: string, status: number) {
+  constructor(message: string, status: number, causes: readonly string[]) {
     super(message);
     this.status = status;
+    this.causes = causes;
   }
 }
 
@@ -64,14 +67,9 @@ export class KubernetesApi {
     }
   }
 
-  /** The object of the pod's namespace itself. */
-  namespace<T>(): Promise<T> {
-    return this.#call("GET", "");
-  }
-
   /**
    * Whether the API has rejected a token that has not expired. The kubelet does not renew the token of
-   * a terminating pod.
+   * a terminating pod, and the API server may have shortened its lifetime.
    */
   isRevocation(error: unknown): boolean {
     if (!(error instanceof ApiError) || error.status !== UNAUTHORIZED) return false;
@@ -97,8 +95,14 @@ export class KubernetesApi {
     );
   }
 
-  post(object: string, body: object): Promise<unknown> {
-    return this.#call("POST", object, body);
+  /** Fails if a disruption budget is used up, or if another pod has taken the name. */
+  evict(name: string, uid: string, isDryRun = false): Promise<unknown> {
+    return this.#call("POST", `pods/${name}/eviction${isDryRun ? "?dryRun=All" : ""}`, {
+      apiVersion: "policy/v1",
+      kind: "Eviction",
+      metadata: { name },
+      deleteOptions: { preconditions: { uid } },
+    });
   }
 
   /** Fails if another object has taken the name. */
@@ -118,7 +122,7 @@ export class KubernetesApi {
     const { status, text } = await httpRequest({
       address: { host, port: Number(port) },
       method,
-      path: `/${group}/namespaces/${this.#read("namespace")}${object && `/${object}`}`,
+      path: `/${group}/namespaces/${this.#read("namespace")}/${object}`,
       headers: {
         authorization: `Bearer ${this.#read("token")}`,
         "content-type": `application/${type}`,
@@ -134,16 +138,19 @@ export class KubernetesApi {
       throw new Error(`cannot reach ${where}: ${errorText(cause)}`, { cause });
     });
     if (status < 300) return JSON.parse(text);
-    const message = status === CONFLICT ? "it has changed since it was read" : messageIn(text);
-    throw new ApiError(`${method} ${object}: ${message} (${status})`, status);
+    const { message, causes } = parseFailure(text);
+    const reason = status === CONFLICT ? "it has changed since it was read" : message;
+    throw new ApiError(`${method} ${object}: ${reason} (${status})`, status, causes);
   }
 }
 
 /** A proxy in front of the API server may respond with something other than a `Status`. */
-function messageIn(text: string): string {
+function parseFailure(text: string): { message: string; causes: string[] } {
   try {
-    return `${JSON.parse(text).message ?? text}`;
+    const { message = text, details } = JSON.parse(text);
+    const causes: { reason: string }[] = details?.causes ?? [];
+    return { message: `${message}`, causes: causes.map(({ reason }) => reason) };
   } catch {
-    return text.trim();
+    return { message: text.trim(), causes: [] };
   }
 }

@@ -100,13 +100,7 @@ export class Pods {
 
   /** Like `delete`, but fails if a disruption budget is used up, as by a drain that has just begun. */
   async evict(ordinal: number, { uid }: Pod): Promise<void> {
-    const name = `${this.#name}-${ordinal}`;
-    const eviction = { metadata: { name }, deleteOptions: { preconditions: { uid } } };
-    await this.#api.post(`pods/${name}/eviction`, {
-      apiVersion: "policy/v1",
-      kind: "Eviction",
-      ...eviction,
-    });
+    await this.#api.evict(`${this.#name}-${ordinal}`, uid);
   }
 }
 

@@ -48,8 +48,6 @@ etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${co
   return [await awaitStop(options, { nowMs: () => seconds * 1000, pause }), seconds];
 }
 
-const ONE_DOWN = [true, false, true];
-
 test("a needed voter waits for a day, until the other member is back", async () => {
   const [finding, seconds] = await runHook((at) => ({ ready: [true, at > 24 * HOUR_S, true] }));
   expect([finding, Math.floor(seconds / HOUR_S)]).toEqual(["replaceable", 25]);
@@ -60,8 +58,8 @@ test("a member that is ready only for a moment does not end the wait", async () 
   expect(await runHook((at) => ({ ready: ready(at) }))).toEqual(["replaceable", 60]);
 });
 
-test("a waiting voter stops once its release is deleted", async () => {
-  const world = (at: number): World => ({ ready: ONE_DOWN, fate: at < 50 ? "unknown" : "revoked" });
+test("a waiting voter with a rejected token stops once the other pods are gone too", async () => {
+  const world = (at: number): World => ({ ready: [at < 50, false, true], fate: "revoked" });
   expect(await runHook(world)).toEqual(["shutdown", 60]);
 });
 

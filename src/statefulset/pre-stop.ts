@@ -73,11 +73,12 @@ async function observe({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Pro
   const readinessOf = (url: string, at: number) => (at === ordinal ? undefined : probe(url));
   const terminationOf = (url: string, at: number) =>
     at === ordinal ? "ok" : probe(`http://${new URL(url).hostname}:${statusUrl.port}`);
-  const [{ result, metrics }, others, termination] = await Promise.all([
-    observeOwn(metricsUrls[ordinal]),
+  const [others, termination] = await Promise.all([
     Promise.all(metricsUrls.map(readinessOf)),
     Promise.all(metricsUrls.map(terminationOf)),
   ]);
+  // Last, because probes of blocked ports take seconds, in which a connected peer may stop.
+  const { result, metrics } = await observeOwn(metricsUrls[ordinal]);
   const readiness = others.map((each, at) => (at === ordinal ? result : each));
   const ready = ordinalsWith(readiness, "ok");
   const readyUrl = metricsUrls[ready[0] ?? -1];

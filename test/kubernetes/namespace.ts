@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { mkdtempSync, readFileSync } from "node:fs";
-import { tmpdir } from "node:os";
+import { loadavg, tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished } from "vitest";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
@@ -26,6 +26,11 @@ export const NO_NODE = "needs a node: run npm run test:kubernetes";
 export function procedure(heading: string, page = "kubernetes.md"): string[] {
   const blocks = blocksOf(page, heading).filter(({ mark }) => mark === "sh kubernetes");
   return blocks.map(({ text }) => text);
+}
+
+function report(figure: string): void {
+  const load = loadavg()[0]?.toFixed(1);
+  console.log(`${expect.getState().currentTestName}: ${figure} (load average ${load})`);
 }
 
 /** A restricted namespace for the cluster `etcd`, and a directory from which its operator works. */
@@ -112,7 +117,7 @@ export class Namespace {
     await this.run(script);
     await expect.poll(() => servers(this.name).size, { interval: 500 }).toBe(0);
     const seconds = ((performance.now() - startMs) / 1000).toFixed();
-    console.log(`${expect.getState().currentTestName}: all servers stopped after ${seconds} s`);
+    report(`all servers stopped after ${seconds} s`);
   }
 
   async delete(): Promise<void> {
@@ -230,8 +235,7 @@ export class Namespace {
     }
     this.keys.push(...writer.acknowledged);
     await expect.poll(() => this.#missingKeys()).toEqual([]);
-    const { currentTestName } = expect.getState();
-    console.log(`${currentTestName}: writes paused for at most ${writer.pauseMs.toFixed()} ms`);
+    report(`writes paused for at most ${writer.pauseMs.toFixed()} ms`);
     return { fewest: watch.fewest, stopped: watch.stopped };
   }
 }

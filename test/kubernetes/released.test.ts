@@ -21,6 +21,11 @@ import { ROOT, shell } from "./node/programs.ts";
 const COMMITS = { "0.2.0": "e7590667", "0.3.0": "fc5fc8e7" };
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
+/** A user who may change the chart's objects, and grant only what the installed Roles have. */
+const CREATE_INSTALLER = `kubectl create role installer --verb get,list,watch,create,update,patch,delete \\
+  --resource secrets,configmaps,services,sa,sts,deploy,rs,pdb,networkpolicies,roles,rolebindings
+  kubectl get role etcd-controller -o yaml | sed 's/^  name: .*/  name: granted/' | kubectl create -f -
+  for role in installer granted; do kubectl create rolebinding $role --role $role --user installer; done`;
 
 const hasReleases = () =>
   Object.values(COMMITS).every((commit) =>
@@ -70,14 +75,21 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
     const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
     expect(await release.underWrites(back)).toEqual(EACH_ONCE);
     expect(await release.images()).toEqual([`etcdx:${commit}`]);
+
+    // The tag does not say that the image is 0.2.0, whose controller has fewer flags.
+    await release.complete(`${UPGRADE} --wait && ${status}`);
+    await release.controllerSays("all members are ready: 3");
+    expect(await release.images()).toEqual([`etcdx:${commit}`]);
   });
 
-  test("of 0.3.0 is upgraded with its values by Helm 3, and rolled back", async () => {
+  test("of 0.3.0 is upgraded with its values and permissions by Helm 3, and rolled back", async () => {
     const commit = COMMITS["0.3.0"];
     const release = await withRelease("released-3", commit, 3);
     await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
+    await release.run(CREATE_INSTALLER);
     await release.useDeploy(ROOT);
-    const upgraded = await release.underWrites(() => release.complete(upgrade, { TAG: "latest" }));
+    const script = `HELM_KUBEASUSER=installer ${upgrade}`;
+    const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
     expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
     const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
     expect(await release.underWrites(back)).toEqual(EACH_ONCE);

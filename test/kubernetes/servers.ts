@@ -8,6 +8,8 @@ import { readinessProblem } from "../../src/statefulset/probes.ts";
 
 const SCAN_GAP_MS = 500;
 
+const programOf = (pid = ""): string => readFileSync(`/proc/${pid}/comm`, "utf8").trim();
+
 /** The host names of a namespace's servers, by process ID. */
 export function servers(namespace: string): Map<string, string> {
   const flag = new RegExp(`--advertise-client-urls=\\w+://([\\w.-]+\\.${namespace}\\.svc):`);
@@ -15,9 +17,9 @@ export function servers(namespace: string): Map<string, string> {
     try {
       const host = flag.exec(readFileSync(`/proc/${pid}/cmdline`, "utf8"))?.[1];
       if (host === undefined) return [];
-      // A child of the server has the server's command line until it has started.
+      // The container's shells have the same flags, and so has a child of the server until it has started.
       const parent = /^PPid:\t(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
-      const isServer = readFileSync(`/proc/${parent}/comm`, "utf8").startsWith("containerd-shim");
+      const isServer = programOf(pid) !== "sh" && /^(sh$|containerd-shim)/.test(programOf(parent));
       return isServer ? [[pid, host] as const] : [];
     } catch {
       return [];

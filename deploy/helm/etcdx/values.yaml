@@ -8,13 +8,9 @@ members: 3
 # member is down.
 updateStrategy: RollingUpdate
 
-# For how long a terminating pod may wait until the other members are a quorum; 0 means a year. Set it
-# only if a policy demands it: the server is killed after this time, even if that costs the quorum.
+# For how long a terminating pod may wait until the other members are a quorum. Its server is killed after
+# this time, even if that costs the quorum. 0 means a year (31536000), or 180 with sidecars, which may ignore SIGTERM.
 terminationGracePeriodSeconds: 0
-
-# By default true without sidecars, and false with them: a sidecar may need to be process 1, and would see
-# the server's files. With false, the default grace period is 180 s, since nothing else kills a server that hangs.
-shareProcessNamespace: null
 
 image:
   # Built from deploy/Dockerfile.

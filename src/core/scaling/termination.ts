@@ -66,7 +66,9 @@ function findingOf(view: TerminationView): Finding {
   if (staying.length >= quorum || voters === quorum) return "replaceable";
   // Pods that outlive their StatefulSet were orphaned on purpose, and still need their quorum.
   const isOrphaned = peers.some((ordinal) => notTerminating.includes(ordinal));
-  if (fate === "revoked" || (fate === "deleted" && !isOrphaned)) return "shutdown";
+  if (fate === "deleted" && !isOrphaned) return "shutdown";
+  // An account may have been re-created. An uninstallation also deletes the Service, and so the pods' names.
+  if (fate === "revoked" && peers.length === 0) return "shutdown";
   if (ready.includes(own)) return arePortsBlocked(view, peers) ? "ports blocked" : "needed";
   // No other terminating pod counts on a server that is not ready.
   if (view.isOutsideQuorum || peers.length >= quorum) return "outside the quorum";

@@ -45,7 +45,7 @@ async function makePod(_: unknown, at: number): Promise<Pod> {
 
 /** The container's command as the pod would run it, with local addresses and folders. */
 function commandOf(pod: Pod, pods: readonly Pod[]): string[] {
-  const [program, ...flags]: string[] = container.command;
+  const [program, ...flags]: string[] = container.command.slice(container.command.indexOf("etcdx"));
   const [mount] = container.volumeMounts;
   const here = (of: Pod | undefined, port: string) => `127.0.0.1:${of?.ports.get(port)}`;
   const names = `([\\w-]+)\\.${set?.spec.serviceName}\\.${NAMESPACE}\\.svc:(\\d+)`;

@@ -61,23 +61,21 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     });
   });
 
-  test("restart the controller with the pods, and run the same one for both strategies", async () => {
+  test("restart the controller with the pods, and do not name the default strategy", async () => {
     const [plain, changed] = [
       await render({ updateStrategy: "OnDelete" }),
       await render({ podLabels: { a: "b" } }),
     ];
     const controller = (of: typeof plain) => of("Deployment")[0].spec.template;
     expect(controller(changed).metadata).not.toEqual(controller(plain).metadata);
-    expect(controller(changed).spec).toEqual(controller(plain).spec);
-    expect(controller(plain).spec.containers[0].command).toContain("--restart-pods");
     expect(changed("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 
   test.each([
     [{}, 31_536_000],
-    [{ image: { tag: "10.3.0" }, terminationGracePeriodSeconds: null }, 31_536_000],
-    [{ image: { tag: "v0.3.0-1" } }, 180],
-    [{ terminationGracePeriodSeconds: 600 }, 600],
+    [{ image: { tag: "0.3.0" }, terminationGracePeriodSeconds: null }, 31_536_000],
+    [{ sidecars: [{ name: "logs" }] }, 180],
+    [{ sidecars: [{ name: "logs" }], terminationGracePeriodSeconds: 600 }, 600],
   ])("with %j, give a pod %i s to stop, and a failed probe 30 s", async (values, seconds) => {
     const { spec } = (await render(values))("StatefulSet")[0].spec.template;
     const { startupProbe, livenessProbe } = spec.containers[0];
@@ -87,22 +85,19 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     expect(periods).toEqual([seconds, 30, 30]);
   });
 
-  test.each([
-    [null, true, 31_536_000],
-    [false, false, 180],
-  ])("turn shareProcessNamespace %j into %j, with %i s to stop", async (value, ...expected) => {
-    const { spec } = (await render({ shareProcessNamespace: value }))("StatefulSet")[0].spec
-      .template;
-    expect([spec.shareProcessNamespace, spec.terminationGracePeriodSeconds]).toEqual(expected);
-  });
-
-  test("keep the processes of sidecars separate unless that is set", async () => {
-    const sidecars = [{ name: "logs", image: "logs" }];
-    const isShared = async (values: object) =>
-      (await render({ sidecars, ...values }))("StatefulSet")[0].spec.template.spec
-        .shareProcessNamespace;
-    expect(await isShared({})).toBe(false);
-    expect(await isShared({ shareProcessNamespace: true })).toBe(true);
+  test("grant only what the controller of 0.3.0 had, which its installer may grant", async () => {
+    const granted = (await render({}))("Role").flatMap(({ rules }) =>
+      rules.map(({ resources, verbs }: Manifest) => `${resources}: ${verbs}`),
+    );
+    expect([...new Set(granted)].sort()).toEqual([
+      "configmaps: get,create,patch,delete",
+      "configmaps: get,patch",
+      "persistentvolumeclaims: get",
+      "pods/eviction: create",
+      "pods: get,delete",
+      "statefulsets/scale: get,patch",
+      "statefulsets: get",
+    ]);
   });
 
   test("add labels and annotations to the controller's pod", async () => {
@@ -113,8 +108,6 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
 
   test("leave the restarts of a pinned 0.2.0 to Kubernetes", async () => {
     const of = await render({ image: { tag: "0.2.0" }, updateStrategy: "OnDelete" });
-    const [controller] = of("Deployment")[0].spec.template.spec.containers;
-    expect(controller.command).not.toContain("--restart-pods");
     expect(of("StatefulSet")[0].spec).not.toHaveProperty("updateStrategy");
   });
 

@@ -78,33 +78,45 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* The token is a volume, so that sidecars do not get it. */}}
+{{/* Takes the root and the token's lifetime in seconds. The token is a volume, so that sidecars do not get it. */}}
 {{- define "etcdx.volumes" -}}
+{{- $root := first . -}}
 - name: account
   projected:
     sources:
-      - serviceAccountToken: { path: token }
+      - serviceAccountToken: { path: token, expirationSeconds: {{ last . }} }
       - configMap: { name: kube-root-ca.crt }
       - downwardAPI:
           items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]
-{{- with .Values.auth.rootPasswordSecret }}
+{{- with $root.Values.auth.rootPasswordSecret }}
 - name: root
   secret: { secretName: {{ quote . }}, items: [{ key: password, path: password }] }
 {{- end }}
-{{- if eq (include "etcdx.scheme" .) "https" }}
+{{- if eq (include "etcdx.scheme" $root) "https" }}
 - name: server-tls
-  secret: { secretName: {{ .Values.tls.serverSecret | default (printf "%s-server-tls" (include "etcdx.name" .)) | quote }} }
+  secret: { secretName: {{ $root.Values.tls.serverSecret | default (printf "%s-server-tls" (include "etcdx.name" $root)) | quote }} }
 {{- end }}
 {{- end }}
 
-{{/* 0.2.0 or 0.3.0 if image.tag names that release; otherwise empty. */}}
-{{- define "etcdx.oldImage" -}}
-{{- regexFind "(^|[^0-9.]|etcdx\\.)0\\.[23]\\.0($|[^0-9])" (toString .Values.image.tag) | regexFind "0\\.[23]\\.0" }}
+{{/* The controller of 0.2.0 cannot restart pods, and values that pin it may contain OnDelete. */}}
+{{- define "etcdx.updateStrategy" -}}
+{{- $isPinned := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
+{{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $isPinned) }}OnDelete{{ else }}RollingUpdate{{ end }}
 {{- end }}
 
-{{/* Empty if the controller cannot restart pods. */}}
-{{- define "etcdx.restartsPods" -}}
-{{- if ne (include "etcdx.oldImage" .) "0.2.0" }}true{{ end }}
+{{/*
+The start of a command that is killed 30 s after SIGTERM. The kubelet would wait for the end of the grace
+period, and cannot shorten it. The shell is process 1, since that process ignores SIGKILL from its container.
+*/}}
+{{- define "etcdx.killDeadline" -}}
+- sh
+- -c
+- |
+  "$@" & child=$!
+  trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
+  while wait $child; status=$?; kill -0 $child 2>/dev/null; do :; done
+  exit $status
+- sh
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}

@@ -5,6 +5,7 @@
 {{- $domain := include "etcdx.domain" . }}
 {{- $backups := .Values.backups }}
 {{- $restore := .Values.restore }}
+{{- $yearSeconds := 31536000 }}
 {{- $isRestored := or $restore.snapshot $restore.from -}}
 metadata:
   labels: {{- include "etcdx.memberLabels" . | nindent 4 }}
@@ -15,11 +16,8 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  {{- $isShared := kindIs "bool" .Values.shareProcessNamespace | ternary .Values.shareProcessNamespace (empty .Values.sidecars) }}
-  {{- /* With an old image or separate processes, only the end of this period kills a server that hangs. */}}
-  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (include "etcdx.oldImage" . | empty | and $isShared | ternary 31536000 180) | int64 }}
-  # Lets the preStop hook kill a server that does not stop, and SIGTERM end a sidecar without a handler.
-  shareProcessNamespace: {{ $isShared }}
+  {{- /* Only the end of this period stops a sidecar that ignores SIGTERM. */}}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (empty .Values.sidecars | ternary $yearSeconds 180) | int64 }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}
   affinity: {{ toJson .Values.affinity }}
@@ -46,6 +44,7 @@ spec:
       envFrom: {{ .Values.envFrom | default list | toJson }}
         {{- end }}
       command:
+        {{- include "etcdx.killDeadline" . | nindent 8 }}
         - etcdx
         - util
         - statefulset
@@ -106,6 +105,7 @@ spec:
         {{- end }}
       envFrom: {{ .Values.envFrom | default list | toJson }}
       command:
+        {{- include "etcdx.killDeadline" . | nindent 8 }}
         - etcdx
         - server
         - --name=$(POD_NAME)
@@ -203,7 +203,8 @@ spec:
     - {{ toJson . }}
     {{- end }}
   volumes:
-    {{- include "etcdx.volumes" . | nindent 4 }}
+    {{- /* The kubelet does not renew the token of a terminating pod. */}}
+    {{- include "etcdx.volumes" (list . $yearSeconds) | nindent 4 }}
     - { name: tmp, emptyDir: {} }
     {{- if eq $scheme "https" }}
     - name: peer-tls

@@ -29,6 +29,14 @@ spec:
         - name: controller
           {{- include "etcdx.container" . | nindent 10 }}
           command:
+            # The image of 0.2.0 rejects this flag. With OnDelete it has to fail, since no pod would restart.
+            - sh
+            - -ec
+            - |
+              usage=$("$@" --help)
+              case $0$usage in OnDelete* | *--restart-pods*) set -- "$@" --restart-pods; esac
+              exec "$@"
+            - {{ include "etcdx.updateStrategy" . }}
             - etcdx
             - util
             - statefulset
@@ -36,9 +44,6 @@ spec:
             {{- include "etcdx.statefulSetFlags" . | nindent 12 }}
             - --client-urls={{ include "etcdx.perPod" (list . (printf "%s://POD.DOMAIN:2379" $scheme)) }}
             {{- include "etcdx.probeFlags" . | nindent 12 }}
-            {{- if include "etcdx.restartsPods" . }}
-            - --restart-pods
-            {{- end }}
             {{- if eq $scheme "https" }}
             - --tls-dir=/etc/etcd/server
             {{- end }}
@@ -55,4 +60,4 @@ spec:
             {{- if eq $scheme "https" }}
             - { name: server-tls, mountPath: /etc/etcd/server, readOnly: true }
             {{- end }}
-      volumes: {{- include "etcdx.volumes" . | nindent 8 }}
+      volumes: {{- include "etcdx.volumes" (list . 3600) | nindent 8 }}

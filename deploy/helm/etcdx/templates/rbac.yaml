@@ -20,13 +20,12 @@ rules:
     resources: [persistentvolumeclaims]
     resourceNames: [{{ include "etcdx.perPod" (list $ "data-POD") }}]
     verbs: [get]
+  {{- $pods := include "etcdx.perPod" (list $ "POD") }}
+  {{- /* A member only sends dry runs, whose error shows that the namespace is being deleted. */}}
+  - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
   {{- if $suffix }}
   - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get, patch] }
-  {{- $pods := include "etcdx.perPod" (list $ "POD") }}
   - { apiGroups: [""], resources: [pods], resourceNames: [{{ $pods }}], verbs: [get, delete] }
-  - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
-  {{- else }}
-  - { apiGroups: [""], resources: [namespaces], resourceNames: [{{ $.Release.Namespace | quote }}], verbs: [get] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1

@@ -10,7 +10,7 @@ spec:
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
   {{- /* RollingUpdate is not named, so that a strategy set with kubectl stays. The controller follows either. */}}
-  {{- if and (eq (toString .Values.updateStrategy) "OnDelete") (include "etcdx.restartsPods" .) }}
+  {{- if eq (include "etcdx.updateStrategy" .) "OnDelete" }}
   # The controller restarts the pods. The null removes the default that an older release has.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   {{- end }}

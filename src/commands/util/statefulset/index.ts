@@ -236,12 +236,8 @@ async function preStop(call: Call): Promise<number> {
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = call.environment;
   const accountDir = call.values.text("service-account-dir");
   const api = host && port ? new work.KubernetesApi({ host, port, accountDir }) : undefined;
-  const fate = async () => (api ? work.podFate(api, pod.replace(/-\d+$/, "")) : "unknown");
+  const fate = async () => (api ? work.podFate(api, pod) : "unknown");
   const options = { ordinal, metricsUrls, statusUrl: statusUrl(call), fate };
-  try {
-    call.terminal.error(`the server may stop: ${await work.awaitStop(options).catch(fail)}\n`);
-  } finally {
-    if (api !== undefined) work.setKillDeadline(pod);
-  }
+  call.terminal.error(`the server may stop: ${await work.awaitStop(options).catch(fail)}\n`);
   return ExitCode.success;
 }
