@@ -91,13 +91,14 @@ spec:
                 fieldRef: { fieldPath: metadata.namespace }
           command:
             # Kills a server that still runs 30 s after SIGTERM. The kubelet would wait for a year.
+            # A clean stop ends with SIGTERM (143), which Kubernetes would show as an error.
             - sh
             - -c
             - |
               "$@" & child=$!
               trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-              while wait $child; status=$?; kill -0 $child 2>/dev/null; do :; done
-              exit $status
+              while wait $child 2>/dev/null; status=$?; kill -0 $child 2>/dev/null; do :; done
+              [ $status = 143 ] || exit $status
             - sh
             - etcdx
             - server

@@ -44,9 +44,10 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the command", () => {
   });
 
   test.each([
-    ["that exits on SIGTERM", "trap 'exit 3' TERM", "exit 1", 3],
-    ["that ignores SIGTERM", "trap '' TERM", "test $1 = 30", 137],
-  ])("of a server %s ends with its exit code", async (_, trap, sleep, expected) => {
+    ["stops on SIGTERM", 0, "trap - TERM", "exit 1"],
+    ["fails on SIGTERM", 3, "trap 'exit 3' TERM", "exit 1"],
+    ["ignores SIGTERM", 137, "trap '' TERM", "test $1 = 30"],
+  ])("of a server that %s exits with %i", async (_, expected, trap, sleep) => {
     const [server] = podOf((await render({}))("StatefulSet")[0]).containers;
     const etcdx = `${trap}; echo started; while kill -0 $PPID; do :; done`;
     const { child, code } = start(server, { etcdx, sleep });

@@ -107,6 +107,7 @@ priorityClassName: {{ quote . }}
 {{/*
 The start of a command that is killed 30 s after SIGTERM. The kubelet would wait for the end of the grace
 period, and cannot shorten it. The shell is process 1, since that process ignores SIGKILL from its container.
+A server ends itself with SIGTERM after a clean stop, which Kubernetes would show as an error.
 */}}
 {{- define "etcdx.killDeadline" -}}
 - sh
@@ -114,8 +115,8 @@ period, and cannot shorten it. The shell is process 1, since that process ignore
 - |
   "$@" & child=$!
   trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-  while wait $child; status=$?; kill -0 $child 2>/dev/null; do :; done
-  exit $status
+  while wait $child 2>/dev/null; status=$?; kill -0 $child 2>/dev/null; do :; done
+  [ $status = 143 ] || exit $status
 - sh
 {{- end }}
 
