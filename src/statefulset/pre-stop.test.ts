@@ -8,6 +8,7 @@ import type { AddressInfo } from "node:net";
 import { expect, onTestFinished, test } from "vitest";
 import type { Fate } from "../core/scaling/index.ts";
 import { awaitStop } from "./pre-stop.ts";
+import { serveStatus } from "./status-server.ts";
 
 const PAUSE_S = 10;
 const HOUR_S = 3600;
@@ -19,16 +20,25 @@ interface World {
   readonly committed?: number;
   readonly voters?: number;
   readonly fate?: Fate;
+  readonly learners?: number;
+  /** If set, the other pods' ports are blocked. */
+  readonly connectedPeers?: number;
 }
 
 /** Returns why the hook ended, and after how many seconds. */
-async function runHook(worldAt: (seconds: number) => World): Promise<[string, number]> {
+async function runHook(
+  worldAt: (seconds: number) => World,
+  statusPort = 0,
+): Promise<[string, number]> {
   let seconds = 0;
   const member = async (ordinal: number): Promise<string> => {
     const server = createServer(({ url }, response) => {
       const { ready, hasLeader = true, committed = 0, voters = 3 } = worldAt(seconds);
+      const { learners = 0, connectedPeers } = worldAt(seconds);
+      if (connectedPeers !== undefined && ordinal !== 2) return void response.destroy();
       if (url === "/readyz") return void response.writeHead(ready[ordinal] ? 200 : 503).end();
-      response.end(`etcd_network_known_peers{Remote="a"} 1\netcdx_voters ${voters}
+      const members = 'etcd_network_known_peers{Remote="a"} 1\n'.repeat(voters + learners);
+      response.end(`${members}etcdx_voters ${voters}\netcdx_connected_peers ${connectedPeers ?? 0}
 etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${committed}\n`);
     });
     onTestFinished(() => void server.close());
@@ -39,7 +49,7 @@ etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${co
   const options = {
     ordinal: 2,
     metricsUrls: await Promise.all([0, 1, 2].map(member)),
-    statusUrl: new URL("http://127.0.0.1:0"),
+    statusUrl: new URL(`http://127.0.0.1:${statusPort}`),
     fate: async () => worldAt(seconds).fate ?? "unknown",
   };
   const pause = async () => {
@@ -61,6 +71,22 @@ test("a member that is ready only for a moment does not end the wait", async () 
 test("a waiting voter with a rejected token stops once the other pods are gone too", async () => {
   const world = (at: number): World => ({ ready: [at < 50, false, true], fate: "revoked" });
   expect(await runHook(world)).toEqual(["shutdown", 60]);
+});
+
+test("with blocked ports, a connected learner does not count towards the quorum", async () => {
+  const ready = [true, true, true];
+  const world = (at: number) => ({ ready, learners: 1, connectedPeers: at < 50 ? 2 : 3 });
+  expect(await runHook(world)).toEqual(["ports blocked", 70]);
+});
+
+test("a second hook, as after a restart of the kubelet, waits like the first", async () => {
+  const first = await serveStatus(new URL("http://127.0.0.1:0"), () => ({
+    kind: "done",
+    text: "",
+  }));
+  onTestFinished(() => void first.close());
+  const world = (at: number) => ({ ready: [true, at >= 50, true] });
+  expect(await runHook(world, (first.address() as AddressInfo).port)).toEqual(["replaceable", 60]);
 });
 
 test("commits keep a server running although no probe succeeds", async () => {

@@ -41,10 +41,10 @@ export async function awaitStop(
   options: PreStopOptions,
   time: PreStopTime = { nowMs: () => performance.now(), pause: delay },
 ): Promise<string> {
-  const server = await serveStatus(options.statusUrl, () => ({
-    kind: "done",
-    text: "terminating",
-  }));
+  // A restarted kubelet runs the hook again, while the first may still have the port.
+  // If the hook failed for that, the server would stop.
+  const terminating = { kind: "done", text: "terminating" } as const;
+  const server = await serveStatus(options.statusUrl, () => terminating).catch(() => undefined);
   try {
     let steady = { finding: "", sinceMs: 0 };
     let committed = Number.POSITIVE_INFINITY;
@@ -60,7 +60,7 @@ export async function awaitStop(
       if (startMs - steady.sinceMs >= steadyMs) return finding;
     }
   } finally {
-    server.close().closeAllConnections();
+    server?.close().closeAllConnections();
   }
 }
 
@@ -83,6 +83,7 @@ async function observe({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Pro
   const ready = ordinalsWith(readiness, "ok");
   const readyUrl = metricsUrls[ready[0] ?? -1];
   const known = metrics ?? (readyUrl === undefined ? undefined : await memberMetrics(readyUrl));
+  const learners = metrics ? metrics.members - metrics.voters : 0;
   return {
     own: ordinal,
     voters: known?.voters ?? metricsUrls.length,
@@ -92,7 +93,7 @@ async function observe({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Pro
     notTerminating: ordinalsWith(termination, "refused"),
     // A member that has not started has no metrics.
     isOutsideQuorum: metrics ? metrics.isLearner || !metrics.hasLeader : result !== "silent",
-    connectedPeers: metrics?.connectedPeers ?? 0,
+    connectedVoters: (metrics?.connectedPeers ?? 0) - learners,
     metrics,
   };
 }

@@ -66,7 +66,7 @@ const hooks = ORDINALS.map((own) => (world: World): World => {
     notTerminating: running(world).filter((at) => !isTerminating(world, at)),
     isOutsideQuorum: !ready(world).includes(own),
     isCommitting: false,
-    connectedPeers: running(world).length - 1,
+    connectedVoters: running(world).length - 1,
     fate: "unknown",
   });
   if (!Number.isFinite(steadyMs)) return world;

@@ -13,7 +13,7 @@ const HEALTHY: TerminationView = {
   notTerminating: [0, 2],
   isOutsideQuorum: false,
   isCommitting: false,
-  connectedPeers: 2,
+  connectedVoters: 2,
   fate: "unknown",
 };
 
@@ -49,9 +49,9 @@ test.each<[string, Finding, Partial<TerminationView>]>([
   ["it is the only voter", "replaceable", { ...ALONE, voters: 1 }],
   ["it is one of two voters", "replaceable", { voters: 2, ready: [0, 1] }],
   ["only its own server does not respond", "replaceable", { ready: [0, 2] }],
-  ["a member is down", "needed", { ready: [0, 1], connectedPeers: 1 }],
+  ["a member is down", "needed", { ready: [0, 1], connectedVoters: 1 }],
   ["a connected member does not respond", "needed", { ready: [0, 1] }],
-  ["a member is down and no name resolves", "needed", { ...ALONE, connectedPeers: 1 }],
+  ["a member is down and no name resolves", "needed", { ...ALONE, connectedVoters: 1 }],
   ["a member is catching up and the other is silent", "needed", { ...ALONE, unready: [2] }],
   ["all pods are terminating", "needed", ALL_TERMINATING],
   ["all pods of a deleted StatefulSet are", "shutdown", { ...ALL_TERMINATING, fate: "deleted" }],

@@ -27,8 +27,8 @@ export interface TerminationView {
   readonly isOutsideQuorum: boolean;
   /** Whether its server has committed an entry since the previous view, which proves a quorum. */
   readonly isCommitting: boolean;
-  /** The members with which its server has Raft streams. */
-  readonly connectedPeers: number;
+  /** A lower bound of the other voters with which its server has Raft streams. */
+  readonly connectedVoters: number;
   readonly fate: Fate;
 }
 
@@ -77,8 +77,8 @@ function findingOf(view: TerminationView): Finding {
 
 /** Whether the other members look like a quorum, but a network policy or DNS hides their pods' state. */
 function arePortsBlocked(view: TerminationView, peers: readonly number[]): boolean {
-  const { own, voters, unready, terminating, connectedPeers } = view;
+  const { own, voters, unready, terminating, connectedVoters } = view;
   if (terminating.some((ordinal) => ordinal !== own)) return false;
   const isAnyResponding = peers.length + unready.length > 0;
-  return (isAnyResponding ? peers.length : connectedPeers) >= majorityOf(voters);
+  return (isAnyResponding ? peers.length : connectedVoters) >= majorityOf(voters);
 }
