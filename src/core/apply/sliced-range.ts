@@ -9,7 +9,6 @@ import { compareBytes } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import {
   KvView,
-  type NextRead,
   type PairSink,
   type RangeCount,
   type RangeReader,
@@ -117,19 +116,6 @@ export class SlicedRange {
     else if (this.#gap !== undefined) this.#countGap(this.#gap, rowsMax);
     else this.#countLeft(reader, rowsMax);
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
-  }
-
-  get pairsRead(): number {
-    return this.#read;
-  }
-
-  /** What `step` would read from the store; undefined if nothing. */
-  nextRead(rowsMax: number): NextRead | undefined {
-    const reader = this.#reader;
-    if (this.#count !== undefined) return this.#count.nextRead(rowsMax);
-    if (reader === undefined || this.#isComplete(reader)) return undefined;
-    if (this.#isRead) return (this.#gap?.reader ?? reader).nextRead(rowsMax, true);
-    return reader.nextRead(Math.min(rowsMax, this.#wants - this.#read), false);
   }
 
   /** Memory of the pairs that were kept for the result since the last call. */

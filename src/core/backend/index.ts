@@ -59,6 +59,7 @@ export {
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";
 export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
+export { type MissingPages, PageMissing } from "./missing-page.ts";
 export * from "./pages/index.ts";
 export { SliceTimer } from "./slice-timer.ts";
 export { boundaryRows, indexRevisionOf, indexRevisionRow } from "./state-rows.ts";

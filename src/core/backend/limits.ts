@@ -112,28 +112,16 @@ export const QUOTA_EXCESS_MAX = 1.25;
 
 /** A slice of a read ends after this time. Only one that waits for the disk takes so long. */
 export const READ_SLICE_MS = 2;
-/**
- * After a client's slice has needed the disk, its ranges are read ahead for this multiple of the slice's
- * duration. Reading cached pages ahead makes a list three times slower, so a short wait must not cause much of it.
- */
-export const COLD_TIME_FACTOR = 10;
-/** And at most for this time. */
-export const COLD_CLIENT_MS = 1000;
-/** Beyond this number of such clients, the oldest is forgotten. */
-export const COLD_CLIENTS_MAX = 1000;
-/** The keys of a slice that is read ahead. */
-export const READ_AHEAD_KEYS = 128;
-/**
- * A slice that has waited so long is not read ahead. Each read needs an iteration of the event loop, so
- * on a busy member they are slow even if the pages are cached.
- */
-export const READ_AHEAD_WAIT_MS_MAX = 1000;
-/** Ranges that wait to be read ahead; further ones are rejected, except a client's first. */
-export const READ_AHEAD_WAITING_MAX = 10_000;
-/** Concurrent reads for one slice: as many as Node has threads for them. */
-export const READ_AHEAD_READS_MAX = 4;
-/** What is read ahead of one table for one slice, which is more than the slice returns. */
-export const READ_AHEAD_BYTES_MAX = 4 * MIB;
+/** The reads of one slice that other threads do together. Each one delays the WAL's next write. */
+export const MISSING_PAGES_MAX = 16;
+/** A slice that has met a missing value tries further keys until so many in a row were cached. */
+export const CACHED_VALUES_TRIED_MAX = 8;
+/** After so many slices in a row without progress, the main thread waits for the pages of the next one. */
+export const INTERRUPTED_SLICES_MAX = 32;
+/** Reads that wait for missing pages; further ones are rejected, except a client's first. */
+export const DISK_WAITS_MAX = 10_000;
+/** The memory for the row counts of pages: enough for every page of a store of 8 GiB. */
+export const ROW_COUNTS_BYTES_MAX = 24 * MIB;
 
 // The file.
 

@@ -43,7 +43,6 @@ export type { LeaseList } from "./lease-keys.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
 export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";
-export type { NextRead } from "./read-ahead.ts";
 export { INLINE_BYTES_MAX } from "./row-writer.ts";
 export {
   type MvccOptions,

@@ -8,7 +8,7 @@ import type { DataPaths, MemberState } from "../bootstrap/index.ts";
 import { openReceivedStore } from "../bootstrap/index.ts";
 import { SharedLoad } from "../clients/index.ts";
 import type { ServerConfig } from "../config/index.ts";
-import { HashJobs, LeaseRenewals } from "../grpc/index.ts";
+import { HashJobs, LeaseRenewals, LongReads } from "../grpc/index.ts";
 import type { FileWatch } from "../jobs/index.ts";
 import { MetricRegistry } from "../observe/index.ts";
 import { type PeerClient, storeExporter } from "../peers/index.ts";
@@ -59,6 +59,7 @@ export interface MemberBase extends Opened {
   readonly member: Member;
   readonly storage: BackendStorage;
   readonly slices: Slices;
+  readonly longReads: LongReads;
   readonly memory: MemoryBudget;
   readonly load: SharedLoad;
   readonly fileWatch: FileWatch;
@@ -118,6 +119,7 @@ export function buildBase(opened: Opened): MemberBase {
     storage,
     fileWatch: buildFileWatch({ ...opened, engines, member, storage, metrics }),
     slices,
+    longReads: new LongReads(backend, slices, (run) => timers.soon(run)),
     memory,
     load: SharedLoad.create(memory.heldBytesMax),
     hashes: new HashJobs({ replica: member.loop, backend, storage, slices, clock, times }),

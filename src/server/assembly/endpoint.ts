@@ -29,7 +29,6 @@ import {
   MaintenanceService,
   type Methods,
   RangeStreamService,
-  readRangeAhead,
   SlowRequests,
   SnapshotService,
   SpaceCheck,
@@ -266,10 +265,7 @@ function unaryMethods(
     space,
     quotas: quotas.check,
     slices,
-    disk: {
-      diskReads: () => process.resourceUsage().fsRead,
-      readAhead: (next) => readRangeAhead(base.backend, engines.store, next),
-    },
+    longReads: base.longReads,
     access,
     entryBytesMax: base.memory.entryBytesMax,
     until: (holds, timeoutMs) => replica.until(holds, timeoutMs),
@@ -306,10 +302,10 @@ function unaryMethods(
 }
 
 function streamMethods(base: MemberBase, { access }: Logins, slowRequests: SlowRequests): Methods {
-  const { config, member, clock, logger, storage, slices } = base;
+  const { config, member, clock, logger, storage, longReads } = base;
   const { rangeStream } = new RangeStreamService({
     replica: member.loop,
-    slices,
+    longReads,
     times: slowRequests,
     access,
     timers: base.timers,

@@ -98,6 +98,7 @@ export function buildEngines(
   });
   const memory = memoryBudget(config);
   backend.limitBuffer(memory.writeBufferBytesMax);
+  backend.keepRowCounts(memory.rowCountsBytes);
   const store = new MvccStore(backend, { clock });
   const requestIds = new RequestIds(state.identity.memberId, clock.unixMs());
   const timeoutMs = config.requestTimeoutMs;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { availableParallelism, totalmem } from "node:os";
-import { BUFFER_BYTES_MAX } from "../../core/backend/index.ts";
+import { BUFFER_BYTES_MAX, ROW_COUNTS_BYTES_MAX } from "../../core/backend/index.ts";
 import { CATCHUP_BYTES_MAX, DEFAULT_LOG_MEMORY, type LogMemory } from "../../core/replica/index.ts";
 import { systemMemoryBytes } from "../../platform/memory.ts";
 import { clientThreadCount } from "../clients/index.ts";
@@ -39,6 +39,8 @@ export interface MemoryBudget {
   /** The changes of one request, which stay in memory until it is applied completely. */
   readonly entryBytesMax: number;
   readonly writeBufferBytesMax: number;
+  /** The numbers of rows below pages of the key index, which make counts fast. */
+  readonly rowCountsBytes: number;
   /** Applied entries that are kept for followers that lag. */
   readonly catchupBytes: number;
   readonly log: LogMemory;
@@ -93,6 +95,7 @@ export function memoryBudget(
     // Without a limit, only what the machine cannot hold is rejected.
     entryBytesMax: isLimited ? Math.floor(usable / 2) : usable,
     writeBufferBytesMax: share(8, BUFFER_BYTES_MAX),
+    rowCountsBytes: Math.min(Math.floor(usable / 128), ROW_COUNTS_BYTES_MAX),
     catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),
     heapGrowthPercent: Math.min(Math.max(Math.round(usable / BYTES_PER_GROWTH_PERCENT), 30), 300),
     nurseryMib: limitBytes < SMALL_LIMIT_BYTES ? 4 : undefined,

@@ -23,6 +23,7 @@ import type { BaseStore } from "../base-store.ts";
 import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
 import { type CorruptionError, corruptionIn } from "../corruption.ts";
 import { BUFFER_RESERVE_SHARE } from "../limits.ts";
+import type { MissingPages } from "../missing-page.ts";
 import type { SliceTimer } from "../slice-timer.ts";
 import { etcdValue, isIndexTable, TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Committer } from "./committer.ts";
@@ -61,6 +62,7 @@ export class BufferedBackend implements Backend {
   finding: CorruptionError | undefined;
   #onFinding: (finding: CorruptionError) => void = () => {};
   #isInspecting = false;
+  #rowCountsBytes = 0;
   #putTable = 0;
   #putOperation = NONE;
   putBuffer: Uint8Array = EMPTY_BYTES;
@@ -170,9 +172,9 @@ export class BufferedBackend implements Backend {
     return this.#base.keyBefore?.(TABLE_NUMBERS[table], to, keys);
   }
 
-  async readAhead(table: Table, keys: readonly Uint8Array[], following: number): Promise<void> {
-    // Corruption and disk errors are reported by the read that follows.
-    await this.#base.readAhead?.(TABLE_NUMBERS[table], keys, following).catch(() => {});
+  readCached(slice: () => void, missingMax: number): MissingPages | undefined {
+    const base = this.#base;
+    return base.readCached === undefined ? void slice() : base.readCached(slice, missingMax);
   }
 
   committedRows(table: Table): number {
@@ -304,6 +306,11 @@ export class BufferedBackend implements Backend {
     this.#committer.bufferBytesMax = bytes;
   }
 
+  keepRowCounts(bytes: number): void {
+    this.#rowCountsBytes = bytes;
+    this.#base.keepRowCounts?.(bytes);
+  }
+
   commit(): Promise<Boundary> {
     return this.#committer.commit();
   }
@@ -344,6 +351,7 @@ export class BufferedBackend implements Backend {
     const before = committer.contents;
     committer.contents = next.#committer.contents;
     this.#base.onCorruption = (corruption) => this.reportCorruption(corruption);
+    this.keepRowCounts(this.#rowCountsBytes);
     this.finding = undefined;
     taken();
     committer.endEntry();

@@ -17,7 +17,7 @@
 // about 3 us each, while a copy into a buffer for the writer thread costs 0.05 us and 1.1 us; and
 // values in a SharedArrayBuffer, whose address the package takes to be null.
 
-import { closeSync, openSync, read } from "node:fs";
+import { closeSync, openSync } from "node:fs";
 import { join } from "node:path";
 import { open } from "lmdb";
 import { equalBytes } from "../../../base/bytes.ts";
@@ -25,6 +25,7 @@ import { failpoint } from "../../../base/failpoint.ts";
 import { FILE_MODE } from "../../../base/file-modes.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
+import { pageCacheOf } from "../../../platform/page-cache.ts";
 import { LayoutError } from "../backend.ts";
 import type { BaseStore, BaseView } from "../base-store.ts";
 import { type OperationVisitor, visitOperations } from "../buffer/operation-log.ts";
@@ -36,7 +37,8 @@ import { PageChecksums, verifiedFile } from "../pages/checksums.ts";
 import { DATA_FILE, PAGE_BYTES } from "../pages/format.ts";
 import { descriptorBytes, LeafReader } from "../pages/leaves.ts";
 import { metaOfState, newestMeta } from "../pages/meta.ts";
-import type { AsyncRead } from "../pages/read-ahead.ts";
+import { RowCounts } from "../pages/row-counts.ts";
+import { SliceReads } from "../pages/slice-reads.ts";
 import { LmdbState } from "../pages/state.ts";
 import { WRITER_KEY, WRITER_TABLE, writerRow } from "../pages/stored-state.ts";
 import type { StoreBytes } from "../pages/tree-page.ts";
@@ -95,6 +97,8 @@ const anyOperation: OperationFilter = () => true;
 
 export class LmdbEnvironment {
   readonly checksums: PageChecksums;
+  readonly slices: SliceReads;
+  readonly rowCounts: RowCounts;
   /** Called before a read throws. */
   onCorruption: (corruption: CorruptionError) => void = () => {};
   readonly #root: Root;
@@ -137,10 +141,9 @@ export class LmdbEnvironment {
     const descriptor = openSync(this.#path, "r");
     this.#root = root;
     this.#descriptor = descriptor;
-    this.#file = whileOpen(
-      descriptorBytes(descriptor, this.#path),
-      () => this.#descriptor !== undefined,
-    );
+    const file = descriptorBytes(descriptor, this.#path);
+    this.slices = new SliceReads(file, () => pageCacheOf(descriptor));
+    this.#file = whileOpen(this.slices.file, () => this.#descriptor !== undefined);
     try {
       // Must come before anything else is opened, since opening creates what is missing.
       this.#checkLayout(root.openDB({ name: LAYOUT_TABLE, ...BINARY }), layout);
@@ -154,6 +157,7 @@ export class LmdbEnvironment {
     }
     const verified = verifiedFile(this.#file, this.checksums);
     this.#leaves = new LeafReader(verified, this.checksums, CACHED_PAGES);
+    this.rowCounts = new RowCounts(this.#leaves);
   }
 
   #usableChecksums(given: PageChecksums | undefined): PageChecksums {
@@ -208,7 +212,8 @@ export class LmdbEnvironment {
   #snapshot(): Snapshot {
     if (this.#held !== undefined) return this.#held;
     const meta = metaOfState(this.checksums.state);
-    const state = new LmdbState(this.#leaves, meta, (corruption) => this.onCorruption(corruption));
+    const report = (corruption: CorruptionError): void => this.onCorruption(corruption);
+    const state = new LmdbState(this.#leaves, meta, report, this.rowCounts);
     // The package's cached read transaction may be outdated.
     this.#root.resetReadTxn();
     this.#held = { transaction: this.#root.useReadTransaction(), state, users: 1 };
@@ -348,15 +353,6 @@ export class LmdbEnvironment {
     this.#appendsIndex = false;
     table.putSync(key, value);
   }
-
-  /** Unverified bytes, for reading ahead. */
-  readonly readAsync: AsyncRead = (target, position) =>
-    new Promise((resolve, reject) => {
-      if (this.#descriptor === undefined) return reject(new Error("the store is closed"));
-      read(this.#descriptor, target, 0, target.length, position, (error, bytes) =>
-        error === null ? resolve(bytes) : reject(error),
-      );
-    });
 
   async close(): Promise<void> {
     if (this.#held !== undefined) release(this.#held);

@@ -21,8 +21,8 @@ import type { OperationLog } from "../buffer/operation-log.ts";
 import type { RowPosition } from "../buffer/sorted-operations.ts";
 import { CorruptionError } from "../corruption.ts";
 import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "../limits.ts";
+import type { MissingPages } from "../missing-page.ts";
 import { PageChecksums } from "../pages/checksums.ts";
-import { PageReadAhead } from "../pages/read-ahead.ts";
 import type { LmdbState } from "../pages/state.ts";
 import { returnToChecksums } from "../pages/stored-state.ts";
 import type { SliceTimer } from "../slice-timer.ts";
@@ -51,6 +51,7 @@ class LmdbBase implements BaseStore {
   #exclusive: Promise<void> = Promise.resolve();
   #isClosed = false;
   #hasDirectory = true;
+  #rowCountsBytes = 0;
 
   constructor(
     directory: string,
@@ -68,7 +69,13 @@ class LmdbBase implements BaseStore {
 
   #beginReading(environment: LmdbEnvironment): Reading {
     environment.onCorruption = (corruption) => this.onCorruption(corruption);
+    environment.rowCounts.resize(this.#rowCountsBytes);
     return { environment, views: 0 };
+  }
+
+  keepRowCounts(bytes: number): void {
+    this.#rowCountsBytes = bytes;
+    this.#environment.rowCounts.resize(bytes);
   }
 
   get #state(): LmdbState {
@@ -102,15 +109,13 @@ class LmdbBase implements BaseStore {
   }
 
   keyBefore(table: number, to: Uint8Array | undefined, keys: number): Uint8Array | undefined {
-    return this.#state.count(table, { from: undefined, to, isBackwards: true }, keys).next;
+    const range = { from: undefined, to, isBackwards: true };
+    // A range asks for this after its count, which must not be older than its first pair.
+    return this.#environment.slices.waitFor(() => this.#state.count(table, range, keys).next);
   }
 
-  async readAhead(table: number, keys: readonly Uint8Array[], following: number): Promise<void> {
-    if (this.#isClosed) return;
-    await new PageReadAhead(this.#environment.readAsync, this.#state.tree(table)).run(
-      keys,
-      following,
-    );
+  readCached(slice: () => void, missingMax: number): MissingPages | undefined {
+    return this.#environment.slices.run(slice, missingMax);
   }
 
   rows(table: number): number {

@@ -7,13 +7,14 @@
 // - The caller holds a read transaction, and passes a root page from it. LMDB neither changes nor
 //   reuses a page of that state until the transaction ends, and has written it to the file before.
 // - The descriptor is of the file that LMDB has opened.
-// - A cached page is used only while the page has the same version. Walks cache nothing.
+// - A cached page is used only while the page has the same version. Walks cache only branches.
 // - A page that fails a check throws a `CorruptionError`.
 
 import { fstatSync, readSync } from "node:fs";
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { BackendError } from "../backend.ts";
+import { PageMissing } from "../missing-page.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { PAGE_BYTES } from "./format.ts";
 import type { TreeShape } from "./meta.ts";
@@ -136,36 +137,82 @@ export class LeafReader {
   /** Visits the leaves with keys of the range, in its order; false if the visitor ended the walk. */
   walk({ root, depth }: TreeShape, range: KeyRange, visit: LeafVisitor): boolean {
     const { from, to, isBackwards = false, skipsLeaf } = range;
-    if (root === undefined) return true;
-    return this.#descend(root, depth, from, to, { isBackwards, skipsLeaf, visit });
+    if (root === undefined || (depth === 1 && skipsLeaf?.(root) === true)) return true;
+    const walk = { isBackwards, skipsLeaf, visit };
+    return this.#descend(this.borrow(root, depth), depth, from, to, walk);
   }
 
+  /** Gives `page` back. */
   #descend(
-    number: number,
+    page: TreePage,
     height: number,
     from: Uint8Array | undefined,
     to: Uint8Array | undefined,
     walk: Walk,
   ): boolean {
-    if (height === 1 && walk.skipsLeaf?.(number) === true) return true;
-    const page = this.#spare.pop() ?? new TreePage(this.#source);
     try {
-      page.load(number, height);
-      // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
-      const skipped = page.isLeaf ? 0 : 1;
-      const first = from === undefined ? 0 : page.search(from, skipped) - skipped;
-      const end = to === undefined ? page.count : page.search(to, skipped);
+      const { first, end } = nodesWithin(page, from, to);
       if (page.isLeaf) return first >= end || walk.visit(page, first, end);
       for (let step = first; step < end; step++) {
         const at = walk.isBackwards ? end - 1 - (step - first) : step;
+        if (height === 2 && walk.skipsLeaf?.(page.child(at)) === true) continue;
+        const child = this.borrowChild(page, at, height - 1, walk.isBackwards ? at : end);
         // Only the outer subtrees can have keys outside the bounds.
         const low = at === first ? from : undefined;
         const high = at === end - 1 ? to : undefined;
-        if (!this.#descend(page.child(at), height - 1, low, high, walk)) return false;
+        if (!this.#descend(child, height - 1, low, high, walk)) return false;
       }
       return true;
     } finally {
-      this.#spare.push(page);
+      this.giveBack(page);
     }
   }
+
+  /** A page that stays valid during other reads, until `giveBack`. */
+  borrow(number: number, height: number): TreePage {
+    const page = this.#spare.pop() ?? new TreePage(this.#source);
+    try {
+      const isCached = height > 1 && this.#cache.length > 0;
+      return isCached ? page.copy(this.page(number, height)) : page.load(number, height);
+    } catch (error) {
+      this.giveBack(page);
+      throw error;
+    }
+  }
+
+  /** Borrows the page below a branch's node. If that is a missing leaf, tries the nodes before `end` too. */
+  borrowChild(branch: TreePage, at: number, height: number, end: number): TreePage {
+    try {
+      return this.borrow(branch.child(at), height);
+    } catch (error) {
+      if (!(error instanceof PageMissing) || height > 1) throw error;
+      for (let next = at + 1; next < end && error.wantsMore; next++) {
+        if (!error.attempt(() => this.giveBack(this.borrow(branch.child(next), 1)))) break;
+      }
+      throw error;
+    }
+  }
+
+  giveBack(page: TreePage): void {
+    this.#spare.push(page);
+  }
+
+  /** Changes whenever the page is written. */
+  versionOf(page: number): number {
+    return this.#checksums.versionOf(page);
+  }
+}
+
+/** The nodes [first, end) of a page that have, or lead to, the keys with `from` <= key < `to`. */
+export function nodesWithin(
+  page: TreePage,
+  from: Uint8Array | undefined,
+  to: Uint8Array | undefined,
+): { readonly first: number; readonly end: number } {
+  // A branch's first key is meaningless, and each other one is a lower bound of its subtree.
+  const skipped = page.isLeaf ? 0 : 1;
+  return {
+    first: from === undefined ? 0 : page.search(from, skipped) - skipped,
+    end: to === undefined ? page.count : page.search(to, skipped),
+  };
 }

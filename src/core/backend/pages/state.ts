@@ -8,6 +8,7 @@ import { TABLES } from "../tables.ts";
 import { PAGE_BYTES } from "./format.ts";
 import type { KeyRange, LeafReader } from "./leaves.ts";
 import { type Meta, type Tree, treeOf } from "./meta.ts";
+import { RowCounts } from "./row-counts.ts";
 
 /** The pages that every store has: two metas and the list of tables. */
 const OWN_PAGES = 3;
@@ -23,6 +24,7 @@ export class LmdbState {
   readonly trees = new Map<string, Tree>();
   readonly #tables: readonly Tree[];
   readonly #pages: LeafReader;
+  readonly #counts: RowCounts;
   readonly #onCorruption: (corruption: CorruptionError) => void;
 
   /** `onCorruption` is called before a read throws. */
@@ -30,9 +32,11 @@ export class LmdbState {
     pages: LeafReader,
     meta: Meta,
     onCorruption: (corruption: CorruptionError) => void = () => {},
+    counts = new RowCounts(pages),
   ) {
     this.meta = meta;
     this.#pages = pages;
+    this.#counts = counts;
     this.#onCorruption = onCorruption;
     try {
       pages.walk(meta.main, ALL_KEYS, (leaf) => {
@@ -80,20 +84,11 @@ export class LmdbState {
 
   /** Counts the keys of a range, in its direction, and stops after `keysMax` or by the timer. */
   count(table: number, range: KeyRange, keysMax: number, timer?: SliceTimer): CountedPiece {
-    let count = 0;
-    let next: Uint8Array | undefined;
     try {
-      this.#pages.walk(this.tree(table), range, (leaf, first, end) => {
-        const left = timer?.isOver() ? 0 : keysMax - count;
-        count += Math.min(left, end - first);
-        if (left >= end - first) return true;
-        next = leaf.key(range.isBackwards ? end - 1 - left : first + left).slice();
-        return false;
-      });
+      return this.#counts.count(this.tree(table), range, keysMax, timer);
     } catch (error) {
       throw this.#failure(error, TABLES[table]);
     }
-    return { count, next };
   }
 
   tree(table: number): Tree {

@@ -109,6 +109,15 @@ export class TreePage {
     return this;
   }
 
+  /** Takes the contents of a page that is loaded. */
+  copy(other: TreePage): this {
+    this.bytes.set(other.bytes);
+    this.number = other.number;
+    this.isLeaf = other.isLeaf;
+    this.count = other.count;
+    return this;
+  }
+
   #checkHeight(height: number): void {
     if (height < 1 || height > DEPTH_MAX)
       this.#reject(`is in a tree of impossible depth ${height}`);

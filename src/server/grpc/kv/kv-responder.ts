@@ -39,9 +39,9 @@ import { HeaderWriter } from "../response-header.ts";
 import { refuse } from "../service.ts";
 import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
-import { type ColdDisk, ColdRanges } from "./cold-ranges.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
+import type { LongReads } from "./long-reads.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
 import { ResponsePages } from "./response-pages.ts";
 import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
@@ -67,7 +67,7 @@ export interface KvResponderDependencies {
   readonly replica: KvReplica;
   readonly slowRequests: SlowRequests;
   readonly slices: Slices;
-  readonly disk: ColdDisk;
+  readonly longReads: LongReads;
   readonly access: Access;
 }
 
@@ -76,20 +76,16 @@ export class KvResponder {
   readonly #replica: KvReplica;
   readonly #slow: SlowRequests;
   readonly #slices: Slices;
-  readonly #ranges: ColdRanges;
+  readonly #longReads: LongReads;
   readonly #access: Access;
   readonly #headers: HeaderWriter;
   #writer = new WireWriter(ANSWER_BUFFER_BYTES);
 
-  constructor({ replica, slowRequests, slices, access, disk }: KvResponderDependencies) {
+  constructor({ replica, slowRequests, slices, longReads, access }: KvResponderDependencies) {
     this.#replica = replica;
     this.#slow = slowRequests;
     this.#slices = slices;
-    this.#ranges = new ColdRanges({
-      slices,
-      clock: { monotonicMs: () => slowRequests.now() },
-      ...disk,
-    });
+    this.#longReads = longReads;
     this.#access = access;
     this.#headers = new HeaderWriter(replica.clusterId, replica.memberId);
   }
@@ -175,7 +171,11 @@ export class KvResponder {
         this.#finished("Range", call, times, request, requestBytes, result, length);
       },
     });
-    this.#ranges.run(work, call.peerAddress, () => {
+    this.#runLong(work, call);
+  }
+
+  #runLong(work: LongRange | ReadTxnWork, call: UnaryCall): void {
+    this.#longReads.run(work.step, call, () => {
       work.close();
       refuse(call, rpcErrors.requestTooManyRequests);
     });
@@ -217,9 +217,7 @@ export class KvResponder {
         this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
       },
     });
-    if (this.#slices.run(work.step, call.peerAddress)) return;
-    work.close();
-    refuse(call, rpcErrors.requestTooManyRequests);
+    this.#runLong(work, call);
   }
 
   /** Answers a proposal. */

@@ -12,6 +12,7 @@ import { Slices, TurnTimes } from "../../replica/index.ts";
 import { SlowRequests } from "../slow-requests.ts";
 import { openAccess } from "../testing/open-access.ts";
 import { KvService } from "./kv.ts";
+import { LongReads } from "./long-reads.ts";
 import { SpaceCheck } from "./space-check.ts";
 
 class FakeCall implements UnaryCall {
@@ -83,7 +84,7 @@ function putInFlight(): { call: FakeCall; waiter: ProposalWaiter } {
   const space = new SpaceCheck({ admits: () => true, wait: () => {} });
   const access = openAccess();
   const service = new KvService({
-    disk: { diskReads: () => 0, readAhead: async () => {} },
+    longReads: new LongReads({ readCached: (slice) => void slice() }, slices, setImmediate),
     replica,
     txnOperationsMax: () => 128,
     ...{ slowRequests, space, slices, access },

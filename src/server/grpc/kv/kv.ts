@@ -14,8 +14,8 @@ import type { Access } from "../auth/access.ts";
 import { DeleteCheck, type Until } from "../delete-check.ts";
 import { refuse, type UnaryMethods } from "../service.ts";
 import type { SlowRequests } from "../slow-requests.ts";
-import type { ColdDisk } from "./cold-ranges.ts";
 import { KvResponder, RangeWaiter, ReadTxnWaiter, WriteWaiter } from "./kv-responder.ts";
+import type { LongReads } from "./long-reads.ts";
 import type { QuotaCheck } from "./quota-check.ts";
 import type { SpaceCheck } from "./space-check.ts";
 import { checkDeleteRange, checkPut, checkRange, checkTxn } from "./validate.ts";
@@ -28,7 +28,7 @@ export interface KvOptions {
   readonly space: SpaceCheck;
   readonly quotas?: QuotaCheck;
   readonly slices: Slices;
-  readonly disk: ColdDisk;
+  readonly longReads: LongReads;
   readonly access: Access;
   /** Memory for the changes of one request; unlimited by default. */
   readonly entryBytesMax?: number;

@@ -3,9 +3,10 @@
 import type { RangeRequest } from "../../../api/gen/etcdserverpb.ts";
 import type { WireWriter } from "../../../base/wire-writer.ts";
 import { type ErrorResult, type RangeResult, SlicedRange } from "../../../core/apply/index.ts";
-import type { NextRead, RangeStore } from "../../../core/mvcc/index.ts";
+import type { RangeStore } from "../../../core/mvcc/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import { writePair, writePairs, writeRangeEnd } from "./kv-encoding.ts";
+import type { StoreReads } from "./long-reads.ts";
 import { PAGE_BYTES, type ResponsePages } from "./response-pages.ts";
 
 /** Keys visited in one slice: less than a millisecond. */
@@ -49,18 +50,10 @@ export class LongRange {
     this.#options.pages.discard();
   }
 
-  get pairsRead(): number {
-    return this.#run.pairsRead;
-  }
-
-  nextRead(keys: number): NextRead | undefined {
-    return this.#options.call.ended ? undefined : this.#run.nextRead(keys);
-  }
-
   /** Does one slice; true if the range is answered, or its caller has left. */
-  readonly step = (keys = ROWS_PER_PIECE): boolean => {
+  readonly step = (readStore: StoreReads): boolean => {
     const { call, pages } = this.#options;
-    if (!call.ended && this.#piece(keys)) return true;
+    if (!call.ended && this.#piece(readStore)) return true;
     // The call has failed because of its size.
     if (!call.ended) call.reserveResponseBytes(pages.turn() + this.#run.takeHeldBytes());
     if (!call.ended) return false;
@@ -69,9 +62,9 @@ export class LongRange {
     return true;
   };
 
-  #piece(keys: number): boolean {
+  #piece(readStore: StoreReads): boolean {
     if (this.#revision !== undefined && !this.#hasHeader) this.#writeHeader(this.#revision);
-    this.#run.step(keys);
+    readStore(() => this.#run.step(ROWS_PER_PIECE));
     const { result } = this.#run;
     if (result === undefined) return false;
     if (result.kind === "error") this.#options.refuse(result);

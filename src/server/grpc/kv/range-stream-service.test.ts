@@ -12,6 +12,7 @@ import { MvccStore } from "../../../core/mvcc/index.ts";
 import type { Metadata, StreamCall } from "../../h2/index.ts";
 import { Slices } from "../../replica/index.ts";
 import { openAccess } from "../testing/open-access.ts";
+import { LongReads } from "./long-reads.ts";
 import { RangeStreamService } from "./range-stream-service.ts";
 
 /** A client that accepts a given number of messages. */
@@ -89,7 +90,7 @@ function open(fill: (store: MvccStore) => void, requestBytesMax = 1000) {
       status: () => status,
       read: (waiter) => waiter.serve(),
     },
-    slices,
+    longReads: new LongReads({ readCached: (slice) => void slice() }, slices, setImmediate),
     times: { now: () => 0, rangeDone: () => {} },
     access: openAccess(),
     timers: {

@@ -10,13 +10,14 @@ import type { Cancel, Timers } from "../../../base/contracts/timers.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import { SMALL_RESPONSE_BYTES, type StreamCall, type StreamListener } from "../../h2/index.ts";
-import type { ReplicaHandle, Slices } from "../../replica/index.ts";
+import type { ReplicaHandle } from "../../replica/index.ts";
 import type { Access } from "../auth/access.ts";
 import { refusalStatus } from "../error-status.ts";
 import { HeaderWriter } from "../response-header.ts";
 import { type SingleRequest, singleRequest } from "../single-request.ts";
 import type { SlowRequests } from "../slow-requests.ts";
 import { writePairs, writeRangeEnd } from "./kv-encoding.ts";
+import type { LongReads, StoreReads } from "./long-reads.ts";
 import { type RangeChunk, RangeChunks } from "./range-chunks.ts";
 import { SortedChunks } from "./sorted-chunks.ts";
 import { checkRange } from "./validate.ts";
@@ -40,7 +41,7 @@ const NO_MEMORY: RpcError = {
 
 export interface RangeStreamOptions {
   readonly replica: Pick<ReplicaHandle, "clusterId" | "memberId" | "store" | "status" | "read">;
-  readonly slices: Slices;
+  readonly longReads: LongReads;
   readonly access: Access;
   readonly timers: Pick<Timers, "after">;
   /** Called with the time that it took to read each chunk. */
@@ -154,15 +155,15 @@ class RangeStream implements SingleRequest {
     if (this.#chunks === undefined) return;
     this.#stopWaiting?.();
     this.#beganMs = this.#options.times.now();
-    const isTaken = this.#options.slices.run(this.#step, this.#call.peerAddress);
-    if (!isTaken) this.#fail(rpcErrors.requestTooManyRequests);
+    const reject = (): void => this.#fail(rpcErrors.requestTooManyRequests);
+    this.#options.longReads.run(this.#step, this.#call, reject);
   }
 
-  readonly #step = (): boolean => {
+  readonly #step = (readStore: StoreReads): boolean => {
     const chunks = this.#chunks;
     if (this.#call.ended || chunks === undefined) return true;
     if (!this.#reserveChunk()) return this.#awaitMemory();
-    const chunk = chunks.step();
+    const chunk = readStore(() => chunks.step());
     if (chunks instanceof SortedChunks && !this.#reserveSorted(chunks)) return true;
     if (chunk === undefined) return false;
     const { times } = this.#options;

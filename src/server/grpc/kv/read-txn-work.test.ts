@@ -108,7 +108,7 @@ test("in pieces, with writes and a compaction between, it is answered as at once
     const call = new FakeCall();
     const work = begin(store, sample(), call);
     let steps = 0;
-    while (!work.step()) {
+    while (!work.step((reads) => reads())) {
       put(store, steps++, valueBytes);
       if (steps === 2) {
         store.compact(store.currentRevision);
@@ -125,9 +125,9 @@ test("when the client has left, what was held for it is given free", async () =>
   const store = filled(3000, 10, backend);
   const call = new FakeCall();
   const work = begin(store, sample(), call);
-  work.step();
+  work.step((reads) => reads());
   call.ended = true;
-  expect(work.step()).toBe(true);
+  expect(work.step((reads) => reads())).toBe(true);
   expect(call.answer).toBeUndefined();
   put(store, 0, 10);
   store.compact(store.currentRevision);

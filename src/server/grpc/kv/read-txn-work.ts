@@ -10,6 +10,7 @@ import type { UnaryCall } from "../../h2/index.ts";
 import { writeInnerHeader } from "../response-header.ts";
 import { framedResponse, writeSucceeded } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
+import type { StoreReads } from "./long-reads.ts";
 import { PAGE_BYTES, ResponsePages } from "./response-pages.ts";
 
 /** Most ranges of a transaction are short. */
@@ -36,6 +37,8 @@ export class ReadTxnWork {
   readonly #snapshot: ReadSnapshot;
   readonly #steps: Steps<void>;
   readonly #ranges: LongRange[] = [];
+  /** Of the current slice. */
+  #readStore: StoreReads = (reads) => reads();
 
   constructor(options: ReadTxnOptions) {
     this.#options = options;
@@ -51,8 +54,9 @@ export class ReadTxnWork {
   }
 
   /** Does one slice; true if the transaction is answered or its caller has left. */
-  readonly step = (): boolean => {
+  readonly step = (readStore: StoreReads): boolean => {
     const { call } = this.#options;
+    this.#readStore = readStore;
     if (call.ended) {
       this.close();
       call.release();
@@ -106,7 +110,7 @@ export class ReadTxnWork {
       respond: () => void call.reserveResponseBytes(pages.writer.length),
     });
     this.#ranges.push(range);
-    for (let isDone = false; !isDone; yield) isDone = range.step();
+    for (let isDone = false; !isDone; yield) isDone = range.step(this.#readStore);
     return pages.parts;
   }
 }
