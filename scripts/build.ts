@@ -122,6 +122,22 @@ const requiredHttp: Plugin = {
   },
 };
 
+/** Loading these parts of Node takes a quarter of the time of `ctl get`, which uses none of them. */
+const lazyBuiltins: Plugin = {
+  name: "lazy builtins",
+  setup: (hooks) => {
+    const filter = /^node:(?:child_process|crypto|dns\/promises|tls|worker_threads|zlib)$/;
+    hooks.onResolve({ filter }, ({ path, kind }) =>
+      kind === "import-statement" ? { path, namespace: "lazy" } : { path, external: true },
+    );
+    hooks.onLoad({ filter: /.*/, namespace: "lazy" }, ({ path }) => {
+      const getter = (name: string): string => `get ${name}() { return require("${path}").${name} }`;
+      const names = Object.keys(process.getBuiltinModule(path) as object);
+      return { contents: `module.exports = { ${names.map(getter).join(", ")} }` };
+    });
+  },
+};
+
 /**
  * Each start reads the words and flags of all commands, and only one of them runs. So a command's file
  * is bundled twice: without `run` and what only that imports, and whole, to be loaded when it runs.
@@ -169,6 +185,7 @@ async function buildMain(): Promise<Metafile> {
       elsewhere(/\/fitted-table\.ts$/, "./fitted-table.js"),
       elsewhere(/\/platform\/age\.ts$/, "./age.js"),
       elsewhere(/\/platform\/s3\.ts$/, "./s3.js"),
+      lazyBuiltins,
       lazyCommands,
     ],
   });

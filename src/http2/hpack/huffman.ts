@@ -17,18 +17,17 @@ export const huffmanCodeBits: readonly number[] = [
   24, 24, 26, 23, 26, 27, 26, 26, 27, 27, 27, 27, 27, 28, 27, 27, 27, 27, 27, 26, 30,
 ];
 export const HUFFMAN_END_OF_STRING = 256;
+const CODE_BITS_MAX = 30;
 
 /** The code words, rebuilt from their lengths: shortest first, then in symbol order. */
 export function huffmanCodes(): number[] {
-  const codes = new Array<number>(huffmanCodeBits.length).fill(0);
-  let code = 0;
-  for (let bits = 1; bits <= 30; bits++) {
-    for (let symbol = 0; symbol < codes.length; symbol++) {
-      if (huffmanCodeBits[symbol] === bits) codes[symbol] = code++;
-    }
-    code *= 2;
+  // By length, the next free word. The first of a length follows the last of the length before.
+  const next = new Array<number>(CODE_BITS_MAX + 2).fill(0);
+  for (const bits of huffmanCodeBits) next[bits + 1] = (next[bits + 1] ?? 0) + 1;
+  for (let bits = 1; bits <= CODE_BITS_MAX; bits++) {
+    next[bits] = 2 * ((next[bits - 1] ?? 0) + (next[bits] ?? 0));
   }
-  return codes;
+  return huffmanCodeBits.map((bits) => (next[bits] as number)++);
 }
 
 /** Prefixes of code words, which are the states of decoding; the first is the empty one. */
@@ -69,7 +68,15 @@ function stepOf(tree: Int16Array, from: number, half: number): number {
 }
 
 const tree = codeTree();
-const steps = Int32Array.from({ length: 16 * STATES }, (_, at) => stepOf(tree, at >>> 4, at & 15));
+/** By state and half octet; 0 until it is needed. Computing all would delay each command by 3 ms. */
+const steps = new Int32Array(16 * STATES);
+
+function step(state: number, half: number): number {
+  const at = (state << 4) | half;
+  steps[at] ||= stepOf(tree, state, half);
+  return steps[at] as number;
+}
+
 /** Whether a text may end in a state: after a complete symbol, or up to seven one bits. */
 const isEnd = new Uint8Array(STATES);
 for (let state = 0, ones = 0; ones < 8; ones++) {
@@ -92,11 +99,11 @@ export function huffmanDecode(
   let state = 0;
   for (let position = start; position < end; position++) {
     const octet = bytes[position] as number;
-    const first = steps[(state << 4) | (octet >>> 4)] as number;
+    const first = step(state, octet >>> 4);
     if (first === INVALID) return -1;
     target[written] = first >>> 9;
     written += (first >>> 8) & 1;
-    const second = steps[((first & 0xff) << 4) | (octet & 15)] as number;
+    const second = step(first & 0xff, octet & 15);
     if (second === INVALID) return -1;
     target[written] = second >>> 9;
     written += (second >>> 8) & 1;
