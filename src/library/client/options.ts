@@ -131,10 +131,8 @@ export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unkn
   const { rules, effects, number } = call;
   // As a revision, 0 is the current one.
   const isDefault = options === 0 && "revision" in rules;
-  if (
-    typeof options === "bigint" ||
-    (number !== undefined && !isDefault && isQuantity(options, all))
-  ) {
+  const isIgnored = isIndex(all) || isDefault;
+  if (typeof options === "bigint" || (number !== undefined && !isIgnored && isQuantity(options))) {
     const example = number === undefined ? "" : `, such as ${number}`;
     throw new TypeError(`the options must be an object${example}, not ${describe(options)}`);
   }
@@ -154,12 +152,25 @@ export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unkn
   );
 }
 
-/** Whether a value in place of the options may be a revision, a TTL, a lease ID or a limit. */
-function isQuantity(value: unknown, all: ArrayLike<unknown>): boolean {
+/** What `Array.from` would pass next. It makes all its calls before any microtask runs. */
+let nextIndex = 0;
+
+/** Whether these are the arguments of a callback of `map` or `Array.from`. */
+function isIndex(all: ArrayLike<unknown>): boolean {
   const [element, index, array] = Array.from(all).slice(-3);
-  if (Array.isArray(array) && typeof index === "number" && Object.is(array[index], element)) {
-    return false;
+  if (Array.isArray(array)) return typeof index === "number" && Object.is(array[index], element);
+  if (all.length !== 2 || (index !== 0 && index !== nextIndex)) return false;
+  nextIndex = index + 1;
+  if (index === 0) {
+    queueMicrotask(() => {
+      nextIndex = 0;
+    });
   }
+  return true;
+}
+
+/** Whether a value in place of the options may be a revision, a TTL, a lease ID or a limit. */
+function isQuantity(value: unknown): boolean {
   const isText =
     typeof value === "string" && /^(?:\d+\w{0,2}|[\da-f]{15,16}|[ep]x|[nx]x)$/i.test(value);
   return typeof value === "number" || isText || types.isDate(value);

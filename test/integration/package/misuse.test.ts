@@ -222,7 +222,9 @@ test("methods work as callbacks of map, and with options that they share", async
   const entries = await Promise.all(keys.map(js(etcd.get.bind(etcd))));
   expect(entries).toMatchObject(keys.map((text) => ({ text })));
   expect(await etcd.count(shared, shared)).toBe(2);
+  expect(await Promise.all(Array.from(keys, js(etcd.get.bind(etcd))))).toEqual(entries);
   expect(await etcd.get(js(keys[0]), js(0))).toEqual(entries[0]);
+  await expect(etcd.get(js(keys[0]), js(1))).rejects.toThrow(TypeError);
   expect(await Promise.all(keys.map(js(etcd.delete.bind(etcd))))).toEqual([true, true]);
 });
 
