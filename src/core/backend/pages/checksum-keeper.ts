@@ -45,6 +45,8 @@ export class ChecksumKeeper {
   /** Undefined while the store is a copy that a crash would discard, and once it is replaced. */
   #saved: { readonly directory: string; readonly writer: ChecksumWriter } | undefined;
   #verifiedKeys: VerifiedKeys | undefined;
+  /** Holds the bytes of `#verifiedKeys`: copying a page costs less than allocating two keys. */
+  readonly #verifiedLeaf: TreePage;
   /** By page, for `#withoutCommon`; all 0 outside of it. */
   #marks = new Uint8Array(0);
   #isSaving = false;
@@ -57,6 +59,7 @@ export class ChecksumKeeper {
     this.#old = new LeafReader(this.#verified, checksums, CACHED_PAGES_OF_WRITER);
     this.#new = new LeafReader(file, checksums, 0);
     this.#newPage = new TreePage(livePages(file));
+    this.#verifiedLeaf = new TreePage(livePages(file));
     this.#scrub = new PageScrub(file, checksums);
     this.#state = new LmdbState(this.#old, metaOfState(checksums.state));
   }
@@ -93,7 +96,8 @@ export class ChecksumKeeper {
       const tree = this.#state.tree(table);
       const leaf = this.#old.leafOf(tree, key);
       if (leaf === undefined) return;
-      const [first, last] = [leaf.key(0).slice(), leaf.key(leaf.count - 1).slice()];
+      const kept = this.#verifiedLeaf.copy(leaf);
+      const [first, last] = [kept.key(0), kept.key(kept.count - 1)];
       const isLast = compare(key, last) > 0 && leaf.number === this.#lastLeaf(tree);
       this.#verifiedKeys = { table, first, last: isLast ? undefined : last };
     } catch (error) {

@@ -62,9 +62,14 @@ function checkOperation(operation: RequestOp, operationsMax: number): RpcError |
 }
 
 function checkTxnKeys(request: TxnRequest): RpcError | undefined {
-  const distinct =
-    writesOf(request.success) !== undefined && writesOf(request.failure) !== undefined;
-  return distinct ? undefined : rpcErrors.duplicateKey;
+  const areDistinct = hasDistinctWrites(request.success) && hasDistinctWrites(request.failure);
+  return areDistinct ? undefined : rpcErrors.duplicateKey;
+}
+
+function hasDistinctWrites(operations: readonly RequestOp[]): boolean {
+  // Each write of Kubernetes is a transaction with one operation, which has nothing to conflict with.
+  const isSingle = operations.length <= 1 && operations[0]?.requestTxn === undefined;
+  return isSingle || writesOf(operations) !== undefined;
 }
 
 /** Keys that a list of operations may put, and ranges that it may delete. */
