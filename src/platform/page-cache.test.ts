@@ -38,7 +38,7 @@ test("evicted bytes are missing until they are fetched", async ({ skip }) => {
   const positions = Array.from({ length: 16 }, (_, at) => (16 - at) * 3 * WINDOW_BYTES);
   expect(positions.filter((position) => read(position).length === 0).length).toBeGreaterThan(0);
   const last = FILE_BYTES - 8192;
-  await cache.fetch(last - 2 * WINDOW_BYTES, 2 * WINDOW_BYTES + 8192);
+  await cache.prefetch(last - 2 * WINDOW_BYTES, 2 * WINDOW_BYTES + 8192);
   expect(bytes.subarray(last).equals(read(last))).toBe(true);
   expect(cache.read(FILE_BYTES, 4096)).toBe(0);
 });
@@ -55,7 +55,7 @@ test("the estimate takes bytes as missing for a while after a slow read, unless 
   time.stepMs = SLOW_READ_MS;
   expect(cache.read(0, 4096)).toBe(4096);
   time.stepMs = 0;
-  await cache.fetch(8192, 4096);
+  await cache.prefetch(8192, 4096);
   expect([cache.read(4096, 4096), cache.read(8192, 4096)]).toEqual([0, 4096]);
   time.nowMs += MISSING_TIME_FACTOR * SLOW_READ_MS;
   expect(cache.read(4096, 4096)).toBe(4096);

@@ -6,6 +6,7 @@
 
 import { readSync, readv } from "node:fs";
 import type { Clock } from "../base/contracts/clock.ts";
+import type { PageCache } from "../base/contracts/page-cache.ts";
 import { foreignFunctions } from "./c-library.ts";
 
 const RWF_NOWAIT = 8;
@@ -18,16 +19,6 @@ export const MISSING_TIME_FACTOR = 10;
 export const MISSING_MS_MAX = 1000;
 /** The number of fetched positions that are taken to be cached meanwhile. */
 const FETCHED_MAX = 4096;
-
-/** The kernel's cache of one file. */
-export interface PageCache {
-  /** Holds the result of the last `read`. */
-  readonly window: Uint8Array;
-  /** Reads into `window`. Returns fewer bytes than `length` if the next ones are missing or unreadable. */
-  read(position: number, length: number): number;
-  /** Has other threads bring these bytes into the cache. Never rejects. */
-  fetch(position: number, length: number): Promise<void>;
-}
 
 /** The target of every fetch; nothing reads it. */
 let discarded: Uint8Array | undefined;
@@ -63,7 +54,7 @@ export function exactPageCache(descriptor: number): PageCache | undefined {
         vector[1] = BigInt(Math.min(length, window.length));
         return Math.max(preadv2(descriptor, vector, 1, BigInt(position), RWF_NOWAIT), 0);
       },
-      fetch: (position, length) => fetchBytes(descriptor, position, length),
+      prefetch: (position, length) => fetchBytes(descriptor, position, length),
     };
     // A byte that was just read is cached, so only a missing feature can fail this.
     readSync(descriptor, window, 0, 1, 0);
@@ -96,7 +87,7 @@ export function estimatedPageCache(
         if (tookMs >= SLOW_READ_MS) missingUntilMs = beganMs + tookMs + missingMs;
       }
     },
-    fetch: async (position, length) => {
+    prefetch: async (position, length) => {
       await fetchBytes(descriptor, position, length);
       if (fetched.size >= FETCHED_MAX) fetched.clear();
       for (let at = 0; at < length; at += WINDOW_BYTES) fetched.add(position + at);

@@ -4,7 +4,7 @@
 
 import fs from "node:fs";
 import { join } from "node:path";
-import { expect, onTestFinished, test, vi } from "vitest";
+import { expect, onTestFinished, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import {
@@ -12,49 +12,50 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "../../api/gen/etcdserverpb.ts";
-import type { PageCache } from "../../platform/page-cache.ts";
+import type { PageCache } from "../../base/contracts/page-cache.ts";
 import { CorruptionError, MISSING_PAGES_MAX, openLmdbBackend } from "../backend/index.ts";
 import { MvccStore } from "../mvcc/index.ts";
 import { executeRange, SlicedRange } from "./index.ts";
 
 const PAGE = 4096;
 const KEYS = 1200;
+/** The edges of a range, and the pages above five changed keys. */
+const COUNTED_PAGES_MAX = 40;
 const EVERYTHING = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
 
-const kernel = vi.hoisted(() => ({
-  evicted: new Set<number>(),
-  reads: 0,
-  fetched: [] as number[],
-}));
+class SimulatedKernel {
+  readonly evicted = new Set<number>();
+  readonly fetched: number[] = [];
+  reads = 0;
+  pagesRead = 0;
 
-vi.mock("../../platform/page-cache.ts", () => ({
-  pageCacheOf: (descriptor: number): PageCache => {
+  readonly openPageCache = (descriptor: number): PageCache => {
     const window = new Uint8Array(8 * PAGE);
     return {
       window,
       read: (position, length) => {
-        kernel.reads++;
+        this.reads++;
         let cached = 0;
         const wanted = Math.min(length, window.length);
-        while (cached < wanted && !kernel.evicted.has((position + cached) / PAGE)) cached += PAGE;
+        while (cached < wanted && !this.evicted.has((position + cached) / PAGE)) cached += PAGE;
+        this.pagesRead += cached / PAGE;
         return fs.readSync(descriptor, window.fill(0xee), 0, cached, position);
       },
-      fetch: async (position, length) => {
-        kernel.fetched.push(position / PAGE);
-        for (let at = position; at < position + length; at += PAGE)
-          kernel.evicted.delete(at / PAGE);
+      prefetch: async (position, length) => {
+        this.fetched.push(position / PAGE);
+        for (let at = position; at < position + length; at += PAGE) this.evicted.delete(at / PAGE);
       },
     };
-  },
-}));
+  };
+}
 
 const keyOf = (number: number): Buffer => Buffer.from(String(number).padStart(200, "0"));
 
 async function opened() {
   const directory = tempDir();
-  const backend = await openLmdbBackend(directory);
+  const kernel = new SimulatedKernel();
+  const backend = await openLmdbBackend(directory, { openPageCache: kernel.openPageCache });
   onTestFinished(() => backend.close());
-  kernel.evicted.clear();
   const store = new MvccStore(backend);
   const flush = (): Promise<unknown> => {
     backend.wantIndex();
@@ -85,7 +86,7 @@ async function opened() {
     while (range.result === undefined) {
       const missing = backend.readCached(() => range.step(100), MISSING_PAGES_MAX);
       if (missing !== undefined) waits++;
-      await missing?.fetch();
+      await missing?.prefetch();
       between();
     }
     if (range.result.kind === "error") throw new Error(range.result.error);
@@ -101,7 +102,7 @@ async function opened() {
     const { kvs, count, more } = result;
     return { count, more, pairs: kvs.map((kv) => textOf(kv.bytes)) };
   };
-  return { directory, backend, store, flush, change, evict, sliced, whole };
+  return { kernel, directory, backend, store, flush, change, evict, sliced, whole };
 }
 
 const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");
@@ -109,7 +110,7 @@ const textOf = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin
 test.each([3, 30, 100])(
   "each range is the same with %i % of the pages missing",
   async (percent) => {
-    const { store, flush, change, evict, sliced, whole } = await opened();
+    const { kernel, store, flush, change, evict, sliced, whole } = await opened();
     const random = new SeededRandom(percent);
     for (let round = 0; round < 4; round++) change(random, KEYS);
     await flush();
@@ -138,14 +139,13 @@ test.each([3, 30, 100])(
 );
 
 test("only missing pages are fetched, several at a time, and a cached list waits for none", async () => {
-  const { flush, change, evict, sliced } = await opened();
+  const { kernel, flush, change, evict, sliced } = await opened();
   const random = new SeededRandom(1);
   change(random, 3 * KEYS);
   await flush();
   const request = RangeRequest.create(EVERYTHING);
   evict(() => random.intBelow(2) === 0);
   const evicted = new Set(kernel.evicted);
-  kernel.fetched = [];
   const { waits } = await sliced(request);
   expect(kernel.fetched.filter((page) => !evicted.has(page))).toEqual([]);
   expect(new Set(kernel.fetched).size).toBe(kernel.fetched.length);
@@ -154,7 +154,7 @@ test("only missing pages are fetched, several at a time, and a cached list waits
 });
 
 test("adjacent pages are read in one call, and each is verified", async () => {
-  const { directory, backend, store, flush, sliced } = await opened();
+  const { kernel, directory, backend, store, flush, sliced } = await opened();
   const txn = store.write();
   for (let at = 0; at < KEYS; at++) txn.put(keyOf(at), Buffer.alloc(500, "v"), 0n);
   txn.put(keyOf(KEYS), Buffer.from("the last value"), 0n);
@@ -174,7 +174,7 @@ test("adjacent pages are read in one call, and each is verified", async () => {
 });
 
 test("a count reads only the pages that have changed, and stays right while pages are reused", async () => {
-  const { backend, store, flush, change, sliced, whole } = await opened();
+  const { kernel, backend, flush, change, sliced, whole } = await opened();
   backend.keepRowCounts(64 * 1024);
   const random = new SeededRandom(2);
   change(random, 3 * KEYS);
@@ -184,15 +184,15 @@ test("a count reads only the pages that have changed, and stays right while page
       key: keyOf(random.intBelow(100)),
       rangeEnd: keyOf(KEYS - random.intBelow(100)),
     };
-    kernel.reads = 0;
+    kernel.pagesRead = 0;
     const { response } = await sliced(RangeRequest.create({ ...range, countOnly: true }));
     expect(response.count).toBe(whole(RangeRequest.create(range)).pairs.length);
-    if (round > 0) expect(kernel.reads).toBeLessThan(40);
+    if (round === 0) expect(kernel.pagesRead).toBeGreaterThan(COUNTED_PAGES_MAX);
+    else expect(kernel.pagesRead).toBeLessThan(COUNTED_PAGES_MAX);
     if (round % 8 === 7)
       await backend
         .defragment()
         .then(() => whole(RangeRequest.create({ ...EVERYTHING, limit: 1 })));
     change(random, 5);
   }
-  expect(store.currentRevision).toBeGreaterThan(20);
 });

@@ -27,5 +27,5 @@ export interface MissingPages {
   /** Whether `PageMissing` ended the slice, which has therefore made no progress. */
   readonly wasInterrupted: boolean;
   /** Reads them into the kernel's cache, off the main thread. Never rejects: the next slice meets the error. */
-  fetch(): Promise<unknown>;
+  prefetch(): Promise<unknown>;
 }

@@ -101,6 +101,8 @@ export class LmdbEnvironment {
   readonly rowCounts: RowCounts;
   /** Called before a read throws. */
   onCorruption: (corruption: CorruptionError) => void = () => {};
+  /** Called before the first slice. */
+  openPageCache = pageCacheOf;
   readonly #root: Root;
   readonly #path: string;
   /** Undefined after `close`: the number may belong to another file then. */
@@ -142,7 +144,7 @@ export class LmdbEnvironment {
     this.#root = root;
     this.#descriptor = descriptor;
     const file = descriptorBytes(descriptor, this.#path);
-    this.slices = new SliceReads(file, () => pageCacheOf(descriptor));
+    this.slices = new SliceReads(file, () => this.openPageCache(descriptor));
     this.#file = whileOpen(this.slices.file, () => this.#descriptor !== undefined);
     try {
       // Must come before anything else is opened, since opening creates what is missing.

@@ -45,6 +45,7 @@ class LmdbBase implements BaseStore {
   readonly #directory: string;
   readonly #spareBytes: number;
   readonly #partBytes: number | undefined;
+  readonly #openPageCache: BackendOptions["openPageCache"];
   readonly #writer: WriterLink;
   #reading: Reading;
   /** Settles when the current exclusive operation is done. */
@@ -60,6 +61,7 @@ class LmdbBase implements BaseStore {
     options: BackendOptions,
   ) {
     this.#directory = directory;
+    this.#openPageCache = options.openPageCache;
     this.#reading = this.#beginReading(environment);
     this.#writer = writer;
     writer.onCorruption = (corruption) => this.onCorruption(corruption);
@@ -69,6 +71,7 @@ class LmdbBase implements BaseStore {
 
   #beginReading(environment: LmdbEnvironment): Reading {
     environment.onCorruption = (corruption) => this.onCorruption(corruption);
+    if (this.#openPageCache !== undefined) environment.openPageCache = this.#openPageCache;
     environment.rowCounts.resize(this.#rowCountsBytes);
     return { environment, views: 0 };
   }

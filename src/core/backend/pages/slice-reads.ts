@@ -12,8 +12,8 @@
 // call reads in addition is kept only until the slice ends, since a commit may reuse those pages afterwards.
 // Nothing is verified here: the caller verifies each page that it takes.
 
+import type { PageCache } from "../../../base/contracts/page-cache.ts";
 import { invariant } from "../../../base/invariant.ts";
-import type { PageCache } from "../../../platform/page-cache.ts";
 import { type MissingPages, PageMissing } from "../missing-page.ts";
 import type { StoreBytes } from "./tree-page.ts";
 
@@ -76,8 +76,9 @@ export class SliceReads {
     try {
       const wasInterrupted = missing.attempt(slice);
       if (extents.length === 0) return undefined;
-      const fetch = () => Promise.all(extents.map((one) => cache.fetch(one.position, one.length)));
-      return { wasInterrupted, fetch };
+      const prefetch = () =>
+        Promise.all(extents.map((one) => cache.prefetch(one.position, one.length)));
+      return { wasInterrupted, prefetch };
     } finally {
       missing.mayWait = true;
       this.#start = 0;

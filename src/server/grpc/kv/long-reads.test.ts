@@ -11,7 +11,7 @@ import { Slices } from "../../replica/index.ts";
 import { LongReads } from "./long-reads.ts";
 
 /** A member on which every slice ends at a missing page. */
-function member({ wasInterrupted = false, fetch = (): Promise<unknown> => nextIteration() } = {}) {
+function member({ wasInterrupted = false, disk = (): Promise<unknown> => nextIteration() } = {}) {
   const seen = { missingMax: [] as number[], fetches: 0, fetching: 0, fetchingMax: 0 };
   const reads = new LongReads(
     {
@@ -20,10 +20,10 @@ function member({ wasInterrupted = false, fetch = (): Promise<unknown> => nextIt
         if (!wasInterrupted) slice();
         return {
           wasInterrupted,
-          fetch: async () => {
+          prefetch: async () => {
             seen.fetches++;
             seen.fetchingMax = Math.max(seen.fetchingMax, ++seen.fetching);
-            await fetch();
+            await disk();
             seen.fetching--;
           },
         };
@@ -81,7 +81,7 @@ test("nothing is fetched for a caller that has left", async () => {
 });
 
 test("at a disk that hangs, waiting reads are limited, but another client's first is accepted", async () => {
-  const { list } = member({ fetch: () => new Promise(() => {}) });
+  const { list } = member({ disk: () => new Promise(() => {}) });
   for (let read = 0; read <= DISK_WAITS_MAX; read++) void list(2);
   expect(await list(2)).toBe("rejected");
   const other = list(2, { peerAddress: "b", ended: false });

@@ -78,7 +78,7 @@ export class LongReads {
     const waiting = this.#waiting;
     if (waiting.length >= DISK_WAITS_MAX && waiting.lengthOf(call.peerAddress) > 0) return false;
     waiting.push(call.peerAddress, async () => {
-      if (!call.ended) await missing.fetch();
+      if (!call.ended) await missing.prefetch();
       // An exception in the slice must not become a rejection that the queue ignores.
       this.#later(resume);
     });
@@ -87,8 +87,8 @@ export class LongReads {
   }
 
   readonly #fetchNext = (): void => {
-    const fetch = this.#waiting.shift();
-    this.#isFetching = fetch !== undefined;
-    void fetch?.().then(this.#fetchNext, this.#fetchNext);
+    const next = this.#waiting.shift();
+    this.#isFetching = next !== undefined;
+    void next?.().then(this.#fetchNext, this.#fetchNext);
   };
 }
