@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // The tables of docs/fault-comparison.md. Each pair has the subject first, then the reference.
 
-import { type Cells, replacePart, rowsOf, table } from "../pages.ts";
+import { type Cells, partOf, replacePart, rowsOf, table } from "../pages.ts";
 import type { Unmeasured } from "./fault.ts";
 
 /** What a group of clients saw; test/interop/go/load/observe.go measures it. */
@@ -38,9 +38,12 @@ type Group = "healthy" | "all";
 
 /** By how much the subject may exceed the reference. An election timeout is 1 to 2 s, at random. */
 const TOLERANCE = { gapMillis: 500, gapMillisWithElections: 1000, failedPercent: 10, elections: 1 };
+/** A p99 above this multiple of the reference's is marked, also within the tolerance. */
+const P99_FACTOR_MAX = 2;
 const REASON_CHARACTERS_MAX = 160;
 const GROUPS: readonly Group[] = ["healthy", "all"];
 const NO_CAUSE = "Not measured yet.";
+const OTHER_ROWS = "all that are not named below";
 const HEAD = [
   "fault",
   "write gap, s",
@@ -51,6 +54,63 @@ const HEAD = [
   "leases lost",
   "elections",
 ];
+const P99_COLUMN = HEAD.indexOf("p99, ms");
+const LEASES_COLUMN = HEAD.indexOf("leases lost");
+
+/** The values of the subject and the reference in a cell. */
+function valuesOf(cell = ""): [number, number] {
+  const [, subject, reference] = /([\d.]+) \/ ([\d.]+)/.exec(cell) ?? [];
+  return [Number(subject), Number(reference)];
+}
+
+function hasHighP99(cells: Cells): boolean {
+  const [subject, reference] = valuesOf(cells[P99_COLUMN]);
+  return subject > P99_FACTOR_MAX * reference;
+}
+
+function isBeyondTolerance(cells: Cells): boolean {
+  return cells.some((cell) => cell.startsWith("**"));
+}
+
+/** Marks are derived from the cells, so that the rows of earlier runs get them too. */
+function markP99(cells: Cells): Cells {
+  const [plain = ""] = (cells[P99_COLUMN] ?? "").split(" (");
+  const [subject, reference] = valuesOf(plain);
+  const mark = hasHighP99(cells) ? ` (**${(subject / reference).toFixed(1)}×**)` : "";
+  return cells.with(P99_COLUMN, plain + mark);
+}
+
+function summaryOf(groups: readonly (readonly Cells[])[]): string {
+  const count = (text: string, holds: (cells: Cells) => boolean) => [
+    text,
+    ...groups.map((rows) => `${rows.filter(holds).length} of ${rows.length}`),
+  ];
+  const loses = (server: 0 | 1) => (cells: Cells) => valuesOf(cells[LEASES_COLUMN])[server] > 0;
+  const worse = new Set(groups.flat().flatMap((row) => (isBeyondTolerance(row) ? [row[0]] : [])));
+  const counts = table(
+    ["rows in which", "clients of healthy members", "clients with all endpoints"],
+    [
+      count("etcdx is worse than etcd by more than the tolerance", isBeyondTolerance),
+      count("etcdx has more than twice etcd's p99", hasHighP99),
+      count("etcdx loses leases", loses(0)),
+      count("etcd loses leases", loses(1)),
+    ],
+  );
+  const names = [...worse].map((name) => `\`${name}\``).join(", ");
+  return `${counts}\n\nBeyond the tolerance: ${names || "no row"}.`;
+}
+
+/** Which rows each run has measured. Rows that are not named come from the last complete run. */
+function mergeRuns(old: string, names: readonly string[], isComplete: boolean, run: string) {
+  const runs = new Map<string, string[]>();
+  for (const [earlier = "", rows = ""] of isComplete ? [] : rowsOf(old)) {
+    const kept = rows.split(", ").filter((name) => !names.includes(name));
+    runs.set(earlier, kept);
+  }
+  runs.set(run, isComplete ? [OTHER_ROWS] : [...(runs.get(run) ?? []), ...names]);
+  const rows = [...runs].flatMap(([text, own]) => (own.length > 0 ? [[text, own.join(", ")]] : []));
+  return table(["versions and machine", "rows"], rows, "---");
+}
 
 function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
   const measured = outcomes.filter((outcome) => outcome.kind === "measured");
@@ -88,7 +148,7 @@ function loadOf(outcomes: readonly Outcome[]): string {
 }
 
 export function formatResults(results: readonly CaseResult[]): string {
-  const rows = (group: Group) => results.map((result) => cellsOf(result, group));
+  const rows = (group: Group) => results.map((result) => markP99(cellsOf(result, group)));
   return [
     "Clients of healthy members:",
     table(HEAD, rows("healthy")),
@@ -117,27 +177,21 @@ export function mergeResults(
     const rows = [...fresh, ...rowsOf(old)];
     return order.flatMap((name) => rows.filter(([first]) => first === name).slice(0, 1));
   };
-  const causes: Cells[] = [];
   let text = page;
-  for (const group of GROUPS) {
-    text = replacePart(text, group, (old) => {
-      const rows = merged(
-        old,
-        results.map((result) => cellsOf(result, group)),
-      );
-      const worse = rows.filter((cells) => cells.some((cell) => cell.startsWith("**")));
-      causes.push(...worse.map(([name = ""]) => [name, NO_CAUSE]));
-      return table(HEAD, rows);
-    });
-  }
+  const groups = GROUPS.map((group) => {
+    const fresh = results.map((result) => cellsOf(result, group));
+    const rows = merged(partOf(page, group), fresh).map(markP99);
+    text = replacePart(text, group, () => table(HEAD, rows));
+    return rows;
+  });
+  text = replacePart(text, "summary", () => summaryOf(groups));
   text = replacePart(text, "causes", (old) => {
     const written = rowsOf(old).filter(([, cause]) => cause !== NO_CAUSE);
-    return table(["fault", "cause"], merged("", [...written, ...causes]), "---");
+    const worse = groups.flat().filter(isBeyondTolerance);
+    const missing = worse.map(([name = ""]) => [name, NO_CAUSE]);
+    return table(["fault", "cause"], merged("", [...written, ...missing]), "---");
   });
-  const evidence = results.map(({ name, outcomes }) => {
-    return [name, ...outcomes.map(evidenceOf), `${run}; ${loadOf(outcomes)}`];
-  });
-  return replacePart(text, "evidence", (old) =>
-    table(["fault", "etcdx", "etcd", "run"], merged(old, evidence), "---"),
-  );
+  const names = results.map(({ name }) => name);
+  const isComplete = names.length === order.length;
+  return replacePart(text, "runs", (old) => mergeRuns(old, names, isComplete, run));
 }

@@ -1,16 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { CASES } from "../../../bench/faults/cases.ts";
 import { repeatUnsettled } from "../../../bench/faults/repeat.ts";
 import { formatResults, mergeResults, type Outcome } from "../../../bench/faults/report.ts";
+import { partOf, readPage, rowsOf } from "../../../bench/pages.ts";
 
 const ORDER = ["kill", "pause"];
-const EMPTY_PAGE = ["healthy", "all", "causes", "evidence"]
+const EMPTY_PAGE = ["summary", "healthy", "all", "causes", "runs"]
   .map((part) => `<!-- ${part} -->\n<!-- end of ${part} -->\n`)
   .join("text between\n");
 
-function outcome({ writeGapMillis = 100, leasesLost = 0, elections = 0 } = {}): Outcome {
-  const others = { readGapMillis: 100, watchGapMillis: 100, p99Millis: 9, failedPercent: 0 };
+function outcome({
+  writeGapMillis = 100,
+  leasesLost = 0,
+  elections = 0,
+  p99Millis = 9,
+} = {}): Outcome {
+  const others = { readGapMillis: 100, watchGapMillis: 100, p99Millis, failedPercent: 0 };
   const view = { ...others, writeGapMillis, leasesLost, leases: 10 };
   return {
     kind: "measured",
@@ -33,6 +40,9 @@ test.each([
   [{ writeGapMillis: 900, elections: 1 }, { elections: 1 }, "| 0.9 / 0.1 |"],
   [{ leasesLost: 1 }, {}, "| **1 / 0** of 10 |"],
   [{ leasesLost: 1 }, { leasesLost: 1 }, "| 1 / 1 of 10 |"],
+  [{ p99Millis: 18 }, {}, "| 18 / 9 |"],
+  [{ p99Millis: 19 }, {}, "| 19 / 9 (**2.1×**) |"],
+  [{ p99Millis: 900 }, {}, "| **900 / 9** (**100.0×**) |"],
   [{ elections: 2 }, {}, "| **2 / 0** |"],
 ])("%j against %j gives the cell %s", (subject, reference, cell) => {
   const outcomes = [outcome(subject), outcome(reference)];
@@ -54,10 +64,38 @@ test("a worse row needs a cause, and a written cause is kept", () => {
   expect(merge(explained, "kill", outcome({ leasesLost: 1 }))).toBe(explained);
 });
 
-test("a row that did not run has its reason, and no figures", () => {
-  const page = merge(EMPTY_PAGE, "kill", { kind: "skipped", reason: "no loop\ndevice" });
-  expect(page).toContain("| kill | skipped |  |");
-  expect(page).toContain("| kill | skipped: no loop device | seen |");
+test("a row that did not run has no figures, and the output has its reason", () => {
+  const skipped: Outcome = { kind: "skipped", reason: "no loop\ndevice" };
+  expect(merge(EMPTY_PAGE, "kill", skipped)).toContain("| kill | skipped |  |");
+  const output = formatResults([{ name: "kill", outcomes: [skipped, outcome()] }]);
+  expect(output).toContain("kill: skipped: no loop device / seen");
+});
+
+test("the summary counts the rows of all runs", () => {
+  const first = merge(EMPTY_PAGE, "kill", outcome({ p99Millis: 30 }));
+  const summary = partOf(
+    merge(first, "pause", outcome({ leasesLost: 1, p99Millis: 30 })),
+    "summary",
+  );
+  const counts = rowsOf(summary).map(([, healthy]) => healthy);
+  expect(counts).toEqual(["1 of 2", "2 of 2", "1 of 2", "0 of 2"]);
+  expect(summary).toContain("Beyond the tolerance: `pause`.");
+});
+
+test("the page names the run of each row", () => {
+  const results = ORDER.map((name) => ({ name, outcomes: [outcome(), outcome()] }));
+  const partial = merge(mergeResults(EMPTY_PAGE, results, ORDER, "there"), "kill", outcome());
+  expect(rowsOf(partOf(partial, "runs"))).toEqual([
+    ["there", "all that are not named below"],
+    ["here", "kill"],
+  ]);
+  expect(rowsOf(partOf(mergeResults(partial, results, ORDER, "new"), "runs"))).toHaveLength(1);
+});
+
+test("the summary and marks of the manual follow from its tables", () => {
+  const page = readPage("docs/fault-comparison.md");
+  const order = CASES.map(({ name }) => name);
+  expect(mergeResults(page, [], order, "")).toBe(page);
 });
 
 test.each([
