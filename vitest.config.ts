@@ -34,7 +34,7 @@ const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 const notInNpmTest = isQuick
   ? [
       `test/${SLOW_INTEGRATION}: npm run test:integration`,
-      "the projects interop, stress, kubernetes and installed: npm run test:<project>",
+      "the projects interop, stress, kubernetes, installed and release: npm run test:<project>",
       "a part of the cases wherever there are very many: THOROUGH=1 takes all",
     ]
   : [];
@@ -81,6 +81,8 @@ export default defineConfig({
         globalSetup: [FRESH_BUILD],
         sequence: { groupOrder: 1 },
       }),
+      // The files that `npm run release` has built for the checkout's version.
+      project("release", { include: [testsIn("release")], sequence: { groupOrder: 1 } }),
     ],
     globalSetup: ["test/support/harness/build-threads.ts"],
     setupFiles: [

@@ -1,13 +1,20 @@
-# npm run tarball && docker build -f deploy/Dockerfile -t etcdx release
+# npm run release builds this image. With Docker: npm run tarball && docker build -f deploy/Dockerfile -t etcdx release
 # For kubeadm, also tag it REGISTRY/etcd:3.7.4-etcdx.0.3.0: kubeadm reads etcd's version from the tag.
 # Add --target nonroot for an image that runs as user 2379.
 
-FROM debian:bookworm-slim AS unpacked
-ARG TARGETARCH
-ADD etcdx-*-linux-${TARGETARCH}.tar.gz /unpacked/
-RUN mv /unpacked/etcdx-* /opt/etcdx
+ARG BASE=debian:bookworm-slim
+# Selects the tarball, since the directory may also have those of other releases.
+ARG VERSION=0.3.0
 
-FROM debian:bookworm-slim AS base
+FROM ${BASE} AS unpacked
+ARG TARGETARCH
+ARG VERSION
+ADD etcdx-${VERSION}-linux-${TARGETARCH}.tar.gz /unpacked/
+RUN mv /unpacked/etcdx-${VERSION}-linux-${TARGETARCH} /opt/etcdx
+
+FROM ${BASE} AS base
+ARG VERSION
+LABEL org.opencontainers.image.title=etcdx org.opencontainers.image.version=${VERSION}
 COPY --from=unpacked /opt/etcdx /opt/etcdx
 RUN apt-get update \
  && apt-get install --yes --no-install-recommends ca-certificates libatomic1 libstdc++6 \

@@ -1,5 +1,6 @@
 # Prometheus alert rules. Scrape each cluster as one job with "etcd" in its name.
-# Each runbook_url is a section of the manual: prefix it with the address of your copy.
+# Each runbook_url is a section of the manual. A published release has complete links; in a checkout,
+# prefix each path with the address of your copy.
 groups:
   - name: etcdx
     rules:

@@ -5,14 +5,21 @@
 //
 //   npm run interop:build -- --older
 //   npm run upgrade -- --rounds 2
+//
+// With `--from DIRECTORY`, the cluster begins as the built checkout of an earlier etcdx release, and is
+// upgraded and rolled back on the same data directories.
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { inspect, isDeepStrictEqual, parseArgs } from "node:util";
 import { TestCluster } from "../support/harness/cluster.ts";
 import { ClusterLoad } from "../support/harness/cluster-load.ts";
-import { etcdxCommand, olderCommands } from "../support/harness/server-command.ts";
+import {
+  etcdxCommand,
+  olderCommands,
+  type ServerCommand,
+} from "../support/harness/server-command.ts";
 import type { ServerProcess } from "../support/harness/server-process.ts";
 import { runEtcdx } from "./etcdx-process.ts";
 import { giveBack, problemsOf, replaceInPlace, writeSome } from "./member-swap.ts";
@@ -68,14 +75,9 @@ async function checkState(cluster: TestCluster, expected: object): Promise<void>
 
 async function round(cluster: TestCluster, load: ClusterLoad, state: object): Promise<void> {
   const [etcdx, older] = commands();
-  for (const at of POSITIONS) {
-    await writeSome(cluster, load, PUTS_BETWEEN);
-    await replaceInPlace(cluster, at, etcdx);
-    console.log(`${cluster.member(at).name} is ours, ${load.puts} puts`);
-  }
+  await replaceAll(cluster, load, etcdx);
   await settled(cluster, "3.7.0");
   await checkState(cluster, state);
-  await writeSome(cluster, load, PUTS_BETWEEN);
   await ctl(cluster, "downgrade", "enable", "3.6");
   await settled(cluster, "3.6.0");
   for (const at of POSITIONS) {
@@ -91,6 +93,37 @@ async function round(cluster: TestCluster, load: ClusterLoad, state: object): Pr
   console.log("the downgrade has ended");
 }
 
+async function replaceAll(
+  cluster: TestCluster,
+  load: ClusterLoad,
+  command: ServerCommand,
+): Promise<void> {
+  for (const at of POSITIONS) {
+    await writeSome(cluster, load, PUTS_BETWEEN);
+    await replaceInPlace(cluster, at, command);
+    console.log(`${cluster.member(at).name} is ${command.name}, ${load.puts} puts`);
+  }
+  await writeSome(cluster, load, PUTS_BETWEEN);
+}
+
+function releaseCommand(directory: string): ServerCommand {
+  const program = resolve(directory, "bin/etcdx");
+  if (!existsSync(join(directory, "dist"))) throw new Error(`${directory} is no built checkout`);
+  return {
+    name: `etcdx from ${basename(directory)}`,
+    words: [process.execPath, program, "server"],
+  };
+}
+
+function releaseRound(previous: ServerCommand): typeof round {
+  return async (cluster, load, state) => {
+    for (const command of [etcdxCommand(), previous]) {
+      await replaceAll(cluster, load, command);
+      await checkState(cluster, state);
+    }
+  };
+}
+
 function commands() {
   const [etcdx, older] = [etcdxCommand(), olderCommands().at(-1)];
   if (older?.name === "etcd 3.6") return [etcdx, older] as const;
@@ -98,8 +131,11 @@ function commands() {
 }
 
 async function main(): Promise<void> {
-  const { values } = parseArgs({ options: { rounds: { type: "string", default: "1" } } });
-  const [, older] = commands();
+  const { values } = parseArgs({
+    options: { rounds: { type: "string", default: "1" }, from: { type: "string" } },
+  });
+  const older = values.from === undefined ? commands()[1] : releaseCommand(values.from);
+  const runRound = values.from === undefined ? round : releaseRound(older);
   const parentDir = mkdtempSync(join(tmpdir(), "etcdx-upgrade-"));
   try {
     const cluster = await TestCluster.start([older, older, older], parentDir);
@@ -107,7 +143,7 @@ async function main(): Promise<void> {
       await fillRich(processOf(cluster, 0));
       const state = await lastingState(cluster, 0);
       const load = new ClusterLoad(cluster.endpoints, LANES);
-      for (let done = 0; done < Number(values.rounds); done++) await round(cluster, load, state);
+      for (let done = 0; done < Number(values.rounds); done++) await runRound(cluster, load, state);
       const result = await load.stop();
       const problems = await problemsOf(cluster, result);
       if (problems.length > 0) throw new Error(problems.slice(0, 20).join("\n"));

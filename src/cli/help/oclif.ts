@@ -3,12 +3,10 @@
 // oclif renders all help under the name `etcdx`, from `oclif.manifest.json` and the settings in
 // `package.json`. Commands do not come here to run: loading oclif takes longer than most of them.
 
-import { existsSync } from "node:fs";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
 import { type Command, Config, Errors, Help, run } from "@oclif/core";
 import { ETCDX_COMMIT } from "../../api/versions.ts";
 import { errorText } from "../../base/error-text.ts";
+import { manualPath, packageRoot } from "./package-root.ts";
 
 /** The width of help that does not go to a terminal. */
 const COLUMNS_DEFAULT = 100;
@@ -49,7 +47,7 @@ class GroupedHelp extends Help {
     } else if (topic !== undefined) this.log(this.formatTopic(topic));
     else await this.showRootHelp();
     if (id !== "") this.#listCommands(id);
-    return `${this.#text.trimEnd()}\n`;
+    return `${this.#text.trimEnd()}\n\nMANUAL\n  ${manualPath("README.md")}\n`;
   }
 
   protected override log(...lines: string[]): void {
@@ -68,11 +66,4 @@ class GroupedHelp extends Help {
       this.log(`${this.formatCommands(commands).replace("COMMANDS", group)}\n`);
     }
   }
-}
-
-/** The directory with package.json, relative to the sources or to the bundle. */
-function packageRoot(): string {
-  let directory = dirname(fileURLToPath(import.meta.url));
-  while (!existsSync(join(directory, "package.json"))) directory = dirname(directory);
-  return directory;
 }

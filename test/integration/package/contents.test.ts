@@ -4,10 +4,12 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { runNpm } from "../../../scripts/run-npm.ts";
+import { deadLinks } from "../../release/documents.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const outside = [
   "CHANGELOG.md",
+  "CONTRIBUTING.md",
   "LICENSE",
   "NOTICE",
   "README.md",
@@ -34,12 +36,17 @@ const outside = [
  */
 const built =
   /^dist\/(?:[\w-]+\.c?js(?:\.map)?|types\/[\w/-]+\.d\.c?ts|bundled-licences\.txt|bundled-packages\.json|fields\.json\.br)$/;
+/** The manual, and the files to which it links. */
+const documentation = /^(?:docs|deploy|proto)\/|^(?:bench|test)\/.*\.(?:md|svg)$/;
 
-test("the package holds what runs, its declarations, and nothing else", () => {
+test("the package holds what runs, its declarations, a manual whose links resolve, and nothing else", () => {
   const text = runNpm(["pack", "--dry-run", "--json", "--ignore-scripts"]);
   const paths = [...text.matchAll(/"path": "([^"]+)"/g)].map(([, path = ""]) => path);
   expect(() => JSON.parse(text)).not.toThrow();
-  expect(paths.filter((path) => !path.startsWith("dist/")).sort()).toEqual(outside);
+  const others = paths.filter((path) => !path.startsWith("dist/") && !documentation.test(path));
+  expect(others.sort()).toEqual(outside);
+  expect(paths).toEqual(expect.arrayContaining(["docs/README.md", "deploy/Dockerfile"]));
+  expect(deadLinks(root, paths), 'add the targets to "files" in package.json').toEqual([]);
   expect(paths.filter((path) => path.startsWith("dist/") && !built.test(path))).toEqual([]);
   expect(paths).toEqual(
     expect.arrayContaining(

@@ -1,0 +1,79 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The text that a release changes. `.ci/release` builds whole releases.
+
+import { spawnSync } from "node:child_process";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { setAddresses } from "../../../scripts/release/package.ts";
+import { setVersion, VERSIONED_FILES } from "../../../scripts/release/version.ts";
+import { ETCDX_VERSION } from "../../../src/api/versions.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+const root = join(import.meta.dirname, "../../..");
+const read = (folder: string, path: string): string => readFileSync(join(folder, path), "utf8");
+const versioned = (folder: string): string[] => VERSIONED_FILES.map((path) => read(folder, path));
+
+function copyOfCheckout(): string {
+  const folder = tempDir();
+  for (const path of [...VERSIONED_FILES, "deploy"])
+    cpSync(join(root, path), join(folder, path), { recursive: true });
+  writeFileSync(join(folder, "CHANGELOG.md"), "# Changes\n\n## Unreleased\n\n## 0.1.0\n");
+  return folder;
+}
+
+test("a new version reaches every file, and the checkout has one version in all of them", () => {
+  const folder = copyOfCheckout();
+  setVersion(folder, "0.1.0");
+  expect(read(folder, "CHANGELOG.md")).toContain("## Unreleased");
+  setVersion(folder, "71.82.93");
+  expect(read(folder, "CHANGELOG.md")).toBe("# Changes\n\n## 71.82.93\n\n## 0.1.0\n");
+  for (const text of versioned(folder)) expect(text).toContain("71.82.93");
+  expect(JSON.parse(read(folder, "package-lock.json")).packages[""].version).toBe("71.82.93");
+  expect(versioned(folder).map((text) => text.replaceAll("71.82.93", ETCDX_VERSION))).toEqual(
+    versioned(root),
+  );
+});
+
+test("no file changes if one of them has lost its place for the version", () => {
+  const folder = copyOfCheckout();
+  writeFileSync(join(folder, "docs/running.md"), "");
+  expect(() => setVersion(folder, "71.82.93")).toThrow("docs/running.md has no match");
+  expect(read(folder, "package.json")).toBe(read(root, "package.json"));
+  expect(() => setVersion(folder, "v1.2.3")).toThrow("give three numbers");
+});
+
+test("the published files get the addresses of the repository and the image", () => {
+  const folder = copyOfCheckout();
+  setAddresses(folder, {
+    repository: "https://git.example.com/a/b",
+    image: "images.example.com/a/b",
+  });
+  const files = `https://git.example.com/a/b/blob/v${ETCDX_VERSION}/`;
+  expect(read(folder, "deploy/prometheus-alerts.yml")).toContain(
+    `runbook_url: ${files}docs/alerts.md#`,
+  );
+  expect(parse(read(folder, "deploy/helm/etcdx/values.yaml"))).toMatchObject({
+    image: { repository: "images.example.com/a/b" },
+    prometheusRule: { runbookPrefix: files },
+  });
+  expect(read(folder, "deploy/kubernetes.yaml")).not.toMatch(/image: etcdx/);
+});
+
+test.each([
+  [[], "give one version"],
+  [["x", "--arch=riscv"], "choose from amd64, arm64"],
+  [["x", "--repository=git@example.com:a/b"], "address of a web page"],
+  [["x", "--image=a/b:1"], "without a tag"],
+])("the command rejects %j", (words, message) => {
+  const { status, stderr } = spawnSync(process.execPath, [
+    join(root, "scripts/release/main.ts"),
+    ...words,
+  ]);
+  expect({ status, stderr: String(stderr) }).toEqual({
+    status: 1,
+    stderr: expect.stringContaining(message),
+  });
+});
