@@ -2,11 +2,13 @@
 
 import { goQuote } from "../base/go-quote.ts";
 import type { Command, Program } from "./command.ts";
-import { allFlags, closeNames, findCommand, firstWord, suggestions } from "./command-tree.ts";
+import { allFlags, findCommand, firstWord, suggestions } from "./command-tree.ts";
 import { CommandFailure, ExitCode } from "./failures/exit-code.ts";
 import { UsageFailure } from "./failures/usage-failure.ts";
+import { flagHint } from "./flags/described-flags.ts";
 import { parseFlags } from "./flags/flag-parser.ts";
 import { helpOf, usageText } from "./help/help.ts";
+import { intendedCommands } from "./help/intended-commands.ts";
 import { inColour } from "./terminal/colour.ts";
 import { isPersonHelped } from "./terminal/interactive.ts";
 import type { Terminal } from "./terminal/terminal.ts";
@@ -102,22 +104,14 @@ async function misused(
   const error = `${errorWord(program, surroundings)} ${text}\n`;
   if (isPersonHelped(program, terminal)) {
     const path = [program.name, ...(command?.words ?? [])].join(" ");
-    terminal.error(`${error}${flagHint(program, command, text)}Run '${path} --help' for usage.\n`);
+    terminal.error(
+      `${error}${flagHint(allFlags(program, command), text)}Run '${path} --help' for usage.\n`,
+    );
     return ExitCode.error;
   }
   const again = program.repeatsErrors === true ? error : "";
   terminal.error(`${error}${await helpOf(program, command, usageText)}\n${again}`);
   return ExitCode.error;
-}
-
-/** The flags with names similar to an unknown one. */
-function flagHint(program: Program, command: Command | undefined, text: string): string {
-  const typed = /^unknown flag: --(.*)$/.exec(text)?.[1];
-  if (typed === undefined) return "";
-  const close = closeNames(Object.keys(allFlags(program, command)), typed);
-  return close.length === 0
-    ? ""
-    : `Did you mean ${close.map((name) => `--${name}`).join(" or ")}?\n`;
 }
 
 function unknownCommand(
@@ -133,12 +127,13 @@ function unknownCommand(
   return ExitCode.error;
 }
 
-/** Names an unknown command, and those with similar names. */
+/** Names an unknown command, and the commands that the user may have meant. */
 export function unknownCommandText(
   programName: string,
   word: string,
-  close: readonly string[],
+  similar: readonly string[],
 ): string {
+  const close = intendedCommands(`${programName} ${word}`) ?? similar;
   const hint =
     close.length === 0
       ? ""

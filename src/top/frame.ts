@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ClusterState } from "./cluster/cluster-state.ts";
-import { verdictOf, type Word } from "./cluster/verdict.ts";
+import { LIVE, PRINTED, verdictOf, type Word } from "./cluster/verdict.ts";
 import {
   type Colour,
   emptyRow,
@@ -29,10 +29,10 @@ const COLOURS: Readonly<Record<Word, Colour>> = {
 
 /** The verdict about the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
 export function titleRow(state: ClusterState, rest: string, columns: number, isOnce = false): Row {
-  const { word, text } = verdictOf(state);
+  const { word, text } = verdictOf(state, isOnce ? PRINTED : LIVE);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
-    text: ` ${word === "WELL" && !isOnce ? "HEALTHY (WELL)" : word} `,
+    text: ` ${word === "WELL" && !isOnce ? "HEALTHY" : word} `,
     backgroundColor: COLOURS[word],
     color: "black",
     bold: true,

@@ -13,7 +13,9 @@ import { titleRow } from "./frame.ts";
 import { plain } from "./row.ts";
 import type { Screen } from "./screen.ts";
 import { furtherScreens } from "./screens.ts";
-import { Top } from "./top.ts";
+import { type Banner, Top } from "./top.ts";
+
+export type { Banner };
 
 const COLUMNS = 80;
 
@@ -29,9 +31,8 @@ export interface TopSettings {
   readonly out: (text: string) => void;
   /** Gets the advice that follows the text of a state that is printed once. */
   readonly error?: (text: string) => void;
-  /** The first lines of the list of events. */
-  readonly notes?: readonly string[];
-  /** Ends or starts the process of a member, if it is ours. */
+  readonly banner?: Banner;
+  /** Kills or starts a member that `etcdx dev` runs. */
   readonly power?: Power;
 }
 
@@ -44,11 +45,10 @@ export async function runTop({
   hasMouse,
   out,
   error,
-  notes = [],
+  banner,
   power,
 }: TopSettings): Promise<number> {
   const state = new ClusterState(Date.now());
-  for (const note of notes) state.events.add(Date.now(), note);
   const poll = new Poll(state, { dialer: grpcTransport(), ...client });
   try {
     if (!isInteractive) {
@@ -72,6 +72,7 @@ export async function runTop({
       round: () => poll.round(),
       clientOf: (id) => poll.clientOf(id),
       ...(power && { power }),
+      ...(banner && { banner }),
     });
     const { runInteractive } = await import("./terminal/interactive.ts");
     return await runInteractive(top, hasMouse);

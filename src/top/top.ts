@@ -22,6 +22,7 @@ const TEXT_LENGTH_MAX = 100_000;
 const DRAW_MS = 200;
 /** Rows that the wheel moves at once. */
 const WHEEL_ROWS = 3;
+const BANNER_ROWS = 2;
 const KEYS_GAP = "   ";
 
 export interface TopOptions {
@@ -36,6 +37,13 @@ export interface TopOptions {
   /** A client of only one member; undefined while it does not answer. */
   readonly clientOf?: (id: bigint) => Client | undefined;
   readonly power?: Power;
+  readonly banner?: Banner;
+}
+
+/** Two rows that stay on every screen: a text, and a key that works everywhere. */
+export interface Banner {
+  readonly text: string;
+  readonly command: () => Command;
 }
 
 interface Prompt {
@@ -121,10 +129,22 @@ export class Top {
   rows(size: Size): Row[] {
     if (size.columns < SIZE_MIN.columns || size.rows < SIZE_MIN.rows) return smallFrame(size);
     const title = titleRow(this.#options.state, this.#rounds.pace, size.columns);
-    const body = this.#screen.rows({ columns: size.columns, rows: size.rows - 3 }, this.#now());
-    const rows = frame(size, title, body, [this.#keysRow(), this.#lastRow(size.columns)]);
+    const last = [...this.#bannerRows(size), this.#keysRow(), this.#lastRow(size.columns)];
+    const bodySize = { columns: size.columns, rows: size.rows - 1 - last.length };
+    const rows = frame(size, title, this.#screen.rows(bodySize, this.#now()), last);
     this.#drawn = rows;
     return rows;
+  }
+
+  /** Empty where the screens would get fewer rows than they need. */
+  #bannerRows({ rows }: Size): Row[] {
+    const { banner } = this.#options;
+    if (banner === undefined || rows < SIZE_MIN.rows + BANNER_ROWS) return [];
+    const [key, effect] = banner.command();
+    return [
+      row(` ${escapeForTerminal(banner.text)}`, { color: "cyan" }),
+      hintSpans([[key, effect]], KEYS_GAP),
+    ];
   }
 
   /** The keys of the present screen that work now. */
@@ -245,6 +265,7 @@ export class Top {
       ["p", "pause or resume", () => this.#rounds.pause()],
       ["+", "refresh less often", () => this.#rounds.changeInterval(1)],
       ["-", "refresh more often", () => this.#rounds.changeInterval(-1)],
+      ...(this.#options.banner === undefined ? [] : [this.#options.banner.command()]),
       ["?", "help", () => this.#toggleHelp()],
       [":", "commands", () => this.#openPalette()],
     ];

@@ -41,10 +41,8 @@ class GroupedHelp extends Help {
   async text(id: string): Promise<string> {
     const command = this.config.findCommand(id);
     const topic = this.config.findTopic(id);
-    if (command !== undefined) {
-      // With the summary, the description would repeat it.
-      this.log(`${command.summary}\n\n${this.formatCommand({ ...command, summary: "" })}\n`);
-    } else if (topic !== undefined) this.log(this.formatTopic(topic));
+    if (command !== undefined) this.log(`${command.summary}\n\n${this.#commandText(command)}\n`);
+    else if (topic !== undefined) this.log(this.formatTopic(topic));
     else await this.showRootHelp();
     if (id !== "") this.#listCommands(id);
     return `${this.#text.trimEnd()}\n\nMANUAL\n  ${manualPath("README.md")}\n`;
@@ -52,6 +50,20 @@ class GroupedHelp extends Help {
 
   protected override log(...lines: string[]): void {
     this.#text += `${lines.join(" ")}\n`;
+  }
+
+  #commandText(described: Command.Loadable): string {
+    // With the summary, the description would repeat it.
+    const command = { ...described, summary: "" };
+    if (command.id !== "server") return this.formatCommand(command);
+    // oclif prints the examples last, and sorts the groups by their first flag. The server has over
+    // 200 lines of flags, so its examples come first, and its groups keep the manifest's order.
+    const groups = Map.groupBy(Object.entries(command.flags), ([, { helpGroup }]) => helpGroup);
+    const lists = [...groups.values()].map((flags) => {
+      const group = { ...command, description: "", examples: [], flags: Object.fromEntries(flags) };
+      return this.formatCommand(group).replace(/^.*?\n\n(?=\S)/s, "");
+    });
+    return [this.formatCommand({ ...command, flags: {} }), ...lists].join("\n\n");
   }
 
   #listCommands(parent: string): void {

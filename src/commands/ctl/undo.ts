@@ -3,6 +3,7 @@
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import type { KeyValue } from "../../api/gen/mvccpb.ts";
 import { encodeText } from "../../base/byte-text.ts";
+import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { type Call, command } from "../../cli/command.ts";
 import { commandDeadline, openSession, withClient } from "../../cli/connect.ts";
 import { badArguments, CommandFailure, ExitCode } from "../../cli/failures/exit-code.ts";
@@ -18,6 +19,7 @@ import {
   restoreKey,
 } from "../../cli/keys/restore-key.ts";
 import { leaseHex } from "../../cli/print/lease-hex.ts";
+import { isInteractive } from "../../cli/terminal/interactive.ts";
 
 export const undo = command({
   words: ["undo"],
@@ -114,12 +116,24 @@ async function run(call: Call): Promise<number> {
       dry_run: isDryRun,
     }),
     () => [
-      restored === undefined ? "deleted: it was new" : `as of revision ${restored.modRevision}`,
-      isDryRun ? " (dry run)\n" : "\n",
+      isInteractive(call) ? sentence(word, restored, isDryRun) : scriptLine(restored, isDryRun),
     ],
   );
   records.flush();
   return ExitCode.success;
+}
+
+function sentence(key: string, restored: KeyValue | undefined, isDryRun: boolean): string {
+  const name = escapeForTerminal(key);
+  if (restored === undefined)
+    return `${isDryRun ? "Would delete" : "Deleted"} ${name}, which its last change created\n`;
+  return `${isDryRun ? "Would restore" : "Restored"} ${name} to revision ${restored.modRevision}\n`;
+}
+
+function scriptLine(restored: KeyValue | undefined, isDryRun: boolean): string {
+  const result =
+    restored === undefined ? "deleted: it was new" : `as of revision ${restored.modRevision}`;
+  return `${result}${isDryRun ? " (dry run)" : ""}\n`;
 }
 
 function notChanged(reason: string): CommandFailure {

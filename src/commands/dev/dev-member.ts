@@ -68,7 +68,7 @@ export class DevMember {
     });
   }
 
-  /** Ends the process like a power failure: the others have to notice. */
+  /** Kills the process without a leadership transfer, so the others have to detect the failure. */
   kill(): void {
     this.#process?.kill("SIGKILL");
   }

@@ -12,13 +12,21 @@ export const devHelp: CommandHelp = {
     "prints the endpoints and runs until it receives a signal.\n\n" +
     'Run ". DIRECTORY/env" to point other commands at the cluster, or pass them --client-config=DIRECTORY/client.json. Files of another origin in DIRECTORY are ' +
     "never overwritten, and ETCD_* environment variables are ignored.",
-  usage: ["dev [DIRECTORY] [--port=2379]"],
-  examples: ["etcdx dev", "etcdx dev ./cluster --port=4000"],
+  usage: ["dev [DIRECTORY] [flags]"],
+  examples: ["etcdx dev --sample", "etcdx dev ./cluster --port=4000"],
   args: {
     directory: {
       name: "directory",
       description: "for data, logs and certificates; by default a temporary one, removed on exit",
     },
   },
-  flags: { port: manifestFlag("port", "int", PORT, "2379") },
+  flags: {
+    port: manifestFlag("port", "int", PORT, "2379"),
+    sample: manifestFlag(
+      "sample",
+      "",
+      "keep writing sample keys under /sample/, as L does in top",
+      undefined,
+    ),
+  },
 };

@@ -4,29 +4,33 @@ import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
-import { parseArgs } from "node:util";
 import { KVService } from "../../api/gen/etcdserverpb.ts";
 import { errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { shellWord } from "../../base/shell-word.ts";
+import { parseDescribedFlags } from "../../cli/flags/described-flags.ts";
 import { catchStopSignals } from "../../cli/terminal/stop-signals.ts";
 import { processTerminal } from "../../cli/terminal/terminal.ts";
 import { Client } from "../../client/index.ts";
+import type { Banner } from "../../top/run.ts";
 import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
+import { devHelp } from "./help.ts";
+import { SAMPLE_PREFIX, SampleLoad } from "./sample-load.ts";
 
 const PORT_MAX = 9998;
 const READY_MS_MAX = 60_000;
-const LOOK_PAUSE_MS = 50;
+const POLL_MS = 50;
 
-/** Runs `etcdx dev`, and answers with the exit code. */
+/** Runs `etcdx dev`, and returns the exit code. */
 export async function runDev(words: readonly string[]): Promise<number> {
   const terminal = processTerminal();
   try {
-    const { help, port, folder } = parse(words);
+    const options = parse(words);
+    const { help, folder } = options;
     if (help) terminal.out(await (await import("../../cli/help/oclif.ts")).oclifHelp(["dev"]));
-    else if (folder === undefined) await inTemporaryFolder((path) => runCluster(path, port));
-    else await runCluster(resolve(folder), port);
+    else if (folder === undefined) await inTemporaryFolder((path) => runCluster(path, options));
+    else await runCluster(resolve(folder), options);
     return 0;
   } catch (error) {
     terminal.error(`Error: ${errorText(error)}\n`);
@@ -35,20 +39,22 @@ export async function runDev(words: readonly string[]): Promise<number> {
 }
 
 function parse(words: readonly string[]) {
-  const { values, positionals } = parseArgs({
-    args: [...words],
-    allowPositionals: true,
-    options: {
-      help: { type: "boolean", short: "h", default: false },
-      port: { type: "string", default: "2379" },
-    },
-  });
-  const port = Number(values.port);
+  const { values, positional } = parseDescribedFlags(
+    "etcdx dev",
+    words,
+    Object.values(devHelp.flags),
+  );
+  const port = Number(values.text("port"));
   if (!Number.isInteger(port) || port < 1 || port > PORT_MAX) {
-    throw new Error(`--port=${values.port}: name a number from 1 to ${PORT_MAX}`);
+    throw new Error(`--port=${values.text("port")}: name a number from 1 to ${PORT_MAX}`);
   }
-  if (positionals.length > 1) throw new Error("name one folder at most");
-  return { help: values.help, port, folder: positionals[0] };
+  if (positional.length > 1) throw new Error("name one folder at most");
+  return {
+    help: values.bool("help"),
+    hasSample: values.bool("sample"),
+    port,
+    folder: positional[0],
+  };
 }
 
 async function inTemporaryFolder(work: (path: string) => Promise<void>): Promise<void> {
@@ -60,12 +66,16 @@ async function inTemporaryFolder(work: (path: string) => Promise<void>): Promise
   }
 }
 
-async function runCluster(folder: string, port: number): Promise<void> {
+async function runCluster(
+  folder: string,
+  { port, hasSample }: ReturnType<typeof parse>,
+): Promise<void> {
   const terminal = processTerminal();
   requireServerPlatform();
   const members = DevMember.all(folder, port);
   claimFolder(folder, members);
   const stop = catchStopSignals();
+  let sample: SampleLoad | undefined;
   try {
     if (terminal.errorColumns() !== undefined) terminal.error(`Starting in ${folder}\n`);
     for (const member of members) member.start();
@@ -75,44 +85,58 @@ async function runCluster(folder: string, port: number): Promise<void> {
       terminal.out(`${member.name}  ${member.url}\n`);
     }
     const endpoints = members.map(({ url }) => url);
-    const note = `for other programs:  . ${shellWord(writeClientFiles(folder, endpoints, authorities))}`;
-    terminal.out(`${note}\n`);
+    const client = { endpoints, tls: { authorities } };
+    const connect = `. ${shellWord(writeClientFiles(folder, endpoints, authorities))}`;
+    terminal.out(`for other programs:  ${connect}\n`);
+    sample = new SampleLoad(client);
+    if (hasSample) sample.start();
     if (!terminal.outIsTerminal() || !terminal.inIsTerminal()) return await stop.received;
     const { runTop } = await import("../../top/run.ts");
     await runTop({
-      client: { endpoints, tls: { authorities } },
+      client,
       isInteractive: true,
       allowsChanges: true,
       hasMouse: true,
       out: terminal.out,
-      notes: [note],
+      banner: bannerOf(connect, sample),
       power: (name) => powerOf(members.find((member) => member.name === name)),
     });
   } catch (error) {
     if (!stop.signal.aborted) throw error;
   } finally {
+    sample?.stop();
     await Promise.all(members.map((member) => member.stop()));
     stop.release();
   }
 }
 
-/** What the key for a member's power does now. */
+function bannerOf(connect: string, sample: SampleLoad): Banner {
+  return {
+    text: `To use this cluster in another shell:  ${connect}`,
+    command: () =>
+      sample.isRunning
+        ? ["L", `stop the sample load on ${SAMPLE_PREFIX}`, () => sample.stop()]
+        : ["L", "write sample keys and load", () => sample.start()],
+  };
+}
+
+/** What the key `x` does to a member: kill it if it runs, otherwise start it. */
 function powerOf(member: DevMember | undefined) {
   if (member === undefined) return undefined;
   const { name, isRunning } = member;
   const run = async (): Promise<string> => {
     if (isRunning) member.kill();
     else member.start();
-    return isRunning ? `ended ${name}: x starts it again` : `started ${name}`;
+    return isRunning ? `killed ${name}: x starts it again` : `started ${name}`;
   };
-  return { question: isRunning ? `End ${name} like a power failure?` : `Start ${name}?`, run };
+  return { question: `${isRunning ? "Kill" : "Start"} ${name}?`, run };
 }
 
 /** The certificates of all members, which each makes for itself. */
 async function certificates(members: readonly DevMember[], signal: AbortSignal): Promise<Buffer> {
   while (!members.every(({ certFile }) => existsSync(certFile))) {
     for (const member of members) if (!member.isRunning) throw new Error(member.lastWords());
-    await pause(LOOK_PAUSE_MS, undefined, { signal });
+    await pause(POLL_MS, undefined, { signal });
   }
   return Buffer.concat(members.map(({ certFile }) => readFileSync(certFile)));
 }
@@ -129,7 +153,7 @@ async function untilReady(
   const both = AbortSignal.any([signal, ended.signal]);
   const watch = setInterval(() => {
     if (!member.isRunning) ended.abort();
-  }, LOOK_PAUSE_MS);
+  }, POLL_MS);
   try {
     const options = { deadlineMs, signal: both, repeatable: true };
     await client.call(KVService.range, { key: "\0" }, options);

@@ -1,13 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { parseArgs } from "node:util";
 import { errorText } from "../../base/error-text.ts";
 import { nearestWord } from "../../base/nearest-word.ts";
+import { parseDescribedFlags } from "../../cli/flags/described-flags.ts";
 import { readTextFile } from "../../cli/json-file.ts";
 import type { Terminal } from "../../cli/terminal/terminal.ts";
 import { CA_DAYS, validity } from "./authority.ts";
 import { ClusterDirectory } from "./cluster-directory.ts";
-import { DAYS_DEFAULT, DIRECTORY_DEFAULT, initHelp } from "./help.ts";
+import { initHelp } from "./help.ts";
 import { parseMember } from "./members.ts";
 import { checkProtection, environmentText } from "./protection.ts";
 import * as steps from "./steps.ts";
@@ -30,39 +30,28 @@ export async function runInit(
 }
 
 function parse(words: readonly string[]) {
-  const { values, positionals } = parseArgs({
-    args: [...words],
-    allowPositionals: true,
-    options: {
-      help: { type: "boolean", short: "h" },
-      dir: { type: "string" },
-      days: { type: "string" },
-      "new-keys": { type: "boolean" },
-      "backup-to": { type: "string" },
-      "backup-recipients": { type: "string" },
-      "audit-log-read-prefixes": { type: "string" },
-      "environment-file": { type: "string" },
-    },
-  });
+  const described = initHelp.flatMap(({ flags }) => Object.values(flags));
+  const { values, positional: positionals } = parseDescribedFlags("etcdx init", words, described);
+  const given = (name: string) => (values.changed(name) ? values.text(name) : undefined);
   const [first = ""] = positionals;
   const path = SUBCOMMANDS.includes(first) ? ["init", first] : ["init"];
   const command = `etcdx ${path.join(" ")}`;
   const known = initHelp.find(({ id }) => id === path.join(":"))?.flags ?? {};
-  const stray = Object.keys(values).find((name) => name !== "help" && !(name in known));
+  const stray = described.find(({ name }) => values.changed(name) && !(name in known))?.name;
   if (stray !== undefined) throw new Error(`${command} has no flag --${stray}`);
   const near = path.length === 1 && !first.includes("=") && nearestWord(first, SUBCOMMANDS);
   if (near) throw new Error(`unknown command ${JSON.stringify(first)}; did you mean ${near}?`);
-  const { dir = DIRECTORY_DEFAULT, days: daysText = DAYS_DEFAULT } = values;
+  const [dir, daysText] = [values.text("dir"), values.text("days")];
   const days = /^\d+$/.test(daysText) ? Number(daysText) : 0;
   if (days < 1 || days > CA_DAYS) throw new Error(`--days must be from 1 to ${CA_DAYS}`);
   if (dir === "") throw new Error("--dir is empty");
-  return { ...values, path, command, dir, days, operands: positionals.slice(path.length - 1) };
+  return { values, given, path, command, dir, days, operands: positionals.slice(path.length - 1) };
 }
 
 /** Returns the text to print. */
 async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<string> {
   const { path, dir, days, operands } = call;
-  if (call.help) return (await import("../../cli/help/oclif.ts")).oclifHelp(path);
+  if (call.values.bool("help")) return (await import("../../cli/help/oclif.ts")).oclifHelp(path);
   const issue = { nowMs, days };
   const expiry = validity(nowMs, days).notAfter.toISOString().slice(0, "yyyy-mm-dd".length);
   const [, subcommand] = path;
@@ -70,12 +59,12 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
     if (operands.length === 0) {
       throw new Error("name the members, as in etcdx init n1=10.0.0.1 n2=10.0.0.2 n3=10.0.0.3");
     }
-    const file = call["environment-file"];
+    const file = call.given("environment-file");
     const created = await ClusterDirectory.create(dir, operands.map(parseMember), issue, {
       protection: checkProtection({
-        backupTo: call["backup-to"],
-        backupRecipients: call["backup-recipients"],
-        auditedPrefixes: call["audit-log-read-prefixes"],
+        backupTo: call.given("backup-to"),
+        backupRecipients: call.given("backup-recipients"),
+        auditedPrefixes: call.given("audit-log-read-prefixes"),
       }),
       environment: file === undefined ? undefined : environmentText(readTextFile(file)),
     });
@@ -103,7 +92,7 @@ async function perform(call: ReturnType<typeof parse>, nowMs: number): Promise<s
     case "add-client":
       return steps.addedClientText(cluster, operand, await cluster.addClient(operand, issue));
     default: {
-      const renewed = await cluster.renew(operands, issue, call["new-keys"] === true);
+      const renewed = await cluster.renew(operands, issue, call.values.bool("new-keys"));
       return steps.renewedText(cluster, renewed, expiry);
     }
   }

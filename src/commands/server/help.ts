@@ -14,6 +14,30 @@ const VALUE_WORDS: Readonly<Record<string, string>> = {
   "many-of": "strings",
 };
 
+/** The flags that most members need. The help lists them first. */
+const COMMON = [
+  "name",
+  "data-dir",
+  "listen-client-urls",
+  "advertise-client-urls",
+  "listen-peer-urls",
+  "initial-advertise-peer-urls",
+  "initial-cluster",
+  "initial-cluster-state",
+  "backup-dir",
+  "log-level",
+];
+
+const allFlags = helpSections("etcdx").flatMap(({ title, flags }) =>
+  flags.map(({ name, type, help, defaultText }) => ({
+    ...manifestFlag(name, VALUE_WORDS[type] ?? type, help, defaultText),
+    helpGroup: title,
+  })),
+);
+const commonFlags = allFlags
+  .filter(({ name }) => COMMON.includes(name))
+  .map((flag) => ({ ...flag, helpGroup: "common" }));
+
 export const serverHelp: CommandHelp = {
   id: "server",
   summary: "Runs an etcd member",
@@ -29,14 +53,16 @@ export const serverHelp: CommandHelp = {
     "server --check-config",
     "server --version",
   ],
-  examples: ["etcdx server --data-dir /var/lib/etcd", "etcdx server --config-file /etc/etcdx.yml"],
+  examples: [
+    "etcdx server --data-dir /var/lib/etcd",
+    "etcdx server --listen-client-urls http://0.0.0.0:2379 --advertise-client-urls http://10.0.0.1:2379",
+    "etcdx server --config-file /etc/etcdx.yml",
+  ],
   args: {},
   flags: Object.fromEntries(
-    helpSections("etcdx").flatMap(({ title, flags }) =>
-      flags.map(({ name, type, help, defaultText }) => [
-        name,
-        { ...manifestFlag(name, VALUE_WORDS[type] ?? type, help, defaultText), helpGroup: title },
-      ]),
-    ),
+    [...commonFlags, ...allFlags.filter(({ name }) => !COMMON.includes(name))].map((flag) => [
+      flag.name,
+      flag,
+    ]),
   ),
 };

@@ -5,6 +5,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { ETCDX_VERSION } from "../../api/versions.ts";
 import type { SignalTarget, StopSignal } from "../../platform/signals.ts";
 import { type RunServerDependencies, runServer, type ServerIo, type StartServer } from "./run.ts";
 
@@ -71,12 +72,13 @@ test("a signal stops the server gracefully and then ends the process by that sig
   expect(signals.listenerCount("SIGTERM")).toBe(0);
 });
 
-test("a person at a terminal reads sentences, the last one with the address", async () => {
+test("a person at a terminal gets the address and a command, and warnings about defaults only if other machines can connect", async () => {
   const runAt = async (programName: string, words: readonly string[] = []): Promise<string> => {
     const signals = new FakeProcess();
     const { io, written } = capture({}, programName);
     const start: StartServer = async (_, logger) => {
       logger.log("info", "a.ts", "nobody has asked");
+      logger.log("warn", "a.ts", "simple token is not cryptographically signed");
       logger.log("warn", "a.ts", "slow", { disk: "sda\x1b[2J" });
       setImmediate(() => signals.emit("SIGTERM"));
       return { stop: async () => {}, failed: never, removed: never, reconfigure };
@@ -86,10 +88,32 @@ test("a person at a terminal reads sentences, the last one with the address", as
   };
   const lines = (await runAt("etcdx")).trimEnd().split("\n");
   expect(lines.join()).not.toContain("nobody has asked");
-  expect(lines.at(-3)).toBe("Warning: slow (disk: sda\\x1b[2J)");
-  expect(lines.at(-1)).toMatch(/^ready in \d+\.\d s on http:\/\/localhost:2379$/);
+  expect(lines).toEqual([
+    "Warning: slow (disk: sda\\x1b[2J)",
+    `etcdx ${ETCDX_VERSION}, compatible with etcd 3.7.4`,
+    expect.stringMatching(/^data in \/.*default\.etcd$/),
+    expect.stringMatching(/^ready in \d+\.\d s on http:\/\/localhost:2379$/),
+    "",
+    "In another terminal, try:",
+    "  etcdx ctl --endpoints=localhost:2379 put greeting hello",
+  ]);
+  const exposed = await runAt("etcdx", ["--listen-peer-urls=http://10.0.0.1:2380"]);
+  expect(exposed).toMatch(/single port.*default name.*simple token/s);
+  expect(exposed).not.toContain("try:");
   expect(await runAt("etcd")).toMatch(/^\{.*"msg":"nobody has asked"/s);
   expect(await runAt("etcdx", ["--log-level=info"])).toMatch(/^\{.*"msg":"nobody has asked"/s);
+});
+
+test("on a terminal, a port in use is one line", async () => {
+  const { io, written } = capture({}, "etcdx");
+  const error = "cannot listen on http://localhost:2380: address already in use";
+  const start: StartServer = async (_, logger) => {
+    logger.log("error", "a.ts", "creating peer listener failed", { error });
+    throw new Error(error);
+  };
+  const onTerminal = { ...io, stderr: { ...io.stderr, isTTY: true } };
+  expect(await runServer([], onTerminal, parts(start, new FakeProcess()))).toBe(1);
+  expect(written.stderr).toBe(`Error: ${error}\n`);
 });
 
 test("a second signal does not wait for the graceful stop", async () => {

@@ -2,11 +2,9 @@
 
 import { readFileSync } from "node:fs";
 import { arch, platform } from "node:os";
-import { resolve } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { asError, errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
-import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
 import { HeapSizes, limitNurseries } from "../../platform/memory.ts";
@@ -36,6 +34,7 @@ import { type EscapeTarget, installCrashHandler } from "./crash-handler.ts";
 import { Reload } from "./reload.ts";
 import { openStartLog } from "./server-log.ts";
 import { tellServiceManager } from "./tell-service-manager.ts";
+import { isShown, readyText, shownLines } from "./terminal-log.ts";
 
 const CALLER = "server/run.ts";
 
@@ -121,7 +120,10 @@ export async function runServer(
   const logging = loaded.kind === "run" ? loaded.config.logging : loaded.logging;
   const dataDir = loaded.kind === "run" ? loaded.config.dataDir : undefined;
   const streams = { stdout: io.stdout, stderr: io.stderr, identifier: io.programName, dataDir };
-  const log = await openStartLog(logging, streams, loaded.warnings);
+  const lines = loaded.warnings.filter(
+    ({ message }) => loaded.kind !== "run" || isShown(loaded.config, message),
+  );
+  const log = await openStartLog(logging, streams, lines);
   if (log === undefined) return ExitCode.refused;
   const lastWords = installCrashHandler(dependencies.signals ?? process, log.logger);
   try {
@@ -162,10 +164,11 @@ async function serve(
   const { logger } = log;
   let server: RunningServer;
   try {
-    server = await around.start(config, logger);
+    server = await around.start(config, shownLines(config, logger));
   } catch (error) {
+    if (config.logging.format === "short") logger.log("fatal", CALLER, errorText(error));
     // etcd's last log line, whatever the reason was.
-    logger.log("fatal", CALLER, "discovery failed", { error: errorText(error) });
+    else logger.log("fatal", CALLER, "discovery failed", { error: errorText(error) });
     return ExitCode.refused;
   }
   const signals = catchStopSignals(around.signals);
@@ -179,12 +182,6 @@ async function serve(
     hangups.release();
     signals.release();
   }
-}
-
-function readyText({ dataDir, advertiseClientUrls }: ServerConfig): string {
-  const urls = advertiseClientUrls.map(({ text }) => text).join(" ");
-  const seconds = (performance.now() / 1000).toFixed(1);
-  return `data in ${escapeForTerminal(resolve(dataDir))}\nready in ${seconds} s on ${escapeForTerminal(urls)}\n`;
 }
 
 /**

@@ -11,7 +11,30 @@ export interface Verdict {
   readonly text: string;
 }
 
-export function verdictOf(state: ClusterState): Verdict {
+interface Wording {
+  /** @param remote the members that are connected to their peers, but unreachable from here */
+  readonly count: (responding: number, total: number, remote: number) => string;
+  readonly tolerance: (failures: number) => string;
+  readonly noLeader: string;
+}
+
+/** The text of `top --once`, which scripts may match. */
+export const PRINTED: Wording = {
+  count: (responding, total, remote) =>
+    `${responding} of ${total} ${total === 1 ? "member answers" : "members answer"}${remote === 0 ? "" : ` here, ${remote} elsewhere`}`,
+  tolerance: (failures) => `${failures === 0 ? "no" : failures} more may fail`,
+  noLeader: "but none leads",
+};
+
+/** The text of the live view. */
+export const LIVE: Wording = {
+  count: (responding, total, remote) =>
+    `${responding + remote}/${total} up${remote === 0 ? "" : ` (${remote} unreachable from here)`}`,
+  tolerance: (failures) => `tolerates ${failures} ${failures === 1 ? "failure" : "failures"}`,
+  noLeader: "no leader",
+};
+
+export function verdictOf(state: ClusterState, wording: Wording = PRINTED): Verdict {
   const { members } = state;
   if (state.problem !== "") return { word: "UNKNOWN", text: state.problem };
   if (members.length === 0) return { word: "ASKING", text: "no member has answered yet" };
@@ -24,12 +47,10 @@ export function verdictOf(state: ClusterState): Verdict {
   const quorum = majorityOf(voters);
   const spare = present.filter(({ isLearner }) => !isLearner).length - quorum;
   const remote = present.filter(({ presence }) => presence === "remote").length;
-  const count =
-    remote === 0
-      ? `${present.length} of ${members.length} ${answer(members.length)}`
-      : `${present.length - remote} of ${members.length} ${answer(members.length)} here, ${remote} elsewhere`;
+  const count = wording.count(present.length - remote, members.length, remote);
   if (spare < 0) return { word: "NO QUORUM", text: `${count}, ${quorum} are needed` };
-  if (state.leader === undefined) return { word: "DEGRADED", text: `${count}, but none leads` };
+  if (state.leader === undefined)
+    return { word: "DEGRADED", text: `${count}, ${wording.noLeader}` };
   if (state.diverged.length > 0) {
     return { word: "DEGRADED", text: `data has diverged on ${state.diverged.join(", ")}` };
   }
@@ -56,10 +77,6 @@ export function verdictOf(state: ClusterState): Verdict {
   const affected = members.filter(({ measured }) => measured?.metrics.corruptFile !== undefined);
   const names = affected.map(({ name }) => name).join(", ");
   const note = affected.length === 0 ? "" : `, corruption was found on ${names}`;
-  const text = `${start}, ${spare === 0 ? "no" : spare} more may fail${note}`;
+  const text = `${start}, ${wording.tolerance(spare)}${note}`;
   return { word: isWhole ? "WELL" : "DEGRADED", text };
-}
-
-function answer(count: number): string {
-  return count === 1 ? "member answers" : "members answer";
 }

@@ -150,7 +150,7 @@ export class HistoryView {
       await this.read();
       this.#cursor.at = 0;
       return {
-        done: `${name} is as of revision ${revision}`,
+        done: `restored ${name} to revision ${revision}`,
         changed: `${name} was changed meanwhile`,
         leaseExpired: `not changed: the lease of ${name} has expired (see etcdx ctl undo --help)`,
       }[outcome];

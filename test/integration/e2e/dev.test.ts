@@ -35,7 +35,9 @@ test("it names the member whose port is taken, and where its log is", async () =
 test("it refuses what it does not understand", () => {
   expect(dev("--port=x")).toEqual([1, "", "Error: --port=x: name a number from 1 to 9998\n"]);
   expect(dev("a", "b")).toEqual([1, "", "Error: name one folder at most\n"]);
-  expect(dev("--prot=1")[2]).toContain("--prot");
+  expect(dev("--prot=1")[2]).toBe(
+    "Error: unknown flag: --prot\nDid you mean --port?\nRun 'etcdx dev --help' for usage.\n",
+  );
 });
 
 test.each(["ca.pem", "env", "n2.log"])("it leaves a file %s of another origin alone", (name) => {

@@ -102,6 +102,7 @@ describe("the name decides which program runs", () => {
     ["versoin", ["version"]],
     ["put", ["ctl put"]],
     ["completion", ["ctl completion", "util completion"]],
+    ["status", ["etcdx top --once", "etcdx ctl endpoint status"]],
     ["nonsense", []],
   ])("etcdx %s says what may have been meant", async (word, meant) => {
     const outcome = await run(join(bin, "etcdx"), word, "a", "b");
@@ -112,6 +113,22 @@ describe("the name decides which program runs", () => {
       stdout: "",
       stderr: `Error: unknown command "${word}" for "etcdx"\n${hint}Run 'etcdx --help' for usage.\n`,
     });
+  });
+
+  test.each([
+    ["ctl backup", "etcdx ctl snapshot save"],
+    ["ctl snapshot list", "etcdx util snapshot list"],
+  ])("etcdx %s names %s", async (typed, meant) => {
+    const { code, stderr } = await run(join(bin, "etcdx"), ...typed.split(" "));
+    expect({ code, stderr }).toEqual({ code: 1, stderr: expect.stringContaining(`\t${meant}\n`) });
+  });
+
+  test("the server's help begins with examples and the common flags, and ends with the manual", async () => {
+    const { stdout } = await run(join(bin, "etcdx"), "server", "--help");
+    const headings = stdout.match(/^[A-Z][A-Z ]+$/gm) ?? [];
+    expect(headings.slice(0, 4)).toEqual(["USAGE", "DESCRIPTION", "EXAMPLES", "COMMON FLAGS"]);
+    expect(/COMMON FLAGS\n(.*?)\n\n/s.exec(stdout)?.[1]?.match(/^ +--/gm)).toHaveLength(10);
+    expect(stdout).toMatch(/\nMANUAL\n {2}\/.*\/docs\/README\.md\n$/);
   });
 
   test("etcdx completes its topics, and what they have under this name", async () => {

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { ctlProgram } from "../../../src/commands/ctl/index.ts";
 import { startEtcd } from "../../../src/library/embed.ts";
+import { runForPerson } from "./persons-terminal.ts";
 import { runOwn } from "./run-ctl.ts";
 
 test("undo takes back a change, a deletion and a new key, and itself", async () => {
@@ -29,4 +30,15 @@ test("undo takes back a change, a deletion and a new key, and itself", async () 
   expect(await run("undo", "new")).toBe("deleted: it was new\n");
   expect(await run("get", "new")).toBe("");
   expect(await run("undo", "never")).toContain("the key does not exist");
+});
+
+test("on a terminal, undo says what it did to which key", async () => {
+  const server = await startEtcd();
+  onTestFinished(() => server.stop());
+  const run = async (line: string): Promise<string> =>
+    (await runForPerson(["--endpoints", server.clientUrls[0] ?? "", ...line.split(" ")])).stdout;
+  await run("put a 1");
+  expect(await run("undo a --dry-run")).toBe("Would delete a, which its last change created\n");
+  await run("del a");
+  expect(await run("undo a")).toBe("Restored a to revision 2\n");
 });

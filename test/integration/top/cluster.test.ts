@@ -39,7 +39,7 @@ test.each([
 
 test("the first row answers the question, the last one ends in the way out", async () => {
   const lines = (await show(wellCluster(), usual).text()).trimEnd().split("\n");
-  expect(lines[0]).toMatch(/^ HEALTHY \(WELL\) {2}3 of 3 members answer, 1 more may fail /);
+  expect(lines[0]).toMatch(/^ HEALTHY {2}3\/3 up, tolerates 1 failure /);
   expect(lines).toHaveLength(24);
   expect(lines[23]).toMatch(/q quit$/);
 });

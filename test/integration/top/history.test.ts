@@ -49,7 +49,7 @@ test("the versions of a key show what each changed, and one comes back", async (
   const third = await play("j", '+   "log": "debug",');
   expect(third).toContain('-   "log": "info",');
   await play("r", "Give config its value of revision 3 back?");
-  await play("y", "config is as of revision 3");
+  await play("y", "restored config to revision 3");
   expect(await get("config")).toBe('{"log":"debug","port":1}');
 });
 
@@ -73,7 +73,7 @@ test("a folder shows its latest changes, also where the history was compacted", 
   await play("\x1b", "> app/");
   await play("h", "+ 3");
   await play("jr", "Delete app/old?");
-  await play("y", "app/old is as of revision 6");
+  await play("y", "restored app/old to revision 6");
   expect(await get("app/old")).toBeUndefined();
 });
 

@@ -87,7 +87,7 @@ export const editedKey: Step = async (stage) => {
   tmux.type("jr");
   await tmux.until("Give greeting its value of revision");
   tmux.type("y");
-  await tmux.until("greeting is as of revision");
+  await tmux.until("restored greeting to revision");
   await tmux.until(/^ > .*version 3, 5 B .*│ - bye$/m);
   tmux.type("q");
   await ended(stage, 0);

@@ -24,7 +24,7 @@ const COLOURS = /\[(?:\d+;)*(?:[34][0-7]|9[0-7]|10[0-7])m/;
 const firstScreen: Step = async (stage) => {
   await start(stage);
   const lines = stage.tmux.text().trimEnd().split("\n");
-  assert.match(lines[0] ?? "", /^ HEALTHY \(WELL\) {2}3 of 3 members answer, 1 more may fail/);
+  assert.match(lines[0] ?? "", /^ HEALTHY {2}3\/3 up, tolerates 1 failure/);
   assert.equal(lines.length, 24);
   assert.match(lines[23] ?? "", /q quit$/);
 };
