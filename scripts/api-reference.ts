@@ -131,22 +131,19 @@ function section(overloads: readonly Item[]): string {
   const properties = members.filter(({ isMethod }) => isMethod !== true);
   const rows = properties.map(({ signature, doc }) => {
     const plain = signature.replace(/^(readonly|get) | \| undefined$/g, "").replace("()", "");
-    return `| \`${plain.replaceAll("|", "\\|")}\` | ${doc} |\n`;
+    return `- \`${plain}\`${doc === "" ? "" : `: ${doc}`}\n`;
   });
   const methods = members.filter(({ isMethod }) => isMethod === true);
-  const describeMethod = (method: Item, at: number): string[] => [
-    ...(methods[at - 1]?.name === method.name ? [] : [`#### ${name}.${method.name}\n`]),
-    described(method, name),
-  ];
   return [
     `### ${name}\n`,
     ...overloads.map((item) => described(item, "")),
-    ...(rows.length === 0 ? [] : [`| Property | Description |\n|---|---|\n${rows.join("")}`]),
-    ...methods.flatMap(describeMethod),
+    ...(rows.length === 0 ? [] : [rows.join("")]),
+    ...methods.map((method) => described(method, name)),
   ].join("\n");
 }
 
 function described({ name, signature, doc }: Item, owner: string): string {
   if (doc === "") throw new Error(`${owner} ${name} is public and needs a docstring`);
+  if (!signature.includes("\n")) return `**\`${signature}\`**\n\n${doc}\n`;
   return `\`\`\`ts\n${signature}\n\`\`\`\n\n${doc}\n`;
 }

@@ -40,62 +40,69 @@ const HEAD = `# Command reference
 
 <!-- Generated from oclif.manifest.json by \`npm run build\`. -->
 
-\`etcdx COMMAND --help\` prints the same text. Under the names \`etcd\`, \`etcdctl\` and \`etcdutl\`, the
-binary has only the commands and flags of those programs.
+\`etcdx COMMAND --help\` has the same content. Under the names \`etcd\`, \`etcdctl\` and \`etcdutl\`, the
+binary has only the commands and flags of those programs. Defaults follow \`=\`, and types are in angle brackets.
+\`ctl top\` and \`ctl doctor\` are other names of \`top\` and \`doctor\`.
 `;
+
+/** Commands that have a second name, under which the reference describes them. */
+const ALIASES = ["ctl:top", "ctl:doctor"];
+/** A flag that this many commands have in the same form is described once. */
+const SHARED_BY_MIN = 3;
 
 function reference({ commands }: Manifest): string {
   const all = Object.values(commands).sort((one, other) => (one.id < other.id ? -1 : 1));
+  const isLeaf = (id: string): boolean => !all.some((other) => other.id.startsWith(`${id}:`));
   const leaves = all.filter(
-    ({ id }) =>
-      id === "server" || id === "init" || !all.some((other) => other.id.startsWith(`${id}:`)),
+    ({ id }) => id === "server" || id === "init" || (isLeaf(id) && !ALIASES.includes(id)),
   );
-  const index = leaves.map(({ id, summary }) => [
-    `[\`${id.replaceAll(":", " ")}\`](#etcdx-${id.replaceAll(":", "-")})`,
-    escaped(summary),
-  ]);
-  return [HEAD, table(["Command", "Summary"], index), ...leaves.map(section)].join("\n");
+  const firsts = Map.groupBy(leaves, ({ id }) => id.split(":", /^(?:ctl|util):/.test(id) ? 2 : 1).join(" "));
+  const links = [...firsts].map(([name, [first]]) => `[${name}](#${first?.id.replaceAll(":", "-")})`);
+  const uses = Map.groupBy(leaves.flatMap(ownFlags), flagItem);
+  const shared = [...uses].flatMap(([item, flags]) => (flags.length >= SHARED_BY_MIN ? [item] : []));
+  const sections = leaves.map((command) => section(command, shared));
+  return [HEAD, `${links.join(", ")}\n`, ...sections, "## Shared flags\n", shared.sort().join("")].join("\n");
 }
 
-function section({ id, summary, description, usage, args, flags, examples }: ManifestCommand) {
-  const argumentRows = Object.values(args).map((arg) => [
-    `\`${arg.name}\`${arg.required === true ? "" : " (optional)"}`,
-    escaped(arg.description),
-  ]);
-  // Shared flags are listed once.
-  const own = Object.values(flags).filter(
-    ({ helpGroup }) => helpGroup === undefined || id === "ctl:options" || id === "util:help",
-  );
-  const text = description?.replace(/\s*Run "etcdx ctl options".*/, "") ?? "";
+/** Global flags are listed only for the commands that describe them, and the server's have their own page. */
+function ownFlags({ id, flags }: ManifestCommand): ManifestFlag[] {
+  const hasGlobal = id === "ctl:options" || id === "util:help";
+  return Object.values(flags).filter(({ helpGroup }) => helpGroup === undefined || hasGlobal);
+}
+
+function section(command: ManifestCommand, shared: readonly string[]): string {
+  const { id, summary, description = "", usage, args, examples } = command;
+  const name = id.replaceAll(":", " ");
+  const synopses = usage
+    .map((line) => line.replace(/ \[(?:options|flags)\]/g, ""))
+    .filter((line) => line !== name);
+  const text = description.replace(/\s*Run "etcdx ctl options".*/, "");
+  const isPreformatted = /^\s+\S/m.test(text.replaceAll("\n\n", "\n"));
+  const flags = ownFlags(command);
+  const sharedNames = flags.filter((flag) => shared.includes(flagItem(flag))).map((flag) => `\`--${flag.name}\``);
+  const items = [
+    ...Object.values(args)
+      .filter((arg) => arg.description !== arg.name)
+      .map((arg) => `- \`${arg.name}\`: ${escaped(arg.description)}\n`),
+    ...flags.map(flagItem).filter((item) => !shared.includes(item)),
+    sharedNames.length === 0 ? "" : `- [Shared](#shared-flags): ${sharedNames.join(", ")}\n`,
+  ];
   return [
-    `## etcdx ${id.replaceAll(":", " ")}\n`,
+    `## ${name}\n`,
+    synopses.map((line) => `\`${line}\`\n`).join("\n"),
     `${escaped(summary)}.\n`,
-    block(
-      "text",
-      usage.map((line) => `etcdx ${line}`),
-    ),
-    /^\s+\S/m.test(text.replaceAll("\n\n", "\n"))
-      ? block("text", [text])
-      : text && `${escaped(text)}\n`,
+    isPreformatted ? block("text", [text]) : text && `${escaped(text)}\n`,
     id === "server" ? "Its flags are in [the flag reference](flags.md).\n" : "",
-    table(["Argument", "Description"], argumentRows),
-    table(["Flag", "Default", "Description"], own.map(flagRow)),
-    block("sh example", examples),
+    items.join(""),
+    block("sh example", examples.filter((line) => line !== `etcdx ${name}`)),
   ]
     .filter((part) => part !== "")
     .join("\n");
 }
 
-function flagRow({ name, char, helpValue, summary, default: value }: ManifestFlag): string[] {
-  const label = `${char ? `-${char}, ` : ""}--${name}${helpValue ? `=${helpValue}` : ""}`;
-  return [`\`${label}\``, value === undefined ? "" : `\`${value}\``, escaped(summary)];
-}
-
-function table(head: readonly string[], rows: readonly (readonly string[])[]): string {
-  if (rows.length === 0) return "";
-  const line = (cells: readonly string[]): string =>
-    `| ${cells.map((cell) => cell.replaceAll("|", "\\|")).join(" | ")} |\n`;
-  return [line(head), `|${"---|".repeat(head.length)}\n`, ...rows.map(line)].join("");
+function flagItem({ name, char, helpValue, summary, default: value = helpValue }: ManifestFlag): string {
+  const label = `${char ? `-${char}, ` : ""}--${name}${value ? `=${value}` : ""}`;
+  return `- \`${label}\`: ${escaped(summary)}\n`;
 }
 
 function block(kind: string, lines: readonly string[]): string {

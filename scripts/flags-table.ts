@@ -45,10 +45,10 @@ function checkTested(row: FlagRow): void {
   }
 }
 
-/** The key in the configuration file, where it is not the flag's name. */
+/** A sentence about the key in the configuration file, where it is not the flag's name. */
 function keyOf({ name, yaml }: FlagRow): string {
   if (yaml === name) return "";
-  return yaml === undefined ? "none" : `\`${yaml}\``;
+  return yaml === undefined ? " Not in the file." : ` Key: \`${yaml}\`.`;
 }
 
 function render(): string {
@@ -58,9 +58,9 @@ function render(): string {
     const code = text === "" ? "" : `\`${text.replaceAll("|", "\\|")}\``;
     const { etcdDefault } = row;
     const standard = etcdDefault === undefined ? code : `${code}; as \`etcd\`: \`${etcdDefault}\``;
-    return `| \`--${row.name}\` | ${standard} | ${effectOf(row)} | ${keyOf(row)} |`;
+    return `| \`--${row.name}\` | ${standard} | ${effectOf(row)}${keyOf(row)} |`;
   });
-  const head = ["| Flag | Default | Effect | Key in the file, if different |", "|---|---|---|---|"];
+  const head = ["| Flag | Default | Effect |", "|---|---|---|"];
   return [openMark, "", ...head, ...rows, "", closeMark].join("\n");
 }
 
