@@ -131,7 +131,8 @@ const lazyBuiltins: Plugin = {
       kind === "import-statement" ? { path, namespace: "lazy" } : { path, external: true },
     );
     hooks.onLoad({ filter: /.*/, namespace: "lazy" }, ({ path }) => {
-      const getter = (name: string): string => `get ${name}() { return require("${path}").${name} }`;
+      const getter = (name: string): string =>
+        `get ${name}() { return require("${path}").${name} }`;
       const names = Object.keys(process.getBuiltinModule(path) as object);
       return { contents: `module.exports = { ${names.map(getter).join(", ")} }` };
     });

@@ -56,12 +56,24 @@ function reference({ commands }: Manifest): string {
   const leaves = all.filter(
     ({ id }) => id === "server" || id === "init" || (isLeaf(id) && !ALIASES.includes(id)),
   );
-  const firsts = Map.groupBy(leaves, ({ id }) => id.split(":", /^(?:ctl|util):/.test(id) ? 2 : 1).join(" "));
-  const links = [...firsts].map(([name, [first]]) => `[${name}](#${first?.id.replaceAll(":", "-")})`);
+  const firsts = Map.groupBy(leaves, ({ id }) =>
+    id.split(":", /^(?:ctl|util):/.test(id) ? 2 : 1).join(" "),
+  );
+  const links = [...firsts].map(
+    ([name, [first]]) => `[${name}](#${first?.id.replaceAll(":", "-")})`,
+  );
   const uses = Map.groupBy(leaves.flatMap(ownFlags), flagItem);
-  const shared = [...uses].flatMap(([item, flags]) => (flags.length >= SHARED_BY_MIN ? [item] : []));
+  const shared = [...uses].flatMap(([item, flags]) =>
+    flags.length >= SHARED_BY_MIN ? [item] : [],
+  );
   const sections = leaves.map((command) => section(command, shared));
-  return [HEAD, `${links.join(", ")}\n`, ...sections, "## Shared flags\n", shared.sort().join("")].join("\n");
+  return [
+    HEAD,
+    `${links.join(", ")}\n`,
+    ...sections,
+    "## Shared flags\n",
+    shared.sort().join(""),
+  ].join("\n");
 }
 
 /** Global flags are listed only for the commands that describe them, and the server's have their own page. */
@@ -79,7 +91,9 @@ function section(command: ManifestCommand, shared: readonly string[]): string {
   const text = description.replace(/\s*Run "etcdx ctl options".*/, "");
   const isPreformatted = /^\s+\S/m.test(text.replaceAll("\n\n", "\n"));
   const flags = ownFlags(command);
-  const sharedNames = flags.filter((flag) => shared.includes(flagItem(flag))).map((flag) => `\`--${flag.name}\``);
+  const sharedNames = flags
+    .filter((flag) => shared.includes(flagItem(flag)))
+    .map((flag) => `\`--${flag.name}\``);
   const items = [
     ...Object.values(args)
       .filter((arg) => arg.description !== arg.name)
@@ -94,13 +108,22 @@ function section(command: ManifestCommand, shared: readonly string[]): string {
     isPreformatted ? block("text", [text]) : text && `${escaped(text)}\n`,
     id === "server" ? "Its flags are in [the flag reference](flags.md).\n" : "",
     items.join(""),
-    block("sh example", examples.filter((line) => line !== `etcdx ${name}`)),
+    block(
+      "sh example",
+      examples.filter((line) => line !== `etcdx ${name}`),
+    ),
   ]
     .filter((part) => part !== "")
     .join("\n");
 }
 
-function flagItem({ name, char, helpValue, summary, default: value = helpValue }: ManifestFlag): string {
+function flagItem({
+  name,
+  char,
+  helpValue,
+  summary,
+  default: value = helpValue,
+}: ManifestFlag): string {
   const label = `${char ? `-${char}, ` : ""}--${name}${value ? `=${value}` : ""}`;
   return `- \`${label}\`: ${escaped(summary)}\n`;
 }

@@ -191,7 +191,7 @@ export class Connection {
   }
 
   /**
-   * The same for messages that are read one after another, at the caller's pace.
+   * Starts a server-streaming call whose messages the caller reads at its own pace.
    * @throws {RpcError} for a request above the limit
    */
   serverStream(path: string, request: Uint8Array, options: CallOptions): MessageStream {

@@ -101,7 +101,7 @@ function handshakeFailure(text: string): string {
   return `connection error: desc = "transport: authentication handshake failed: ${text}"`;
 }
 
-/** The same for a server that ends the connection instead of beginning to speak HTTP/2. */
+/** Describes why a server closed the connection instead of beginning to speak HTTP/2. */
 export function prefaceProblem(reason: string): string {
   return alertProblem(reason) ?? prefaceFailure(reason);
 }

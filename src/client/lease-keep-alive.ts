@@ -72,7 +72,7 @@ export async function* leaseKeepAlives(
 }
 
 /**
- * The same on the monotonic clock, with the time of each renewal.
+ * Renews a lease until it is lost, and yields each response with its time on the monotonic clock.
  * @param firstExpiresMs when the lease expires unless it is renewed, by `performance.now()`
  */
 export async function* leaseRenewals(

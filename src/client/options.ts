@@ -38,13 +38,13 @@ export interface ClientOptions {
   readonly connectTimeoutMs?: number;
   readonly keepaliveTimeMs?: number;
   readonly keepaliveTimeoutMs?: number;
-  /** Also pings servers while there are no calls. */
+  /** Whether keepalive pings are sent even while there are no calls. */
   readonly keepaliveWithoutCalls?: boolean;
   readonly sendBytesMax?: number;
   readonly receiveBytesMax?: number;
   /** With TLS options, every endpoint without a scheme uses TLS. */
   readonly tls?: TlsOptions;
-  /** Without it calls are anonymous, or made by the certificate's user. */
+  /** The user of all calls. By default they are anonymous, or made by the certificate's user. */
   readonly login?: ClientLogin;
   /**
    * For a client that has had no time for health checks. Its writes ask for a leader and are repeated

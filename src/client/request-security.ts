@@ -3,7 +3,7 @@
 import type { ConnectionOptions } from "node:tls";
 import type { TlsOptions } from "./endpoint.ts";
 
-/** The same certificates and checks, for HTTP requests. */
+/** The TLS options for an HTTP request, with the certificates and checks of gRPC connections. */
 export async function requestSecurity(tls: TlsOptions | undefined): Promise<ConnectionOptions> {
   // Most commands need no TLS, which takes time to load.
   const { secureOptions } = await import("../platform/tls/secure-options.ts");

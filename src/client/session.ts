@@ -113,7 +113,7 @@ export class Session implements FrameSink, Carrier {
     if (call.streamId !== 0) this.#send(call);
   }
 
-  /** Whoever ends a call while it has a stream does not want the rest of the answer. */
+  /** Resets the stream of a call that was canceled before its response was complete. */
   ended(call: Call): void {
     if (this.#calls.has(call.streamId)) {
       this.#reset(call.streamId, ErrorCode.cancel);

@@ -5,7 +5,7 @@ import type { Init } from "../api/message-codec.ts";
 import { Fifo } from "../base/fifo.ts";
 import { nextRevision } from "./resuming-watch-call.ts";
 
-/** Beyond this, a watch is suspended until its consumer has caught up. */
+/** A watch with more unread bytes is suspended until its consumer has caught up. */
 const UNREAD_BYTES_MAX = 4 * 1024 * 1024;
 /** Memory of a decoded response in addition to its encoded size. */
 const RESPONSE_OVERHEAD_BYTES = 400;

@@ -53,7 +53,7 @@ export function established(
   signal: AbortSignal,
   then: () => void,
 ): Promise<void> {
-  // Whoever waits for the connection keeps the process alive, not the attempt.
+  // A call that waits for the connection keeps the process alive; the attempt itself must not.
   socket.unref();
   return new Promise((resolve, reject) => {
     const abort = (): void => void socket.destroy();

@@ -12,7 +12,7 @@ import { largestPrefixes } from "../cli/keys/largest-prefixes.ts";
 import { withKeys } from "../cli/keys/open-keys.ts";
 import type { Facts, Status } from "../doctor/index.ts";
 
-/** Those of a Nagios plugin. */
+/** The exit codes of a Nagios plugin. */
 const EXIT_CODES: Readonly<Record<Status, number>> = { ok: 0, warning: 1, critical: 2, unknown: 3 };
 
 export const doctor = command({

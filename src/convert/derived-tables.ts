@@ -33,7 +33,7 @@ export function checkDerivedTables(file: DiskFile): void {
   while (check.step());
 }
 
-/** Both checks. */
+/** Verifies the pages, then compares the derived tables with the rows. Throws a `CorruptionError`. */
 export function verifyStore(file: DiskFile): void {
   verifyPages(file);
   checkDerivedTables(file);

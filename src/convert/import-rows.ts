@@ -78,7 +78,10 @@ export function importRows(
   });
 }
 
-/** The same from etcd's tables in another store. Its derived tables are not read. */
+/**
+ * Builds a store with its key index from etcd's tables in another store, whose derived tables are not
+ * read.
+ */
 export function importStoreRows(
   disk: Disk,
   directory: string,
@@ -232,7 +235,7 @@ class Pace {
     return this.rows % ROWS_PER_TURN === 0;
   }
 
-  /** The same for a row that is being sorted. */
+  /** Counts a row that is being sorted for the index; returns whether to pause before the next. */
   get isDueForIndex(): boolean {
     this.#indexRows++;
     return this.#indexRows % ROWS_PER_TURN === 0;

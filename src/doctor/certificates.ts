@@ -22,7 +22,7 @@ function factsOf(source: string, certificate: X509Certificate): CertificateFacts
   return { source, subject, notAfterMs: Date.parse(certificate.validTo) };
 }
 
-/** Those of `--cacert` and `--cert`. */
+/** The certificates of `--cacert` and `--cert`. */
 export function ownCertificates(tls: TlsOptions | undefined): CertificateFacts[] {
   const files = { "--cacert": tls?.authorities, "--cert": tls?.certificate };
   return Object.entries(files).flatMap(([source, bytes]) => {

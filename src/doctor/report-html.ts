@@ -56,7 +56,7 @@ interface Bar {
 
 interface Chart {
   readonly bars: readonly Bar[];
-  /** The same for all members, so that their charts can be compared. */
+  /** The top of the scale. All members share it, so that their charts can be compared. */
   readonly max: number;
   readonly labels: { readonly top: string; readonly left: string; readonly right: string };
 }

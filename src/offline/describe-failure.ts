@@ -38,11 +38,11 @@ export function describeFailure(cause: unknown, spelling: Spelling): unknown {
   }
   if (cause instanceof BoltError) {
     const page = cause.page === undefined ? "" : `page ${cause.page}: `;
-    return damaged(cause, `${spell(cause.file, spelling)}: ${page}${cause.problem}`);
+    return corruptionFailure(cause, `${spell(cause.file, spelling)}: ${page}${cause.problem}`);
   }
   if (cause instanceof EtcdDbError) {
     const place = `${spell(cause.file, spelling)}: bucket ${cause.bucket}`;
-    return damaged(cause, `${place}: ${cause.problem}`);
+    return corruptionFailure(cause, `${place}: ${cause.problem}`);
   }
   if (cause instanceof WalError || cause instanceof LockHeldError) {
     return new OfflineError(cause.message, { cause });
@@ -50,7 +50,7 @@ export function describeFailure(cause: unknown, spelling: Spelling): unknown {
   return cause;
 }
 
-function damaged(cause: Error, text: string): OfflineError {
+function corruptionFailure(cause: Error, text: string): OfflineError {
   return new OfflineError(`invalid database: ${text}; use another copy of it`, { cause });
 }
 

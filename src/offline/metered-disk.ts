@@ -13,7 +13,7 @@ export interface Passes {
 
 /**
  * A disk that reports the progress after each read. That is an estimate: the end of a WAL's last
- * segment is empty and not read, and damage ends the work early.
+ * segment is empty and not read, and corruption ends the work early.
  */
 export class MeteredDisk extends ForwardingDisk {
   readonly #total: number;

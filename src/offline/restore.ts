@@ -171,7 +171,7 @@ export async function restoreSnapshot(
 }
 
 /**
- * Builds while the hash is being checked. An error of the hash takes precedence: for a damaged file
+ * Builds while the hash is being checked. An error of the hash takes precedence: for a corrupt file
  * it is the better message.
  */
 async function buildHashed(

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A damaged store is reported before LMDB opens it, which would kill the process. Values have no
+// A corrupted store is reported before LMDB opens it, which would kill the process. Values have no
 // checksum, and free pages may have any content: there a flipped bit goes unnoticed.
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";

@@ -116,7 +116,7 @@ describe("the lock on a directory", () => {
     expect(await findLockHolder(directory)).toBeUndefined();
   });
 
-  test("is made of regular files; a copy of them is free, a damaged one is replaced", async () => {
+  test("is made of regular files; a copy of them is free, a corrupted one is replaced", async () => {
     const directory = tempDir();
     const copy = `${tempDir()}/copy`;
     const holder = lockInChild(directory);

@@ -4,7 +4,7 @@
 //
 // Node has neither flock nor fcntl, but LMDB has them: who opens an environment is entered in its table
 // of readers, and the kernel holds a record lock for the entry as long as the process lives. So the
-// folder `lock` is an empty LMDB environment, and whoever reads it holds the directory. Entries are
+// folder `lock` is an empty LMDB environment, and its reader holds the directory. Entries are
 // made in a write transaction, of which there is one at a time, on the whole machine; those of dead
 // processes are cleared by LMDB when it opens. All of it are regular files, which any program can copy.
 //
@@ -28,7 +28,7 @@ const TABLE_FILE = "lock.mdb";
 /** Room for its readers: more than processes that look at the same time. */
 const TABLE_BYTES = 12_288;
 /** Files that LMDB cannot read, as after a power failure: nothing in them is ever synced. */
-const DAMAGED = "DAMAGED";
+const CORRUPT = "CORRUPT";
 const ENVIRONMENT_BYTES = 65_536;
 /** LMDB's flag for a transaction that is committed at once. */
 const COMMIT_AT_ONCE = 2;
@@ -85,7 +85,7 @@ function openEnvironment(path: string): Environment {
   } catch (cause) {
     // The number of the system's error, or a negative one of LMDB.
     const number = cause instanceof Error && "code" in cause ? Number(cause.code) : 0;
-    const code = number > 0 ? getSystemErrorName(-number) : DAMAGED;
+    const code = number > 0 ? getSystemErrorName(-number) : CORRUPT;
     throw Object.assign(new Error(`cannot open ${path}: ${errorText(cause)}`, { cause }), { code });
   }
 }
@@ -197,10 +197,10 @@ function openOrReplace(directory: string): Environment | undefined {
     return openEnvironment(path);
   } catch (error) {
     const code = errorCode(error);
-    if (code !== DAMAGED && code !== "ENOENT") throw error;
+    if (code !== CORRUPT && code !== "ENOENT") throw error;
     const holder = findForeignLock([`${path}/${TABLE_FILE}`])?.holder;
     if (holder !== undefined) throw new LockHeldError(directory, holder);
-    if (code === DAMAGED) remove(directory);
+    if (code === CORRUPT) remove(directory);
     return undefined;
   }
 }
@@ -224,7 +224,7 @@ function makeFolder(directory: string): boolean {
   }
 }
 
-/** Removes the files of a lock while it is held, in one step for whoever wants it next. */
+/** Removes the files of a lock while it is held. The next process sees all of them or none. */
 function remove(directory: string): void {
   const aside = `${directory}/${RELEASED}`;
   try {

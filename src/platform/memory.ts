@@ -62,7 +62,7 @@ export function limitNurseries(mebibytes: number): void {
 
 /** Under light load, a heap may grow by this percentage of its live data. */
 const LIGHT_GROWTH_PERCENT = 30;
-/** And the young generation, which has two halves, to this size. */
+/** Under light load, the young generation, which has two halves, may grow to this size. */
 const LIGHT_NURSERY_BYTES = 4 * 1024 * 1024;
 
 /**

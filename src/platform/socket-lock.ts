@@ -9,7 +9,7 @@ import { errorCode } from "../base/system-error.ts";
 
 const NAME_PATTERN = /^lock\.[0-9a-f]{16}\.sock$/;
 
-/** Whoever connects is answered by the kernel, even if the process hangs. */
+/** The kernel accepts the connection even if the listening process hangs. */
 function isAlive(path: string): Promise<boolean> {
   return new Promise((resolve) => {
     const socket = net.connect({ path });

@@ -26,7 +26,7 @@ export function fitLeft(text: string, width: number): string {
   return own <= width ? text + " ".repeat(width - own) : cut(text, width);
 }
 
-/** The same, aligned to the right. */
+/** Pads or truncates a text to an exact width, aligned to the right. */
 export function fitRight(text: string, width: number): string {
   const own = widthOf(text);
   return own <= width ? " ".repeat(width - own) + text : cut(text, width);

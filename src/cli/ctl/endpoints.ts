@@ -19,7 +19,7 @@ export async function openEndpointSession(call: Call): Promise<EndpointSession> 
     const response = await withClient(session.options, (client) =>
       client.call(
         ClusterService.memberList,
-        // Whoever asks for a status may have lost the majority: any member knows the list.
+        // A status is often needed after the quorum is lost, and any member knows the list.
         { linearizable: program.isExact === true },
         { deadlineMs: commandDeadline(values), repeatable: true },
       ),

@@ -154,7 +154,7 @@ export class FlagValues {
     return this.flag(name) === undefined ? "" : this.text(name);
   }
 
-  /** The same for a switch. */
+  /** The value of a switch that exists only under the name `etcdx`; false otherwise. */
   ownBool(name: string): boolean {
     return this.flag(name) !== undefined && this.bool(name);
   }

@@ -49,7 +49,7 @@ test("fields and kinds that are newer than the tables stand under their numbers"
   });
 });
 
-test("anything else, and what is damaged, stays as it is", () => {
+test("anything else, and what is corrupted, stays as it is", () => {
   for (const text of ["plain", "", "{no json", "k8s\0\x0a\xff", "k8s\0\x12\x7f"]) {
     const value = Buffer.from(text, "latin1");
     expect(decodeKubernetes(value)).toBeUndefined();

@@ -33,8 +33,8 @@ export function decodeKubernetes(value: Uint8Array): Members | undefined {
     return parseExactJson(bytes.toString()) as Members;
   } catch (error) {
     // A time beyond all calendars is a range error.
-    const isDamage = [WireError, SyntaxError, RangeError].some((kind) => error instanceof kind);
-    if (isDamage) return undefined;
+    const isMalformed = [WireError, SyntaxError, RangeError].some((kind) => error instanceof kind);
+    if (isMalformed) return undefined;
     throw error;
   }
 }

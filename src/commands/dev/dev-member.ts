@@ -19,7 +19,7 @@ export class DevMember {
   readonly url: string;
   /** Made by the member when it starts. */
   readonly certFile: string;
-  /** Its data directory and its log. */
+  /** The member's data directory and log file. */
   readonly paths: readonly string[];
   readonly #flags: readonly string[];
   readonly #logFile: string;

@@ -19,7 +19,7 @@ const PRODUCTION_WARNINGS = [
   "'data-dir' was empty",
   "simple token is not cryptographically signed",
 ];
-/** Its error also ends the start, and is printed then. */
+/** The line for a peer port that cannot be opened. The start then fails, and prints the same error. */
 const REPEATED_ERROR = "creating peer listener failed";
 
 function isLocal(config: ServerConfig): boolean {

@@ -39,7 +39,7 @@ export interface TimelineSpan {
   readonly endMs: number;
   /** Undefined if an earlier release began it, or the files were copied without their records. */
   readonly origin: Origin | undefined;
-  /** Both are 0 if no file has a revision. */
+  /** The lowest and the highest revision are 0 if no file has a revision. */
   readonly lowestRevision: number;
   readonly highestRevision: number;
 }

@@ -93,9 +93,9 @@ test.each([
 test("a step that throws fails its own slice only", async () => {
   const { scheduler, workFor } = simulate();
   const [one, other] = [scheduler.register(() => 0), scheduler.register(() => 0)];
-  const failed = one.slice(() => expect.fail("damaged"));
+  const failed = one.slice(() => expect.fail("corrupted"));
   const worked = workFor(other, 1);
-  await expect(failed).rejects.toThrow("damaged");
+  await expect(failed).rejects.toThrow("corrupted");
   expect(await worked).toBe(1.5);
 });
 

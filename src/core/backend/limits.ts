@@ -12,9 +12,12 @@ const MIB = 1024 * KIB;
 
 /** From this number of operations on, `wantsCommit` is true, like etcd's batch limit. */
 export const COMMIT_OPERATIONS = 10_000;
-/** The same for bytes. What waits occupies several times its size until it is collected. */
+/**
+ * From this many buffered bytes on, `wantsCommit` is true. They occupy several times their size until
+ * they are collected.
+ */
 export const COMMIT_BYTES = 4 * MIB;
-/** On a slow disk that size shrinks, down to this one. */
+/** On a slow disk, the size that triggers a commit shrinks from `COMMIT_BYTES` down to this one. */
 export const COMMIT_BYTES_MIN = 64 * KIB;
 /**
  * How often the shell commits below both limits. Each commit syncs the disk that the WAL needs too.
@@ -45,9 +48,12 @@ export const BUFFER_RESERVE_SHARE = 1 / 32;
 
 /** A commit starts a flush of the index once this many operations have gathered for it. */
 export const INDEX_OPERATIONS = 65_536;
-/** The same for bytes, of the index itself or of rows that it lacks. */
+/**
+ * A commit starts a flush of the index at this many bytes, of the index itself or of rows that it
+ * lacks.
+ */
 export const INDEX_BYTES = 64 * MIB;
-/** The same for the index's share of the buffer. */
+/** A commit starts a flush of the index when the index takes this share of the write buffer. */
 export const INDEX_BUFFER_SHARE = 1 / 4;
 /** From this share on, a flush keeps up with the writers. The buffer then holds twice as much at most. */
 export const INDEX_BUFFER_SHARE_MAX = 3 / 8;
@@ -94,9 +100,9 @@ export const COMPACTION_STEP_ROWS = 200;
 export const COMPACTION_QUEUE_ROWS_MAX = 524_288;
 /** Writers may add as many rows as a compaction removes, or this many, before its pressure is 1. */
 export const COMPACTION_LAG_ROWS_MIN = 50_000;
-/** So many written bytes count as a further row. */
+/** For a compaction's pressure, this many written bytes count as a further row. */
 export const COMPACTION_LAG_ROW_BYTES = KIB;
-/** Between these shares of the quota in use, its pressure rises from 0 to 1 too. */
+/** Between these shares of the quota in use, a compaction's pressure rises from 0 to 1. */
 export const COMPACTION_QUOTA_SHARES = { from: 0.5, to: 0.9 } as const;
 
 // Writes that wait at the quota for a compaction.
@@ -127,11 +133,11 @@ export const ROW_COUNTS_BYTES_MAX = 24 * MIB;
 
 /** Entries of the free list that the allocator loads. A commit's CPU time grows with their square. */
 export const FREE_ENTRIES_LOADED_MAX = 8000;
-/** A longer list is discarded after a commit. One that is kept but full would never be refilled. */
+/** A longer free list is discarded after a commit. A list that is kept but full would never be refilled. */
 export const FREE_ENTRIES_RETAINED_MAX = 7500;
-/** Its bound: this multiple of the highest use, plus these bytes. */
+/** The bound of the store's file: this multiple of the highest use, plus these bytes. */
 export const FILE_BOUND = { factor: 2, bytes: 64 * MIB } as const;
-/** The size, in the same terms, at which a member defragments. */
+/** The file size at which a member defragments: this multiple of the highest use, plus these bytes. */
 export const FILE_DEFRAGMENT = { factor: 1.75, bytes: 48 * MIB } as const;
 /** At a start, the file is taken to be this multiple of the highest use so far. */
 export const FILE_INHERITED_FACTOR = 1.5;
@@ -145,7 +151,7 @@ export const DEFRAGMENT_SPARE_BYTES = 80 * MIB;
 
 /** Verified pages that the main thread keeps for lookups: 4 MiB. */
 export const CACHED_PAGES = 1024;
-/** The same for the writer thread, which reads a page before and after it is replaced. */
+/** Verified pages that the writer thread keeps. It reads a page before and after the page is replaced. */
 export const CACHED_PAGES_OF_WRITER = 1024;
 /** Commits wait for a step of the scrubber, which ends after this time or this many pages. */
 export const SCRUB_STEP_MS = 10;

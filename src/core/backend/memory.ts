@@ -25,7 +25,7 @@ export class MemoryDisk {
     });
   }
 
-  /** The same, in order of tables, with a check before each operation. */
+  /** Applies the operations in order of tables, and awaits `before` ahead of each one. */
   async applySingly(
     chunks: readonly Uint8Array[],
     before: () => Promise<void>,
@@ -166,7 +166,7 @@ const nothing = async (): Promise<void> => {};
 export interface MemoryOptions extends BackendOptions {
   /** Delays a commit, or fails it by rejecting. */
   readonly beforeWrite?: () => Promise<void>;
-  /** The same before each operation on the index. */
+  /** Delays an operation on the index, or fails it by rejecting. */
   readonly beforeIndexOperation?: () => Promise<void>;
 }
 

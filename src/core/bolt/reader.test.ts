@@ -88,7 +88,7 @@ test("of two metas the valid one with the higher transaction number counts", () 
 });
 
 test.each([1024, 4096, 65536])(
-  "the page size of %i bytes is found although the first meta is damaged",
+  "the page size of %i bytes is found although the first meta is corrupted",
   (pageBytes) => {
     const { file } = buildFile(
       numbered(500, (index) => `${index}`),

@@ -30,7 +30,7 @@ export interface Skipped {
   readonly skipped: string;
 }
 
-/** Yields nothing if all is well. */
+/** Examines the facts, and yields nothing if it ran and found no problem. */
 export type Check = (facts: Facts) => Iterable<Finding | Unknown | Skipped>;
 
 export const isUp = ({ state }: MemberFacts): boolean => state === "up";

@@ -88,9 +88,9 @@ describe("the hash behind a snapshot", () => {
     const random = new SeededRandom(5);
     for (let round = 0; round < 2000; round++) {
       const at = random.intBelow(bytes.length);
-      const damaged = new Uint8Array(bytes);
-      damaged[at] = (damaged[at] ?? 0) ^ (1 << random.intBelow(8));
-      expect(verifySnapshot(new MemoryFile(damaged), createSha256).kind).toBe("mismatch");
+      const corrupted = new Uint8Array(bytes);
+      corrupted[at] = (corrupted[at] ?? 0) ^ (1 << random.intBelow(8));
+      expect(verifySnapshot(new MemoryFile(corrupted), createSha256).kind).toBe("mismatch");
     }
   });
 
@@ -208,16 +208,16 @@ test("a bumped revision, whose row is empty, is a row without a key", () => {
   expect([rows.main, rows.userKeyEnd - rows.userKeyStart]).toEqual([1000, 0]);
 });
 
-test("damage of any kind ends in an error or an answer, never in anything else", () => {
+test("corruption of any kind ends in an error or an answer, never in anything else", () => {
   const { bytes } = fixture("3.7.1");
   const random = new SeededRandom(99);
   let refused = 0;
   for (let round = 0; round < 2000; round++) {
-    const damaged = new Uint8Array(bytes.subarray(0, 57_344));
-    const at = random.intBelow(damaged.length);
-    damaged[at] = (damaged[at] ?? 0) ^ (1 << random.intBelow(8));
+    const corrupted = new Uint8Array(bytes.subarray(0, 57_344));
+    const at = random.intBelow(corrupted.length);
+    corrupted[at] = (corrupted[at] ?? 0) ^ (1 << random.intBelow(8));
     try {
-      const reader = new BoltReader(new MemoryFile(damaged));
+      const reader = new BoltReader(new MemoryFile(corrupted));
       databaseStatus(reader);
       hashKv(reader, 0);
     } catch (error) {

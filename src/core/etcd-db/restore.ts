@@ -41,7 +41,7 @@ export type RestoreOutcome =
  * Creates the database of a new cluster's member from a snapshot, in an empty file, durable when
  * this returns. It replaces the membership and resets the applied index; everything else stays,
  * including leases and users. Reports a missing or wrong hash, unless it is to be ignored; the
- * written file is useless then. Damage throws a `BoltError`.
+ * written file is useless then. Corruption throws a `BoltError`.
  *
  * One pass copies and hashes, followed by a commit of a few pages; a bump rewrites all pairs.
  */

@@ -71,6 +71,6 @@ export function isDueForPromotion(
   { isReached, log }: FutureVoterView,
 ): boolean {
   if (!isReached || !isStarted(member)) return false;
-  // Whoever does not lead can only ask the leader.
+  // A follower does not know the learner's progress, so it leaves that check to the leader.
   return log === undefined || (isReady(log) && log.last - log.match <= LAG_MAX);
 }

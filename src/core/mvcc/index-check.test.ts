@@ -87,10 +87,10 @@ test.each<[string, (backend: Backend) => void, string]>([
     remove("key", encodeRevision(2, 0, false)),
     "table key: revision 2_0 is missing",
   ],
-])("the check finds a difference between index and rows: %s", (_name, damage, problem) => {
+])("the check finds a difference between index and rows: %s", (_name, corrupt, problem) => {
   const { backend, store } = opened();
   checkAll(store);
-  damage(backend);
+  corrupt(backend);
   expect(() => checkAll(store)).toThrow(problem);
   expect(backend.finding).toMatchObject({
     isMismatch: true,

@@ -195,7 +195,7 @@ export class IndexCheck {
     return table === "head" ? heads : tombstones;
   }
 
-  /** Also sets `#head`. */
+  /** The key-value pair in an index entry. It leaves the entry's head in `#head`. */
   #pairIn(entry: Uint8Array): KvView {
     this.#head.read(entry, 0);
     return new KvView(entry, this.#head.keyValueStart, entry.length);

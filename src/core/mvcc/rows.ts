@@ -27,7 +27,10 @@ export class Rows {
     return this.#row(main, sub, tombstone);
   }
 
-  /** The same for the row that a key had at a revision, which a compaction up to there keeps. */
+  /**
+   * The row that a key had at a revision, which a compaction up to there keeps. It is valid until the
+   * next call.
+   */
   lentAt(main: number, sub: number, revision: number): Uint8Array | undefined {
     const row = this.#row(main, sub, false);
     if (row === undefined && revision >= this.#compactRevision()) this.#reportMissing(main, sub);

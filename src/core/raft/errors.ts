@@ -66,7 +66,7 @@ export function refusalText(refusal: StepRefusal | StorageRefusal): string {
     case "counter-too-large":
       return "raft: cannot step as a term or index is impossible";
     case "commit-beyond-log":
-      return "raft: cannot commit what is not in the log; was it damaged or lost?";
+      return "raft: cannot commit what is not in the log; was it corrupted or lost?";
     case "malformed-entries":
       return "raft: cannot append entries that do not follow each other";
     case "malformed-conf-change":

@@ -10,7 +10,10 @@ export const PENDING_READS_MAX = 100_000;
 export const PENDING_APPENDS_MAX = 10_000;
 /** How many committed entries may be unapplied before proposals are refused (etcd's value). */
 export const APPLY_GAP_MAX = 5000;
-/** The same for requests that reduce the load, if the member prefers them (etcd's value). */
+/**
+ * The limit of unapplied entries for requests that reduce the load, if the member prefers them (etcd's
+ * value).
+ */
 export const PRIORITY_APPLY_GAP_MAX = 10_000;
 /** A read index without an answer is requested again after this time (etcd's value). */
 export const READ_INDEX_RETRY_MS = 500;
@@ -25,7 +28,7 @@ export const LOST_ENTRIES_HEARTBEATS = 3;
  * entries is configured. Members that need older ones get a copy of the whole state.
  */
 export const CATCHUP_BYTES_MAX = 64 * 1024 * 1024;
-/** The same while every member has these entries. */
+/** Bytes of applied entries that stay in memory although every member has them. */
 export const SPARE_LOG_BYTES = 2 * 1024 * 1024;
 /**
  * Larger entries than usual are dropped sooner, so that no more bytes than this are kept; a member
@@ -33,8 +36,8 @@ export const SPARE_LOG_BYTES = 2 * 1024 * 1024;
  */
 export const MEMORY_LOG_BYTES_MAX = 256 * 1024 * 1024;
 /**
- * The same while a state is being sent to a member, and for a while after: it needs the entries
- * after that state, or it would be sent another one.
+ * The most bytes of entries in memory while a snapshot is being sent to a member, and for a while
+ * after: the member needs the entries after that snapshot, or it would be sent another one.
  */
 export const HELD_LOG_BYTES_MAX = 512 * 1024 * 1024;
 /** How long the log is kept for the receiver of a state after it has arrived (etcd's value). */

@@ -33,7 +33,7 @@ class World {
     }
   }
 
-  /** The newest snapshot is complete, at least as new as promised, and no file is damaged. */
+  /** The newest snapshot is complete, at least as new as promised, and no file is corrupted. */
   check(): number {
     const { snapshot: found, broken } = this.snapshotter.loadNewest();
     expect(broken).toEqual([]);

@@ -199,14 +199,14 @@ describe("loading", () => {
     const whole = encodeSnapFile(snapshot(1, 9));
     const flipped = new Uint8Array(whole);
     flipped[20] = (flipped[20] ?? 0) ^ 1;
-    const damaged: [number, Uint8Array][] = [
+    const corrupted: [number, Uint8Array][] = [
       [2, new Uint8Array(0)],
       [3, flipped],
       [4, whole.subarray(0, whole.length - 1)],
       [5, Uint8Array.of(0x08, 0x00, 0x12, 0x00)],
       [6, Uint8Array.of(0x12, 0x01, 0x00)],
     ];
-    for (const [index, bytes] of damaged) {
+    for (const [index, bytes] of corrupted) {
       disk.placeFile(`${DIRECTORY}/${snapFileName(1, index)}`, bytes);
     }
     expect(() => snapshotter.read(snapFileName(1, 3))).toThrow(SnapError);

@@ -82,7 +82,7 @@ export class Snapshotter {
     return { snapshot: undefined, broken };
   }
 
-  /** Reads one file and changes nothing. Throws a `SnapError` if it is damaged. */
+  /** Reads one file and changes nothing. Throws a `SnapError` if it is corrupt. */
   read(name: string): Snapshot {
     const path = `${this.#directory}/${name}`;
     const file = this.#disk.open(path, "read");

@@ -1,4 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Reads WAL records, and decides whether an invalid one is *torn* or *corrupt*.
+//
+// A crash can leave the last write incomplete. Nothing in that write was acknowledged, so a torn tail
+// may be truncated. A record that changed after it was synced may have been acknowledged, so
+// truncating it could lose writes, and the member must not start.
+//
+// Segments are preallocated with zeros, so a sector that never reached the disk reads as zeros. A
+// record with a wrong checksum is therefore torn only if it is in the last segment, has a sector of
+// zeros, and is not a complete record whose length field is wrong. For example, a record whose third
+// sector is zero is torn, and the same record with one flipped bit is corrupt.
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { DiskFile } from "../../base/contracts/disk.ts";
@@ -19,7 +30,7 @@ export interface RecordCursor {
   readonly type: number;
   /** Offset of the frame in the segment. */
   readonly offset: number;
-  /** Its number in the segment, from 1. */
+  /** The record's number in the segment, from 1. */
   readonly number: number;
   /** The data is [start, end) of `bytes`. */
   readonly bytes: Uint8Array;

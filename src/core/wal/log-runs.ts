@@ -32,7 +32,7 @@ export interface LogRun {
   readonly last: number;
   /** The last entry that the member knew to be committed. */
   readonly commit: number;
-  /** Also of `base`, if a snapshot has recorded it. */
+  /** The terms of the entries, and of `base` if a snapshot has recorded it. */
   readonly terms: readonly TermRun[];
 }
 

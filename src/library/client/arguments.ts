@@ -28,7 +28,7 @@ export function rule(expected: string, accepts: (value: unknown) => boolean): Ru
   return (value) => (accepts(value) ? undefined : expected);
 }
 
-/** The same rule with a further conversion. */
+/** Returns a rule that accepts what `accepts` does, and converts other values with `convert`. */
 export function converting(accepts: Rule, convert: NonNullable<Rule["convert"]>): Rule {
   return Object.assign((value: unknown) => accepts(value), {
     convert: (value: unknown) => convert(value) ?? accepts.convert?.(value),
@@ -164,7 +164,10 @@ export function checkProperties<T>(name: string, object: T, rules: Rules, mislea
   return checked as T;
 }
 
-/** The same for an argument that says what to do, and so cannot be ignored as a whole. */
+/**
+ * Checks the properties of an argument that says what to do. Unlike options, it is rejected if it is
+ * no plain object.
+ */
 export function checkObject<T>(name: string, object: T, rules: Rules, misleads: Misleads): T {
   if (object !== undefined && Object.prototype.toString.call(object) !== "[object Object]") {
     const known = Object.keys(rules).join(", ");

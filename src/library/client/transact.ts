@@ -108,7 +108,7 @@ export class Attempt {
   }
 }
 
-/** The same for a key as text and as bytes. */
+/** A name for a key, which is equal whether the key is given as text or as bytes. */
 function nameOf(key: Key): string {
   return Buffer.from(keyBytes(key)).toString("latin1");
 }

@@ -1,4 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Reads the archived entries that follow a backup, for a restore to a revision or a time.
+//
+// Every member archives every entry, and cuts its segments at other places, so the segments of a
+// timeline overlap, and some are missing or corrupt. The reader continues with whichever usable segment
+// has the next entry and reaches furthest.
+//
+// For example, a backup ends at entry 100. Member A has the segments 90-130 and 131-160, of which the
+// second is corrupt, and member B has 95-120 and 121-170. The reader takes 101-130 from A, then 131-170
+// from B.
+//
+// Overlapping segments are also compared. If two have different entries at one index, two Raft logs have
+// written to the timeline: the chain ends there unless the user has selected a branch. Each member notes
+// its own times, so an entry counts as applied by a target time if any member had applied it by then.
 
 import { equalBytes } from "../../base/bytes.ts";
 import type { Disk } from "../../base/contracts/disk.ts";

@@ -31,7 +31,7 @@ export class SegmentCache {
     const body = this.#start(file);
     if (!isBucketUrl(file.path)) return body;
     const next = this.#segments.indexOf(file) + 1;
-    // Whoever needs one of these gets its error.
+    // A failed download is reported when its segment is read.
     for (const ahead of this.#segments.slice(next, next + READ_AHEAD))
       this.#start(ahead).catch(() => {});
     return body;

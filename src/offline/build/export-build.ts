@@ -48,7 +48,7 @@ export async function buildExported(
   report: ReportProgress,
 ): Promise<void> {
   const { from, paths, storageVersion } = job;
-  // Reports damage before creating anything, with the names of the member's own files.
+  // Reports corruption before creating anything, with the names of the member's own files.
   readLog(disk, from.wal, logStart(disk, from.wal));
   const readBytes = disk.stat(from.storeFile)?.size ?? 0;
   // The amount to write is known once the store is open.

@@ -50,7 +50,10 @@ import type { StorageVersion } from "./version-edits.ts";
 const TERM = 1;
 /** In the data directory during the build: a member's state with its whole log applied. */
 const REPLAYED = "replayed";
-/** The same for a store converted to a database, or a decrypted snapshot, from which it is restored. */
+/**
+ * In the data directory during the build: a store converted to a database, or a decrypted snapshot,
+ * from which it is restored.
+ */
 const STORE_DATABASE = "store.db";
 
 export type DirectoryFormat = "etcdx" | "go";

@@ -67,7 +67,7 @@ function read<T>(
   ofStore: (store: LmdbFile) => T,
 ): Promise<T> {
   if (file.kind === "go") return readDatabase(file, ofDatabase);
-  // These tools show what is in the file, also in free and damaged pages.
+  // These tools show what is in the file, also in free and corrupt pages.
   return readOwnStore(file, ofStore, (bytes) => new LmdbFile(bytes));
 }
 

@@ -46,7 +46,10 @@ export function isEncryptedFile(file: Pick<DiskFile, "read">): boolean {
   return AGE_MAGIC.equals(file.read(0, AGE_MAGIC.length));
 }
 
-/** The same for the file of our own store, which a running member keeps open. */
+/**
+ * Runs an action on the file of an etcdx store, which a running member keeps open. The file is never
+ * changed.
+ */
 export function readOwnStore<T>(
   options: OpenDatabase,
   action: (store: LmdbFile) => T,

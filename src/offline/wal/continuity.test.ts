@@ -148,7 +148,7 @@ describe("records that contradict each other", () => {
   });
 });
 
-test("damage in one segment does not keep the others from being checked", () => {
+test("corruption in one segment does not keep the others from being checked", () => {
   const disk = logOf((wal) => {
     for (let first = 1; first <= 100; first += 10) {
       wal.append(state(1, first + 9), puts(first, first + 9, 1));
@@ -156,13 +156,13 @@ test("damage in one segment does not keep the others from being checked", () => 
     }
   });
   const names = disk.list(DIRECTORY).filter((name) => name.endsWith(".wal"));
-  const damaged = new SimDisk();
+  const corrupted = new SimDisk();
   for (const [at, name] of names.entries()) {
     const bytes = new Uint8Array(disk.readFile(`${DIRECTORY}/${name}`));
     if (at === 0 || at === 2) bytes[700] = (bytes[700] ?? 0) ^ 4;
-    damaged.placeFile(`${DIRECTORY}/${name}`, bytes);
+    corrupted.placeFile(`${DIRECTORY}/${name}`, bytes);
   }
-  const { survey: found, problems } = survey(damaged);
+  const { survey: found, problems } = survey(corrupted);
   expect(problems).toHaveLength(2);
   expect(found.log.lastIndex).toBe(100);
   expect(found.isWhole).toBe(false);

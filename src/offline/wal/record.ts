@@ -21,6 +21,7 @@ export interface DumpedRecord {
 }
 
 /** The kinds of records by name. */
+/** The kind `damaged` is released output of `util wal dump`, and a value of its `--kind`. */
 export const RECORD_KINDS: readonly string[] = [...Object.keys(RecordType), "damaged"];
 
 const NAMES = new Map<number, string>(

@@ -31,7 +31,7 @@ export interface WalSurvey {
   readonly directory: string;
   readonly segments: number;
   readonly records: number;
-  /** Its end and its own metadata. */
+  /** The log's end and its metadata. */
   readonly log: WalContinuity;
   readonly torn: TornTail | undefined;
   /** Whether everything was readable, except for a torn tail. */

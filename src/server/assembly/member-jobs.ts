@@ -140,7 +140,7 @@ function initialTickAdvance({
     reachesMajority: () => peers.links.reachesMajority,
     reachedMembers: () => peers.links.activeMembers,
     isAlone: () => state.membership.size === 1,
-    hasten: (ticks) => member.loop.advanceElectionTicks(ticks),
+    advanceTicks: (ticks) => member.loop.advanceElectionTicks(ticks),
     clock,
     timers,
     logger,

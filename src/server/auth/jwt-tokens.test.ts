@@ -90,7 +90,7 @@ test.each([2048, 1024])(
   },
 );
 
-test("keys are read again when their files change, and stay when the new ones are damaged", async () => {
+test("keys are read again when their files change, and stay when the new ones are corrupted", async () => {
   const directory = tempDir();
   const keys = writeJwtKeys(directory, "EdDSA");
   const bench = new Bench({ signMethod: "EdDSA", ...keys });

@@ -1,4 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
+//
+// Writes a member's archive: its committed entries, in segments that a restore replays onto a backup.
+//
+// The archive's volume may be slow, full or hung, and must not delay the member. So the member keeps no
+// entries for it, and only sends *time marks*: the index that it had applied at a time. This writer runs
+// in the backup process, and reads the entries up to the last mark from the WAL. After a failure it reads
+// on from where it stopped, for as long as the WAL has those entries.
+//
+// For example, the last segment ends at entry 500, and the volume is full until the member is at 900. If
+// the WAL still has 501, the next segments continue the chain. If it now begins at 700, the archive has a
+// gap: `chainStart` becomes 700, and these segments are usable only with a backup from after the gap.
 
 import { randomUUID } from "node:crypto";
 import { basename, join } from "node:path";
@@ -68,7 +79,7 @@ export class ArchiveWriter {
   #last: Pick<SegmentFile, "lastIndex" | "fingerprint"> | undefined;
   /** Read from the WAL, but not yet in a segment. */
   #entries: readonly Entry[] = [];
-  /** Of `#last`. */
+  /** The timeline of the segment `#last`. */
   #timeline: TimelineId | undefined;
 
   constructor(options: ArchiveWriterOptions) {
@@ -90,7 +101,7 @@ export class ArchiveWriter {
     return this.#marks.all.find(({ index }) => index > archived)?.unixMs;
   }
 
-  /** Until then, it is unknown which pending uploads a crash has left. */
+  /** Whether the writer has found its position. Before that, it is unknown which pending uploads a crash has left. */
   get hasResumed(): boolean {
     return this.#tail !== undefined;
   }

@@ -69,7 +69,7 @@ export class OwnLog {
     );
   }
 
-  /** Those of these applied entries that the WAL still has. */
+  /** Reads the applied entries with these indexes, as far as the WAL still has them. */
   async entries(indexes: readonly number[]): Promise<Map<number, LogEntry>> {
     const { disk, walDirectory, timers } = this.#options;
     const found = new Map<number, LogEntry>();

@@ -22,12 +22,12 @@ class World {
   };
 
   /** Snapshot files, some of them truncated. */
-  constructor(indexes: readonly number[], damaged: readonly number[] = []) {
+  constructor(indexes: readonly number[], corrupted: readonly number[] = []) {
     this.disk.makeDirectory(PATHS.snap);
     for (const index of indexes) {
       const metadata = { index, term: START.term, confState: EMPTY_CONF_STATE };
       const bytes = encodeSnapFile({ data: Buffer.from("{}"), metadata });
-      const kept = damaged.includes(index) ? bytes.length - 1 : bytes.length;
+      const kept = corrupted.includes(index) ? bytes.length - 1 : bytes.length;
       const path = `${PATHS.snap}/${snapFileName(START.term, index)}`;
       this.disk.placeFile(path, bytes.subarray(0, kept));
     }

@@ -58,7 +58,7 @@ test("a missing and an empty file are a store to be", () => {
   expect(refusal(paths)).toBeUndefined();
 });
 
-test("other bytes, a lost end and damaged pages are told with file, page, cause and fix", async () => {
+test("other bytes, a lost end and corrupted pages are told with file, page, cause and fix", async () => {
   const paths = await writtenStore(rowsOf(1000));
   const path = paths.storeFile;
   const whole = readFileSync(path);

@@ -45,7 +45,7 @@ export function prepareDataDir(disk: Disk, paths: DataPaths, logger: Logger): vo
   probe(disk, paths.wal, flag);
 }
 
-/** The same for the store's own directory, after a possible takeover from etcd. */
+/** Creates the store's directory and checks that it is writable, after a possible import from etcd. */
 export function prepareStore(disk: Disk, paths: DataPaths, logger: Logger): void {
   makeDirectory(disk, paths.store, logger);
   probe(disk, paths.store);

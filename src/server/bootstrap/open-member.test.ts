@@ -148,26 +148,26 @@ test(
 interface Left {
   readonly what: string;
   /** Turns a valid store into one after a power failure or a kill. */
-  readonly damage: (store: Buffer) => Buffer;
+  readonly corrupt: (store: Buffer) => Buffer;
   readonly found: string;
 }
 
 test.each<Left>([
   {
     what: "half written, when the WAL holds everything",
-    damage: (store) => Buffer.from(store).fill(0, 2 * PAGE_BYTES),
+    corrupt: (store) => Buffer.from(store).fill(0, 2 * PAGE_BYTES),
     found: "",
   },
   {
     what: "never synced",
-    damage: (store) => Buffer.from(store).fill(0, PAGE_BYTES / 2, PAGE_BYTES / 2 + 176),
+    corrupt: (store) => Buffer.from(store).fill(0, PAGE_BYTES / 2, PAGE_BYTES / 2 + 176),
     found: "stored",
   },
 ])(
   "a store that is $what is put right, and that can be cut short at any moment",
-  async ({ damage, found }) => {
+  async ({ corrupt, found }) => {
     const folder = tempDir();
-    const store = damage(await storeOfLog());
+    const store = corrupt(await storeOfLog());
     const steps = await crashEverywhere(
       {
         prepare: () => {

@@ -89,7 +89,7 @@ export function moveDataAside(disk: Disk, paths: DataPaths, logger: Logger): voi
     disk.rename(from, to);
     for (const path of [to, from]) disk.syncDirectory(dirname(path));
   };
-  // Also without a segment: the new WAL needs the directory's name.
+  // A WAL directory without a segment is moved too, since the new WAL needs its name.
   if (disk.list(paths.wal).length > 0) {
     makeDurableDirectory(disk, staging.member, DIRECTORY_MODE);
     // The WAL goes first: without it, no start can use the old ID again.

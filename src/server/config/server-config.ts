@@ -175,7 +175,7 @@ export interface ServerConfig {
 
   /** A start defragments the store if that frees this many bytes; 0 for never. */
   readonly bootstrapDefragBytes: number;
-  /** Disables fsync: a power failure may lose or damage everything. */
+  /** Disables fsync: a power failure may lose or corrupt everything. */
   readonly unsafeNoFsync: boolean;
 
   /** Largest request in bytes; gRPC takes 512 KiB more. */

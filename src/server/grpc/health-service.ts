@@ -53,7 +53,7 @@ export function healthMethods(stalls: StallReports): UnaryMethods {
   ]);
 }
 
-/** Its stream, which sends the status immediately and after each change. */
+/** The health service's `Watch`, which sends the status immediately and after each change. */
 export function healthStreams(stalls: StallReports): Methods {
   const watch: Method = {
     kind: "stream",

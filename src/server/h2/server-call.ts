@@ -21,7 +21,7 @@ export interface CallHost {
 }
 
 /**
- * One call, whoever makes it: counted, limited, observed and ended here. Its client is at the other
+ * One call of any client: counted, limited, observed and ended here. Its client is at the other
  * end of a connection (`ServerStream`), or in this process (`LocalCall`).
  */
 export abstract class ServerCall implements CallInfo, Deadlined {
@@ -66,7 +66,7 @@ export abstract class ServerCall implements CallInfo, Deadlined {
     this.#observers.push(observer);
   }
 
-  /** To be called before the handler: whoever wants to hear of all calls is asked. */
+  /** Call this before the handler: it offers the call to the observer of all calls. */
   protected begin(): void {
     const { observers } = this.counters;
     if (observers.length === 0) return;

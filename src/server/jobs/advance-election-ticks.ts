@@ -12,7 +12,7 @@ const CHECKS_MS_MAX = 5000;
 /** Ticks that are left for the heartbeat of an existing leader. */
 const TICKS_LEFT = 2;
 
-export interface HastenElectionOptions {
+export interface TickAdvanceOptions {
   readonly memberId: bigint;
   readonly electionTicks: number;
   readonly tickMs: number;
@@ -20,14 +20,14 @@ export interface HastenElectionOptions {
   readonly reachedMembers: () => number;
   readonly isAlone: () => boolean;
   /** Moves the election timeout forward by some ticks. */
-  readonly hasten: (ticks: number) => void;
+  readonly advanceTicks: (ticks: number) => void;
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
 }
 
 /** Shortens the first election timeout of a member as soon as it reaches a majority. */
-export function advanceElectionTicks(options: HastenElectionOptions): Cancel {
+export function advanceElectionTicks(options: TickAdvanceOptions): Cancel {
   const { electionTicks, tickMs, clock, timers, logger } = options;
   const beganMs = clock.monotonicMs();
   const cancel = timers.every(CHECK_INTERVAL_MS, () => {
@@ -36,7 +36,7 @@ export function advanceElectionTicks(options: HastenElectionOptions): Cancel {
     cancel();
     if (isLate) return;
     const ticks = electionTicks - TICKS_LEFT;
-    options.hasten(ticks);
+    options.advanceTicks(ticks);
     if (options.isAlone()) return;
     const text = "initialized peer connections; fast-forwarding election ticks";
     logger.log("info", CALLER, text, {

@@ -181,7 +181,7 @@ export class CallerWatches {
   }
 }
 
-/** The same for requests that differ only in their start revision. */
+/** A name that is equal for requests that differ only in their start revision and watch ID. */
 function nameOf(request: WatchCreateRequest): string {
   const { createRequest } = { createRequest: { ...request, startRevision: 0, watchId: 0n } };
   return binaryString(requests.encode({ createRequest }));

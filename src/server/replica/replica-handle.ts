@@ -65,7 +65,7 @@ export interface ReplicaHandle {
   ownCaller(): Caller;
   /** Proposes a prepared and validated request. Rejections come through the waiter. */
   propose(prepared: PreparedRequest, waiter: ProposalWaiter): void;
-  /** The same for a leader's decision: it counts only if this member still leads. */
+  /** Proposes a leader's decision, which counts only if this member still leads. */
   proposeAsLeader(prepared: PreparedRequest, waiter: ProposalWaiter): void;
   /** Requests a linearizable read. */
   read(waiter: ReadWaiter): void;

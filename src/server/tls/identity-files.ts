@@ -81,7 +81,7 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
   const trusted = (): X509Certificate[] => (system ? authoritiesIn(system) : authorities);
   const revoked = crlFile === "" ? undefined : readRevoked(crlFile, read);
   // OpenSSL completes a lone certificate from the trusted CAs, unless a second one follows it. An etcd
-  // member would reject such a CA if its serial number is in the list, whoever issued that.
+  // member would reject such a CA if its serial number is in the revocation list, even another issuer's.
   const staysAlone =
     files.isOutgoing === true &&
     own?.chain.length === 1 &&

@@ -39,7 +39,7 @@ export function outgoingTls(tls: TlsConfig, logger: Logger): OutgoingTls {
     const { context, verifiers } = identity.current;
     const options: ConnectionOptions = {
       secureContext: context,
-      // Members with self-signed certificates cannot verify others: whoever allows only some names
+      // Members with self-signed certificates cannot verify others: a member that allows only some names
       // accepts none of them.
       rejectUnauthorized: !tls.isAuto || hasNames,
       checkServerIdentity: (host, peer) => serverNameProblem(host, peer) ?? nameProblem(peer, tls),

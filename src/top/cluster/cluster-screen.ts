@@ -27,14 +27,14 @@ import type { MemberState } from "./member-state.ts";
 import { MemberTable, type TableView } from "./member-table.ts";
 
 const CHART_HEIGHT_MAX = 6;
-/** The same where there are details beside the members. */
+/** The greatest height of a chart where there are details beside the members. */
 const TALL_CHART_HEIGHT_MAX = 10;
 /** The least width for the table with its usual columns. */
 const TABLE_COLUMNS = 81;
 const ADVICE_ROWS = 5;
 /** From this number of rows on there is room for empty ones. */
 const AIRY_ROWS = 20;
-/** The same for a member's details above the charts. */
+/** From this number of rows on, a member's details fit above the charts. */
 const TALL_ROWS = 32;
 const EVENTS_MIN = 2;
 const AXIS_END = "now";

@@ -12,7 +12,7 @@ export interface Metrics {
   readonly writes: number | undefined;
   readonly reads: number | undefined;
   readonly quotaBytes: number | undefined;
-  /** That of the data directory's disk. */
+  /** The used and usable space of the data directory's disk. */
   readonly disk: Space | undefined;
   /** The member's anonymous memory by owner, largest first; empty if it does not report that. */
   readonly memory?: readonly (readonly [owner: string, bytes: number])[];
@@ -32,7 +32,7 @@ export interface Metrics {
   readonly diskSyncs: Buckets;
   /** IDs of the connected members; undefined if it reports none. */
   readonly peers: ReadonlySet<bigint> | undefined;
-  /** Their differences between two readings are used. */
+  /** Totals of which only the difference between two readings is used. */
   readonly totals: Readonly<Record<"walSyncs" | "walSyncMs" | "usedBytes", number | undefined>>;
   /** What only a diagnosis uses. */
   readonly facts: Omit<MetricFacts, Exclude<keyof Metrics, "facts" | "totals">>;

@@ -24,7 +24,7 @@ import { isSecret } from "./value-view.ts";
 const VERSIONS_MAX = 1000;
 /** A folder's changes are looked for among so many revisions, then among ten times as many. */
 const REVISIONS_AT_FIRST = 1000;
-/** So many changes of a folder are enough. */
+/** The search for a folder's changes ends when it has found this many. */
 const CHANGES_ENOUGH = 100;
 const LIST_WIDTH = 34;
 /** What the time of a version needs more. */

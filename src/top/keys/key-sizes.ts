@@ -19,7 +19,7 @@ const SIZES_MAX = 200_000;
 export class KeySizes {
   readonly #access: Access;
   readonly #rows = new Map<string, number>();
-  /** Whoever opens a folder finds its sizes here. */
+  /** The sizes inside each folder, for when the user opens it. */
   readonly #inside = new Map<string, number>();
   /** What is still to read; undefined before the start. */
   #rest: KeyRange[] | undefined;

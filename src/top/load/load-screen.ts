@@ -100,7 +100,7 @@ export class LoadScreen implements Screen {
     this.#readMs = nowMs;
     const chosen = this.#chosen;
     this.#load = await readClusterLoad(this.#access.members());
-    // New ones come first: whoever has moved down stays at the same one.
+    // New requests come first, so a cursor below the top follows the request that it was on.
     if (chosen !== undefined && this.#cursor.at > 0) {
       const at = this.#slow.findIndex((one) => isSame(one, chosen));
       this.#cursor.at = Math.max(at, 0);

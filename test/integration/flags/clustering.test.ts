@@ -26,11 +26,11 @@ test("--raft-read-timeout and --raft-write-timeout: silence between members", as
 });
 
 test("--initial-election-tick-advance hastens the first election", async () => {
-  const hasten = vi.spyOn(ReplicaLoop.prototype, "advanceElectionTicks");
+  const advance = vi.spyOn(ReplicaLoop.prototype, "advanceElectionTicks");
   await startMember("--initial-election-tick-advance=false");
   await startMember("--heartbeat-interval=200", "--election-timeout=2400");
-  await vi.waitFor(() => expect(hasten).toHaveBeenCalled(), 60_000);
-  expect(hasten.mock.calls).toEqual([[10]]);
+  await vi.waitFor(() => expect(advance).toHaveBeenCalled(), 60_000);
+  expect(advance.mock.calls).toEqual([[10]]);
 });
 
 test("--downgrade-check-time: how often a leader looks whether a downgrade is finished", async () => {

@@ -121,7 +121,7 @@ export class StoreCopy {
     this.environment.write(rows, this.#isCopied);
   }
 
-  /** The same for a transaction on the index. */
+  /** Repeats a transaction on the store's index in the copy. */
   followIndex(operations: SortedOperations, from: number, to: number): void {
     for (let at = from; at < to; at++) this.#committedBytes += operations.bytesAt(at);
     this.environment.writeIndex(operations, from, to, this.#isCopied);

@@ -282,7 +282,7 @@ export class LmdbEnvironment {
     return this.#table(table);
   }
 
-  /** The same for puts in order of table and key, all of them after the existing rows. */
+  /** Writes one transaction of puts in order of table and key, all of them after the existing rows. */
   append(chunks: readonly Uint8Array[]): void {
     this.#transact(() => {
       visitOperations(chunks, (table, _isPut, buffer, keyStart, valueStart, valueEnd) => {

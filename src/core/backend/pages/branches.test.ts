@@ -56,7 +56,7 @@ function fileOf(bytes: Uint8Array): StoreBytes {
   };
 }
 
-function damageOf(bytes: Uint8Array): CorruptionError | undefined {
+function corruptionOf(bytes: Uint8Array): CorruptionError | undefined {
   try {
     new LmdbFile(fileOf(bytes)).checkBranches();
     return undefined;
@@ -74,23 +74,23 @@ function changed(change: (bytes: Buffer) => void): Buffer {
 
 test("a sound store passes", () => {
   expect(pagesOf(BRANCH).length).toBeGreaterThan(20);
-  expect(damageOf(store)).toBeUndefined();
+  expect(corruptionOf(store)).toBeUndefined();
 });
 
-/** The damage caused by a page of zeros. */
+/** The corruption caused by a page of zeros. */
 function withoutPage(page: number): CorruptionError | undefined {
   const at = page * PAGE_BYTES;
-  return damageOf(changed((bytes) => bytes.fill(0, at, at + PAGE_BYTES)));
+  return corruptionOf(changed((bytes) => bytes.fill(0, at, at + PAGE_BYTES)));
 }
 
 test("a page of zeros among the branches is named, whichever it is", () => {
   const branches = pagesOf(BRANCH);
   const told = branches.flatMap((page) => {
-    const damage = withoutPage(page);
-    if (damage !== undefined) {
-      expect(damage.message).toBe(`page ${page}: has the wrong page number`);
+    const corruption = withoutPage(page);
+    if (corruption !== undefined) {
+      expect(corruption.message).toBe(`page ${page}: has the wrong page number`);
     }
-    return damage ?? [];
+    return corruption ?? [];
   });
   // A branch that no longer belongs to a tree may have any content.
   expect(told.length).toBeGreaterThan((branches.length * 3) / 4);
@@ -101,7 +101,7 @@ test("a branch with other content, or one that leads out of the file, is told as
   const at = (root ?? 0) * PAGE_BYTES;
   const node = at + 24 + store.readUInt16LE(at + 24);
   const told = (change: (bytes: Buffer) => void): string | undefined =>
-    damageOf(changed(change))?.message;
+    corruptionOf(changed(change))?.message;
   expect(told((bytes) => bytes.writeUInt16LE(LEAF, at + KIND_AT))).toBe(
     `page ${root}: is not a branch page`,
   );
@@ -116,7 +116,7 @@ test("a branch with other content, or one that leads out of the file, is told as
   );
 });
 
-test("a branch that leads to itself is damage, not an endless walk", () => {
+test("a branch that leads to itself is corruption, not an endless walk", () => {
   const page = pagesOf(BRANCH).find((each) => withoutPage(each) !== undefined) ?? 0;
   const at = page * PAGE_BYTES;
   const bytes = changed((all) => all.writeUInt32LE(page, at + 24 + store.readUInt16LE(at + 24)));
@@ -129,13 +129,13 @@ test("a branch that leads to itself is damage, not an endless walk", () => {
 
 test("a file that lacks its end is told as soon as a branch leads there", () => {
   const last = Math.max(...pagesOf(LEAF));
-  expect(damageOf(store.subarray(0, last * PAGE_BYTES))).toBeDefined();
-  expect(damageOf(store.subarray(0, PAGE_BYTES * 5))?.message).toMatch(
+  expect(corruptionOf(store.subarray(0, last * PAGE_BYTES))).toBeDefined();
+  expect(corruptionOf(store.subarray(0, PAGE_BYTES * 5))?.message).toMatch(
     /end of the file|the store has/,
   );
 });
 
-test("flips at any place are told as damage or pass, and nothing else", () => {
+test("flips at any place are told as corruption or pass, and nothing else", () => {
   const random = new SeededRandom(8);
   const bytes = Buffer.from(store);
   let told = 0;
@@ -143,7 +143,7 @@ test("flips at any place are told as damage or pass, and nothing else", () => {
     const at = random.intBelow(bytes.length);
     const before = bytes.readUInt8(at);
     bytes.writeUInt8(before ^ (1 << random.intBelow(8)), at);
-    if (damageOf(bytes) !== undefined) told++;
+    if (corruptionOf(bytes) !== undefined) told++;
     bytes.writeUInt8(before, at);
   }
   expect(told).toBeGreaterThan(0);

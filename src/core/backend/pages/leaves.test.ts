@@ -60,7 +60,7 @@ function rowsOf(view: Pick<BaseView, "scan">, from: Uint8Array = START, to?: Uin
   return rows;
 }
 
-/** As in a store of an earlier release, where only the structure shows damage. */
+/** As in a store of an earlier release, where only the structure shows corruption. */
 function forgetChecksums(environment: LmdbEnvironment): void {
   environment.checksums.isComplete = false;
   for (let page = 0; page < environment.hold().meta.pages; page++)

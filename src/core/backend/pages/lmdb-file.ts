@@ -62,7 +62,7 @@ export class LmdbFile {
     if (tree !== undefined) this.#walk(tree, undefined, visit);
   }
 
-  /** The same from the last row on. */
+  /** The rows of a table in descending key order; none if the table is missing. */
   eachBackwards(table: string, visit: Visit): void {
     const tree = this.#tables.get(table);
     if (tree !== undefined) this.#walk(tree, undefined, visit, true);
@@ -198,7 +198,10 @@ export class LmdbFile {
     return rows;
   }
 
-  /** Its keys are numbers in machine byte order, which do not sort like their bytes. */
+  /**
+   * Whether the tree is the free list, whose keys are numbers in machine byte order and do not sort
+   * like their bytes.
+   */
   #isFree(tree: Tree): boolean {
     return tree === this.#meta.free;
   }

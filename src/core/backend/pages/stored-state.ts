@@ -25,7 +25,7 @@ import {
 import type { StoreBytes } from "./tree-page.ts";
 
 /**
- * Its one row has the number of the last transaction of a release that writes checksums. An earlier
+ * A table whose one row names the last transaction of a release that writes checksums. An earlier
  * release leaves the row unchanged, and its defragmentation drops the table, so that none of its
  * states can be mistaken for ours.
  */

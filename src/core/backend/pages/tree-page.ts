@@ -63,7 +63,7 @@ export class TreePage {
   isLeaf = false;
   count = 0;
   keyStart = 0;
-  /** Also the start of the value. */
+  /** The end of the selected key, and the start of its value. */
   keyEnd = 0;
   /** Equal to `keyEnd` in a branch, and if the value is on overflow pages. */
   valueEnd = 0;
@@ -270,7 +270,7 @@ export class TreePage {
     return value;
   }
 
-  /** The same without an allocation: it is valid only until the next call with this `lender`. */
+  /** A leaf's value without an allocation: it is valid only until the next call with this `lender`. */
   borrowValue(at: number, lender: TreePage = this): Uint8Array {
     const run = this.overflow(at);
     if (run === undefined) return this.bytes.subarray(this.keyEnd, this.valueEnd);

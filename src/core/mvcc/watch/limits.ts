@@ -34,7 +34,7 @@ export interface WatchLimits {
   readonly sliceRowsMax: number;
   /** Bytes of one slice of history, with previous pairs, when few watchers share it. */
   readonly sliceBytesMax: number;
-  /** The same when many share it. */
+  /** Bytes of one slice of history, with previous pairs, when many watchers share it. */
   readonly sliceBytesMin: number;
   /** Bytes of encoded events in a response of several revisions; the rest follows in the next. */
   readonly responseBytesMax: number;

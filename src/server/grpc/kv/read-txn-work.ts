@@ -19,7 +19,7 @@ const FIRST_PAGE_BYTES = 1024;
 export interface ReadTxnOptions {
   readonly call: UnaryCall;
   readonly store: MvccStore;
-  /** Its bytes must stay valid. */
+  /** The request's bytes must stay valid until the work is done. */
   readonly request: TxnRequest;
   readonly writeHeader: (writer: WireWriter, revision: number) => void;
   readonly refuse: (result: ErrorResult) => void;

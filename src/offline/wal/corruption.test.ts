@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Logs of genuine etcd, damaged in every way: never a hang, an unexpected exception, or a wrong
-// answer without an error. Damage is reported with its place, or the answer is the same.
+// Logs of genuine etcd, corrupted in every way: never a hang, an unexpected exception, or a wrong
+// answer without an error. Corruption is reported with its place, or the answer is the same.
 
 import { readdirSync, readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
@@ -26,9 +26,9 @@ interface Fixture {
   /** The start of each record, and the end of the last one. */
   readonly boundaries: readonly number[];
   readonly snaps: ReadonlyMap<string, Uint8Array>;
-  /** The lines of an undamaged dump. */
+  /** The lines of an intact dump. */
   readonly lines: readonly string[];
-  /** The finding without any damage: the newest .snap file of one fixture is missing. */
+  /** The finding without any corruption: the newest .snap file of one fixture is missing. */
   readonly text: string;
 }
 
@@ -76,7 +76,7 @@ function dumped(disk: SimDisk): { readonly lines: string[]; readonly ending: str
   return { lines, ending };
 }
 
-/** The output of all three tools for a damaged log. */
+/** The output of all three tools for a corrupted log. */
 async function examine(
   { snaps, lines, text: textBefore }: Pick<Fixture, "snaps" | "lines" | "text">,
   bytes: Uint8Array,
@@ -104,12 +104,12 @@ async function examine(
   const outcome = await repairWal(place, false);
   const text = findings.list.map(({ problem }) => problem).join("\n");
   // Only those findings about .snap files count that show missing entries in the WAL.
-  const isLogDamaged = findings.list.some(
+  const isLogCorrupt = findings.list.some(
     ({ severity, file }) => severity === "error" && !file.startsWith(`${MEMBER}/snap`),
   );
   const isTorn = /is incomplete/.test(text);
   const hasLost = isTorn && /is newer than the WAL/.test(text);
-  expect(outcome.kind === "refused").toBe(isLogDamaged || hasLost);
+  expect(outcome.kind === "refused").toBe(isLogCorrupt || hasLost);
   expect(Buffer.compare(disk.readFile(FILE), bytes)).toBe(0);
   const isSame = dump.ending === "end" && dump.lines.length === lines.length;
   return {

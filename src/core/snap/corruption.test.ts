@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Damaged `.snap` files: each is refused with its path, none is misread.
+// Corrupted `.snap` files: each is refused with its path, none is misread.
 
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";

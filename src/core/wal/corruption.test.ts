@@ -83,12 +83,12 @@ describe("a torn tail", () => {
     const { path, start } = lastRecord(disk);
     const sectorEnd = Math.ceil((start + 1) / 512) * 512;
     const torn = disk.readFile(path).fill(0, start, sectorEnd);
-    const damaged = withFile(disk, path, torn);
-    const { entries, repaired, wal } = open(damaged);
+    const corrupted = withFile(disk, path, torn);
+    const { entries, repaired, wal } = open(corrupted);
     expect(entries).toHaveLength(2);
     expect(repaired).toBeUndefined();
     wal.close();
-    const rest = damaged.readFile(path).subarray(start);
+    const rest = corrupted.readFile(path).subarray(start);
     expect(rest.every((byte) => byte === 0)).toBe(true);
   });
 
@@ -155,9 +155,9 @@ describe("a changed byte", () => {
       for (let bit = 0; bit < 8; bit++) {
         const flipped = new Uint8Array(bytes);
         flipped[at] = (flipped[at] ?? 0) ^ (1 << bit);
-        const damaged = withFile(disk, path, flipped);
+        const corrupted = withFile(disk, path, flipped);
         try {
-          const { entries, hardState, repaired, metadata } = open(damaged);
+          const { entries, hardState, repaired, metadata } = open(corrupted);
           expect(repaired, `bit ${bit} of byte ${at} was taken for a torn tail`).toBeUndefined();
           expect({ entries, hardState, metadata }).toEqual({
             entries: intact.entries,

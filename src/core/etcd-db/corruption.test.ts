@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Computations on damaged databases: the result is an answer or an error with the file's name, and
-// always the original answer if the pages in use are undamaged.
+// Computations on corrupted databases: the result is an answer or an error with the file's name, and
+// always the original answer if the pages in use are intact.
 
 import { readFileSync } from "node:fs";
 import { expect, test } from "vitest";

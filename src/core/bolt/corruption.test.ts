@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Damaged files. Reading any of them ends, with a `BoltError` or with pairs in ascending order, and
+// Corrupted files. Reading any of them ends, with a `BoltError` or with pairs in ascending order, and
 // the checker reports all errors that the format can reveal.
 
 import { readFileSync } from "node:fs";
@@ -21,7 +21,7 @@ const tree = buildFile(
 );
 
 /** Every test here opens thousands of files. */
-const DAMAGE_MS = 120_000;
+const CORRUPTION_MS = 120_000;
 
 const SUBJECTS = [
   {
@@ -66,7 +66,7 @@ function examine(bytes: Uint8Array): { readonly error?: string; readonly finding
   return result;
 }
 
-describe.each(SUBJECTS)("$name", { timeout: DAMAGE_MS }, ({ bytes, pageBytes, continued }) => {
+describe.each(SUBJECTS)("$name", { timeout: CORRUPTION_MS }, ({ bytes, pageBytes, continued }) => {
   test("is sound as it is", () => expect(examine(bytes)).toEqual({}));
 
   test("cut at any byte is refused", () => {
@@ -94,9 +94,9 @@ describe.each(SUBJECTS)("$name", { timeout: DAMAGE_MS }, ({ bytes, pageBytes, co
     let noticed = 0;
     for (let round = 0; round < 2000; round++) {
       const at = random.intBelow(bytes.length);
-      const damaged = new Uint8Array(bytes);
-      damaged[at] = (damaged[at] ?? 0) ^ (1 << random.intBelow(8));
-      const { error, finding } = examine(damaged);
+      const corrupted = new Uint8Array(bytes);
+      corrupted[at] = (corrupted[at] ?? 0) ^ (1 << random.intBelow(8));
+      const { error, finding } = examine(corrupted);
       if (error !== undefined || finding !== undefined) noticed++;
       // The checker finds every error that a reader meets.
       if (error !== undefined && !error.includes("meta")) expect(finding).toBeDefined();
@@ -108,13 +108,13 @@ describe.each(SUBJECTS)("$name", { timeout: DAMAGE_MS }, ({ bytes, pageBytes, co
     const used = checkBolt(new BoltReader(new MemoryFile(bytes))).usedPages;
     let noticed = 0;
     for (let page = 0; page * pageBytes < bytes.length; page++) {
-      const damaged = new Uint8Array(bytes);
-      damaged.fill(0, page * pageBytes, (page + 1) * pageBytes);
-      const { error, finding } = examine(damaged);
+      const corrupted = new Uint8Array(bytes);
+      corrupted.fill(0, page * pageBytes, (page + 1) * pageBytes);
+      const { error, finding } = examine(corrupted);
       if (finding !== undefined) noticed++;
       if (error !== undefined) expect(finding).toBeDefined();
     }
-    // An overflow page has no header to damage.
+    // An overflow page has no header to corrupt.
     expect(noticed).toBeGreaterThanOrEqual(used - continued);
   });
 
@@ -122,9 +122,9 @@ describe.each(SUBJECTS)("$name", { timeout: DAMAGE_MS }, ({ bytes, pageBytes, co
     const random = new SeededRandom(3);
     for (let round = 0; round < 200; round++) {
       const [a, b] = [2 + random.intBelow(10), 2 + random.intBelow(10)];
-      const damaged = new Uint8Array(bytes);
-      damaged.set(bytes.subarray(a * pageBytes, (a + 1) * pageBytes), b * pageBytes);
-      const { error, finding } = examine(damaged);
+      const corrupted = new Uint8Array(bytes);
+      corrupted.set(bytes.subarray(a * pageBytes, (a + 1) * pageBytes), b * pageBytes);
+      const { error, finding } = examine(corrupted);
       if (error !== undefined) expect(finding).toBeDefined();
     }
   });

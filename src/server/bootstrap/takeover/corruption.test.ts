@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Damaged etcd data directories: a start reports the problem, the place and the remedy in one line,
+// Corrupted etcd data directories: a start reports the problem, the place and the remedy in one line,
 // and changes no file.
 
 import {
