@@ -19,7 +19,7 @@ export type Helm = (typeof HELMS)[number];
 export const INSTALL = "helm install etcd deploy/helm/etcdx";
 export const UPGRADE = "helm upgrade etcd deploy/helm/etcdx --reuse-values";
 
-export const isOnNode: boolean = process.env["ETCDX_NODE"] === "1";
+export const isOnNode: boolean = process.env["ON_KUBELET"] === "1";
 export const NO_NODE = "needs a node: run npm run test:kubernetes";
 
 /** The scripts in a section of the manual. */

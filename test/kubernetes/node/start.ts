@@ -15,7 +15,7 @@ const report = (text: string): void =>
   console.error(`${text} after ${process.uptime().toFixed()} s`);
 
 await confine(directory);
-Object.assign(process.env, { KUBECONFIG, HOME: "/var/tmp", TMPDIR: "/var/tmp", ETCDX_NODE: "1" });
+Object.assign(process.env, { KUBECONFIG, HOME: "/var/tmp", TMPDIR: "/var/tmp", ON_KUBELET: "1" });
 try {
   const version = (await shell("kubeadm version -o short")).replace(/[-+].*/, "");
   await Promise.all([startContainerd(), createCommonLayers()]);
