@@ -21,7 +21,7 @@ jobs:
       - uses: actions/setup-node@v4
         with: { node-version: 22 }
       # qemu runs apt-get in the image for arm64. The runner has helm.
-      - run: sudo apt-get update && sudo apt-get install --yes buildah qemu-user-static
+      - run: sudo apt-get update && sudo apt-get install --yes buildah qemu-user-static tmux
       - run: npm ci
       - name: Name the release after this repository
         run: |

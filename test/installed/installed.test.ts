@@ -27,6 +27,8 @@ import { runNpm } from "../../scripts/run-npm.ts";
 import { ETCDX_VERSION } from "../../src/api/versions.ts";
 import { startEtcd } from "../../src/library/embed.ts";
 import { blocks, pageProgram } from "../integration/package/node-page.ts";
+import { deadLinks, shippedPaths } from "../release/documents.ts";
+import { followTutorial } from "../release/tutorial.ts";
 import { freePort } from "../support/harness/free-port.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { ServerProcess } from "../support/harness/server-process.ts";
@@ -264,7 +266,7 @@ describe.runIf(orLeftOut(isThorough, "a step of CI installs the package"))(
 
 // In this file, so that the tests run one after the other: packing rebuilds `dist`.
 test.runIf(orLeftOut(isThorough, "a step of CI makes the release tarball"))(
-  "the release tarball runs where there is no Node: unpacked into an empty folder, its own does it all",
+  "the release tarball runs where there is no Node: unpacked into an empty folder, its own Node serves clients and runs the tutorial",
   async () => {
     const folder = tempDir();
     const script = [join(root, "scripts/release-tarball.ts"), machine, `--to=${folder}`];
@@ -303,5 +305,10 @@ test.runIf(orLeftOut(isThorough, "a step of CI makes the release tarball"))(
     expect(ctl("put", "greeting", "hello")).toBe("OK\n");
     expect(ctl("get", "greeting")).toBe("greeting\nhello\n");
     expect(await service.stop()).toBe("SIGTERM");
+
+    const unpacked = join(place, title);
+    expect(deadLinks(unpacked, shippedPaths(unpacked))).toEqual([]);
+    await followTutorial(join(unpacked, "bin"));
   },
+  300_000,
 );

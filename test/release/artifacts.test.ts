@@ -15,6 +15,7 @@ import { freePort } from "../support/harness/free-port.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 import { deadLinks, shippedPaths } from "./documents.ts";
+import { followTutorial } from "./tutorial.ts";
 
 const output = join(import.meta.dirname, "../../release", ETCDX_VERSION);
 const artifact = (suffix: string): string => join(output, `etcdx-${ETCDX_VERSION}${suffix}`);
@@ -83,6 +84,10 @@ test("the tarball reports its version, and its help names its manual", () => {
   const manual = /\nMANUAL\n +(.*)\n$/.exec(run(etcdx, "ctl", "get", "--help"))?.[1] ?? "";
   expect(readFileSync(manual, "utf8")).toBe(read("tarball", "docs/README.md"));
 });
+
+test("the tutorial works with the tarball, and without Node", { timeout: 600_000 }, () =>
+  followTutorial(unpacked("tarball", "bin")),
+);
 
 test("the SBOM and the licence file name Node and every package whose code is in the tarball", () => {
   const library = unpacked("tarball", "lib/etcdx");
