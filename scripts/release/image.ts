@@ -74,6 +74,7 @@ export function buildImage(file: string, options: ImageOptions): Component[] {
     buildah("push", "--quiet", name, `oci-archive:${file}:localhost/etcdx:${version}`);
     return debianPackages(name);
   } finally {
-    buildah("rmi", name);
+    // buildah 1.28 leaves a container of a last stage that has no instructions.
+    buildah("rmi", "--force", name);
   }
 }
