@@ -135,7 +135,7 @@ const colours: Step = async (stage) => {
   ] as const) {
     tmux.forgetRaw();
     await start(stage, setting);
-    assert.equal(COLOURS.test(await tmux.rawUntil("3 of 3")), isColoured, setting);
+    assert.equal(COLOURS.test(await tmux.rawUntil("3/3 up")), isColoured, setting);
     tmux.type("q");
     await ended(stage, 0);
     await tmux.rawUntil("code 0");
@@ -147,7 +147,7 @@ const stopped: Step = async (stage) => {
   await start(stage);
   const first = await cluster.leader();
   await cluster.kill(first);
-  await tmux.until(/^ DEGRADED {2}2 of 3/);
+  await tmux.until(/^ DEGRADED {2}2\/3 up/);
   const { name } = cluster.member(first);
   tmux.type(`g${"j".repeat(first)}`);
   await tmux.until(new RegExp(`^ > ${name} +no answer for `, "m"));
@@ -155,7 +155,7 @@ const stopped: Step = async (stage) => {
   await tmux.until(`etcdx ctl member replace ${name} ${name} --peer-urls=http`);
   await tmux.until("is the leader, was");
   await cluster.kill(await cluster.leader());
-  await tmux.until(/^ NO QUORUM {2}1 of 3/);
+  await tmux.until(/^ NO QUORUM {2}1\/3 up/);
   const text = await tmux.until(/^.{3}n\d +no leader/m);
   assert.equal(text.match(/^.{3}n\d +no answer for /gm)?.length, 2);
   tmux.type("q");
