@@ -12,16 +12,8 @@ import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   KIND_LEAF,
   KIND_MASK,
-  LMDB_MAGIC,
   LMDB_TABLE_BYTES,
-  LMDB_VERSION,
-  META_BYTES,
   META_LAST_PAGE,
-  META_MAGIC,
-  META_MAIN_TABLE,
-  META_PAGE_BYTES,
-  META_TRANSACTION,
-  META_VERSION,
   NO_PAGE,
   NODE_FLAGS,
   NODE_HEADER_BYTES,
@@ -37,7 +29,7 @@ import {
   TABLE_ROWS,
 } from "./format.ts";
 import { noteState } from "./mark.ts";
-import { newestMeta } from "./meta.ts";
+import { hasCorruptMeta, metaCopies, metaOfState, newestMeta } from "./meta.ts";
 import { LmdbPages, LmdbTree, type TreeSummary } from "./tree-writer.ts";
 
 /**
@@ -61,22 +53,16 @@ export class LmdbLoad {
   constructor(disk: Disk, file: DiskFile) {
     this.#disk = disk;
     this.#file = file;
-    const pageBytes = readMeta(file, 0).getUint32(META_PAGE_BYTES, IS_LITTLE);
-    // The middle of page 0 has a second copy, for the state known to be on disk.
-    const places = [0, pageBytes, pageBytes / 2];
-    const transactions = places.map((place) => transactionOf(readMeta(file, place)));
-    const transaction = Math.max(...transactions);
-    this.#metaPlaces = places.filter((_, at) => transactions[at] === transaction);
-    const meta = readMeta(file, this.#metaPlaces[0] ?? 0);
-    const isStore =
-      meta.getUint32(META_MAGIC, IS_LITTLE) === LMDB_MAGIC &&
-      meta.getUint32(META_VERSION, IS_LITTLE) === LMDB_VERSION;
-    if (!isStore) throw new BackendError(`${file.path} is not a store of etcdx`);
-    this.#cataloguePlace = pageBytes * number64(meta, META_MAIN_TABLE + TABLE_ROOT);
+    if (hasCorruptMeta(file)) throw new BackendError(`${file.path} is not a store of etcdx`);
+    const { pageBytes, transaction, main, state } = newestMeta(file);
+    this.#metaPlaces = metaCopies(file).flatMap((meta) =>
+      meta?.transaction === transaction ? meta.offset : [],
+    );
+    this.#cataloguePlace = pageBytes * (main.root ?? 0);
     this.#catalogue = Uint8Array.from(file.read(this.#cataloguePlace, pageBytes));
     const kind = viewOf(this.#catalogue).getUint16(PAGE_KIND, IS_LITTLE) & KIND_MASK;
     invariant(kind === KIND_LEAF, "the list of tables is one page");
-    const firstPage = 1 + number64(meta, META_LAST_PAGE);
+    const firstPage = metaOfState(state).pages;
     this.#stream.take(file.read(0, firstPage * pageBytes), 0);
     const sink = { write: (bytes: Uint8Array, at: number) => this.#write(bytes, at) };
     this.#pages = new LmdbPages(sink, { pageBytes, firstPage, transaction });
@@ -107,12 +93,8 @@ export class LmdbLoad {
     }
     this.#pages.flush();
     this.#write(this.#catalogue, this.#cataloguePlace);
-    for (const place of this.#metaPlaces) {
-      const meta = readMeta(this.#file, place);
-      meta.setBigUint64(META_LAST_PAGE, BigInt(this.#pages.nextPage - 1), IS_LITTLE);
-      const bytes = new Uint8Array(meta.buffer, meta.byteOffset, META_BYTES);
-      this.#file.write(bytes, place);
-    }
+    const lastPage = new Uint8Array(BigUint64Array.of(BigInt(this.#pages.nextPage - 1)).buffer);
+    for (const place of this.#metaPlaces) this.#file.write(lastPage, place + META_LAST_PAGE);
     const loaded = newestMeta(this.#file);
     // The other meta would lead to the empty store.
     noteState(this.#file, loaded);
@@ -142,18 +124,6 @@ export class LmdbLoad {
     }
     throw new BackendError(`${this.#file.path} has no table ${table}`);
   }
-}
-
-function readMeta(file: DiskFile, place: number): DataView {
-  return viewOf(Uint8Array.from(file.read(place, META_BYTES)));
-}
-
-function transactionOf(meta: DataView): number {
-  return number64(meta, META_TRANSACTION);
-}
-
-function number64(view: DataView, at: number): number {
-  return Number(view.getBigUint64(at, IS_LITTLE));
 }
 
 function viewOf(bytes: Uint8Array): DataView {
