@@ -155,7 +155,7 @@ function requestFor({ values }: Call, old: Member | undefined): RecoverRequest {
     return { dataDir: values.text("data-dir") || `${name}.etcd`, name, peerUrls };
   throw new CommandFailure(
     ExitCode.badArguments,
-    "without its WAL, the directory does not identify its member; set --name to its " +
+    "the directory does not identify its member any more; set --name to its " +
       "name, or to a new one together with --initial-advertise-peer-urls",
   );
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { DiskError } from "../../base/contracts/disk.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { ETCD_TABLES } from "./tables.ts";
 
@@ -19,7 +20,7 @@ export class CorruptionError extends Error {
   /** The corrupt table, if it is known. */
   table: string | undefined;
   /** The corrupt page, if it is known. */
-  page: number | undefined;
+  readonly page: number | undefined;
   /** Intact pages of the index and of the rows disagree. Either of the two may be wrong. */
   isMismatch = false;
   /** The message with file and remedy, once the member has reported it. */
@@ -28,6 +29,9 @@ export class CorruptionError extends Error {
   constructor(message: string, table?: string) {
     super(message);
     this.table = table;
+    // Only the message passes between threads, and from one start to the next.
+    const [, page] = /\bpage (\d+): /.exec(message) ?? [];
+    this.page = page === undefined ? undefined : Number(page);
   }
 
   /** Whether the corrupt table can be rebuilt from etcd's tables. */
@@ -46,7 +50,7 @@ export class CorruptionError extends Error {
 
 /** A page that LMDB cannot have written. */
 export function corruptPage(page: number, problem: string): CorruptionError {
-  return Object.assign(new CorruptionError(`page ${page}: ${problem}`), { page });
+  return new CorruptionError(`page ${page}: ${problem}`);
 }
 
 export function describeTable(table: string): string {
@@ -59,6 +63,16 @@ export function corruptionIn(error: unknown): CorruptionError | undefined {
   if (!(error instanceof Error)) return undefined;
   if (errorCode(error) === CODE) return new CorruptionError(error.message);
   return corruptionIn(error.cause);
+}
+
+/** Undefined for a corrupt page, and for one that the disk cannot read. */
+export function unlessUnreadable<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof CorruptionError || error instanceof DiskError) return undefined;
+    throw error;
+  }
 }
 
 /** For a `catch` around a read of a table: returns the error, with the table if it reports corruption. */

@@ -47,7 +47,7 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
-export { CorruptionError, corruptionIn, FREE_LIST } from "./corruption.ts";
+export { CorruptionError, corruptionIn, FREE_LIST, unlessUnreadable } from "./corruption.ts";
 export {
   type FileRoom,
   fileBoundBytes,

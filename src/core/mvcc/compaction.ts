@@ -2,7 +2,7 @@
 
 import { failpoint } from "../../base/failpoint.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
-import { type Backend, COMPACTION_QUEUE_ROWS_MAX } from "../backend/index.ts";
+import { type Backend, COMPACTION_QUEUE_ROWS_MAX, CorruptionError } from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
@@ -136,6 +136,19 @@ export class Compactor {
   step(rowsMax: number, pagesMax: number): number | undefined {
     const run = this.#current();
     if (run === undefined) return undefined;
+    try {
+      return this.#step(run, rowsMax, pagesMax);
+    } catch (error) {
+      if (!(error instanceof CorruptionError)) throw error;
+      // A scan has ended midway. If its page is corrected, the run begins again, as after a restart.
+      run.hash?.close();
+      this.#run = undefined;
+      this.#due.unshift({ target: run.target, isClean: false });
+      throw error;
+    }
+  }
+
+  #step(run: Run, rowsMax: number, pagesMax: number): number | undefined {
     if (run.hash !== undefined) {
       const outcome = run.hash.step(rowsMax);
       if (!outcome.done) return undefined;

@@ -152,6 +152,7 @@ function corruptStore(disk: Disk, path: string): FoundStore[] {
       gaps > 0 ||
       reader.correctedPages.length > 0 ||
       !reader.isNewest;
+    if (!reader.hasTables && reader.looseLeaves.all.length === 0) return undefined;
     const hasPosition = position.index > 0;
     return { ...position, hasPosition, isCorrupt: true, needsSalvage, mismatch: undefined };
   });

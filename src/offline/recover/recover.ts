@@ -3,7 +3,7 @@
 import { randomUUID } from "node:crypto";
 import type { Disk } from "../../base/contracts/disk.ts";
 import { formatId } from "../../core/membership/index.ts";
-import type { BuildHooks } from "../build/build-in-worker.ts";
+import type { BuildHooks, buildInWorker } from "../build/build-in-worker.ts";
 import {
   checkTargets,
   REVISIONS_AHEAD,
@@ -30,6 +30,7 @@ export async function recover(
   { plan, source }: Recovery,
   request: RecoverRequest,
   hooks: BuildHooks,
+  build?: typeof buildInWorker,
 ): Promise<void> {
   const { name, peerUrls } = request;
   const restore: RestoreRequest = {
@@ -52,5 +53,5 @@ export async function recover(
     salt: randomUUID(),
   };
   checkTargets(disk, restore);
-  await restoreSnapshot(disk, restore, await restoredMembers(restore), hooks);
+  await restoreSnapshot(disk, restore, await restoredMembers(restore), hooks, build);
 }

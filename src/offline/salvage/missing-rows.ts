@@ -6,10 +6,11 @@
 // revision of every key, and its value if that is small.
 //
 // The index cannot tell if it has a gap too, or for the latest rows, which reach the disk before it.
+// Any loose row (loose-rows.ts) is used then, and the report says that its key is in doubt.
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
-import { encodeRevision, mainOf, subOf } from "../../base/revision-key.ts";
+import { encodeRevision, mainOf, subOf, TOMBSTONE_BYTES } from "../../base/revision-key.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import {
   etcdValue,
@@ -20,21 +21,25 @@ import {
   type SalvageReader,
 } from "../../core/backend/index.ts";
 import { Head, KvView, RevisionRef, readTrailer } from "../../core/mvcc/index.ts";
+import { eachLooseEntry } from "./loose-rows.ts";
 import { type KeySpan, type Losses, onlyKey } from "./losses.ts";
 
 /** Later gaps are not searched for remnants. */
 const SEARCHED_GAPS_MAX = 2000;
 const INDEX_TABLES = ["head", "headLong", "grave", "graveLong"] as const;
+type IndexTable = (typeof INDEX_TABLES)[number];
 
 /** A row in a gap that is, or may be, the latest of its key. */
 export interface MissingRow {
   readonly revision: Uint8Array;
-  /** The pair without its value. Unless `isIndexed`, it is from a corrupt page. */
+  /** The pair without its value. Unless `isIndexed`, it is from a corrupt or a loose page. */
   readonly fields: KvView;
   readonly isIndexed: boolean;
   readonly remnant: Remnant | undefined;
   /** Returns the complete pair, once a source of it is known. */
   pair: (() => Uint8Array) | undefined;
+  /** Whether a loose row was copied in its place. */
+  isCopied?: boolean;
 }
 
 const nameOf = (revision: Uint8Array): string => Buffer.from(revision).toString("latin1");
@@ -47,7 +52,13 @@ export class MissingRows {
   readonly #reader: SalvageReader;
   /** The rows in gaps that an intact row has overwritten. */
   readonly #overwritten = new Set<string>();
-  readonly #indexGaps: KeySpan[] = [];
+  readonly #indexGaps = new Map<IndexTable, KeySpan[]>();
+  /** Loose rows that are newer than the index. */
+  readonly #unindexed = new Set<string>();
+  /** False if the row with the index's revision is lost; `indexRevision` is 0 then. */
+  readonly #hasIndexRevision: boolean;
+  /** Whether a loose row was used that a compaction may have removed. */
+  #hasDoubtfulRows = false;
   readonly #remnants = new Map<string, Remnant>();
   readonly #found = new Map<string, MissingRow>();
   #count: number;
@@ -57,26 +68,43 @@ export class MissingRows {
     this.#reader = reader;
     this.#count = reader.rows("key");
     this.indexRevision = indexRevisionOf(reader);
+    this.#hasIndexRevision = this.indexRevision > 0 || reader.rows("indexState") === 0;
     this.#readRows();
     for (const gap of this.gaps.slice(0, SEARCHED_GAPS_MAX)) {
       for (const each of remnantsIn(reader, gap)) this.#remnants.set(nameOf(each.revision), each);
     }
     if (this.gaps.length > 0) for (const table of INDEX_TABLES) this.#readIndex(table);
+    if (this.hasIndexGaps) this.#readLooseIndex();
     for (const remnant of this.#remnants.values()) this.#addRemnant(remnant);
     this.rows = [...this.#found.values()].sort((a, b) => compareBytes(a.revision, b.revision));
   }
 
   get hasIndexGaps(): boolean {
-    return this.#indexGaps.length > 0;
+    return this.#indexGaps.size > 0;
+  }
+
+  /** Decides whether a loose row in a gap is used. It is not if the index proves it to be outdated. */
+  admit(revision: Uint8Array, key: Uint8Array): boolean {
+    if (mainOf(revision, 0) > this.indexRevision) {
+      if (this.#hasIndexRevision) this.#unindexed.add(nameOf(revision));
+      return true;
+    }
+    const isUnknown = [...this.#indexGaps].some(
+      ([table, gaps]) =>
+        (table.startsWith("head") || revision.length === TOMBSTONE_BYTES) && isIn(gaps, key),
+    );
+    this.#hasDoubtfulRows ||= isUnknown;
+    return isUnknown;
   }
 
   /** What is lost, with the pairs that are known by now. */
   losses(): Losses {
     const losses: Losses = { keys: [], doubtful: [], revisions: [], notes: [] };
-    const settled = new Set(this.#overwritten);
-    for (const { revision, fields, isIndexed, pair } of this.rows) {
-      if (isIndexed || pair !== undefined) settled.add(nameOf(revision));
-      if (pair !== undefined) continue;
+    const settled = new Set([...this.#overwritten, ...this.#unindexed]);
+    for (const { revision, fields, isIndexed, pair, isCopied } of this.rows) {
+      const hasPair = pair !== undefined || isCopied;
+      if (isIndexed || hasPair) settled.add(nameOf(revision));
+      if (hasPair) continue;
       if (isIndexed) losses.keys.push({ key: fields.key, revision: fields.modRevision });
       else losses.doubtful.push(onlyKey(fields.key));
     }
@@ -86,8 +114,10 @@ export class MissingRows {
     const later = [...settled].filter(
       (name) => mainOf(Buffer.from(name, "latin1"), 0) > this.indexRevision,
     );
-    const open = later.length === this.#count ? [] : this.gaps.filter(isOpen);
-    if (open.length > 0) losses.doubtful.push(...this.#indexGaps);
+    const isSettled = this.#hasIndexRevision && later.length === this.#count;
+    const open = isSettled ? [] : this.gaps.filter(isOpen);
+    if (open.length > 0 || this.#hasDoubtfulRows)
+      losses.doubtful.push(...[...this.#indexGaps.values()].flat());
     for (const gap of open) {
       const first = Math.max(gap.from ? mainOf(gap.from, 0) : 0, this.indexRevision + 1);
       const last = this.#lastRevisionIn(gap);
@@ -115,12 +145,13 @@ export class MissingRows {
         if (!previous.isSet) return;
         const revision = encodeRevision(previous.main, previous.sub, previous.tombstone);
         // A compaction may have removed it.
-        if (this.#isInGap(revision)) this.#overwritten.add(nameOf(revision));
+        if (isIn(this.gaps, revision)) this.#overwritten.add(nameOf(revision));
       },
     });
   }
 
-  #readIndex(table: (typeof INDEX_TABLES)[number]): void {
+  #readIndex(table: IndexTable): void {
+    const gaps: KeySpan[] = [];
     const head = new Head();
     const isGrave = table.startsWith("grave");
     const pairIn = (entry: Uint8Array): KvView => {
@@ -129,12 +160,11 @@ export class MissingRows {
     };
     this.#reader.each(table, {
       // The rows of long keys are not in the order of those keys.
-      gap: (gap) =>
-        this.#indexGaps.push(table.endsWith("Long") ? { from: undefined, to: undefined } : gap),
+      gap: (gap) => gaps.push(table.endsWith("Long") ? { from: undefined, to: undefined } : gap),
       row: (_key, entry) => {
         const pair = pairIn(entry);
         const revision = encodeRevision(pair.modRevision, head.sub, isGrave);
-        if (!this.#isInGap(revision) || this.#overwritten.has(nameOf(revision))) return;
+        if (!isIn(this.gaps, revision) || this.#overwritten.has(nameOf(revision))) return;
         const fields = withoutValue(pair);
         const remnant = this.#remnants.get(nameOf(revision));
         // A value is read again when it is needed, so that a large gap takes little memory.
@@ -150,6 +180,27 @@ export class MissingRows {
         });
       },
     });
+    if (gaps.length > 0) this.#indexGaps.set(table, gaps);
+  }
+
+  #readLooseIndex(): void {
+    eachLooseEntry(this.#reader.looseLeaves, ({ pair, sub, read }) => {
+      const isGrave = pair.version === 0;
+      const revision = encodeRevision(pair.modRevision, sub, isGrave);
+      const name = nameOf(revision);
+      if (!isIn(this.gaps, revision) || this.#found.has(name) || this.#overwritten.has(name))
+        return;
+      if (!this.admit(revision, pair.key)) return;
+      const fields = withoutValue(pair);
+      const source = isGrave ? () => KeyValue.encode({ key: fields.key }) : read;
+      this.#found.set(name, {
+        revision,
+        fields,
+        isIndexed: false,
+        remnant: undefined,
+        pair: source,
+      });
+    });
   }
 
   /** Only rows that the index does not have yet: an earlier one may have been compacted. */
@@ -163,18 +214,19 @@ export class MissingRows {
     const pair = fields.modRevision === main ? verifiedIn(remnant, fields) : undefined;
     this.#found.set(name, { revision, fields, isIndexed: false, remnant, pair });
   }
+}
 
-  #isInGap(revision: Uint8Array): boolean {
-    let [low, high] = [0, this.gaps.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const { from, to } = this.gaps[middle] as Gap;
-      if (from && compareBytes(revision, from) < 0) high = middle;
-      else if (to && compareBytes(revision, to) >= 0) low = middle + 1;
-      else return true;
-    }
-    return false;
+/** The spans ascend. */
+function isIn(spans: readonly KeySpan[], key: Uint8Array): boolean {
+  let [low, high] = [0, spans.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    const { from, to } = spans[middle] as KeySpan;
+    if (from && compareBytes(key, from) < 0) high = middle;
+    else if (to && compareBytes(key, to) >= 0) low = middle + 1;
+    else return true;
   }
+  return false;
 }
 
 /** A corrupt leaf may still lead to intact pages of this very pair. */

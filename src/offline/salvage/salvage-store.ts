@@ -1,21 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Builds an intact store from a corrupt one (ADR 53). It gets every row that can be verified, and the
-// missing rows that the index, another member's store or a WAL has. A row whose value stays lost is
+// missing rows that the index, a loose leaf, another member's store or a WAL has. A row whose value stays lost is
 // written with an empty value: later entries then find the key with its revisions, as they did in the
 // cluster. `LostKeys` deletes it after them.
 
 import { Lease } from "../../api/gen/leasepb.ts";
-import { AUTH_KEYS } from "../../api/storage-schema.ts";
-import { compareBytes } from "../../base/bytes.ts";
-import type { Disk } from "../../base/contracts/disk.ts";
+import { AUTH_KEYS, META_KEYS } from "../../api/storage-schema.ts";
+import { compareBytes, equalBytes } from "../../base/bytes.ts";
+import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { encodeRevision, mainOf, REVISION_BYTES } from "../../base/revision-key.ts";
 import { importStoreRows } from "../../convert/index.ts";
-import { etcdValue, SalvageReader } from "../../core/backend/index.ts";
+import { etcdValue, SalvageReader, unlessUnreadable } from "../../core/backend/index.ts";
 import { type LogRun, runEntries } from "../../core/wal/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
+import { bigEndian } from "../check/check-position.ts";
 import { changesIn } from "./entry-changes.ts";
+import { hasLooseRow, LooseRows } from "./loose-rows.ts";
 import type { Losses } from "./losses.ts";
 import { isPairOf, type MissingRow, MissingRows, withValue } from "./missing-rows.ts";
 
@@ -26,6 +28,7 @@ const LEASE_SECONDS = 3600;
 /** Tables whose rows the new cluster does not take over. */
 const REPLACED_TABLES: ReadonlySet<string> = new Set(["members", "members_removed", "meta"]);
 const NO_TRAILER = Uint8Array.of(0);
+const ENABLED = Uint8Array.of(1);
 
 /** Where else the values of missing rows may be. */
 export interface OtherSources {
@@ -50,29 +53,50 @@ export async function salvageStore(
 ): Promise<Salvaged> {
   const files = [path, ...others.stores].map((each) => disk.open(each, "read"));
   try {
-    const [reader, ...otherReaders] = files.map((file) => new SalvageReader(file)) as [
-      SalvageReader,
-      ...SalvageReader[],
-    ];
+    const [file, ...otherFiles] = files as [DiskFile, ...DiskFile[]];
+    const reader = new SalvageReader(file);
+    const otherReaders = otherFiles.flatMap(
+      (each) => unlessUnreadable(() => new SalvageReader(each)) ?? [],
+    );
     const missing = new MissingRows(reader);
     for (const other of otherReaders) fillFromStore(missing.rows, other);
     fillFromWals(disk, missing.rows, others.runs);
-    const losses = missing.losses();
+    const rows = new SalvagedRows(reader, missing, looseRows(reader, missing, otherReaders));
     const source = {
       get: (table: string, key: Uint8Array) => reader.get(table, key),
-      each: new SalvagedRows(reader, missing, losses).each,
+      each: rows.each,
     };
     await importStoreRows(disk, directory, source, { clock: systemClock, logger: silentLogger });
     const { correctedPages, checksums } = reader;
     return {
-      losses,
-      hasHistory: missing.gaps.length === 0,
+      losses: { ...missing.losses(), notes: rows.notes },
+      // The table `meta` also has the revision of the last compaction.
+      hasHistory: missing.gaps.length === 0 && positionOf(reader) > 0,
       correctedPages,
       hasChecksums: checksums.isComplete,
     };
   } finally {
     for (const file of files) file.close();
   }
+}
+
+/** 0 if it is lost. */
+function positionOf(reader: SalvageReader): number {
+  return bigEndian(reader.get("meta", META_KEYS.consistentIndex)) ?? 0;
+}
+
+/** A store that is further has rows of entries that are yet to be applied to the salvaged one. */
+function looseRows(
+  reader: SalvageReader,
+  missing: MissingRows,
+  others: readonly SalvageReader[],
+): LooseRows {
+  if (missing.gaps.length === 0) return new LooseRows([]);
+  const own = positionOf(reader);
+  const usable = others.filter(
+    (other) => other.checksums.isComplete && (own === 0 || (positionOf(other) || Infinity) <= own),
+  );
+  return new LooseRows([reader.looseLeaves, ...usable.map((other) => other.allLeaves())]);
 }
 
 /** All members have the same row under a revision. */
@@ -115,14 +139,19 @@ type Visit = (key: Uint8Array, row: Uint8Array) => unknown;
 
 /** The rows of the new store. */
 class SalvagedRows {
+  readonly notes: string[] = [];
   readonly #reader: SalvageReader;
   readonly #missing: MissingRows;
-  readonly #notes: string[];
+  readonly #loose: LooseRows;
+  /** Of the rows in gaps, and later of all keys. */
+  readonly #leases = new Set<bigint>();
 
-  constructor(reader: SalvageReader, missing: MissingRows, { notes }: Losses) {
+  constructor(reader: SalvageReader, missing: MissingRows, loose: LooseRows) {
     this.#reader = reader;
     this.#missing = missing;
-    this.#notes = notes;
+    this.#loose = loose;
+    if (!reader.hasTables)
+      this.notes.push("lost: the list of tables, and with it all users, roles, leases and alarms");
   }
 
   readonly each = (table: string, visit: Visit): void => {
@@ -136,55 +165,81 @@ class SalvagedRows {
       },
       gap: () => {},
     });
-    if (lost > 0 && !REPLACED_TABLES.has(table))
-      this.#notes.push(`lost: ${lost} rows of the table ${table}`);
+    if (lost > 0 && this.#reader.hasTables && !REPLACED_TABLES.has(table))
+      this.notes.push(`lost: ${lost} rows of the table ${table}`);
     if (lost > 0) rows.push(...this.#replacements(table));
     for (const [key, value] of rows.sort(([a], [b]) => compareBytes(a, b))) visit(key, value);
   };
 
   #replacements(table: string): [Uint8Array, Uint8Array][] {
     const reader = this.#reader;
-    if (table === "auth" && reader.rows("authUsers") > 0) {
-      this.#notes.push(
-        "authentication is enabled, since there are users; it may have been disabled",
-      );
-      return [[AUTH_KEYS.enabled, Uint8Array.of(1)]];
-    }
+    if (table === "auth") return this.#authRows();
     if (table !== "lease") return [];
-    const ids = new Set<bigint>();
     reader.each("leaseKeys", {
-      row: (key) => ids.add(Buffer.from(key).readBigInt64BE()),
+      row: (key) => this.#leases.add(Buffer.from(key).readBigInt64BE()),
       gap: () => {},
     });
-    return [...ids].flatMap((id): [Uint8Array, Uint8Array][] => {
+    this.#leases.delete(0n);
+    return [...this.#leases].flatMap((id): [Uint8Array, Uint8Array][] => {
       const key = Buffer.alloc(8);
       key.writeBigInt64BE(id);
       if (reader.get("lease", key) !== undefined) return [];
-      this.#notes.push(
+      this.notes.push(
         `lease ${key.toString("hex")} has keys, and gets a new TTL of ${LEASE_SECONDS} s`,
       );
       return [[key, Lease.encode({ ID: id, TTL: LEASE_SECONDS })]];
     });
   }
 
+  #authRows(): [Uint8Array, Uint8Array][] {
+    const reader = this.#reader;
+    if (reader.rows("authUsers") === 0) return [];
+    // Enabling it on a guess would lock the clients of every other cluster out.
+    if (!reader.hasTables && !hasLooseRow(reader.looseLeaves, AUTH_KEYS.enabled, ENABLED)) {
+      this.notes.push(
+        "authentication is disabled; if it was enabled, enable it before clients can connect",
+      );
+      return [];
+    }
+    this.notes.push("authentication is enabled, since there were users; it may have been disabled");
+    return [[AUTH_KEYS.enabled, ENABLED]];
+  }
+
   #eachRevision(visit: Visit): void {
-    const { rows, indexRevision } = this.#missing;
+    const missing = this.#missing;
+    const { rows, indexRevision } = missing;
     let [next, last] = [0, 0];
     const add = (revision: Uint8Array, row: Uint8Array): void => {
       last = mainOf(revision, 0);
       visit(revision, row);
     };
+    const addPair = (revision: Uint8Array, pair: Uint8Array, lease: bigint): void => {
+      this.#leases.add(lease);
+      add(revision, Buffer.concat([pair, NO_TRAILER]));
+    };
+    const addMissingBefore = (to: Uint8Array | undefined): void => {
+      for (
+        let row = rows[next];
+        row && (!to || compareBytes(row.revision, to) < 0);
+        row = rows[++next]
+      ) {
+        const pair = row.pair?.() ?? (row.isIndexed ? row.fields.bytes : undefined);
+        if (pair !== undefined) addPair(row.revision, pair, row.fields.lease);
+      }
+    };
     this.#reader.each("key", {
       row: add,
-      gap: ({ to }) => {
-        for (
-          let row = rows[next];
-          row && (!to || compareBytes(row.revision, to) < 0);
-          row = rows[++next]
-        ) {
-          const pair = row.pair?.() ?? (row.isIndexed ? row.fields.bytes : undefined);
-          if (pair !== undefined) add(row.revision, Buffer.concat([pair, NO_TRAILER]));
-        }
+      gap: (gap) => {
+        this.#loose.each(gap, (revision, { bytes, key, lease }) => {
+          addMissingBefore(revision);
+          const row = rows[next];
+          if (row !== undefined && equalBytes(row.revision, revision)) {
+            row.isCopied = true;
+            next++;
+          } else if (!missing.admit(revision, key)) return;
+          addPair(revision, bytes, lease);
+        });
+        addMissingBefore(gap.to);
       },
     });
     // A row without a pair keeps the revision, as after a restore.

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
-import { Compare_CompareTarget, PutRequest, TxnRequest } from "../../api/gen/etcdserverpb.ts";
+import { Compare_CompareTarget, TxnRequest } from "../../api/gen/etcdserverpb.ts";
 import { AUTH_KEYS } from "../../api/storage-schema.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { writeRequest } from "../../core/apply/index.ts";
@@ -15,23 +15,26 @@ import { MvccStore } from "../../core/mvcc/index.ts";
 import { type Entry, EntryType } from "../../core/raft/index.ts";
 import { readRuns, Wal } from "../../core/wal/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
+import { replayRuns } from "../../server/bootstrap/index.ts";
 import { type KeySpan, type Losses, lossLines } from "./losses.ts";
 import { LostKeys } from "./lost-keys.ts";
 import { salvageStore } from "./salvage-store.ts";
 
 const disk = new NodeDisk({ neverSyncs: true });
 const PAGE = 4096;
+const STEPS = 300;
 const NONE = new Uint8Array(0);
+const ALL: Uint8Array = Uint8Array.of(0);
 const VALUE_BYTES = [10, 100, 300, 300, 1500, 5000];
 
-function entryOf(index: number, kind: "put" | "txn", request: Uint8Array): Entry {
+function entryOf(index: number, txn: Parameters<typeof TxnRequest.encode>[0]): Entry {
   const writer = new WireWriter();
-  writeRequest(writer, kind, request, { low: index, high: 0 });
+  writeRequest(writer, "txn", TxnRequest.encode(txn), { low: index, high: 0 });
   return { type: EntryType.normal, term: 2, index, data: writer.copy() };
 }
 
-function pairsOf(store: MvccStore): Map<string, { text: string; revision: number }> {
-  const found = store.range(Uint8Array.of(0), Uint8Array.of(0), { revision: 0, limit: 0 });
+function pairsOf(store: MvccStore, from = ALL, to = ALL) {
+  const found = store.range(from, to, { revision: 0, limit: 0 });
   return new Map(
     (found.kind === "ok" ? found.kvs : []).map(({ key, bytes, modRevision }) => [
       Buffer.from(key).toString(),
@@ -49,18 +52,22 @@ async function member(hasCrashed: boolean) {
   const store = new MvccStore(backend);
   const wal = Wal.create(disk, join(folder, "wal"), Uint8Array.of(8, 1));
   const entries: Entry[] = [];
+  const written = new Set<string>();
   backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
   backend.put("authUsers", Buffer.from("root"), Buffer.from("\n\x04root"));
-  for (let step = 1; step <= 300; step++) {
+  for (let step = 1; step <= STEPS; step++) {
     const key = Buffer.from(`key${random.intBelow(90)}`);
     const value = Buffer.alloc(random.pick(VALUE_BYTES), `${step},`);
     const txn = store.write();
-    if (random.chance(15)) txn.deleteRange(key, NONE);
+    const isDelete = random.chance(15);
+    if (isDelete) txn.deleteRange(key, NONE);
     else txn.put(key, value, 0n);
     txn.end();
-    // The same put with another value has failed.
-    for (const each of [value, Buffer.alloc(value.length, "x")])
-      entries.push(entryOf(entries.length + 1, "put", PutRequest.encode({ key, value: each })));
+    for (const { text } of pairsOf(store, key, NONE).values()) written.add(text);
+    // The put of another value is in the branch that has not run.
+    const success = [isDelete ? { requestDeleteRange: { key } } : { requestPut: { key, value } }];
+    const failure = [{ requestPut: { key, value: Buffer.alloc(value.length, "x") } }];
+    entries.push(entryOf(step, { success, failure }));
     backend.setConsistentIndex(entries.length, 2);
     if (step !== 200) continue;
     store.compact(100);
@@ -79,7 +86,7 @@ async function member(hasCrashed: boolean) {
   const used = withFile(path, (file) => readStore(file).usedPages());
   const pages = [...used.keys()].filter((page) => used[page] === 1);
   const { runs } = readRuns(disk, join(folder, "wal"));
-  return { folder, path, intact: readFileSync(path), pages, pairs, runs };
+  return { folder, path, intact: readFileSync(path), pages, pairs, written, runs };
 }
 
 type Member = Awaited<ReturnType<typeof member>>;
@@ -93,31 +100,46 @@ function withFile<T>(path: string, use: (file: ReturnType<NodeDisk["open"]>) => 
   }
 }
 
-/** Checks that every key is right or reported, and returns the report. */
-async function salvage(of: Member, bytes: Buffer, stores: string[] = []): Promise<Losses> {
+/** Checks that every key is right or reported, and returns the report with the keys that are wrong. */
+async function salvage(of: Member, bytes: Buffer, stores: string[] = []) {
   const made = join(of.folder, "made");
   rmSync(made, { recursive: true, force: true });
   mkdirSync(made);
   writeFileSync(of.path, bytes);
-  const { losses } = await salvageStore(disk, of.path, { stores, runs: of.runs }, made);
+  const { losses, hasHistory } = await salvageStore(disk, of.path, { stores, runs: of.runs }, made);
+  const from = withFile(
+    join(made, "data.mdb"),
+    (file) => readOnlyBackend(file).boundary.consistentIndex,
+  );
+  const isReplayed = from > 0 && from < STEPS;
+  const steps = of.runs.map((run) => ({ run, from, to: STEPS }));
+  if (isReplayed) await replayRuns(disk, made, steps, new LostKeys(losses));
   const [found, isAuthEnabled] = withFile(join(made, "data.mdb"), (file) => {
     const backend = readOnlyBackend(file);
     const store = new MvccStore(backend);
-    new LostKeys(losses).finish(store);
+    if (!isReplayed) new LostKeys(losses).finish(store);
     return [pairsOf(store), backend.get("auth", AUTH_KEYS.enabled)?.[0]] as const;
   });
   const covers = ({ from, to }: KeySpan, key: Buffer): boolean =>
     (!from || key.compare(from) >= 0) && (!to || key.compare(to) < 0);
-  const unreported = [...new Set([...of.pairs.keys(), ...found.keys()])].filter((name) => {
+  const wrong = [...new Set([...of.pairs.keys(), ...found.keys()])].filter(
+    (name) => found.get(name)?.text !== of.pairs.get(name)?.text,
+  );
+  const unreported = wrong.filter((name) => {
     const [key, pair] = [Buffer.from(name), found.get(name)];
-    if (pair?.text === of.pairs.get(name)?.text) return false;
     if (pair === undefined && losses.keys.some((lost) => key.equals(lost.key))) return false;
     if (losses.revisions.some(({ last = Infinity }) => (pair?.revision ?? 0) <= last)) return false;
     return !losses.doubtful.some((span) => covers(span, key));
   });
-  expect([unreported, isAuthEnabled], lossLines(losses).join("\n")).toEqual([[], 1]);
+  const report = lossLines(losses).join("\n");
+  const invented = [...found.values()].filter(({ text }) => !of.written.has(text));
+  expect([unreported, invented], report).toEqual([[], []]);
+  if (isAuthEnabled !== 1) {
+    expect(bytes.includes("authEnabled")).toBe(false);
+    expect(report).toContain("authentication is disabled");
+  }
   expect(readFileSync(of.path).equals(bytes)).toBe(true);
-  return losses;
+  return { ...losses, wrong, hasHistory, isReplayed };
 }
 
 const zeroed = (bytes: Buffer, at: number, length: number): Buffer =>
@@ -159,6 +181,47 @@ describe.each([false, true])("after a crash: %s", (hasCrashed) => {
     }
     expect(lost).toBeGreaterThan(0);
   });
+
+  test("after a truncation, every current value on a remaining leaf is copied", async () => {
+    const of = await member(hasCrashed);
+    for (let pages = of.intact.length / PAGE - 1; pages > 2; pages -= isThorough ? 3 : 19) {
+      const left = of.intact.subarray(0, pages * PAGE);
+      const { wrong } = await salvage(of, left);
+      const isLeft = (text = ""): boolean =>
+        text !== "" && text.length < PAGE && left.includes(text, 0, "latin1");
+      expect(wrong.filter((name) => isLeft(of.pairs.get(name)?.text))).toEqual([]);
+    }
+  });
+
+  test("without the table meta, earlier revisions are marked as compacted", async () => {
+    const of = await member(hasCrashed);
+    const text = of.intact.toString("latin1").replaceAll("consistent_index", "x".repeat(16));
+    const bytes = Buffer.from(text, "latin1");
+    expect(await salvage(of, bytes)).toMatchObject({ wrong: [], hasHistory: false });
+  });
+
+  test("the gaps of two stores fill each other, also without the list of tables", async () => {
+    const of = await member(hasCrashed);
+    const other = join(of.folder, "other");
+    cpSync(dirname(of.path), other, { recursive: true });
+    const half = Math.floor(of.intact.length / PAGE / 2) * PAGE;
+    const leaves = of.pages.filter((page) => isRowLeaf(of, page) && page * PAGE < half);
+    const bytes = leaves.reduce<Buffer>((all, page) => zeroed(all, page * PAGE, PAGE), of.intact);
+    writeFileSync(join(other, "data.mdb"), bytes);
+    const { wrong } = await salvage(of, of.intact.subarray(0, half), [join(other, "data.mdb")]);
+    expect(wrong.filter((name) => (of.pairs.get(name)?.text.length ?? PAGE) < PAGE)).toEqual([]);
+  });
+});
+
+test("if the last state has lost its position or its tables, the WAL continues the state before", async () => {
+  const of = await member(true);
+  const roots = of.pages.filter((page) => isRoot(of, page));
+  expect(roots).toHaveLength(2);
+  for (const page of roots) {
+    const salvaged = await salvage(of, zeroed(of.intact, page * PAGE, PAGE));
+    expect(salvaged).toMatchObject({ wrong: [], hasHistory: true, isReplayed: true });
+    expect(lossLines(salvaged)).toEqual([]);
+  }
 });
 
 test("a lost leaf costs at most its keys, and a lost branch none", async () => {
@@ -210,7 +273,7 @@ test("a transaction that compares a lost value puts its keys, and those of later
   ] as const) {
     const compare = [{ key: Buffer.from(key), target }];
     const success = [{ requestPut: { key: Buffer.from(put) } }];
-    lost.before(entryOf(1, "txn", TxnRequest.encode({ compare, success })));
+    lost.before(entryOf(1, { compare, success }));
   }
   expect(losses.doubtful.map(({ from }) => Buffer.from(from ?? []).toString())).toEqual(["b", "c"]);
 });

@@ -3,7 +3,13 @@
 import { AlarmRequest, AlarmRequest_AlarmAction, AlarmType } from "../../api/gen/etcdserverpb.ts";
 import type { StoredHash } from "../../core/mvcc/index.ts";
 import type { RepairView } from "../../core/recovery/index.ts";
-import { lastCorruption, markCorrupt, recordCorruption, rejoinedIds } from "../bootstrap/index.ts";
+import {
+  CORRECTED_TEXT,
+  lastCorruption,
+  markCorrupt,
+  recordCorruption,
+  rejoinedIds,
+} from "../bootstrap/index.ts";
 import {
   CorruptionCheck,
   isContradicted,
@@ -16,6 +22,8 @@ import { proposeOwn } from "../replica/index.ts";
 import type { Assembly } from "./assembly.ts";
 
 const CALLER = "assembly/corruption.ts";
+const REWRITTEN_TEXT =
+  "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
 
 /** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
@@ -36,18 +44,21 @@ export function watchStore(assembly: Assembly): Scrubber {
     if (finding.table === "key") backend.wantIndex("paced");
     repair.begin();
   });
-  const repaired = (pages: readonly number[]): void => {
-    const text =
-      "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
+  const repaired = (text: string, pages: readonly number[]): void => {
     logger.log("error", CALLER, text, { path: paths.storeFile, pages: pages.join() });
     recordCorruption(disk, paths, new Error(text));
     last = lastCorruption(disk, paths);
   };
+  backend.correctBits({
+    // The other one of two members is no quorum.
+    isAllowed: () => !config.rejoin || assembly.state.membership.members().length <= 2,
+    corrected: (page) => repaired(CORRECTED_TEXT, [page]),
+  });
   const scrubber = new Scrubber({
     intervalMs: config.corruptionChecks.scrubMs,
     backend,
     store: engines.store,
-    repaired,
+    repaired: (pages) => repaired(REWRITTEN_TEXT, pages),
     work: member.background.register(() => 0),
     clock,
     logger,

@@ -16,6 +16,8 @@ import { writeMarker } from "./marker-files.ts";
 
 const CALLER = "bootstrap/corruption-record.ts";
 
+export const CORRECTED_TEXT = "corrected a flipped bit in the store; check the disk";
+
 export interface CorruptionRecord {
   /** Unix time of the finding. */
   readonly timeMs: number;

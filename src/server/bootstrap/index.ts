@@ -16,7 +16,12 @@
  * (`offline`), formats (`core/wal`, `core/snap`, `core/backend`, `core/etcd-db`).
  */
 export { checkStore } from "./check-store.ts";
-export { lastCorruption, markCorrupt, recordCorruption } from "./corruption-record.ts";
+export {
+  CORRECTED_TEXT,
+  lastCorruption,
+  markCorrupt,
+  recordCorruption,
+} from "./corruption-record.ts";
 export { resetCrashCount } from "./crash-count.ts";
 export { checkKind, DataDirError, type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
 export { dnsMembers, registryMembers } from "./discovery/index.ts";

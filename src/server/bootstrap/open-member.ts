@@ -8,6 +8,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import {
   type Backend,
+  correctPage,
   corruptionIn,
   markStore,
   openLmdbBackend,
@@ -19,7 +20,7 @@ import { BackupProbe } from "./backup-probe.ts";
 import { type CheckDataOptions, checkData } from "./check-data.ts";
 import { withoutLog } from "./check-position.ts";
 import { checkStore, corruptStoreError, isCorruptStore } from "./check-store.ts";
-import { recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
+import { CORRECTED_TEXT, recordCorruption, reportCorruptMeta } from "./corruption-record.ts";
 import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
@@ -129,6 +130,11 @@ async function resume(
     }
     const finding = corruptionIn(error);
     if (peers.mayRejoin || finding === undefined) throw error;
+    if (finding.page !== undefined && (await correctPage(paths.store, finding.page))) {
+      logger.log("error", CALLER, CORRECTED_TEXT, { path: paths.storeFile, pages: finding.page });
+      recordCorruption(disk, paths, new Error(CORRECTED_TEXT));
+      return resume(disk, paths, options, peers);
+    }
     // Nothing can repair the store now, and each read is verified.
     const opened = await reopen(disk, paths, { ...reopening, toleratesCorruption: true });
     opened.backend.reportFinding(finding);

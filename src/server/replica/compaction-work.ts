@@ -16,8 +16,8 @@ import {
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { BackendTuning } from "../config/index.ts";
 
-/** A suspended compaction continues when a snapshot has replaced the store. */
-const SUSPENDED_PAUSE_MS = 1000;
+/** A compaction that has met corruption continues when a bit is corrected, or the store replaced. */
+const SUSPENDED_PAUSE_MS = 200;
 
 /** Reports about compactions, for metrics. Durations are in milliseconds. */
 export interface CompactionObserver {
@@ -105,7 +105,10 @@ export class CompactionWork {
     void this.#run().catch(this.#dependencies.failed);
   }
 
-  /** Calls back when all compactions so far are done and committed, unless the scheduler stops. */
+  /**
+   * Calls back when all compactions so far are done and committed, or are suspended; not if the
+   * scheduler stops.
+   */
   whenDone(done: () => void): void {
     this.#waiters.push({ revision: this.#dependencies.store.compactRevision, done });
     this.wake();
@@ -158,8 +161,9 @@ export class CompactionWork {
     const { store } = this.#dependencies;
     try {
       if (!store.isCompactionSuspended) return await this.#slice();
+      for (const { done } of this.#waiters.splice(0)) done();
     } catch (error) {
-      if (!(error instanceof CorruptionError && store.isCompactionSuspended)) throw error;
+      if (!(error instanceof CorruptionError) || error.isMismatch) throw error;
     }
     await this.#work.pause(SUSPENDED_PAUSE_MS);
     return undefined;

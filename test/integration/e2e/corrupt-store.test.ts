@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { closeSync, cpSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -48,8 +48,8 @@ async function stoppedMember(): Promise<{ dataDir: string; hash: number }> {
   return { dataDir, hash };
 }
 
-/** Changes the value to `replicas=7` in one table. */
-function damage(dataDir: string, table: "head" | "key"): void {
+/** Changes the last digit of the value in one table: by three bits, or to "7" by one. */
+function damage(dataDir: string, table: "head" | "key", digit = "4"): void {
   const path = storeFile(dataDir);
   const bytes = readFileSync(path);
   const file = new NodeDisk().open(path, "read");
@@ -59,7 +59,7 @@ function damage(dataDir: string, table: "head" | "key"): void {
   for (let at = bytes.indexOf(VALUE); at >= 0; at = bytes.indexOf(VALUE, at + 1)) {
     const isRow = bytes.subarray(at - 40, at).includes("_\0\0\0\0\0\0\0\0");
     const isUsed = used[Math.floor(at / PAGE_BYTES)] === 1;
-    if (isUsed && isRow === (table === "key")) writeSync(descriptor, "7", at + VALUE.length - 1);
+    if (isUsed && isRow === (table === "key")) writeSync(descriptor, digit, at + VALUE.length - 1);
   }
   closeSync(descriptor);
 }
@@ -109,7 +109,9 @@ test("a single member serves with a corrupt row that no client reads, also after
   const client = clientOf(again);
   await expect(hashOf(client, 602)).rejects.toThrow("corrupt cluster");
   await expect(client.unary(MaintenanceService.hash, {})).rejects.toThrow("corrupt cluster");
-  await client.unary(KVService.compact, { revision: 602 });
+  await expect(client.unary(KVService.compact, { revision: 602, physical: true })).rejects.toThrow(
+    /its store is corrupt; .*--salvage/,
+  );
   await expect(client.unary(MaintenanceService.defragment, {})).rejects.toThrow("corrupt cluster");
   await put(client, "later", "v");
   expect(await pairOf(client)).toEqual({ value: VALUE, version: 2 });
@@ -117,6 +119,51 @@ test("a single member serves with a corrupt row that no client reads, also after
 
   const checked = await runOwn(utilProgram, ["check", "--data-dir", dataDir]);
   expect(checked.stdout).toContain('a corrupt page has the current row of key "key80"');
+});
+
+test.each(["the scrubber", "a compaction", "a commit"])(
+  "a single member corrects a flipped bit that %s meets, and keeps serving",
+  async (finder) => {
+    const { dataDir } = await stoppedMember();
+    const scrub = finder === "the scrubber" ? ["--scrub-interval=200ms"] : [];
+    const server = await startIn(dataDir, { args: [...args, ...scrub] });
+    const client = clientOf(server);
+    const compact = (revision: number) =>
+      client.unary(KVService.compact, { revision, physical: true });
+    // The next compaction then removes the row without reading it.
+    if (finder === "a commit") await compact(602);
+    await put(client, KEY.toString(), "next");
+    damage(dataDir, "key", "7");
+    if (finder === "the scrubber") await server.logged("corrected a flipped bit");
+    await compact(603);
+    await server.logged("corrected a flipped bit");
+    await client.unary(MaintenanceService.hash, {});
+    expect(await metricsOf(server)).toMatch(/\netcdx_corruption_detected_seconds\{/);
+    expect(await metricsOf(server)).toContain("\netcdx_store_corrupt 0");
+    await server.kill("SIGTERM");
+    const checked = await runOwn(utilProgram, ["check", "--data-dir", dataDir]);
+    expect(checked.code, checked.stdout).toBe(0);
+  },
+);
+
+test("after a crash, a start corrects a flipped bit in a row that the index lacks, or names the remedy", async () => {
+  const dataDir = freshDataDir();
+  const server = await startIn(dataDir, { args });
+  await putMany(clientOf(server), "key", 300);
+  await put(clientOf(server), KEY.toString(), VALUE);
+  await clientOf(server).unary(MaintenanceService.hash, {});
+  await server.logged("saved snapshot");
+  await server.kill("SIGKILL");
+  pretendPurge(dataDir);
+  const copy = freshDataDir();
+  cpSync(dataDir, copy, { recursive: true, filter: (path) => !path.endsWith("/lock") });
+
+  damage(copy, "key");
+  await expect(startIn(copy, { args })).rejects.toThrow(/table key: page .*recover --salvage/);
+  damage(dataDir, "key", "7");
+  const again = await startIn(dataDir, { args });
+  expect(again.log).toContain("corrected a flipped bit");
+  expect(await pairOf(clientOf(again))).toEqual({ value: VALUE, version: 2 });
 });
 
 test("a corrupt row gets into no snapshot, and a start rebuilds the store from a complete WAL", async () => {

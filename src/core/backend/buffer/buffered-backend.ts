@@ -8,6 +8,7 @@ import {
   type Backend,
   BackendError,
   type BackendOptions,
+  type BitCorrection,
   type Boundary,
   type CountedPiece,
   DefragmentError,
@@ -61,6 +62,8 @@ export class BufferedBackend implements Backend {
   #onCorruption: (corruption: CorruptionError) => void = () => {};
   finding: CorruptionError | undefined;
   #onFinding: (finding: CorruptionError) => void = () => {};
+  /** Settles when a new finding is corrected, or has become `finding`. */
+  #correcting: Promise<void> | undefined;
   #isInspecting = false;
   #rowCountsBytes = 0;
   #putTable = 0;
@@ -352,6 +355,7 @@ export class BufferedBackend implements Backend {
     committer.contents = next.#committer.contents;
     this.#base.onCorruption = (corruption) => this.reportCorruption(corruption);
     this.keepRowCounts(this.#rowCountsBytes);
+    this.#base.correction = before.base.correction;
     this.finding = undefined;
     taken();
     committer.endEntry();
@@ -407,12 +411,29 @@ export class BufferedBackend implements Backend {
     if (this.finding !== undefined) listener(this.finding);
   }
 
+  correctBits(correction: BitCorrection): void {
+    this.#base.correction = correction;
+  }
+
   reportFinding(finding: CorruptionError): void {
-    const isNews = this.finding === undefined || (this.finding.isMismatch && !finding.isMismatch);
+    if (this.#correcting !== undefined || !this.#isNews(finding)) return;
+    const base = this.#base;
+    const report = (): void => {
+      if (base !== this.#base || !this.#isNews(finding)) return;
+      this.finding = finding;
+      this.#onFinding(finding);
+    };
+    this.#correcting = base.correct?.(finding)?.then((isCorrected) => {
+      this.#correcting = undefined;
+      if (!isCorrected) report();
+    });
+    if (this.#correcting === undefined) report();
+  }
+
+  #isNews(finding: CorruptionError): boolean {
     // After `close`, a view in another thread may have read whatever has got the file's descriptor.
-    if (!isNews || this.#corruption !== undefined || this.#isClosing) return;
-    this.finding = finding;
-    this.#onFinding(finding);
+    if (this.#corruption !== undefined || this.#isClosing) return false;
+    return this.finding === undefined || (this.finding.isMismatch && !finding.isMismatch);
   }
 
   inspect<T>(work: () => T): T {
@@ -437,8 +458,18 @@ export class BufferedBackend implements Backend {
   }
 
   async scrub(): Promise<ScrubProgress> {
-    const progress = await this.#base.scrub?.().catch((error) => this.#rethrow(error));
-    return progress ?? { pages: 0, isDone: true };
+    try {
+      return (await this.#base.scrub?.()) ?? { pages: 0, isDone: true };
+    } catch (error) {
+      const finding = corruptionIn(error);
+      if (finding === undefined) throw error;
+      this.reportFinding(finding);
+      if (this.#correcting === undefined) throw error;
+      await this.#correcting;
+      if (this.finding?.isMismatch === false) throw error;
+      // The page is corrected, and the next step begins the pass again.
+      return { pages: 0, isDone: false };
+    }
   }
 
   sizeBytes(): number {

@@ -7,6 +7,7 @@ import {
   type Backend,
   BackendError,
   type BackendOptions,
+  type BitCorrection,
   type CountedPiece,
   DefragmentError,
   LayoutError,
@@ -23,6 +24,7 @@ import { CorruptionError } from "../corruption.ts";
 import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "../limits.ts";
 import type { MissingPages } from "../missing-page.ts";
 import { PageChecksums } from "../pages/checksums.ts";
+import { correctPage } from "../pages/flipped-bit.ts";
 import type { LmdbState } from "../pages/state.ts";
 import { returnToChecksums } from "../pages/stored-state.ts";
 import type { SliceTimer } from "../slice-timer.ts";
@@ -42,6 +44,7 @@ interface Reading {
 class LmdbBase implements BaseStore {
   commitBytes = COMMIT_BYTES;
   onCorruption: (corruption: CorruptionError) => void = () => {};
+  correction: BitCorrection | undefined;
   readonly #directory: string;
   readonly #spareBytes: number;
   readonly #partBytes: number | undefined;
@@ -65,6 +68,7 @@ class LmdbBase implements BaseStore {
     this.#reading = this.#beginReading(environment);
     this.#writer = writer;
     writer.onCorruption = (corruption) => this.onCorruption(corruption);
+    writer.correct = (corruption) => this.#correct(corruption);
     this.#spareBytes = options.defragmentSpareBytes ?? DEFRAGMENT_SPARE_BYTES;
     this.#partBytes = options.indexPartBytes;
   }
@@ -188,6 +192,20 @@ class LmdbBase implements BaseStore {
     return this.#exclusively(async () =>
       this.#isClosed || !this.#hasDirectory ? { pages: 0, isDone: false } : this.#writer.scrub(),
     );
+  }
+
+  correct(corruption: CorruptionError): Promise<boolean> | undefined {
+    if (corruption.page === undefined || this.correction?.isAllowed() !== true) return undefined;
+    return this.#exclusively(() => this.#correct(corruption));
+  }
+
+  /** The writer thread must have no open transaction. */
+  async #correct({ page }: CorruptionError): Promise<boolean> {
+    if (page === undefined || this.#isClosed || !this.#hasDirectory) return false;
+    if (this.correction?.isAllowed() !== true) return false;
+    const isCorrected = await correctPage(this.#directory, page, this.#environment.checksums);
+    if (isCorrected) this.correction.corrected(page);
+    return isCorrected;
   }
 
   leaveDirectory(): Promise<void> {

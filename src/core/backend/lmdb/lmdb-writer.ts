@@ -56,7 +56,13 @@ export type WriterAnswer =
   | { readonly kind: "swapped"; readonly checksums: SharedArrayBuffer }
   | { readonly kind: "scrubbed"; readonly progress: ScrubProgress }
   | { readonly kind: "closed" }
-  | { readonly kind: "failed"; readonly message: string; readonly found?: Found | undefined };
+  /** `isHarmless`: the request has changed nothing, so others may follow. */
+  | {
+      readonly kind: "failed";
+      readonly message: string;
+      readonly found?: Found | undefined;
+      readonly isHarmless: boolean;
+    };
 
 /** A `CorruptionError` on its way to the main thread. */
 export type Found = Pick<CorruptionError, "message" | "table">;
@@ -116,8 +122,8 @@ class WriterThread {
     this.#port.postMessage(message, transfer);
   }
 
-  #fail(error: unknown): void {
-    this.#answer({ kind: "failed", message: errorText(error), found: foundIn(error) });
+  #fail(error: unknown, isHarmless = !this.#environment.keeper.isBehind): void {
+    this.#answer({ kind: "failed", message: errorText(error), found: foundIn(error), isHarmless });
   }
 
   #scrub(): void {
@@ -219,7 +225,7 @@ class WriterThread {
     try {
       copy.place();
     } catch (error) {
-      if (copy.isPlaced) this.#fail(error);
+      if (copy.isPlaced) this.#fail(error, false);
       else this.#giveUp(error);
       return;
     }

@@ -33,6 +33,8 @@ interface Waiting {
  */
 export class WriterLink {
   onCorruption: (corruption: CorruptionError) => void = () => {};
+  /** Called for corruption that has aborted a transaction, which is repeated if this resolves with true. */
+  correct: (corruption: CorruptionError) => Promise<boolean> = async () => false;
   readonly #worker: Worker;
   readonly #packer = new OperationPacker();
   #waiting: Waiting | undefined;
@@ -75,9 +77,7 @@ export class WriterLink {
 
   /** Writes the rows that were sent; resolves with the transaction's duration in milliseconds. */
   async write(): Promise<number> {
-    const answered = this.#expect("written");
-    this.#post({ kind: "write" });
-    return (await answered).tookMs;
+    return (await this.#transact({ kind: "write" })).tookMs;
   }
 
   /** Writes the next transaction of the index operations that were sent. */
@@ -85,11 +85,27 @@ export class WriterLink {
     pages,
     operationsMin,
   }: IndexStep): Promise<IndexProgress & { readonly tookMs: number }> {
-    const answered = this.#expect("written");
-    this.#post({ kind: "index", step: { pages, operationsMin } });
-    const { index, tookMs } = await answered;
+    const { index, tookMs } = await this.#transact({
+      kind: "index",
+      step: { pages, operationsMin },
+    });
     invariant(index !== undefined, "a step of the index reports its progress");
     return { ...index, tookMs };
+  }
+
+  async #transact(request: WriterRequest): Promise<AnswerOf<"written">> {
+    for (;;) {
+      const answered = this.#expect("written");
+      this.#post(request);
+      try {
+        return await answered;
+      } catch (error) {
+        if (!(error instanceof CorruptionError) || this.#corruption !== undefined) throw error;
+        if (await this.correct(error)) continue;
+        this.#stopFor(error);
+        throw error;
+      }
+    }
   }
 
   async scrub(): Promise<ScrubProgress> {
@@ -178,7 +194,7 @@ export class WriterLink {
         this.#packer.takeBack(answer.memories);
         return;
       case "failed":
-        this.#failed(revived(answer.found) ?? new BackendError(answer.message));
+        this.#failed(revived(answer.found) ?? new BackendError(answer.message), answer.isHarmless);
         break;
       default: {
         const waiting = this.#endRequest();
@@ -189,15 +205,17 @@ export class WriterLink {
     this.#keepAlive();
   }
 
-  #failed(error: Error): void {
+  #failed(error: Error, isHarmless: boolean): void {
     if (this.#corruption !== undefined) return;
-    // A scrub changes nothing, so commits can follow its failure.
-    if (error instanceof CorruptionError && this.#waiting?.expected !== "scrubbed") {
-      this.onCorruption(error);
-      this.#corruption = error;
-      this.#endCopyStep()?.reject(error);
-    } else if (this.#waiting === undefined) return this.#fail(error);
+    if (error instanceof CorruptionError && !isHarmless) this.#stopFor(error);
+    else if (this.#waiting === undefined) return this.#fail(error);
     this.#endRequest()?.reject(error);
+  }
+
+  #stopFor(corruption: CorruptionError): void {
+    this.onCorruption(corruption);
+    this.#corruption = corruption;
+    this.#endCopyStep()?.reject(corruption);
   }
 
   #endRequest(): Waiting | undefined {

@@ -6,6 +6,7 @@
 // get checksums.
 
 import { compareSlices } from "../../../base/binary-string.ts";
+import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
 import { equalBytes } from "../../../base/bytes.ts";
 import type { Disk } from "../../../base/contracts/disk.ts";
 import { BackendError, type ScrubProgress } from "../backend.ts";
@@ -14,6 +15,7 @@ import { CACHED_PAGES_OF_WRITER } from "../limits.ts";
 import { TABLES } from "../tables.ts";
 import { ChecksumWriter } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
+import { KIND_OVERFLOW, PAGE_KIND, PAGE_RUN, PAGE_TRANSACTION } from "./format.ts";
 import { LeafReader, livePages } from "./leaves.ts";
 import { metaOfState, newestMeta, type TreeShape } from "./meta.ts";
 import { PageScrub, readRun } from "./scrub.ts";
@@ -22,11 +24,14 @@ import { type PageRun, type StoreBytes, TreePage } from "./tree-page.ts";
 
 const NO_TREE: TreeShape = { root: undefined, depth: 0 };
 
-/** Keys whose leaf this transaction has verified; without `last`, up to the end of the table. */
+/** The leaf that this transaction has verified last. */
 interface VerifiedKeys {
   readonly table: number;
   readonly first: Uint8Array;
-  readonly last: Uint8Array | undefined;
+  readonly last: Uint8Array;
+  /** Whether it also gets all greater keys. */
+  readonly isLast: boolean;
+  readonly hasOverflows: boolean;
 }
 
 /** The pages at one height of a tree, or its overflow pages, that may differ between two states. */
@@ -71,6 +76,11 @@ export class ChecksumKeeper {
     return this.#saved.writer;
   }
 
+  /** Whether a commit has no checksums. After a failure, no other transaction may follow then. */
+  get isBehind(): boolean {
+    return this.#isSaving;
+  }
+
   /** Verifies what LMDB reads in every transaction, and returns the number of the next. */
   begin(): number {
     const { meta } = this.#state;
@@ -89,17 +99,22 @@ export class ChecksumKeeper {
   /** Verifies the pages that lead to a key before LMDB follows them, which corruption could crash. */
   verifyPath(table: number, key: Uint8Array): void {
     const known = this.#verifiedKeys;
-    if (known?.table === table && compare(key, known.first) >= 0) {
-      if (known.last === undefined || compare(key, known.last) <= 0) return;
-    }
+    const isKnown = known?.table === table && compare(key, known.first) >= 0;
+    const isOnLeaf = isKnown && compare(key, known.last) <= 0;
+    if (isOnLeaf ? !known.hasOverflows : isKnown && known.isLast) return;
     try {
       const tree = this.#state.tree(table);
       const leaf = this.#old.leafOf(tree, key);
       if (leaf === undefined) return;
+      const at = tree.hasOverflows ? leaf.find(key) : -1;
+      const value = at < 0 ? undefined : leaf.overflow(at);
+      if (value !== undefined) this.#verifyHeader(value);
+      if (isOnLeaf) return;
       const kept = this.#verifiedLeaf.copy(leaf);
       const [first, last] = [kept.key(0), kept.key(kept.count - 1)];
+      const hasOverflows = tree.hasOverflows && below(kept, []).length > 0;
       const isLast = compare(key, last) > 0 && leaf.number === this.#lastLeaf(tree);
-      this.#verifiedKeys = { table, first, last: isLast ? undefined : last };
+      this.#verifiedKeys = { table, first, last, isLast, hasOverflows };
     } catch (error) {
       throw withTable(error, TABLES[table] as string);
     }
@@ -184,9 +199,7 @@ export class ChecksumKeeper {
           written.push(run);
         }
       }
-      const [freed, values] = this.#withoutCommon(old, added);
-      // Of a freed value, LMDB has read only the header.
-      for (const { first } of freed) readRun(this.#verified, { first, count: 1 });
+      const [, values] = this.#withoutCommon(old, added);
       for (const run of values) {
         readRun(this.#file, run, (first, pages) => this.#checksums.compute(first, pages));
         written.push(run);
@@ -194,6 +207,19 @@ export class ChecksumKeeper {
     } catch (error) {
       throw withTable(error, name);
     }
+  }
+
+  /** To free a value, LMDB reads only its header. Corruption after that is gone with the value. */
+  #verifyHeader({ first, count }: PageRun): void {
+    readRun(this.#file, { first, count: 1 }, (_, page) => {
+      const view = new DataView(page.buffer, page.byteOffset);
+      const isExpected =
+        view.getBigUint64(0, IS_LITTLE) === BigInt(first) &&
+        view.getBigUint64(PAGE_TRANSACTION, IS_LITTLE) <= this.#state.meta.transaction &&
+        view.getUint16(PAGE_KIND, IS_LITTLE) === KIND_OVERFLOW &&
+        view.getUint32(PAGE_RUN, IS_LITTLE) === count;
+      if (!isExpected) this.#checksums.verify(first, page);
+    });
   }
 
   #withoutCommon(old: Level, added: Level): [Level, Level] {

@@ -187,9 +187,10 @@ test("no damage of a page in use passes the check or changes what is read", asyn
 describe("damage while the store is open", () => {
   const removeRange = (backend: Backend, store: string): Promise<unknown> => {
     const bytes = readFileSync(join(store, DATA_FILE));
-    const pageOf = (at: number): number => Math.floor(bytes.indexOf(`${keyOf(at)}f`) / PAGE_BYTES);
+    const start = Math.floor(bytes.indexOf(`${keyOf(150)}f`) / PAGE_BYTES) * PAGE_BYTES;
+    const leaf = bytes.subarray(start, start + PAGE_BYTES);
     // No key is in the damaged leaf, but the one before it takes rows from there when it empties.
-    for (let at = 0; pageOf(at) !== pageOf(150); at++) backend.delete("auth", keyOf(at));
+    for (let at = 0; !leaf.includes(keyOf(at)); at++) backend.delete("auth", keyOf(at));
     return backend.commit();
   };
   test.each<[string, (backend: Backend, store: string) => unknown]>([
@@ -213,6 +214,64 @@ describe("damage while the store is open", () => {
       expect(reported.map(({ isDerived }) => isDerived)).toEqual([false]);
     });
     expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: .* its checksum$/)]);
+  });
+
+  const correctIn = (backend: Backend): number[] => {
+    const pages: number[] = [];
+    backend.correctBits({ isAllowed: () => true, corrected: (page) => pages.push(page) });
+    return pages;
+  };
+  const removeUpTo = (backend: Backend): Promise<unknown> => {
+    for (let at = 0; at < 150; at++) backend.delete("auth", keyOf(at));
+    return backend.commit();
+  };
+  test.each<[string, (backend: Backend) => Promise<unknown>]>([
+    ["the scrubber", scrubAll],
+    ["a commit that has already copied the page", removeUpTo],
+  ])("is corrected if it is one bit that %s meets", async (_name, action) => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      const corrected = correctIn(backend);
+      flipValue(store, 150, "first");
+      await action(backend);
+      await Promise.all([backend.put("lease", keyOf(1), keyOf(1)), backend.commit()]);
+      expect([corrected.length, backend.finding]).toEqual([1, undefined]);
+      expect(rowsOf(backend)).toContain(`${keyOf(150)}${"first".repeat(20)}`);
+    });
+    expect(problemsOf(store)).toEqual([]);
+    expect(withFile(store, (file) => readStore(file).accountForPages().errors)).toEqual([]);
+  });
+
+  test("is not corrected after a commit has copied it, or if it is two bits", async () => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      const corrected = correctIn(backend);
+      flipValue(store, 150, "first");
+      await expect(removeRange(backend, store)).rejects.toThrow("does not match its checksum");
+      expect(corrected).toEqual([]);
+    });
+    flipValue(store, 150, "firs");
+    await using(store, async (backend) => {
+      const corrected = correctIn(backend);
+      await expect(scrubAll(backend)).rejects.toThrow("does not match its checksum");
+      expect([corrected, backend.finding?.table]).toEqual([[], "auth"]);
+    });
+  });
+
+  test("in a large value is deleted with it, unless it is in the header", async () => {
+    const store = await filled("first");
+    const path = join(store, DATA_FILE);
+    const start = readFileSync(path).indexOf("first".repeat(2000));
+    await using(store, async (backend) => {
+      flip(path, start + 100);
+      backend.delete("auth", keyOf(7));
+      await backend.commit();
+      expect(problemsOf(store)).toEqual([]);
+      // The last byte of the transaction that has written the next one.
+      flip(path, readFileSync(path).indexOf("first".repeat(2000)) - 9);
+      backend.delete("auth", keyOf(107));
+      await expect(backend.commit()).rejects.toThrow("does not match its checksum");
+    });
   });
 
   const readSnapshot = (backend: Backend): void => {

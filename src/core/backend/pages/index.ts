@@ -9,18 +9,21 @@
 //   reading     `leaves.ts` and `state.ts` read a live store, `lmdb-file.ts` a stopped one, and
 //               `scrub.ts` reads all pages in the background
 //   starting    `stored-state.ts` and `mark.ts` decide which of the file's states counts
+//   salvaging   `salvage-reader.ts` reads around corrupt pages, with `loose-leaves.ts` and `remnants.ts`
 //   writing     `load.ts` builds a store from sorted rows, and `page-snapshot.ts` copies one to a peer
 //
 // Nothing here imports the `lmdb` package, but all of it depends on that package's file format.
 
+export { correctPage } from "./flipped-bit.ts";
 export * as lmdbFormat from "./format.ts";
 export { LmdbFile } from "./lmdb-file.ts";
 export { LmdbLoad } from "./load.ts";
+export { type LooseLeaves, looseValue } from "./loose-leaves.ts";
 export { markStore } from "./mark.ts";
 export { hasCorruptMeta } from "./meta.ts";
 export { PAGE_FORMAT, PageSnapshot } from "./page-snapshot.ts";
 export { PAGE_SNAPSHOT_HASH_BYTES, PageSnapshotIntake } from "./page-snapshot-intake.ts";
 export { type Remnant, remnantsIn } from "./remnants.ts";
-export { type Gap, SalvageReader, unlessUnreadable } from "./salvage-reader.ts";
+export { type Gap, SalvageReader } from "./salvage-reader.ts";
 export { readStore, storedState } from "./stored-state.ts";
 export type { LmdbTree } from "./tree-writer.ts";

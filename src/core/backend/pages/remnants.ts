@@ -7,6 +7,7 @@
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
 import { compareBytes, equalBytes } from "../../../base/bytes.ts";
 import { isRevisionKey, TOMBSTONE_BYTES } from "../../../base/revision-key.ts";
+import { unlessUnreadable } from "../corruption.ts";
 import {
   LMDB_HEADER_BYTES as HEADER_BYTES,
   NODE_FLAGS,
@@ -17,7 +18,7 @@ import {
   PAGE_BYTES,
   PAGE_LOWER,
 } from "./format.ts";
-import { type Gap, type SalvageReader, unlessUnreadable } from "./salvage-reader.ts";
+import type { Gap, SalvageReader } from "./salvage-reader.ts";
 
 /** A larger size in a corrupt node is not read. */
 const VALUE_BYTES_MAX = 64 * 1024 * 1024;

@@ -6,27 +6,29 @@
 // - A single flipped bit is found by trying each bit against the page's checksum.
 // - The leaves below a corrupt branch of `key` are those that are neither reachable nor free.
 // - If the pages that all tables depend on are lost, the state before the last transaction is read.
+// - If that state has lost them too, each table is one gap, and only `looseLeaves` has rows.
 
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
 import { compareBytes } from "../../../base/bytes.ts";
-import { DiskError, type DiskFile } from "../../../base/contracts/disk.ts";
+import type { DiskFile } from "../../../base/contracts/disk.ts";
 import { isRevisionKey } from "../../../base/revision-key.ts";
-import { CorruptionError } from "../corruption.ts";
+import { unlessUnreadable } from "../corruption.ts";
 import { PageChecksums, verifiedFile } from "./checksums.ts";
-import { FIRST_TREE_PAGE, PAGE_BYTES } from "./format.ts";
+import { flip, flippedBit } from "./flipped-bit.ts";
+import { PAGE_BYTES } from "./format.ts";
 import { freeRuns } from "./free-list.ts";
 import { type KeyRange, LeafReader, livePages } from "./leaves.ts";
+import { type LooseLeaf, LooseLeaves } from "./loose-leaves.ts";
 import { type Meta, metaCopies, type Tree } from "./meta.ts";
 import { ALL_KEYS, LmdbState } from "./state.ts";
 import { storedState } from "./stored-state.ts";
 import { type PageRun, type StoreBytes, TreePage } from "./tree-page.ts";
 
-/**
- * A search takes 20 ms, and accepts a page with other corruption with a probability of 2^15 / 2^32.
- * So many searches therefore stay below 1 in 1000.
- */
+/** So many searches accept a page with other corruption with a probability below 1 in 1000. */
 const BIT_SEARCHES_MAX = 64;
 const CACHED_PAGES = 256;
+/** What the tables say about a page. */
+const [UNKNOWN, REACHABLE, FREE] = [0, 1, 2];
 
 /** Keys of a table that cannot be read. */
 export interface Gap extends KeyRange {
@@ -52,10 +54,15 @@ export class SalvageReader {
   /** By page, the number of its flipped bit; -1 if it has other corruption. */
   readonly #bits = new Map<number, number>();
   readonly #leaves: LeafReader;
-  readonly #state: LmdbState;
-  #orphans: Orphan[] | undefined;
+  readonly #meta: Meta;
+  /** Undefined if the list of tables is lost. */
+  readonly #trees: ReadonlyMap<string, Tree> | undefined;
+  /** Whether the table `key` lacks the rows of the last transaction, and no position says where a WAL has them. */
+  readonly #isCutShort: boolean;
+  readonly #newest: Meta;
+  #unreachable: Unreachable | undefined;
 
-  /** Throws a `CorruptionError` if no list of tables is left. */
+  /** Throws a `CorruptionError` if nothing identifies the file as a store. */
   constructor(file: DiskFile, { correctsBits } = { correctsBits: true }) {
     const { meta, checksums = new PageChecksums() } = storedState(anySize(file));
     this.file = file;
@@ -73,37 +80,67 @@ export class SalvageReader {
     const hasPosition = ({ trees }: LmdbState): boolean =>
       unlessUnreadable(() => this.#leaves.walk(trees.get("meta") as Tree, ALL_KEYS, () => true)) ===
       true;
-    this.#state = states.find(hasPosition) ?? states[0] ?? new LmdbState(this.#leaves, meta);
-    this.isNewest = this.#state.meta === meta;
+    const state = states.find(hasPosition) ?? states[0];
+    this.#meta = state?.meta ?? meta;
+    this.#trees = state?.trees;
+    this.#newest = meta;
+    this.isNewest = this.#meta === meta;
+    this.#isCutShort = !this.isNewest && !states.some(hasPosition);
+  }
+
+  get hasTables(): boolean {
+    return this.#trees !== undefined;
   }
 
   get correctedPages(): number[] {
     return [...this.#bits].filter(([, bit]) => bit >= 0).map(([page]) => page);
   }
 
-  /** The number of rows that the table should have. */
+  /** The number of rows that the table should have; infinite if that is unknown. */
   rows(table: string): number {
-    return this.#state.trees.get(table)?.rows ?? 0;
+    if (!this.#trees || (table === "key" && this.#isCutShort)) return Number.POSITIVE_INFINITY;
+    return this.#trees.get(table)?.rows ?? 0;
   }
 
   /** Valid until the next call; undefined also if the row is in a gap. */
   get(table: string, key: Uint8Array): Uint8Array | undefined {
-    const tree = this.#state.trees.get(table);
+    const tree = this.#trees?.get(table);
     return tree && unlessUnreadable(() => this.#leaves.get(tree, key));
   }
 
   /** Passes on the rows and the gaps of a table, in key order. */
   each(table: string, visitor: SalvageVisitor): void {
-    const tree = this.#state.trees.get(table);
-    this.#eachLeaf(
-      tree,
-      (leaf) => visitRows(leaf, visitor),
-      (gap) => {
-        const orphans = table === "key" && gap.kind === "branch" ? this.#orphansIn(gap) : [];
-        if (orphans.length === 0) visitor.gap(gap);
-        for (const { number } of orphans) visitRows(this.#load(number, 1) as TreePage, visitor);
-      },
-    );
+    let rest: KeyRange | undefined = ALL_KEYS;
+    const visitLeaf = (leaf: TreePage): void => {
+      visitRows(leaf, visitor);
+      rest = { from: Uint8Array.of(...leaf.key(leaf.count - 1), 0), to: undefined };
+    };
+    this.#eachLeaf(this.#trees?.get(table), visitLeaf, (gap) => {
+      const orphans = table === "key" && gap.kind === "branch" ? this.#orphansIn(gap) : [];
+      rest = undefined;
+      if (orphans.length === 0) visitor.gap(gap);
+      for (const { number } of orphans) visitLeaf(this.#load(number, 1) as TreePage);
+    });
+    if (rest && !Number.isFinite(this.rows(table)))
+      visitor.gap({ ...rest, kind: "branch", pages: { first: 0, count: 0 } });
+  }
+
+  /** The intact leaves that no table leads to, free ones included. */
+  get looseLeaves(): LooseLeaves {
+    this.#unreachable ??= this.#findUnreachable();
+    return this.#unreachable.leaves;
+  }
+
+  /** All intact leaves, for the salvage of another member's store. */
+  allLeaves(): LooseLeaves {
+    return this.#leavesExcept(() => false);
+  }
+
+  /** Bits are not corrected: the searches would be spent on free pages. */
+  #leavesExcept(isSkipped: (page: number) => boolean): LooseLeaves {
+    const file = verifiedFile(this.file, this.checksums);
+    const { transaction } = this.#isCutShort ? this.#newest : this.#meta;
+    return new LooseLeaves(file, transaction, isSkipped);
   }
 
   #eachLeaf(
@@ -131,41 +168,45 @@ export class SalvageReader {
     return unlessUnreadable(() => new TreePage(livePages(this.verified)).load(number, height));
   }
 
-  #orphansIn({ from, to }: KeyRange): Orphan[] {
-    this.#orphans ??= this.#findOrphans();
-    return this.#orphans.filter(
-      ({ first }) =>
-        (!from || compareBytes(first, from) >= 0) && (!to || compareBytes(first, to) < 0),
+  #orphansIn({ from, to }: KeyRange): LooseLeaf[] {
+    this.#unreachable ??= this.#findUnreachable();
+    return this.#unreachable.orphans.filter(
+      ({ firstKey }) =>
+        (!from || compareBytes(firstKey, from) >= 0) && (!to || compareBytes(firstKey, to) < 0),
     );
   }
 
-  /** The unreachable leaves of `key` in key order; none unless they have exactly the missing rows. */
-  #findOrphans(): Orphan[] {
-    const { meta, trees } = this.#state;
-    const isKnown = new Uint8Array(Math.min(meta.pages, Math.ceil(this.file.size() / PAGE_BYTES)));
-    const know = ({ first, count }: PageRun): unknown => isKnown.fill(1, first, first + count);
-    let missing = this.rows("key");
-    for (const tree of [meta.free, meta.main, ...trees.values()]) {
+  #findUnreachable(): Unreachable {
+    const { free, main } = this.#meta;
+    const pages = new Uint8Array(Math.ceil(this.file.size() / PAGE_BYTES));
+    const note = (run: PageRun | undefined, use: number): unknown =>
+      run && pages.fill(use, run.first, run.first + run.count);
+    let [missingRows, missingRecords] = [this.rows("key"), free.rows];
+    for (const tree of [free, main, ...(this.#trees?.values() ?? [])]) {
       const visit = (leaf: TreePage): void => {
-        isKnown[leaf.number] = 1;
-        if (tree === trees.get("key")) missing -= leaf.count;
-        for (let at = 0; tree === meta.free && at < leaf.count; at++) {
-          const record = unlessUnreadable(() => leaf.value(at));
-          for (const run of (record && freeRuns(record, IS_LITTLE)) ?? []) know(run);
+        pages[leaf.number] = REACHABLE;
+        if (tree === this.#trees?.get("key")) missingRows -= leaf.count;
+        for (let at = 0; at < leaf.count; at++) {
+          note(
+            unlessUnreadable(() => leaf.overflow(at)),
+            REACHABLE,
+          );
+          const record = tree === free ? unlessUnreadable(() => leaf.value(at)) : undefined;
+          const runs = record && freeRuns(record, IS_LITTLE);
+          if (runs !== undefined) missingRecords--;
+          for (const run of runs ?? []) note(run, FREE);
         }
       };
       this.#eachLeaf(tree, visit, () => {});
     }
-    const orphans: Orphan[] = [];
-    const page = new TreePage(livePages(verifiedFile(this.file, this.checksums)));
-    for (let number = FIRST_TREE_PAGE; number < isKnown.length; number++) {
-      if (isKnown[number] === 1 || unlessUnreadable(() => page.load(number, 1)) === undefined)
-        continue;
-      if (!isRevisionKey(page.key(0))) continue;
-      missing -= page.count;
-      orphans.push({ number, first: page.key(0).slice() });
-    }
-    return missing === 0 ? orphans.sort((a, b) => compareBytes(a.first, b.first)) : [];
+    const leaves = this.#leavesExcept((page) => pages[page] === REACHABLE);
+    const orphans = leaves.all
+      .filter(({ number, firstKey }) => pages[number] === UNKNOWN && isRevisionKey(firstKey))
+      .sort((a, b) => compareBytes(a.firstKey, b.firstKey));
+    // With a part of the free list, the rows of free leaves could add up to those that are lost.
+    const isExact =
+      missingRecords === 0 && orphans.reduce((sum, { rows }) => sum + rows, 0) === missingRows;
+    return { leaves, orphans: isExact ? orphans : [] };
   }
 
   readonly #readCorrected = (target: Uint8Array, position: number): number => {
@@ -174,10 +215,7 @@ export class SalvageReader {
       const [number, page] = [(position + at) / PAGE_BYTES, target.subarray(at, at + PAGE_BYTES)];
       if (this.checksums.checksumOf(number) === 0 || this.checksums.matches(number, page)) continue;
       if (!this.#bits.has(number) && this.#bits.size < BIT_SEARCHES_MAX)
-        this.#bits.set(
-          number,
-          flippedBit(page, () => this.checksums.matches(number, page)),
-        );
+        this.#bits.set(number, flippedBit(this.checksums, number, page));
       const bit = this.#bits.get(number) ?? -1;
       if (bit >= 0) flip(page, bit);
     }
@@ -185,9 +223,10 @@ export class SalvageReader {
   };
 }
 
-interface Orphan {
-  readonly number: number;
-  readonly first: Uint8Array;
+interface Unreachable {
+  readonly leaves: LooseLeaves;
+  /** Those of `key` that are in use, in key order; none unless they have exactly its missing rows. */
+  readonly orphans: readonly LooseLeaf[];
 }
 
 function visitRows(leaf: TreePage, visitor: SalvageVisitor): void {
@@ -214,21 +253,6 @@ function isInOrder(page: TreePage, { from, to }: KeyRange): boolean {
   return true;
 }
 
-/** The one bit without which the page is intact; -1 if there is none. The page is unchanged. */
-function flippedBit(page: Uint8Array, isIntact: () => boolean): number {
-  for (let bit = 0; bit < 8 * page.length; bit++) {
-    flip(page, bit);
-    const isFound = isIntact();
-    flip(page, bit);
-    if (isFound) return bit;
-  }
-  return -1;
-}
-
-function flip(page: Uint8Array, bit: number): void {
-  page[bit >>> 3] = (page[bit >>> 3] as number) ^ (1 << (bit & 7));
-}
-
 /** A truncated file has lost only the pages beyond its end, not those that refer to them. */
 function anySize(file: DiskFile): StoreBytes & Pick<DiskFile, "path"> {
   return {
@@ -238,14 +262,4 @@ function anySize(file: DiskFile): StoreBytes & Pick<DiskFile, "path"> {
       unlessUnreadable(() => file.read(position, length)) ?? new Uint8Array(0),
     readInto: (target, position) => file.readInto(target, position),
   };
-}
-
-/** Undefined for a corrupt page, and for one that the disk cannot read. */
-export function unlessUnreadable<T>(read: () => T): T | undefined {
-  try {
-    return read();
-  } catch (error) {
-    if (error instanceof CorruptionError || error instanceof DiskError) return undefined;
-    throw error;
-  }
 }

@@ -306,6 +306,13 @@ export class KvResponder {
   }
 }
 
+const STORE_CORRUPT = {
+  code: rpcErrors.corrupt.code,
+  message:
+    "etcdx: the revisions are compacted, but this member cannot free their space: its store is corrupt; " +
+    "replace the member or, if it is the only one, stop it and run etcdx util recover --salvage",
+};
+
 /** A call whose answer is being prepared. If its client has left, it gets none. */
 abstract class WaitingCall implements RequestTimes {
   protected readonly responder: KvResponder;
@@ -395,7 +402,11 @@ export class WriteWaiter extends WaitingCall implements ProposalWaiter {
       request.compaction.physical
     ) {
       this.reachedMs = this.responder.turnAnswersMs;
-      this.#replica.whenCompacted(() => this.#answer(result));
+      this.#replica.whenCompacted(() => {
+        const { isCompacting, isCompactionSuspended } = this.#replica.store;
+        if (isCompacting && isCompactionSuspended) refuse(this.call, STORE_CORRUPT);
+        else this.#answer(result);
+      });
     } else this.#answer(result);
   }
 

@@ -46,12 +46,12 @@ export class HashJobs {
   whole(waiter: HashWaiter<number>): void {
     if (this.#running >= HASH_JOBS_MAX) return waiter.refused(rpcErrors.requestTooManyRequests);
     const { replica, storage, clock, times } = this.#options;
-    if (replica.store.isCompactionSuspended) return waiter.refused(rpcErrors.corrupt);
     this.#running++;
     // Only rows on disk are hashed, so commit first.
     replica.whenCompacted(() => {
       this.#running--;
       if (waiter.isOver) return waiter.stopped?.();
+      if (replica.store.isCompactionSuspended) return waiter.refused(rpcErrors.corrupt);
       const beganMs = clock.monotonicMs();
       const job = storage.wholeHash();
       this.#run(waiter, {

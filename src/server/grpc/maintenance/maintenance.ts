@@ -123,10 +123,12 @@ export class MaintenanceService {
   readonly #defragment = (call: UnaryCall, message: Uint8Array): void => {
     DefragmentRequest.decode(message);
     const { replica, storage } = this.#options;
-    if (replica.store.isCompactionSuspended) return refuse(call, rpcErrors.corrupt);
     const done = (): void => call.respond(DefragmentResponse.encode({}));
     const failed = (error: unknown): void => call.fail(GrpcCode.unknown, errorText(error));
-    replica.whenCompacted(() => void storage.defragment().then(done, failed));
+    replica.whenCompacted(() => {
+      if (replica.store.isCompactionSuspended) refuse(call, rpcErrors.corrupt);
+      else void storage.defragment().then(done, failed);
+    });
   };
 
   /** A transfer from the leader to itself is already done. */
