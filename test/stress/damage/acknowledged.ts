@@ -104,6 +104,18 @@ export class Acknowledged {
     }
     return wrong === 0 ? "nothing lost, with a warning" : "losses reported";
   }
+
+  /** Throws if a key lacks its last value although one of these pages has it: a report is no excuse. */
+  requireSurvivors(pairs: readonly KeyValue[], intactPages: Buffer): void {
+    const found = new Map(pairs.map((pair) => [textOf(pair.key), textOf(pair.value)]));
+    for (const [key, values] of this.#values) {
+      const last = values.at(-1) ?? "";
+      // A shorter value may occur by chance, and a longer one also needs its leaf.
+      if (last.length < 10 || last.length > 1500 || found.get(key) === last) continue;
+      if (intactPages.includes(last))
+        throw new Violation(`the last value of ${key} is on an intact page, and was not recovered`);
+    }
+  }
 }
 
 function isReported(key: string, pair: KeyValue | undefined, report: string): boolean {

@@ -2,6 +2,7 @@
 //
 // Corrupts one file of a member that is stopped or paused, at bytes that are in use.
 
+import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { DiskFile } from "../../../src/base/contracts/disk.ts";
 import { readStore } from "../../../src/core/backend/index.ts";
@@ -38,9 +39,7 @@ interface Target {
 
 const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Target> = {
   store({ storeFile: path }, random) {
-    // Not the pages of a commit in progress, which have no checksums yet (ADR 46).
-    const used = withFile(path, (file) => readStore(file).usedPages());
-    const pages = [...used.keys()].filter((page) => used[page] === 1);
+    const pages = usedNumbers(path);
     // Few pages are meta pages, but all others depend on them.
     const page = (): number => random.pick(random.chance(8) ? META_PAGES : pages);
     return { path, offset: () => page() * PAGE_BYTES + random.intBelow(PAGE_BYTES) };
@@ -56,6 +55,20 @@ const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Targ
   snapshot: ({ data, snap }, random) =>
     wholeFile(join(snap, newestSnapshot(data) ?? "none.snap"), random),
 };
+
+/** Not the pages of a commit in progress, which have no checksums yet (ADR 46). */
+function usedNumbers(path: string): number[] {
+  const used = withFile(path, (file) => readStore(file).usedPages());
+  return [...used.keys()].filter((page) => used[page] === 1);
+}
+
+/** The pages that a member's store uses, by their position in the file. */
+export function usedPages(dataDir: string): Map<number, Buffer> {
+  const { storeFile } = dataPaths(dataDir, undefined);
+  const bytes = readFileSync(storeFile);
+  const starts = usedNumbers(storeFile).map((page) => page * PAGE_BYTES);
+  return new Map(starts.map((start) => [start, bytes.subarray(start, start + PAGE_BYTES)]));
+}
 
 export function newestSnapshot(dataDir: string): string | undefined {
   return new Snapshotter(disk, dataPaths(dataDir, undefined).snap).list()[0];

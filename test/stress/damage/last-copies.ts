@@ -5,15 +5,16 @@
 
 import { execFile } from "node:child_process";
 import { existsSync, readdirSync, readFileSync, renameSync, rmSync } from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { promisify } from "node:util";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { errorText } from "../../../src/base/error-text.ts";
 import { dataPaths } from "../../../src/member/index.ts";
+import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Acknowledged, currentPairs } from "./acknowledged.ts";
-import { damageFile, damageKinds, overwrite } from "./files.ts";
+import { damageFile, damageKinds, newestSnapshot, overwrite, usedPages } from "./files.ts";
 import { type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
@@ -55,6 +56,7 @@ export class LastCopies {
     // A transaction that fails fills only the WAL.
     const compare = [{ key: Buffer.from("absent"), version: 1 }];
     const success = [{ requestPut: { key: Buffer.from("absent"), value: Buffer.alloc(1 << 20) } }];
+    const small = [{ requestPut: { key: Buffer.from("absent") } }];
     await cluster.until(
       "second WAL file",
       async () => {
@@ -66,6 +68,14 @@ export class LastCopies {
     await made.#template.write(cluster, 0, random, 60);
     await made.#template.compact(cluster, 0);
     await made.#template.write(cluster, 0, random, 30);
+    // Both names end with an index of 16 hex digits. A WAL file is purged only after a later snapshot.
+    const indexIn = (path = ""): string => basename(path).slice(17, 33);
+    const mayPurge = (at: number): boolean =>
+      indexIn(newestSnapshot(cluster.member(at).dataDir)) > indexIn(walFiles(at).sort()[1]);
+    await cluster.until("snapshots", async () => {
+      await cluster.ask(0, (client) => client.unary(KVService.txn, { compare, success: small }));
+      return commands.every((_, at) => mayPurge(at)) || undefined;
+    });
     await cluster.sameHash();
     await made.#stopAll(made.#supervised());
     for (const [at, { dataDir }] of cluster.members.entries()) {
@@ -104,20 +114,20 @@ export class LastCopies {
       if (layout === "one corrupt, one down") await members[2]?.stop("SIGTERM");
       await writes.write(cluster, 0, random, 2 + random.intBelow(25));
       const victims = layout === "two corrupt members" ? [0, 1] : [0];
+      let intact: Buffer = Buffer.alloc(0);
       if (isUnread) await this.#surviveUnread(members, victims, writes, random);
-      else await this.#corrupt(members, victims, random, done);
+      else intact = await this.#corrupt(members, victims, random, done);
       await this.#stopAll(members);
       const report = await this.#recover();
       if (report === undefined) {
-        // Other corruption leaves the list of tables of one of the last two states.
-        if (!done.some((text) => text.startsWith("data.mdb: to ")))
-          throw new Error("nothing was salvaged of a store that is not truncated");
-        return "truncation; nothing can be read, and the command says so";
+        writes.requireSurvivors([], intact);
+        return "no current value is left, and the command says so";
       }
       done.push(report);
       await members[0]?.start(0);
       const found = await cluster.until("recovered member", () => currentPairs(cluster, 0));
       const result = writes.compare(found, report);
+      writes.requireSurvivors(found, intact);
       return `${isUnread ? "unread corruption, quorum kept" : "corruption"}; ${result}`;
     } catch (cause) {
       const logs = members.map(({ log }) => log.slice(-3000)).join("---\n");
@@ -135,6 +145,10 @@ export class LastCopies {
     random: SeededRandom,
   ): Promise<void> {
     const cluster = this.#cluster;
+    // Two corrupt members could not send the third a snapshot (ADR 54).
+    if (victims.length > 1) await cluster.sameHash();
+    // One bit, or many.
+    const length = random.pick([1, 512]);
     for (const at of victims) {
       const { storeFile } = dataPaths(cluster.member(at).dataDir, undefined);
       await cluster.until(
@@ -143,8 +157,16 @@ export class LastCopies {
       );
       // A page has its checksum once the member has been stopped.
       await members[at]?.stop("SIGTERM");
-      overwrite(storeFile, UNREAD, random.pick([1, 512]));
+      overwrite(storeFile, UNREAD, length);
       await members[at]?.start(0);
+    }
+    if (members.length === 1 && length === 1) {
+      await cluster.until(
+        "correction",
+        async () => members[0]?.log.match(/corrected a flipped bit/)?.[0],
+      );
+      await writes.write(cluster, 0, random, 11);
+      return writes.compact(cluster, 0);
     }
     const running = members.filter((member) => !member.isDown);
     const isFound = (at: number): boolean =>
@@ -167,13 +189,13 @@ export class LastCopies {
     writes.compare(await cluster.until("read", () => currentPairs(cluster, through)), "");
   }
 
-  /** Leaves the members stopped. */
+  /** Leaves the members stopped. Returns the pages of their stores that are in use and still intact. */
   async #corrupt(
     members: readonly SupervisedMember[],
     victims: readonly number[],
     random: SeededRandom,
     done: string[],
-  ): Promise<void> {
+  ): Promise<Buffer> {
     const crashed = victims.filter(() => random.chance(50)).map((at) => this.#cluster.member(at));
     // The files of a paused process are those that a crash would leave.
     for (const { process, dataDir } of crashed) {
@@ -184,11 +206,17 @@ export class LastCopies {
     await this.#stopAll(members);
     for (const { dataDir } of crashed) await copy(`${dataDir}.crashed`, dataDir);
     const hasLostWal = random.chance(15);
+    const intact: Buffer[] = [];
     for (const at of victims) {
       const { dataDir } = this.#cluster.member(at);
+      const before = usedPages(dataDir);
       done.push(damageFile(dataDir, "store", random.pick(damageKinds), random));
       if (hasLostWal) done.push(damageFile(dataDir, "WAL", random.pick(damageKinds), random));
+      const after = readFileSync(dataPaths(dataDir, undefined).storeFile);
+      for (const [start, page] of before)
+        if (page.equals(after.subarray(start, start + page.length))) intact.push(page);
     }
+    return Buffer.concat(intact);
   }
 
   /** Makes the first member's directory that of a new cluster; returns the command's output, unless it refuses. */
@@ -198,15 +226,10 @@ export class LastCopies {
     const directories = this.#cluster.members
       .flatMap((member) => [member.dataDir, join(member.dataDir, "member/previous")])
       .filter((path) => existsSync(path));
-    const flags = [
-      `--data-dir=${made}`,
-      `--name=${name}`,
-      `--initial-advertise-peer-urls=${peerUrl}`,
-    ];
-    const words = [ETCDX, "util", "recover", "--salvage", ...directories, ...flags];
-    const { stdout } = await promisify(execFile)(process.execPath, words).catch((error: Error) => {
+    const recover = this.#program.recover ?? recoverByCommand;
+    const request = { dataDir: made, name, peerUrls: peerUrl };
+    const stdout = await recover(directories, request).catch((error: Error) => {
       if (!error.message.includes("none of the directories can be recovered")) throw error;
-      return { stdout: undefined };
     });
     if (stdout === undefined) return undefined;
     rmSync(dataDir, { recursive: true });
@@ -217,6 +240,19 @@ export class LastCopies {
   dispose(): Promise<void> {
     return this.#cluster.dispose();
   }
+}
+
+async function recoverByCommand(
+  directories: readonly string[],
+  { dataDir, name, peerUrls }: RecoverRequest,
+): Promise<string> {
+  const flags = [
+    `--data-dir=${dataDir}`,
+    `--name=${name}`,
+    `--initial-advertise-peer-urls=${peerUrls}`,
+  ];
+  const words = [ETCDX, "util", "recover", "--salvage", ...directories, ...flags];
+  return (await promisify(execFile)(process.execPath, words)).stdout;
 }
 
 async function copy(from: string, to: string): Promise<void> {

@@ -6,6 +6,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { errorText } from "../../../src/base/error-text.ts";
+import { SEGMENT_BYTES } from "../../../src/core/wal/index.ts";
 import { buildThreads } from "../../support/harness/build-threads.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { DamagedCluster, planCase } from "./cases.ts";
@@ -29,9 +30,15 @@ if (!numbers.every((number) => Number.isInteger(number) && number > 0)) {
 }
 
 const built = values["reuse-processes"]
-  ? await buildThreads({ host: "test/stress/damage/host.ts" })
+  ? await buildThreads({
+      host: "test/stress/damage/host.ts",
+      recover: "test/stress/damage/recover-here.ts",
+    })
   : undefined;
 if (built !== undefined) process.env["NODE_COMPILE_CACHE"] = join(built, "compiled");
+const recover = built && (await import(join(built, "recover.js"))).recoverHere;
+/** The cases of `--last-copies` need a purged WAL file, and small ones are quicker to fill and to read. */
+const segmentBytes = values["last-copies"] ? 1_000_000 : SEGMENT_BYTES;
 const directory = mkdtempSync(join(tmpdir(), "etcdx-damage-"));
 const counts = new Map<string, number>();
 const total = { cases: 0, failures: 0, responses: 0 };
@@ -44,8 +51,14 @@ function programFor(cluster: number): Program {
   const clockFile = join(directory, `${cluster}.clock`);
   writeFileSync(clockFile, "0");
   // Optimizing code that runs so little costs more than it saves.
-  const words = [process.execPath, "--no-opt", join(built, "host.js"), clockFile];
-  return { command: { name: "etcdx", words }, clockFile };
+  const words = [
+    process.execPath,
+    "--no-opt",
+    join(built, "host.js"),
+    clockFile,
+    `${segmentBytes}`,
+  ];
+  return { command: { name: "etcdx", words }, clockFile, recover };
 }
 
 /** Runs cases on one cluster, and replaces it after a failure. */

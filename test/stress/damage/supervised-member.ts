@@ -4,6 +4,7 @@ import { writeFileSync } from "node:fs";
 import type { ClusterMember, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
+import type { recoverHere } from "./recover-here.ts";
 
 const RUN_ENDED = "the run has ended";
 
@@ -11,6 +12,8 @@ const RUN_ENDED = "the run has ended";
 export interface Program {
   readonly command: ServerCommand;
   readonly clockFile?: string;
+  /** Replaces the shipped `util recover --salvage`. */
+  readonly recover?: typeof recoverHere;
 }
 
 /** A reused process outlives its member. */

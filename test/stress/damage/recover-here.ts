@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What `util recover --salvage` does and prints, in the campaign's process. A new process and its thread
+// would take half of a case's CPU time.
+
+import { lossText } from "../../../src/cli/util/recovery-text.ts";
+import { buildRestored, type RestoreNote } from "../../../src/offline/build/restore-build.ts";
+import { chooseRecovery } from "../../../src/offline/recover/choose-recovery.ts";
+import { inspectDataDir } from "../../../src/offline/recover/inspect-data-dir.ts";
+import { type RecoverRequest, recover } from "../../../src/offline/recover/recover.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
+
+export async function recoverHere(
+  directories: readonly string[],
+  request: RecoverRequest,
+): Promise<string> {
+  const disk = new NodeDisk();
+  const all = directories.map((dataDir) => inspectDataDir({ disk, dataDir, walDir: "" }));
+  const best = chooseRecovery(disk, await Promise.all(all), true);
+  const notes: RestoreNote[] = [];
+  const note = (about: RestoreNote): void => void notes.push(about);
+  const hooks = { report: () => {}, note, signal: new AbortController().signal };
+  await recover(disk, best, request, hooks, async (job) => {
+    if (job.kind === "restore") await buildRestored(disk, job, { progress: () => {}, note });
+  });
+  return lossText(
+    best,
+    notes.find((each) => each.kind === "salvaged"),
+  );
+}
