@@ -3,6 +3,9 @@
 // Rows on leaves that no table leads to, recognized by their contents. A revision's row never changes,
 // and is the same on all members, so any verified copy of it is right. A copy does not say whether a
 // compaction has removed the row since: `MissingRows` decides that.
+//
+// A leaf from after the salvaged state may have rows that the WAL is about to write again. So it counts
+// only in a gap that has an end.
 
 import { compareBytes, equalBytes } from "../../base/bytes.ts";
 import { isRevisionKey, mainOf, TOMBSTONE_BYTES } from "../../base/revision-key.ts";
@@ -13,6 +16,7 @@ import type { KeySpan } from "./losses.ts";
 
 interface Copy {
   readonly revision: Uint8Array;
+  readonly isLater: boolean;
   readonly read: () => Uint8Array | undefined;
 }
 
@@ -42,7 +46,7 @@ export class LooseRows {
       this.#copies.pop();
       if ((from && compareBytes(revision, from) < 0) || (last && equalBytes(revision, last)))
         continue;
-      const pair = pairOf(copy);
+      const pair = copy.isLater && !to ? undefined : pairOf(copy);
       if (pair === undefined) continue;
       last = revision;
       visit(revision, pair);
@@ -54,9 +58,9 @@ export class LooseRows {
       const [copy, next] = [this.#copies.at(-1), this.#leaves.at(-1)];
       if (!next || (copy && compareBytes(copy.revision, next.leaf.firstKey) < 0)) return copy;
       this.#leaves.pop();
-      const page = next.store.load(next.leaf);
+      const [page, { isLater }] = [next.store.load(next.leaf), next.leaf];
       for (let at = page.count - 1; at >= 0; at--)
-        this.#copies.push({ revision: page.key(at), read: () => looseValue(page, at) });
+        this.#copies.push({ revision: page.key(at), isLater, read: () => looseValue(page, at) });
       this.#copies.sort((a, b) => compareBytes(b.revision, a.revision));
     }
   }
@@ -74,6 +78,7 @@ function pairOf({ revision, read }: Copy): KvView | undefined {
 export interface LooseEntry {
   readonly pair: KvView;
   readonly sub: number;
+  readonly isLater: boolean;
   /** Reads the pair's bytes again, so that the caller need not keep them. */
   readonly read: () => Uint8Array;
 }
@@ -89,7 +94,8 @@ export function eachLooseEntry(store: LooseLeaves, visit: (entry: LooseEntry) =>
       const { keyValueStart: start, sub } = head;
       const pair = parsed(row.subarray(start));
       if (pair === undefined || !equalBytes(pair.key, page.key(at))) continue;
-      visit({ pair, sub, read: () => store.load(leaf).value(at).subarray(start) });
+      const read = (): Uint8Array => store.load(leaf).value(at).subarray(start);
+      visit({ pair, sub, isLater: leaf.isLater, read });
     }
   }
 }

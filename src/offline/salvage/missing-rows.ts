@@ -74,7 +74,7 @@ export class MissingRows {
       for (const each of remnantsIn(reader, gap)) this.#remnants.set(nameOf(each.revision), each);
     }
     if (this.gaps.length > 0) for (const table of INDEX_TABLES) this.#readIndex(table);
-    if (this.hasIndexGaps) this.#readLooseIndex();
+    if (this.hasIndexGaps || (this.gaps.length > 0 && !reader.isNewest)) this.#readLooseIndex();
     for (const remnant of this.#remnants.values()) this.#addRemnant(remnant);
     this.rows = [...this.#found.values()].sort((a, b) => compareBytes(a.revision, b.revision));
   }
@@ -184,11 +184,16 @@ export class MissingRows {
   }
 
   #readLooseIndex(): void {
-    eachLooseEntry(this.#reader.looseLeaves, ({ pair, sub, read }) => {
+    const closed = this.gaps.filter(({ to }) => to !== undefined);
+    eachLooseEntry(this.#reader.looseLeaves, ({ pair, sub, isLater, read }) => {
       const isGrave = pair.version === 0;
       const revision = encodeRevision(pair.modRevision, sub, isGrave);
       const name = nameOf(revision);
-      if (!isIn(this.gaps, revision) || this.#found.has(name) || this.#overwritten.has(name))
+      if (
+        !isIn(isLater ? closed : this.gaps, revision) ||
+        this.#found.has(name) ||
+        this.#overwritten.has(name)
+      )
         return;
       if (!this.admit(revision, pair.key)) return;
       const fields = withoutValue(pair);

@@ -85,7 +85,6 @@ function positionOf(reader: SalvageReader): number {
   return bigEndian(reader.get("meta", META_KEYS.consistentIndex)) ?? 0;
 }
 
-/** A store that is further has rows of entries that are yet to be applied to the salvaged one. */
 function looseRows(
   reader: SalvageReader,
   missing: MissingRows,
@@ -93,10 +92,10 @@ function looseRows(
 ): LooseRows {
   if (missing.gaps.length === 0) return new LooseRows([]);
   const own = positionOf(reader);
-  const usable = others.filter(
-    (other) => other.checksums.isComplete && (own === 0 || (positionOf(other) || Infinity) <= own),
-  );
-  return new LooseRows([reader.looseLeaves, ...usable.map((other) => other.allLeaves())]);
+  const leaves = others
+    .filter((other) => other.checksums.isComplete)
+    .map((other) => other.allLeaves(own > 0 && (positionOf(other) || Infinity) > own));
+  return new LooseRows([reader.looseLeaves, ...leaves]);
 }
 
 /** All members have the same row under a revision. */

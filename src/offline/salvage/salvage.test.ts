@@ -224,6 +224,26 @@ test("if the last state has lost its position or its tables, the WAL continues t
   }
 });
 
+test("a row that the state before has lost is taken from the index of the last state", async () => {
+  const of = await member(false);
+  const list = of.pages.find((page) =>
+    of.intact.subarray(page * PAGE, (page + 1) * PAGE).includes("authUsers\0"),
+  );
+  const isOn = (page: number, text: string): boolean =>
+    of.intact.subarray(page * PAGE, (page + 1) * PAGE).includes(text, 0, "latin1");
+  // The index got this pair in the last transaction.
+  const [name = "", pair] =
+    [...of.pairs].find(
+      ([, { text, revision }]) => revision > 210 && revision < 230 && text.length < 400,
+    ) ?? [];
+  const lost = of.pages.filter(
+    (page) => page === list || (isRowLeaf(of, page) && isOn(page, pair?.text ?? "")),
+  );
+  expect(lost).toHaveLength(2);
+  const bytes = lost.reduce<Buffer>((all, page) => zeroed(all, page * PAGE, PAGE), of.intact);
+  expect((await salvage(of, bytes)).wrong).not.toContain(name);
+});
+
 test("a lost leaf costs at most its keys, and a lost branch none", async () => {
   const of = await member(false);
   const leaves = of.pages.filter((page) => isRowLeaf(of, page));

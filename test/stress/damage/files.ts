@@ -5,7 +5,7 @@
 import { readFileSync } from "node:fs";
 import { basename, join } from "node:path";
 import type { DiskFile } from "../../../src/base/contracts/disk.ts";
-import { readStore } from "../../../src/core/backend/index.ts";
+import { lmdbFormat, readStore } from "../../../src/core/backend/index.ts";
 import { Snapshotter } from "../../../src/core/snap/index.ts";
 import { listRecords } from "../../../src/core/wal/index.ts";
 import { type DataPaths, dataPaths } from "../../../src/member/index.ts";
@@ -60,6 +60,13 @@ const targets: Record<FileKind, (paths: DataPaths, random: SeededRandom) => Targ
 function usedNumbers(path: string): number[] {
   const used = withFile(path, (file) => readStore(file).usedPages());
   return [...used.keys()].filter((page) => used[page] === 1);
+}
+
+/** The part of a leaf that has rows. Its free space may have old copies of those on other pages. */
+export function rowsOn(page: Buffer): Buffer {
+  const { LMDB_HEADER_BYTES, KIND_LEAF, PAGE_KIND, PAGE_UPPER } = lmdbFormat;
+  const isLeaf = page.readUInt16LE(PAGE_KIND) === KIND_LEAF;
+  return page.subarray(isLeaf ? LMDB_HEADER_BYTES + page.readUInt16LE(PAGE_UPPER) : page.length);
 }
 
 /** The pages that a member's store uses, by their position in the file. */

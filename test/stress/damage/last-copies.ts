@@ -14,7 +14,7 @@ import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Acknowledged, currentPairs } from "./acknowledged.ts";
-import { damageFile, damageKinds, newestSnapshot, overwrite, usedPages } from "./files.ts";
+import { damageFile, damageKinds, newestSnapshot, overwrite, rowsOn, usedPages } from "./files.ts";
 import { type Program, SupervisedMember } from "./supervised-member.ts";
 
 const FLAGS = [
@@ -189,7 +189,7 @@ export class LastCopies {
     writes.compare(await cluster.until("read", () => currentPairs(cluster, through)), "");
   }
 
-  /** Leaves the members stopped. Returns the pages of their stores that are in use and still intact. */
+  /** Leaves the members stopped. Returns the rows on the leaves of their stores that are still intact. */
   async #corrupt(
     members: readonly SupervisedMember[],
     victims: readonly number[],
@@ -214,7 +214,7 @@ export class LastCopies {
       if (hasLostWal) done.push(damageFile(dataDir, "WAL", random.pick(damageKinds), random));
       const after = readFileSync(dataPaths(dataDir, undefined).storeFile);
       for (const [start, page] of before)
-        if (page.equals(after.subarray(start, start + page.length))) intact.push(page);
+        if (page.equals(after.subarray(start, start + page.length))) intact.push(rowsOn(page));
     }
     return Buffer.concat(intact);
   }

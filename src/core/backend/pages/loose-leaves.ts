@@ -16,20 +16,22 @@ export interface LooseLeaf {
   readonly number: number;
   readonly rows: number;
   readonly firstKey: Uint8Array;
+  /** Whether it may have rows from after the state that is salvaged. */
+  readonly isLater: boolean;
 }
 
 export class LooseLeaves {
   readonly all: LooseLeaf[] = [];
   readonly #file: StoreBytes;
 
-  /** `file` verifies what it reads. Leaves from after `transaction` are skipped. */
+  /** `file` verifies what it reads. Leaves from after `transaction` are later ones. */
   constructor(file: StoreBytes, transaction: number, isSkipped: (page: number) => boolean) {
     this.#file = file;
     const page = new TreePage(livePages(file));
     for (let number = FIRST_TREE_PAGE; number < file.size() / PAGE_BYTES; number++) {
       if (isSkipped(number) || unlessUnreadable(() => page.load(number, 1)) === undefined) continue;
-      if (numberAt(page.bytes, PAGE_TRANSACTION) > transaction) continue;
-      this.all.push({ number, rows: page.count, firstKey: page.key(0).slice() });
+      const isLater = numberAt(page.bytes, PAGE_TRANSACTION) > transaction;
+      this.all.push({ number, rows: page.count, firstKey: page.key(0).slice(), isLater });
     }
   }
 

@@ -59,7 +59,6 @@ export class SalvageReader {
   readonly #trees: ReadonlyMap<string, Tree> | undefined;
   /** Whether the table `key` lacks the rows of the last transaction, and no position says where a WAL has them. */
   readonly #isCutShort: boolean;
-  readonly #newest: Meta;
   #unreachable: Unreachable | undefined;
 
   /** Throws a `CorruptionError` if nothing identifies the file as a store. */
@@ -83,7 +82,6 @@ export class SalvageReader {
     const state = states.find(hasPosition) ?? states[0];
     this.#meta = state?.meta ?? meta;
     this.#trees = state?.trees;
-    this.#newest = meta;
     this.isNewest = this.#meta === meta;
     this.#isCutShort = !this.isNewest && !states.some(hasPosition);
   }
@@ -132,15 +130,13 @@ export class SalvageReader {
   }
 
   /** All intact leaves, for the salvage of another member's store. */
-  allLeaves(): LooseLeaves {
-    return this.#leavesExcept(() => false);
+  allLeaves(isLater: boolean): LooseLeaves {
+    return this.#leavesExcept(() => false, isLater ? -1 : this.#meta.transaction);
   }
 
   /** Bits are not corrected: the searches would be spent on free pages. */
-  #leavesExcept(isSkipped: (page: number) => boolean): LooseLeaves {
-    const file = verifiedFile(this.file, this.checksums);
-    const { transaction } = this.#isCutShort ? this.#newest : this.#meta;
-    return new LooseLeaves(file, transaction, isSkipped);
+  #leavesExcept(isSkipped: (page: number) => boolean, transaction: number): LooseLeaves {
+    return new LooseLeaves(verifiedFile(this.file, this.checksums), transaction, isSkipped);
   }
 
   #eachLeaf(
@@ -199,9 +195,11 @@ export class SalvageReader {
       };
       this.#eachLeaf(tree, visit, () => {});
     }
-    const leaves = this.#leavesExcept((page) => pages[page] === REACHABLE);
+    const transaction = this.#meta.transaction + (this.#isCutShort ? 1 : 0);
+    const leaves = this.#leavesExcept((page) => pages[page] === REACHABLE, transaction);
     const orphans = leaves.all
-      .filter(({ number, firstKey }) => pages[number] === UNKNOWN && isRevisionKey(firstKey))
+      .filter(({ number, isLater }) => pages[number] === UNKNOWN && !isLater)
+      .filter(({ firstKey }) => isRevisionKey(firstKey))
       .sort((a, b) => compareBytes(a.firstKey, b.firstKey));
     // With a part of the free list, the rows of free leaves could add up to those that are lost.
     const isExact =
