@@ -44,7 +44,7 @@ function pairsOf(store: MvccStore, from = ALL, to = ALL) {
 }
 
 /** A store with a compaction, and its WAL. After a crash, its index lacks the last third of the rows. */
-async function member(hasCrashed: boolean) {
+async function member(hasCrashed: boolean, hasAuth = true) {
   const random = new SeededRandom(1);
   const folder = tempDir();
   const [live, directory] = [join(folder, "live"), join(folder, "store")];
@@ -53,7 +53,7 @@ async function member(hasCrashed: boolean) {
   const wal = Wal.create(disk, join(folder, "wal"), Uint8Array.of(8, 1));
   const entries: Entry[] = [];
   const written = new Set<string>();
-  backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
+  if (hasAuth) backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
   backend.put("authUsers", Buffer.from("root"), Buffer.from("\n\x04root"));
   for (let step = 1; step <= STEPS; step++) {
     const key = Buffer.from(`key${random.intBelow(90)}`);
@@ -86,7 +86,7 @@ async function member(hasCrashed: boolean) {
   const used = withFile(path, (file) => readStore(file).usedPages());
   const pages = [...used.keys()].filter((page) => used[page] === 1);
   const { runs } = readRuns(disk, join(folder, "wal"));
-  return { folder, path, intact: readFileSync(path), pages, pairs, written, runs };
+  return { folder, path, intact: readFileSync(path), pages, pairs, written, runs, hasAuth };
 }
 
 type Member = Awaited<ReturnType<typeof member>>;
@@ -134,7 +134,7 @@ async function salvage(of: Member, bytes: Buffer, stores: string[] = []) {
   const report = lossLines(losses).join("\n");
   const invented = [...found.values()].filter(({ text }) => !of.written.has(text));
   expect([unreported, invented], report).toEqual([[], []]);
-  if (isAuthEnabled !== 1) {
+  if (of.hasAuth && isAuthEnabled !== 1) {
     expect(bytes.includes("authEnabled")).toBe(false);
     expect(report).toContain("authentication is disabled");
   }
@@ -214,7 +214,8 @@ describe.each([false, true])("after a crash: %s", (hasCrashed) => {
 });
 
 test("if the last state has lost its position or its tables, the WAL continues the state before", async () => {
-  const of = await member(true);
+  // The entries have no user.
+  const of = await member(true, false);
   const roots = of.pages.filter((page) => isRoot(of, page));
   expect(roots).toHaveLength(2);
   for (const page of roots) {
