@@ -3,4 +3,10 @@
 /** The reserve below the quota, and quotas by prefix: which puts a member proposes (ADR 60). */
 export { type Admission, type Excess, excessOf } from "./admission.ts";
 export { type PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
-export { bytesOf, type Limit, type PrefixRule, type QuotaRules } from "./rules.ts";
+export {
+  bytesOf,
+  type Limit,
+  type PrefixRule,
+  QUOTA_BYTES_DEFAULT,
+  type QuotaRules,
+} from "./rules.ts";

@@ -1,5 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
+/** etcd's default for `--quota-backend-bytes`. */
+export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
+
 /** A size, or a share of the store's quota from 0 to 1. */
 export type Limit = { readonly bytes: number } | { readonly share: number };
 

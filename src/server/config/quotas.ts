@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString } from "../../base/binary-string.ts";
-import type { Limit, PrefixRule, QuotaRules } from "../../core/quota/index.ts";
+import {
+  type Limit,
+  type PrefixRule,
+  QUOTA_BYTES_DEFAULT,
+  type QuotaRules,
+} from "../../core/quota/index.ts";
 import { parseByteSize } from "./byte-size.ts";
+import { modeProblem, ruleProblem, ruleTexts } from "./rule-flags.ts";
 import type { Settings } from "./settings.ts";
 
 const EXAMPLE = '"prefix=/tenants/*/ bytes=200MiB" or "prefix=/registry/*/ bytes=25%"';
 /** A smaller size most likely lacks its unit. */
 const BYTES_MIN = 1000;
-const QUOTA_BYTES_DEFAULT = 2 * 1024 ** 3;
 
 export function readQuotaRules(settings: Settings): QuotaRules {
-  const rules = textsOf(settings, "prefix-quotas").map(parsePrefixRule);
+  const rules = ruleTexts(settings, "prefix-quotas").map(parsePrefixRule);
   return {
     reserve: parseLimit(settings.text("quota-reserve")),
     prefixes: rules.filter((rule) => typeof rule !== "string"),
-    exempt: textsOf(settings, "quota-exempt-prefixes").map(asBytes),
+    exempt: ruleTexts(settings, "quota-exempt-prefixes").map(asBytes),
     isEnforced: settings.text("quota-mode") !== "log",
   };
 }
 
 export function quotaProblem(settings: Settings): string | undefined {
-  const mode = settings.text("quota-mode");
-  if (mode !== "enforce" && mode !== "log")
-    return `--quota-mode must be enforce or log (got ${JSON.stringify(mode)})`;
-  for (const text of textsOf(settings, "prefix-quotas")) {
-    const rule = parsePrefixRule(text);
-    if (typeof rule !== "string") continue;
-    return `--prefix-quotas: ${JSON.stringify(text)} ${rule}; a rule looks like ${EXAMPLE}`;
-  }
+  const problem =
+    modeProblem(settings, "quota-mode") ??
+    ruleProblem(settings, "prefix-quotas", parsePrefixRule, EXAMPLE);
+  if (problem !== undefined) return problem;
   const { reserve, prefixes, exempt } = readQuotaRules(settings);
   if (exempt.some((prefix) => prefix.includes("*") && !prefix.endsWith("/")))
     return "--quota-exempt-prefixes: a prefix with a * must end in /";
@@ -42,13 +43,6 @@ export function quotaProblem(settings: Settings): string | undefined {
   const share = reserve && ("share" in reserve ? reserve.share : reserve.bytes / quotaBytes);
   if (share !== undefined && share <= 0.5) return undefined;
   return `--quota-reserve must be a size or a percentage, such as 100MiB or 5%, of at most half of the quota (got ${JSON.stringify(text)})`;
-}
-
-function textsOf(settings: Settings, name: "prefix-quotas" | "quota-exempt-prefixes"): string[] {
-  return settings
-    .list(name)
-    .map((text) => text.trim())
-    .filter((text) => text !== "");
 }
 
 const asBytes = (text: string): string => binaryString(Buffer.from(text));

@@ -2,6 +2,7 @@
 
 import { isIP } from "node:net";
 import { parseByteSize } from "./byte-size.ts";
+import { modeProblem, ruleProblem, ruleTexts } from "./rule-flags.ts";
 import type { Settings } from "./settings.ts";
 
 /** Limits per second for each user or address that matches; infinite where none is given. */
@@ -24,7 +25,7 @@ export interface RateLimitConfig {
 const EXAMPLE = '"user=app requests=100 bytes=1MiB" or "address=10.0.0.0/8 requests=500"';
 
 export function readRateLimits(settings: Settings): RateLimitConfig {
-  const rules = textsOf(settings).map(parseRateRule);
+  const rules = ruleTexts(settings, "rate-limits").map(parseRateRule);
   return {
     rules: rules.filter((rule) => typeof rule !== "string"),
     isEnforced: settings.text("rate-limit-mode") !== "log",
@@ -32,23 +33,10 @@ export function readRateLimits(settings: Settings): RateLimitConfig {
 }
 
 export function rateLimitProblem(settings: Settings): string | undefined {
-  const mode = settings.text("rate-limit-mode");
-  if (mode !== "enforce" && mode !== "log") {
-    return `--rate-limit-mode must be enforce or log (got ${JSON.stringify(mode)})`;
-  }
-  for (const text of textsOf(settings)) {
-    const rule = parseRateRule(text);
-    if (typeof rule !== "string") continue;
-    return `--rate-limits: ${JSON.stringify(text)} ${rule}; a rule looks like ${EXAMPLE}`;
-  }
-  return undefined;
-}
-
-function textsOf(settings: Settings): string[] {
-  return settings
-    .list("rate-limits")
-    .map((text) => text.trim())
-    .filter((text) => text !== "");
+  return (
+    modeProblem(settings, "rate-limit-mode") ??
+    ruleProblem(settings, "rate-limits", parseRateRule, EXAMPLE)
+  );
 }
 
 /** A rule, or what is wrong with the text. */

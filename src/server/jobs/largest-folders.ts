@@ -3,6 +3,7 @@
 import { binaryString } from "../../base/binary-string.ts";
 import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { FOLDER_LEVELS, folderCut } from "../../base/folder-sizes.ts";
+import { LargestSums } from "../../base/largest-sums.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
@@ -54,17 +55,15 @@ export async function largestFolders(
 }
 
 async function storedBytes(backend: Pick<Backend, "scan">, timers: Pick<Timers, "after">) {
-  let sizes = new Map<string, number>();
-  const ranked = (count: number) => [...sizes].sort(([, a], [, b]) => b - a).slice(0, count);
+  const sizes = new LargestSums(COUNTED_MAX);
   let totalBytes = 0;
   await storedRevisions(backend, timers, ({ key, valueBytes }) => {
     const bytes = key.length + valueBytes;
     totalBytes += bytes;
-    for (const name of foldersOf(key)) sizes.set(name, (sizes.get(name) ?? 0) + bytes);
-    if (sizes.size > COUNTED_MAX) sizes = new Map(ranked(COUNTED_MAX / 2));
+    for (const name of foldersOf(key)) sizes.add(name, bytes);
     return true;
   });
-  return { largest: ranked(FOLDERS), totalBytes };
+  return { largest: sizes.largest(FOLDERS), totalBytes };
 }
 
 /** A key that is in no folder stands for itself. */

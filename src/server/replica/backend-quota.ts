@@ -3,9 +3,7 @@
 import type { Space } from "../../base/space.ts";
 import type { SpaceQuota } from "../../core/apply/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
-
-/** etcd's default quota. */
-export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
+import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 
 /**
  * An empty store of ours needs this much more than one of etcd, having more tables. It does not

@@ -16,7 +16,7 @@
  * Not here: decisions (`core/replica`), responses and their errors (`server/grpc`), connections
  * between members (`server/peers`), jobs with timers (`server/jobs`).
  */
-export { BackendQuota, QUOTA_BYTES_DEFAULT } from "./backend-quota.ts";
+export { BackendQuota } from "./backend-quota.ts";
 export type { CompactionObserver } from "./compaction-work.ts";
 export { describeRequest } from "./describe-request.ts";
 export type { DiskStall } from "./disk-stall.ts";

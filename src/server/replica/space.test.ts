@@ -11,7 +11,8 @@ import { AlarmSet } from "../../core/alarm/index.ts";
 import { readRequest } from "../../core/apply/index.ts";
 import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
-import { BackendQuota, QUOTA_BYTES_DEFAULT, TABLES_BYTES } from "./backend-quota.ts";
+import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
+import { BackendQuota, TABLES_BYTES } from "./backend-quota.ts";
 import { NoSpaceAlarm } from "./no-space-alarm.ts";
 import type { ProposalWaiter } from "./replica-handle.ts";
 

@@ -76,7 +76,7 @@ test("--quota-reserve raises no alarm, keeps --quota-exempt-prefixes writable, a
 test("a caller without the permission to write learns nothing about a quota", async () => {
   const { client, clientUrl } = await startMember(`--prefix-quotas=${RULE}`, "--bcrypt-cost=4");
   await put(client, "/t/a/k", 90_000);
-  await expect.poll(() => used(clientUrl, "/t/a/")).toBeDefined();
+  await expect.poll(() => used(clientUrl, "/t/a/")).toBeGreaterThan(90_000);
   for (const name of ["root", "ann"])
     await client.unary(AuthService.userAdd, { name, password: "p" });
   await client.unary(AuthService.userGrantRole, { user: "root", role: "root" });

@@ -4,6 +4,7 @@ import { arch, availableParallelism, cpus, platform } from "node:os";
 import { ETCD_VERSION, ETCDX_VERSION } from "../../../api/versions.ts";
 import type { LogFields } from "../../../base/contracts/logger.ts";
 import { durationText } from "../../../base/duration-text.ts";
+import { QUOTA_BYTES_DEFAULT } from "../../../core/quota/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import {
   type AutoCompactionConfig,
@@ -11,7 +12,6 @@ import {
   type MemberUrl,
   type ServerConfig,
 } from "../../config/index.ts";
-import { QUOTA_BYTES_DEFAULT } from "../../replica/index.ts";
 
 const NANOSECONDS_PER_MS = 1_000_000;
 /** The defaults of the discovery flags. */
