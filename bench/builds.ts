@@ -5,7 +5,7 @@
 import { compareWorkloads, MEASURES, workloadRow, workloadSeconds } from "./cluster/main.ts";
 import type { Options } from "./options.ts";
 import { rowsOf } from "./pages.ts";
-import { type Comparison, caption, comparisonTable, LEVEL } from "./report.ts";
+import { among, type Comparison, caption, comparisonTable, LEVEL } from "./report.ts";
 import { compareSteady, STEADY_ROWS, steadySeconds } from "./steady-state.ts";
 
 const WORKLOADS = ["get", "list-10000", "put"];
@@ -28,18 +28,17 @@ export function buildsSeconds(options: Options): number {
 }
 
 /** A table for the other builds, if there are any, and one for the last server, which is the subject again. */
-export function buildTables({ names, starts }: Comparison, rows: string[]): string[] {
-  const tableOf = (isShown: (server: unknown, at: number) => boolean) => {
-    const shown = starts.map((start) => start.filter(isShown));
-    return comparisonTable({ names: names.filter(isShown), starts: shown }, rows);
-  };
-  const last = names.length - 1;
-  const itself = tableOf((_, at) => at === 0 || at === last);
+export function buildTables(comparison: Comparison, rows: string[]): string[] {
+  const tableOf = (isShown: (at: number) => boolean) =>
+    comparisonTable(among(comparison, isShown), rows);
+  const last = comparison.names.length - 1;
+  const itself = tableOf((at) => at === 0 || at === last);
   const ratios = rowsOf(itself).flatMap(([, , , ratio]) => (ratio ? [ratio] : []));
   const level = ratios.filter((ratio) => ratio.endsWith(LEVEL));
+  const count = `${level.length} of ${ratios.length} intervals include the true ratio of 1`;
   return [
-    ...(last > 1 ? [tableOf((_, at) => at < last)] : []),
-    `Against itself in the same run, ${level.length} of ${ratios.length} intervals include the true ratio of 1:`,
+    ...(last > 1 ? [tableOf((at) => at < last)] : []),
+    `Against itself in the same run, ${ratios.length > 0 ? count : "without intervals"}:`,
     itself,
   ];
 }

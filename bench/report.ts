@@ -32,6 +32,12 @@ export function rowNames({ starts }: Comparison): string[] {
   return [...new Set(starts.flat(2).map(({ row }) => row))];
 }
 
+/** The comparison of some of the servers, by position. */
+export function among({ names, starts }: Comparison, isShown: (at: number) => boolean): Comparison {
+  const shown = <T>(servers: readonly T[]) => servers.filter((_, at) => isShown(at));
+  return { names: shown(names), starts: starts.map(shown) };
+}
+
 function valueCell(values: readonly number[]): string {
   // Geometric, so that the ratio of two cells is the row's ratio. Counts may be zero.
   const value = values.includes(0) ? mean(values) : geometricMean(values);

@@ -4,6 +4,7 @@
 import type { Options } from "../options.ts";
 import { type Cells, table } from "../pages.ts";
 import {
+  among,
   type Comparison,
   caption,
   cellsOf,
@@ -126,12 +127,16 @@ export function measureTable(comparison: Comparison, names: readonly string[], m
 
 export async function runWorkloads(names: readonly string[], options: Options): Promise<string> {
   const comparison = await compareWorkloads(names, options);
-  const { members, keys, only } = options;
-  const tables = Object.values(MEASURES).map((measure) => {
-    const isBrief = only === undefined && measure === MEASURES.mainThread;
-    return measureTable(comparison, isBrief ? ["get", "put"] : names, measure);
-  });
-  const conditions = `Clusters of ${members} with ${keys.toLocaleString("en-US")} keys`;
+  const { commands, members, keys, only } = options;
+  const isBuild = commands.map(isEtcdx);
+  const builds = among(comparison, (at) => at === 0 || isBuild[at] === true);
+  const tables = Object.values(MEASURES).map((measure) =>
+    measure === MEASURES.mainThread
+      ? measureTable(builds, only === undefined ? ["get", "put"] : names, measure)
+      : measureTable(comparison, names, measure),
+  );
+  const size = members === 1 ? "One member" : `${members} members (one for the store's workloads)`;
+  const conditions = `${size} with ${keys.toLocaleString("en-US")} keys`;
   // Under saturation, the p99 mostly follows from the throughput.
   const shown = only === undefined ? tables.slice(0, -1) : tables;
   return [caption(conditions, comparison), ...shown].join("\n\n");
