@@ -8,9 +8,9 @@ import { rowsOf } from "./pages.ts";
 import { among, type Comparison, caption, comparisonTable, LEVEL } from "./report.ts";
 import { compareSteady, STEADY_ROWS, steadySeconds } from "./steady-state.ts";
 
-const WORKLOADS = ["get", "list-10000", "put"];
+const WORKLOADS = ["list-10000", "put"];
 const STEADY = [STEADY_ROWS.cpu, STEADY_ROWS.writeP99, STEADY_ROWS.list, STEADY_ROWS.memory];
-const DURATION_SECONDS = 40;
+const DURATION_SECONDS = 30;
 
 function withItself(options: Options): Options {
   const [subject, ...others] = options.commands;

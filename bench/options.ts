@@ -25,7 +25,7 @@ Without PART, the first three run.
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; most scenarios 1)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 40)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 30)
   --nodes N      steady: the size of the load (what takes about 60 % of the CPUs)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
