@@ -119,7 +119,9 @@ function nameKeys(disk: Disk, snap: string, findings: Findings): void {
   });
   if (missing === undefined || missing.gaps.length === 0) return;
   const remedy = "`util recover --salvage` recovers what other copies have, and lists the rest";
-  for (const { fields, isIndexed } of missing.rows) {
+  for (const { fields, isIndexed, remnant } of missing.rows) {
+    // It is from a loose leaf of the index, and may be outdated.
+    if (!isIndexed && remnant === undefined) continue;
     const row = isIndexed ? "the current row" : "probably a row";
     findings.error(path, `a corrupt page has ${row} of key ${goQuoteBytes(fields.key)}`, remedy);
   }

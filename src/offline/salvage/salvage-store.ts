@@ -193,8 +193,9 @@ class SalvagedRows {
   #authRows(): [Uint8Array, Uint8Array][] {
     const reader = this.#reader;
     if (reader.rows("authUsers") === 0) return [];
-    // Enabling it on a guess would lock the clients of every other cluster out.
-    if (!reader.hasTables && !hasLooseRow(reader.looseLeaves, AUTH_KEYS.enabled, ENABLED)) {
+    // Without root, a wrong guess would leave no way to the salvaged keys.
+    const hasRoot = reader.get("authUsers", Buffer.from("root")) !== undefined;
+    if (!hasRoot && !hasLooseRow(reader.looseLeaves, AUTH_KEYS.enabled, ENABLED)) {
       this.notes.push(
         "authentication is disabled; if it was enabled, enable it before clients can connect",
       );

@@ -245,6 +245,24 @@ test("a row that the state before has lost is taken from the index of the last s
   expect((await salvage(of, bytes)).wrong).not.toContain(name);
 });
 
+test("authentication is disabled, and that is reported, only if root is lost with its table", async () => {
+  const of = await member(false);
+  const without = (...texts: string[]): Buffer =>
+    Buffer.from(
+      texts.reduce(
+        (all, text) => all.replaceAll(text, text.toUpperCase()),
+        of.intact.toString("latin1"),
+      ),
+      "latin1",
+    );
+  expect((await salvage(of, without("authEnabled"))).notes.join()).toContain(
+    "authentication is enabled",
+  );
+  expect((await salvage(of, without("authEnabled", "root"))).notes.join()).toContain(
+    "authentication is disabled",
+  );
+});
+
 test("a lost leaf costs at most its keys, and a lost branch none", async () => {
   const of = await member(false);
   const leaves = of.pages.filter((page) => isRowLeaf(of, page));
