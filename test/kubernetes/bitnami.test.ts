@@ -19,8 +19,9 @@ function standIn(): object {
   const container = {
     name: "etcd",
     image: IMAGE,
-    // With the default cost, a login on a busy node can exceed etcdctl's timeout.
     command: ["etcd", "--data-dir=/bitnami/etcd/data", "--bcrypt-cost=4"],
+    // Without a request, the pod gets so little CPU on a busy node that etcdctl times out.
+    resources: { requests: { cpu: "120m" } },
     securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ["ALL"] } },
     volumeMounts: [{ name: "data", mountPath: "/bitnami/etcd" }],
   };
