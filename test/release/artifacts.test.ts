@@ -142,7 +142,7 @@ test.runIf(orLeftOut(isInstalled("helm"), "helm is missing"))(
       "template",
       "x",
       artifact("-chart.tgz"),
-      "--set=prometheusRule.enabled=true",
+      "--set=prometheusRule.enabled=true,podMonitor.enabled=true",
     );
     expect(manifests).toContain(`${image ?? "etcdx"}:${ETCDX_VERSION}`);
     expect(manifests).toContain(`"runbook_url":"${runbook}etcdquorumlost"`);
