@@ -206,7 +206,7 @@ export function isStoredByKubernetes(value: Uint8Array): boolean {
   return startsWith(start, PROTOBUF) || startsWith(start, ENCRYPTED);
 }
 
-/** The same as text, for formats that show values unchanged. */
+/** A stored value as text, decoded if it is a Kubernetes object, for formats that show values unchanged. */
 export function kubernetesText(value: Uint8Array): Uint8Array {
   const object = decodeKubernetes(value);
   return object === undefined ? value : Buffer.from(exactJson(object, 2));

@@ -99,7 +99,7 @@ export function recordText({ offset, number }: RecordPosition, record: DumpedRec
   return parts.join(" ");
 }
 
-/** The same as one line of JSON, with the file. */
+/** A record as one line of JSON, with its file. */
 export function recordJson(place: RecordPosition, record: DumpedRecord): string {
   const { kind, index, term, request, fields } = record;
   return displayJson({

@@ -148,7 +148,7 @@ test("every page in use has its checksum, after any transaction and a defragment
   });
 });
 
-test("no damage of a page in use passes the check or changes what is read", async () => {
+test("no corruption of a page in use passes the check or changes what is read", async () => {
   const random = new SeededRandom(2);
   const store = await filled("first", "again", "third", "other");
   const path = join(store, DATA_FILE);
@@ -184,12 +184,12 @@ test("no damage of a page in use passes the check or changes what is read", asyn
   expect(stalePages).toBeGreaterThan(10);
 });
 
-describe("damage while the store is open", () => {
+describe("corruption while the store is open", () => {
   const removeRange = (backend: Backend, store: string): Promise<unknown> => {
     const bytes = readFileSync(join(store, DATA_FILE));
     const start = Math.floor(bytes.indexOf(`${keyOf(150)}f`) / PAGE_BYTES) * PAGE_BYTES;
     const leaf = bytes.subarray(start, start + PAGE_BYTES);
-    // No key is in the damaged leaf, but the one before it takes rows from there when it empties.
+    // No key is in the corrupted leaf, but the one before it takes rows from there when it empties.
     for (let at = 0; !leaf.includes(keyOf(at)); at++) backend.delete("auth", keyOf(at));
     return backend.commit();
   };
@@ -203,7 +203,7 @@ describe("damage while the store is open", () => {
     const store = await filled("first");
     await using(store, async (backend) => {
       const reported: CorruptionError[] = [];
-      backend.onCorruption((damage) => reported.push(damage));
+      backend.onCorruption((corruption) => reported.push(corruption));
       flipValue(store, 150, "first");
       await expect(async () => action(backend, store)).rejects.toThrow(
         "does not match its checksum",
@@ -341,17 +341,17 @@ test("a page that the disk cannot read is reported with file and remedy, and is 
   closeSync(descriptor);
 });
 
-test("damage between the check of a page and its copy fails the commit", async () => {
+test("corruption between the check of a page and its copy fails the commit", async () => {
   const store = await filled("first");
   const environment = new LmdbEnvironment(store, returnToChecksums(store));
   const log = new OperationLog();
   log.finishPut(log.valueStart(log.beginPut(TABLE_NUMBERS.auth, keyOf(150), 0)));
-  const damage = (table: number): boolean => {
+  const corrupt = (table: number): boolean => {
     environment.keeper.verifyPath(table, keyOf(150));
     flipValue(store, 150, "first");
     return true;
   };
-  expect(() => environment.write(log.chunks(), damage)).toThrow("does not match its checksum");
+  expect(() => environment.write(log.chunks(), corrupt)).toThrow("does not match its checksum");
   await environment.close();
 });
 
@@ -390,7 +390,7 @@ describe("a start", () => {
     },
   );
 
-  test("keeps all commits whichever part of the checksum file is damaged", async () => {
+  test("keeps all commits whichever part of the checksum file is corrupted", async () => {
     const store = await filled("first", "again", "third");
     const path = join(store, CHECKSUM_FILE);
     const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
@@ -398,12 +398,12 @@ describe("a start", () => {
     const end = intact.findLastIndex((byte) => byte !== 0);
     const positions = [0, 4, 8, end, ...[0, 1, 2, 3, 4, 5, 6].map((at) => end - 100 * at - 1)];
     for (const position of positions) {
-      for (const damage of [
+      for (const corrupt of [
         () => flip(path, position),
         () => writeFileSync(path, intact.subarray(0, position)),
       ]) {
         writeFileSync(path, intact);
-        damage();
+        corrupt();
         expect([hasChecksums(store), problemsOf(store)]).toEqual([false, []]);
       }
     }
@@ -497,7 +497,7 @@ describe("a start", () => {
   });
 });
 
-test("a pass rewrites a page that is damaged on the disk but intact in the page cache", async ({
+test("a pass rewrites a page that is corrupted on the disk but intact in the page cache", async ({
   skip,
 }) => {
   const store = await filled("first");
