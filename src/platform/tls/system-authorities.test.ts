@@ -2,7 +2,8 @@
 
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import tls from "node:tls";
+import { expect, onTestFinished, test, vi } from "vitest";
 import { TestAuthority } from "../../../test/support/harness/certificates.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { authoritiesIn, clientAuthorities, systemAuthorities } from "./system-authorities.ts";
@@ -27,4 +28,16 @@ test("directories add authorities for both sides, and Node's variable only for c
   const namesIn = (file: Buffer = Buffer.of()) => authoritiesIn(file).map(({ subject }) => subject);
   expect(namesIn(systemAuthorities(environment))).toEqual(["CN=listed", "CN=file"]);
   expect(namesIn(clientAuthorities(environment))).toEqual(["CN=extra", "CN=listed", "CN=file"]);
+});
+
+test("a Node that cannot read the keychain uses the system's file", () => {
+  const file = systemAuthorities({});
+  const { getCACertificates } = tls;
+  onTestFinished(() => {
+    Object.assign(tls, { getCACertificates });
+    vi.restoreAllMocks();
+  });
+  Object.assign(tls, { getCACertificates: undefined });
+  vi.spyOn(process, "platform", "get").mockReturnValue("darwin");
+  expect(systemAuthorities({})?.toString()).toBe(file?.toString());
 });

@@ -77,8 +77,9 @@ function mainAuthorities(environment: Environment): Buffer | undefined {
   const path = PLACES.find((place) => existsSync(place));
   const file = path === undefined ? undefined : readFileSync(path);
   // Node reads the macOS keychain and the Windows store from version 22.15 on.
-  const hasStore = ["darwin", "win32"].includes(process.platform) && "getCACertificates" in tls;
-  if (!hasStore) return file;
+  // The bundle's `tls` has every name of the Node that built it, so `in` cannot tell.
+  const hasStore = ["darwin", "win32"].includes(process.platform);
+  if (!hasStore || typeof tls.getCACertificates !== "function") return file;
   // It omits the keychain's built-in roots, and Windows downloads its roots only on demand.
   const roots = file === undefined ? tls.rootCertificates : [file.toString()];
   return Buffer.from([...roots, ...tls.getCACertificates("system")].join("\n"));
