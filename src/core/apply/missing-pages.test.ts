@@ -13,7 +13,12 @@ import {
   RangeRequest_SortTarget as SortTarget,
 } from "../../api/gen/etcdserverpb.ts";
 import type { PageCache } from "../../base/contracts/page-cache.ts";
-import { CorruptionError, MISSING_PAGES_MAX, openLmdbBackend } from "../backend/index.ts";
+import {
+  CorruptionError,
+  INTERRUPTED_SLICES_MAX,
+  MISSING_PAGES_MAX,
+  openLmdbBackend,
+} from "../backend/index.ts";
 import { MvccStore } from "../mvcc/index.ts";
 import { executeRange, SlicedRange } from "./index.ts";
 
@@ -195,4 +200,23 @@ test("a count reads only the pages that have changed, and stays right while page
         .then(() => whole(RangeRequest.create({ ...EVERYTHING, limit: 1 })));
     change(random, 5);
   }
+});
+
+test("a count keeps its progress at a missing page, also in a store with a very long key", async () => {
+  const { backend, store, flush, change, evict, whole } = await opened();
+  change(new SeededRandom(3), KEYS);
+  const txn = store.write();
+  txn.put(Buffer.alloc(5000, "z"), Buffer.from("v"), 0n);
+  txn.end();
+  await flush();
+  evict(() => true);
+  const range = new SlicedRange(store, RangeRequest.create({ ...EVERYTHING, countOnly: true }));
+  for (let interruptions = 0; range.result === undefined; ) {
+    const missing = backend.readCached(() => range.step(KEYS), 1);
+    interruptions = missing?.wasInterrupted ? interruptions + 1 : 0;
+    expect(interruptions).toBeLessThan(INTERRUPTED_SLICES_MAX);
+    await missing?.prefetch();
+  }
+  const { pairs } = whole(RangeRequest.create(EVERYTHING));
+  expect(range.result).toMatchObject({ count: pairs.length });
 });
