@@ -152,7 +152,7 @@ export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unkn
   );
 }
 
-/** What `Array.from` would pass next. It makes all its calls before any microtask runs. */
+/** The index that `Array.from` would pass next. `Array.fromAsync` and iterators take any time until then. */
 let nextIndex = 0;
 
 /** Whether these are the arguments of a callback of `map` or `Array.from`. */
@@ -161,11 +161,6 @@ function isIndex(all: ArrayLike<unknown>): boolean {
   if (Array.isArray(array)) return typeof index === "number" && Object.is(array[index], element);
   if (all.length !== 2 || (index !== 0 && index !== nextIndex)) return false;
   nextIndex = index + 1;
-  if (index === 0) {
-    queueMicrotask(() => {
-      nextIndex = 0;
-    });
-  }
   return true;
 }
 

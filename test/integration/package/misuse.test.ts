@@ -223,8 +223,10 @@ test("methods work as callbacks of map, and with options that they share", async
   expect(entries).toMatchObject(keys.map((text) => ({ text })));
   expect(await etcd.count(shared, shared)).toBe(2);
   expect(await Promise.all(Array.from(keys, js(etcd.get.bind(etcd))))).toEqual(entries);
+  // `Array.fromAsync` waits for each call.
+  for (const [at, key] of keys.entries()) expect(await etcd.get(key, js(at))).toEqual(entries[at]);
   expect(await etcd.get(js(keys[0]), js(0))).toEqual(entries[0]);
-  await expect(etcd.get(js(keys[0]), js(1))).rejects.toThrow(TypeError);
+  await expect(etcd.get(js(keys[0]), js(2))).rejects.toThrow(TypeError);
   expect(await Promise.all(keys.map(js(etcd.delete.bind(etcd))))).toEqual([true, true]);
 });
 
