@@ -6,7 +6,7 @@ import { MEDIAN_ROW } from "./cluster/main.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
 import { FIRST_MINUTE, STEADY_ROWS } from "./steady-state.ts";
 
-const { cpu, writeP99, list, memory } = STEADY_ROWS;
+const { cpu, writeP99, list, memory, failures } = STEADY_ROWS;
 const STEADY_SHOWN: readonly string[] = [cpu, writeP99, list, memory, FIRST_MINUTE + writeP99];
 
 /** The caption and the first table of a part, if it was measured on this machine. */
@@ -23,6 +23,11 @@ function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
   return rows.filter((row) => !Number.isNaN(ratio(row))).sort((a, b) => ratio(b) - ratio(a))[0];
 }
 
+/** Failures usually have no ratio, so they could never be the worst row. */
+function isShown([name = "", ours]: Cells): boolean {
+  return STEADY_SHOWN.includes(name) || (name.endsWith(failures) && ours !== "0");
+}
+
 export function headline(page: string, machine: string): string {
   const steady = measured(page, "steady", machine);
   const workloads = measured(page, "workloads", machine).rows;
@@ -32,7 +37,7 @@ export function headline(page: string, machine: string): string {
   const rows = [
     ...steady.rows.flatMap((row) => {
       if (row === worst) return named(`steady load, worst row: ${row[0]}`, row);
-      return STEADY_SHOWN.includes(row[0] ?? "") ? named(`steady load: ${row[0]}`, row) : [];
+      return isShown(row) ? named(`steady load: ${row[0]}`, row) : [];
     }),
     ...named(
       `saturation: median throughput of ${workloads.length - 1} workloads`,

@@ -70,6 +70,13 @@ test("the README has the worst rows, and only figures of one machine", () => {
   ];
   expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
   expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(2));
+  const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
+  expect(rowsOf(headline(failed, MACHINE))[2]).toEqual([
+    "steady load: failed requests",
+    "7",
+    "0",
+    "",
+  ]);
 });
 
 test("a failed start keeps the earlier ones, and fails the run", async () => {

@@ -78,3 +78,10 @@ test("each server has every position equally often, and follows different server
   expect(turns("ab")).toEqual(["ab", "ba", "ba", "ab"]);
   expect(turns("abc")).toEqual(["abc", "bca", "cab", "cba", "acb", "bac"]);
 });
+
+test("a missing value leaves no median, wherever it is", () => {
+  expect([median([Number.NaN, 1, 2]), median([1, 2, Number.NaN])]).toEqual([
+    Number.NaN,
+    Number.NaN,
+  ]);
+});
