@@ -96,8 +96,8 @@ spec:
             - -c
             - |
               "$@" & child=$!
-              trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-              while wait $child 2>/dev/null; status=$?; kill -0 $child 2>/dev/null; do :; done
+              trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
+              while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
               [ $status = 143 ] || exit $status
             - sh
             - etcdx

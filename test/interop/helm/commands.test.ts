@@ -49,7 +49,9 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the command", () => {
     ["ignores SIGTERM", 137, "trap '' TERM", "test $1 = 30"],
   ])("of a server that %s exits with %i", async (_, expected, trap, sleep) => {
     const [server] = podOf((await render({}))("StatefulSet")[0]).containers;
-    const etcdx = `${trap}; echo started; while kill -0 $PPID; do :; done`;
+    // The shell has set its trap once it sleeps.
+    const etcdx = `${trap}; until grep -q '^State:.S' /proc/$PPID/status; do :; done
+      echo started; while kill -0 $PPID; do :; done`;
     const { child, code } = start(server, { etcdx, sleep });
     await once(child.stdout, "data");
     child.kill("SIGTERM");

@@ -114,8 +114,8 @@ A server ends itself with SIGTERM after a clean stop, which Kubernetes would sho
 - -c
 - |
   "$@" & child=$!
-  trap 'kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-  while wait $child 2>/dev/null; status=$?; kill -0 $child 2>/dev/null; do :; done
+  trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
+  while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
   [ $status = 143 ] || exit $status
 - sh
 {{- end }}
