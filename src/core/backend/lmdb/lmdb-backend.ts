@@ -45,6 +45,11 @@ class LmdbBase implements BaseStore {
   commitBytes = COMMIT_BYTES;
   onCorruption: (corruption: CorruptionError) => void = () => {};
   correction: BitCorrection | undefined;
+  /**
+   * A reader may report a page after a commit has corrected it, so one such finding is dropped for each
+   * correction. If the page is corrupt again, it is found again.
+   */
+  readonly #corrected = new Set<number>();
   readonly #directory: string;
   readonly #spareBytes: number;
   readonly #partBytes: number | undefined;
@@ -195,8 +200,11 @@ class LmdbBase implements BaseStore {
   }
 
   correct(corruption: CorruptionError): Promise<boolean> | undefined {
-    if (corruption.page === undefined || this.correction?.isAllowed() !== true) return undefined;
-    return this.#exclusively(() => this.#correct(corruption));
+    const { page } = corruption;
+    if (page === undefined || this.correction?.isAllowed() !== true) return undefined;
+    return this.#exclusively(
+      async () => (await this.#correct(corruption)) || this.#corrected.delete(page),
+    );
   }
 
   /** The writer thread must have no open transaction. */
@@ -204,8 +212,10 @@ class LmdbBase implements BaseStore {
     if (page === undefined || this.#isClosed || !this.#hasDirectory) return false;
     if (this.correction?.isAllowed() !== true) return false;
     const isCorrected = await correctPage(this.#directory, page, this.#environment.checksums);
-    if (isCorrected) this.correction.corrected(page);
-    return isCorrected;
+    if (!isCorrected) return false;
+    this.#corrected.add(page);
+    this.correction.corrected(page);
+    return true;
   }
 
   leaveDirectory(): Promise<void> {

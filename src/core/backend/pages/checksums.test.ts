@@ -11,9 +11,10 @@ import {
   rmSync,
   writeFileSync,
 } from "node:fs";
+import { open as openFile } from "node:fs/promises";
 import { join } from "node:path";
 import { open } from "lmdb";
-import { describe, expect, test } from "vitest";
+import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
 import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
@@ -240,6 +241,32 @@ describe("corruption while the store is open", () => {
     });
     expect(problemsOf(store)).toEqual([]);
     expect(withFile(store, (file) => readStore(file).accountForPages().errors)).toEqual([]);
+  });
+
+  test("is no finding if a commit corrects the bit that a reader has found too", async () => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      const corrected = correctIn(backend);
+      flipValue(store, 150, "first");
+      backend.put("auth", keyOf(150), keyOf(1));
+      await Promise.all([scrubAll(backend), backend.commit()]);
+      expect([corrected.length, backend.finding]).toEqual([1, undefined]);
+    });
+  });
+
+  test("fails a commit if the bit is stuck", async () => {
+    const store = await filled("first");
+    const handle = await openFile(join(store, DATA_FILE));
+    const write = vi.spyOn(Object.getPrototypeOf(handle), "write").mockResolvedValueOnce({});
+    onTestFinished(() => write.mockRestore());
+    await handle.close();
+    await using(store, async (backend) => {
+      const corrected = correctIn(backend);
+      flipValue(store, 150, "first");
+      backend.put("auth", keyOf(150), keyOf(1));
+      await expect(backend.commit()).rejects.toThrow("does not match its checksum");
+      expect(corrected).toEqual([]);
+    });
   });
 
   test("is not corrected after a commit has copied it, or if it is two bits", async () => {

@@ -48,7 +48,9 @@ export async function correctPage(
       flip(page, bit);
       await file.write(page, bit >>> 3, 1, number * PAGE_BYTES + (bit >>> 3));
       await file.datasync();
-      return true;
+      // With a stuck bit in the page cache's memory, the callers would repeat their work without end.
+      await file.read(page, 0, PAGE_BYTES, number * PAGE_BYTES);
+      return checksums.matches(number, page);
     } finally {
       await file.close();
     }
