@@ -92,13 +92,16 @@ spec:
           command:
             # Kills a server that still runs 30 s after SIGTERM. The kubelet would wait for a year.
             # A clean stop ends with SIGTERM (143), which Kubernetes would show as an error.
+            # SIGHUP is passed on, and is ignored until the server handles it.
             - sh
             - -c
             - |
+              trap '' HUP
               "$@" & child=$!
+              trap 'again=1; kill -HUP $child' HUP
               trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
               while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
-              [ $status = 143 ] || exit $status
+              [ "$2 $status" = "server 143" ] || exit $status
             - sh
             - etcdx
             - server

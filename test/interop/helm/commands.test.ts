@@ -58,6 +58,23 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the command", () => {
     expect(await code).toBe(expected);
   });
 
+  test("of a server passes SIGHUP on", async () => {
+    const [server] = podOf((await render({}))("StatefulSet")[0]).containers;
+    // A shell cannot catch a signal that was ignored at its start.
+    const script = `process.on("SIGHUP", () => process.exit(5)); console.log(); setTimeout(() => {}, 60000)`;
+    const etcdx = `until grep -q '^State:.S' /proc/$PPID/status; do :; done
+      exec "${process.execPath}" -e '${script}'`;
+    const { child, code } = start(server, { etcdx });
+    await once(child.stdout, "data");
+    child.kill("SIGHUP");
+    expect(await code).toBe(5);
+  });
+
+  test("of the init container fails if SIGTERM ends its program", async () => {
+    const [prepare] = podOf((await render({}))("StatefulSet")[0]).initContainers;
+    expect(await start(prepare, { etcdx: "kill $$" }).code).toBe(143);
+  });
+
   test("of the init container and of the plain manifest has the same script", async () => {
     const { containers, initContainers } = podOf((await render({}))("StatefulSet")[0]);
     const plain = parseAllDocuments(readFileSync(join(DEPLOY, "kubernetes.yaml"), "utf8"))

@@ -107,16 +107,20 @@ priorityClassName: {{ quote . }}
 {{/*
 The start of a command that is killed 30 s after SIGTERM. The kubelet would wait for the end of the grace
 period, and cannot shorten it. The shell is process 1, since that process ignores SIGKILL from its container.
-A server ends itself with SIGTERM after a clean stop, which Kubernetes would show as an error.
+A server ends itself with SIGTERM after a clean stop, which Kubernetes would show as an error. An init
+container that ends so has to fail, or its server would start. SIGHUP is ignored at first, as under nohup, so
+that it does not end a program that has no handler for it.
 */}}
 {{- define "etcdx.killDeadline" -}}
 - sh
 - -c
 - |
+  trap '' HUP
   "$@" & child=$!
+  trap 'again=1; kill -HUP $child' HUP
   trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
   while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
-  [ $status = 143 ] || exit $status
+  [ "$2 $status" = "server 143" ] || exit $status
 - sh
 {{- end }}
 
