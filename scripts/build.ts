@@ -217,26 +217,30 @@ async function buildOnDemand([name, contents]: [string, string]): Promise<Metafi
   return (await build({ ...options, stdin, outfile, format: "cjs" })).metafile;
 }
 
-async function buildModules(): Promise<Metafile> {
+/** Has chunks of its own: those that it would share are many and small, and linking them slows its start. */
+const SERVER = { server: "src/commands/server/run.ts" };
+
+const OTHER_MODULES = {
+  "server-programs": "src/commands/server/programs.ts",
+  embed: "src/library/embed.ts",
+  top: "src/top/run.ts",
+  doctor: "src/doctor/index.ts",
+  statefulset: "src/statefulset/index.ts",
+  "yaml-text": "src/cli/print/yaml-text.ts",
+  spinner: "src/cli/terminal/spinner.ts",
+  "fitted-table": "src/cli/print/fitted-table.ts",
+  age: "src/platform/age.ts",
+  s3: "src/platform/s3.ts",
+  // Their parents look for them in their own folder, so chunks must be in the same one.
+  ...threads,
+  ...(hasFailpoints && { "gofail-thread": "test/stress/failpoints/gofail-thread.ts" }),
+  "oclif-commands": "src/oclif-commands.ts",
+};
+
+async function buildModules(entryPoints: Record<string, string>): Promise<Metafile> {
   const { metafile } = await build({
     ...shared,
-    entryPoints: {
-      server: "src/commands/server/run.ts",
-      "server-programs": "src/commands/server/programs.ts",
-      embed: "src/library/embed.ts",
-      top: "src/top/run.ts",
-      doctor: "src/doctor/index.ts",
-      statefulset: "src/statefulset/index.ts",
-      "yaml-text": "src/cli/print/yaml-text.ts",
-      spinner: "src/cli/terminal/spinner.ts",
-      "fitted-table": "src/cli/print/fitted-table.ts",
-      age: "src/platform/age.ts",
-      s3: "src/platform/s3.ts",
-      // Their parents look for them in their own folder, so chunks must be in the same one.
-      ...threads,
-      ...(hasFailpoints && { "gofail-thread": "test/stress/failpoints/gofail-thread.ts" }),
-      "oclif-commands": "src/oclif-commands.ts",
-    },
+    entryPoints,
     format: "esm",
     splitting: true,
     chunkNames: "chunk-[hash]",
@@ -281,7 +285,8 @@ if (process.argv.includes("--check")) {
     buildMain(),
     buildOclif(),
     ...Object.entries(ON_DEMAND).map(buildOnDemand),
-    buildModules(),
+    buildModules(SERVER),
+    buildModules(OTHER_MODULES),
     buildLibrary(shared),
   ]);
   const embed = join(dist, "embed.js");
