@@ -87,17 +87,6 @@ export class LeafReader {
   /** Of the last descent. */
   readonly #bounds: CommonPrefixes = { below: 0, above: 0 };
 
-  /**
-   * The last two leaves that `get` has found in one tree. Keys that were written together have neighbouring
-   * revisions, so a list at an earlier revision often needs no descent.
-   */
-  readonly #recent = {
-    tree: undefined as TreeShape | undefined,
-    last: 0,
-    before: 0,
-    isRepeating: false,
-  };
-
   /** `file` verifies what it reads. */
   constructor(file: PageSource["file"], checksums: PageChecksums, cachedPages: number) {
     this.#source = livePages(file);
@@ -109,34 +98,9 @@ export class LeafReader {
 
   /** A key's value, which is valid until the next call of `get`, `leafOf` or `page`. */
   get(tree: TreeShape, key: Uint8Array): Uint8Array | undefined {
-    const recent = this.#recent;
-    if (recent.isRepeating && tree === recent.tree) {
-      const value = this.#valueIn(recent.last, key) ?? this.#valueIn(recent.before, key);
-      if (value !== undefined) return value;
-    }
     const leaf = this.leafOf(tree, key);
-    if (leaf === undefined) return undefined;
-    this.#note(tree, leaf.number);
-    const at = leaf.find(key, this.#bounds);
-    return at < 0 ? undefined : leaf.borrowValue(at, this.#lender);
-  }
-
-  #valueIn(number: number, key: Uint8Array): Uint8Array | undefined {
-    const leaf = this.page(number, 1);
-    const at = leaf.find(key);
-    if (at < 0) return undefined;
-    this.#note(this.#recent.tree, number);
-    return leaf.borrowValue(at, this.#lender);
-  }
-
-  #note(tree: TreeShape | undefined, leaf: number): void {
-    const recent = this.#recent;
-    const isSameTree = tree === recent.tree;
-    recent.isRepeating = isSameTree && (leaf === recent.last || leaf === recent.before);
-    if (!isSameTree) recent.before = leaf;
-    else if (leaf !== recent.last) recent.before = recent.last;
-    recent.tree = tree;
-    recent.last = leaf;
+    const at = leaf?.find(key, this.#bounds) ?? -1;
+    return at < 0 ? undefined : leaf?.borrowValue(at, this.#lender);
   }
 
   /** The leaf that has the key or would get it, valid as long; undefined in an empty tree. */
