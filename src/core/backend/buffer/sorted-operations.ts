@@ -117,30 +117,9 @@ export class SortedOperations {
         }
       }
       unsorted.push(start, less, depth, greater, end, depth);
-      if (pivot === END_OF_KEY) continue;
-      const areAllEqual = greater - less === end - start;
-      const next = areAllEqual ? this.#firstDifference(order, start, end, depth + 1) : depth + 1;
-      unsorted.push(less, greater, next);
+      if (pivot !== END_OF_KEY) unsorted.push(less, greater, depth + 1);
     }
     return order;
-  }
-
-  /** The least depth from `depth` on at which keys differ or one ends. A pass for each byte would miss the CPU's cache. */
-  #firstDifference(order: Uint32Array, start: number, end: number, depth: number): number {
-    const offsets = this.#offsets;
-    const first = order[start] as number;
-    const bytes = this.#buffers[first] as Buffer;
-    const from = (offsets[3 * first] as number) + depth - 1;
-    let common = (offsets[3 * first + 1] as number) - from;
-    for (let place = start + 1; place < end && common > 0; place++) {
-      const at = order[place] as number;
-      const other = this.#buffers[at] as Buffer;
-      const otherFrom = (offsets[3 * at] as number) + depth - 1;
-      const length = Math.min(common, (offsets[3 * at + 1] as number) - otherFrom);
-      for (common = 0; common < length && bytes[from + common] === other[otherFrom + common]; )
-        common++;
-    }
-    return depth + common;
   }
 
   /** The table at depth 0, then the bytes of the key. */
