@@ -106,6 +106,7 @@ export async function followTutorial(programs: string): Promise<void> {
   for (let row = 1; row < leader; row++) first.press("Down");
   await first.shows(`> n${leader} `);
   await killOrStart(/Kill n\d\?/);
+  await first.shows(new RegExp(`^ [ >] n(?!${leader})\\d +leader`, "m"));
   current = first;
   await follow(section("Kill the leader"));
   await killOrStart(/Start n\d\?/);
