@@ -122,7 +122,7 @@ const requiredHttp: Plugin = {
   },
 };
 
-/** Loading these parts of Node takes a quarter of the time of `ctl get`, which uses none of them. */
+/** Loading these parts of Node would delay `ctl get`, which uses none of them without TLS. */
 const lazyBuiltins: Plugin = {
   name: "lazy builtins",
   setup: (hooks) => {
