@@ -51,10 +51,21 @@ export function setAddresses(folder: string, { repository, image }: Addresses): 
   }
 }
 
-/** Writes a directory to a `.tar.gz` file whose entries belong to root. npm and Helm use this format too. */
+/**
+ * Writes a directory to a `.tar.gz` file. npm and Helm use this format too. Whatever the build's user and
+ * umask, the entries belong to root, and other users can read but not change them.
+ */
 export function compress(folder: string, file: string): void {
-  const owner = ["--owner=0", "--group=0", "--numeric-owner", "--sort=name"];
-  execFileSync("tar", [...owner, "-czf", file, "-C", dirname(folder), basename(folder)]);
+  const access = ["--owner=0", "--group=0", "--numeric-owner", "--mode=u=rwX,go=rX"];
+  execFileSync("tar", [
+    ...access,
+    "--sort=name",
+    "-czf",
+    file,
+    "-C",
+    dirname(folder),
+    basename(folder),
+  ]);
 }
 
 export function packChart(folder: string, file: string): void {

@@ -2,12 +2,12 @@
 //
 // The text that a release changes. `.ci/release` builds whole releases.
 
-import { spawnSync } from "node:child_process";
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { execFileSync, spawnSync } from "node:child_process";
+import { chmodSync, cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { parse } from "yaml";
-import { setAddresses } from "../../../scripts/release/package.ts";
+import { compress, setAddresses } from "../../../scripts/release/package.ts";
 import { setVersion, VERSIONED_FILES } from "../../../scripts/release/version.ts";
 import { ETCDX_VERSION } from "../../../src/api/versions.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -60,6 +60,20 @@ test("the published files get the addresses of the repository and the image", ()
     prometheusRule: { runbookPrefix: files },
   });
   expect(read(folder, "deploy/kubernetes.yaml")).not.toMatch(/image: etcdx/);
+});
+
+test.each(["077", "000"])("an archive's modes do not depend on the umask %s", (umask) => {
+  const allowed = 0o777 & ~Number.parseInt(umask, 8);
+  const folder = tempDir();
+  for (const [name, mode] of Object.entries({ program: 0o777, text: 0o666 })) {
+    writeFileSync(join(folder, name), "");
+    chmodSync(join(folder, name), mode & allowed);
+  }
+  chmodSync(folder, allowed);
+  const file = join(tempDir(), "archive.tgz");
+  compress(folder, file);
+  const modes = execFileSync("tar", ["-tvzf", file], { encoding: "utf8" }).match(/^\S+/gm);
+  expect(modes).toEqual(["drwxr-xr-x", "-rwxr-xr-x", "-rw-r--r--"]);
 });
 
 test.each([
