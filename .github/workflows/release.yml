@@ -33,6 +33,9 @@ jobs:
       - run: npm run release -- "$VERSION" --repository="$RELEASE_REPOSITORY" --image="$RELEASE_IMAGE"
       - name: Check that the tagged commit has the tag's version
         run: git diff --exit-code
+      - name: Check that the tagged commit has release notes
+        run: |
+          grep --line-regexp --fixed-strings "## $VERSION" CHANGELOG.md
       - name: Check that both images were built
         run: ls "release/$VERSION/etcdx-$VERSION"-image-{amd64,arm64}.tar
       - run: FORBID_SKIPS=1 npm run test:release

@@ -77,6 +77,25 @@ test.each(["077", "000"])("an archive's modes do not depend on the umask %s", (u
 });
 
 test.each([
+  ["is ready", "71.82.93", "## 71.82.93", 0],
+  ["has another version", "71.82.92", "## 71.82.93", 1],
+  ["has no release notes", "71.82.93", "## 71.82.92", 1],
+])("the workflow checks a tagged commit that %s", (_, version, heading, status) => {
+  const cwd = copyOfCheckout();
+  writeFileSync(join(cwd, "CHANGELOG.md"), `# Changes\n\n${heading}\n`);
+  setVersion(cwd, version);
+  execFileSync("sh", ["-c", "git init --quiet && git add ."], { cwd });
+  setVersion(cwd, "71.82.93");
+  const steps: { name?: string; run?: string }[] = parse(
+    read(root, ".github/workflows/release.yml"),
+  ).jobs.build.steps;
+  const checks = steps.filter(({ name }) => name?.startsWith("Check that the tagged commit"));
+  const script = checks.map(({ run }) => run).join("\n");
+  const env = { PATH: process.env["PATH"], VERSION: "71.82.93" };
+  expect(spawnSync("bash", ["-ec", script], { cwd, env }).status).toBe(status);
+});
+
+test.each([
   [[], "give one version"],
   [["x", "--arch=riscv"], "choose from amd64, arm64"],
   [["x", "--repository=git@example.com:a/b"], "address of a web page"],
