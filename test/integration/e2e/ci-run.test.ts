@@ -104,3 +104,10 @@ test("every test file that .ci/steps names exists", () => {
   expect(paths).toContain("test/interop/takeover.test.ts");
   expect(paths.filter((path) => !existsSync(join(root, path)))).toEqual([]);
 });
+
+test("--all forbids skips in the unit and simulation tests that need another program", () => {
+  const script = `stage() { :; }; lane() { :; }; step() { :; }; source .ci/steps
+    vitest() { echo "FORBID_SKIPS=$FORBID_SKIPS $*"; }; all_cases`;
+  const { stdout } = spawnSync("bash", ["-c", script], { cwd: root, encoding: "utf8" });
+  expect(stdout).toMatch(/^FORBID_SKIPS=1 .* test\/sim\/datadriven\/raft\/raft\.test\.ts\b/);
+});
