@@ -104,11 +104,16 @@ test("a person at a terminal gets the address and a command, and warnings about 
   expect(await runAt("etcdx", ["--log-level=info"])).toMatch(/^\{.*"msg":"nobody has asked"/s);
 });
 
-test("on a terminal, a port in use is one line", async () => {
+test.each([
+  [
+    "creating peer listener failed",
+    "cannot listen on http://localhost:2380: address already in use",
+  ],
+  ["bootstrap failed", "data directory default.etcd/member is in use by process 7"],
+])("on a terminal, the error of %j is printed once", async (message, error) => {
   const { io, written } = capture({}, "etcdx");
-  const error = "cannot listen on http://localhost:2380: address already in use";
   const start: StartServer = async (_, logger) => {
-    logger.log("error", "a.ts", "creating peer listener failed", { error });
+    logger.log("error", "a.ts", message, { error });
     throw new Error(error);
   };
   const onTerminal = { ...io, stderr: { ...io.stderr, isTTY: true } };

@@ -19,8 +19,8 @@ const PRODUCTION_WARNINGS = [
   "'data-dir' was empty",
   "simple token is not cryptographically signed",
 ];
-/** The line for a peer port that cannot be opened. The start then fails, and prints the same error. */
-const REPEATED_ERROR = "creating peer listener failed";
+/** The lines for a peer port or data that cannot be opened. The start then fails, and prints the same error. */
+const REPEATED_ERRORS = ["creating peer listener failed", "bootstrap failed"];
 
 function isLocal(config: ServerConfig): boolean {
   const { listenClientUrls, listenClientHttpUrls, listenPeerUrls } = config;
@@ -31,7 +31,7 @@ function isLocal(config: ServerConfig): boolean {
 /** Whether a line of the log is shown. */
 export function isShown(config: ServerConfig, message: string): boolean {
   if (config.logging.format !== "short") return true;
-  if (message === REPEATED_ERROR) return false;
+  if (REPEATED_ERRORS.includes(message)) return false;
   return !PRODUCTION_WARNINGS.some((start) => message.startsWith(start)) || !isLocal(config);
 }
 
