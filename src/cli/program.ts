@@ -122,7 +122,7 @@ function unknownCommand(
 ): number {
   const path = [program.name, ...group].join(" ");
   const text = unknownCommandText(path, word, suggestions(program, group, word));
-  const again = program.repeatsErrors === true ? text : "";
+  const again = program.repeatsErrors === true && !isPersonHelped(program, terminal) ? text : "";
   terminal.error(`${text}Run '${path} --help' for usage.\n${again}`);
   return ExitCode.error;
 }

@@ -42,6 +42,16 @@ test("a mistyped flag brings the nearest one, and no page of usage", async () =>
   expect((await runCtl(["get", "--prefx", "a"])).stderr).toMatch(/^Error: .*\nUsage:\n/);
 });
 
+test("util reports an unknown command once on a terminal, and twice under etcdutl's name", async () => {
+  const errorsOf = async (program: typeof utilProgram): Promise<unknown> => {
+    const terminal = new PersonsTerminal();
+    await runProgram(program, ["backup"], { environment: {}, terminal });
+    return terminal.stderr.match(/unknown command/g);
+  };
+  expect(await errorsOf(ownProgram(utilProgram, "etcdx util"))).toHaveLength(1);
+  expect(await errorsOf(inCompatMode(utilProgram))).toHaveLength(2);
+});
+
 test("a flag wins over its variable, and a variable without effect is told in a sentence", async () => {
   const words = ["get", "k", "--endpoints", server.endpoint];
   server.answer(KVService.range, {});
