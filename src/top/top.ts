@@ -15,7 +15,7 @@ import type { Hint, Screen } from "./screen.ts";
 import { COPIED_BYTES_MAX, clipboardSequence } from "./terminal/clipboard.ts";
 import type { Key } from "./terminal/keys.ts";
 import type { MouseEvent } from "./terminal/mouse.ts";
-import { escapeForTerminal } from "./text.ts";
+import { escapeForTerminal, widthOf } from "./text.ts";
 
 const TEXT_LENGTH_MAX = 100_000;
 /** Minimum interval between two redraws because of new data. */
@@ -42,6 +42,8 @@ export interface TopOptions {
 
 /** Two rows that stay on every screen: a text, and a key that works everywhere. */
 export interface Banner {
+  /** Precedes the text if both fit. */
+  readonly label: string;
   readonly text: string;
   readonly command: () => Command;
 }
@@ -137,12 +139,14 @@ export class Top {
   }
 
   /** Empty where the screens would get fewer rows than they need. */
-  #bannerRows({ rows }: Size): Row[] {
+  #bannerRows({ columns, rows }: Size): Row[] {
     const { banner } = this.#options;
     if (banner === undefined || rows < SIZE_MIN.rows + BANNER_ROWS) return [];
     const [key, effect] = banner.command();
+    const text = ` ${escapeForTerminal(banner.text)}`;
+    const labelled = ` ${banner.label} ${text}`;
     return [
-      row(` ${escapeForTerminal(banner.text)}`, { color: "cyan" }),
+      row(widthOf(labelled) <= columns ? labelled : text, { color: "cyan" }),
       hintSpans([[key, effect]], KEYS_GAP),
     ];
   }

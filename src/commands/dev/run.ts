@@ -112,7 +112,8 @@ async function runCluster(
 
 function bannerOf(connect: string, sample: SampleLoad): Banner {
   return {
-    text: `To use this cluster in another shell:  ${connect}`,
+    label: "To use this cluster in another shell:",
+    text: connect,
     command: () =>
       sample.isRunning
         ? ["L", `stop the sample load on ${SAMPLE_PREFIX}`, () => sample.stop()]

@@ -36,6 +36,20 @@ test("every command is found by what it does, and runs", async () => {
   await screen.ended();
 });
 
+test("a banner omits its label if the text would not fit beside it", () => {
+  const text = ". /home/alice/projects/etcdx-tutorial/try/env";
+  const label = "To use this cluster in another shell:";
+  const top = new Top({
+    state: wellCluster(),
+    round: () => Promise.resolve(),
+    screens: (changed) => furtherScreens(new FakeCluster({}).access(changed)),
+    banner: { label, text, command: () => ["L", "load", () => {}] },
+  });
+  const shown = (columns: number): string => JSON.stringify(top.rows({ columns, rows: 24 }));
+  expect(shown(100)).toContain(`${label}  ${text}`);
+  expect(shown(80)).toContain(`" ${text}`);
+});
+
 test("a command that changes the cluster is offered where that is allowed, and asks", async () => {
   const { cluster, screen, seen } = start(true);
   screen.type("2");
