@@ -3,7 +3,7 @@
 import { closeNames, helpFlag } from "../command-tree.ts";
 import type { ManifestFlag } from "../help/manifest.ts";
 import { boolFlag, type Flags, textFlag } from "./flag.ts";
-import { type ParsedWords, parseFlags } from "./flag-parser.ts";
+import { type FlagParse, type ParsedWords, parseFlags } from "./flag-parser.ts";
 
 /** For the error of an unknown flag, a line with the flags that have similar names; otherwise empty. */
 export function flagHint(flags: Flags, error: string): string {
@@ -28,7 +28,16 @@ export function parseDescribedFlags(
     return [name, type === "boolean" ? boolFlag(summary) : textFlag(summary, { value })];
   });
   const flags: Flags = { ...Object.fromEntries(entries), help: helpFlag(command) };
-  const parsed = parseFlags(words, flags);
+  // With an empty shell variable as its value, an option would otherwise consume the next flag.
+  const bare = described.find(
+    ({ name, type }) =>
+      type !== "boolean" &&
+      words.some((word, index) => word === `--${name}` && words[index + 1]?.startsWith("--")),
+  );
+  const parsed: FlagParse =
+    bare === undefined
+      ? parseFlags(words, flags)
+      : { ok: false, error: `flag needs an argument: --${bare.name}` };
   if (parsed.ok) return parsed.words;
   throw new Error(
     `${parsed.error}\n${flagHint(flags, parsed.error)}Run '${command} --help' for usage.`,

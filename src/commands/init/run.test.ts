@@ -87,6 +87,7 @@ test.each([
   ["n1=a --environment-file=/nonexistent", "/nonexistent"],
   [`n1=a --environment-file=${import.meta.filename}`, "line 1 of --environment-file is not NAME="],
   ["n1=a --dri x", "unknown flag: --dri\nDid you mean --dir?"],
+  ["n1=a --audit-log-read-prefixes --days=3", "flag needs an argument: --audit-log-read-prefixes"],
   ["n1=a --new-keys", "has no flag --new-keys"],
   ["add-membr n1=a", "did you mean add-member?"],
   ["renew", "cluster.json does not exist"],
