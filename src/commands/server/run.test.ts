@@ -95,7 +95,7 @@ test("a person at a terminal gets the address and a command, and warnings about 
     expect.stringMatching(/^ready in \d+\.\d s on http:\/\/localhost:2379$/),
     "",
     "In another terminal, try:",
-    "  etcdx ctl --endpoints=localhost:2379 put greeting hello",
+    "  etcdx ctl --endpoints=http://localhost:2379 put greeting hello",
   ]);
   const exposed = await runAt("etcdx", ["--listen-peer-urls=http://10.0.0.1:2380"]);
   expect(exposed).toMatch(/single port.*default name.*simple token/s);

@@ -58,7 +58,9 @@ export function readyText(config: ServerConfig): string {
   ];
   const plain = config.listenClientUrls.find(({ scheme, port }) => scheme === "http" && port !== 0);
   if (plain !== undefined && isLocal(config)) {
-    const command = `${shellWord(programPath())} ctl --endpoints=${shellWord(plain.host)} put greeting hello`;
+    // Without the scheme, a shell that has the variables of `etcdx dev` would use TLS.
+    const endpoint = shellWord(`http://${plain.host}`);
+    const command = `${shellWord(programPath())} ctl --endpoints=${endpoint} put greeting hello`;
     lines.push("", "In another terminal, try:", `  ${command}`);
   }
   return lines.map((line) => `${escapeForTerminal(line)}\n`).join("");
