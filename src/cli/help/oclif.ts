@@ -11,10 +11,16 @@ import { manualPath, packageRoot } from "./package-root.ts";
 /** The width of help that does not go to a terminal. */
 const COLUMNS_DEFAULT = 100;
 
+function loadConfig(): Promise<Config> {
+  // Without SHELL, oclif looks the user up. That fails in a container whose user ID has no account.
+  process.env["SHELL"] ??= "sh";
+  return Config.load(packageRoot());
+}
+
 /** Passes a command line to oclif: for `--version`, and its spelling `ctl:get`. */
 export async function runOclif(words: readonly string[]): Promise<number> {
   try {
-    const config = await Config.load(packageRoot());
+    const config = await loadConfig();
     if (words[0] === "--version")
       process.stdout.write(`${config.userAgent} commit/${ETCDX_COMMIT}\n`);
     else await run([...words], config);
@@ -30,7 +36,7 @@ export async function runOclif(words: readonly string[]): Promise<number> {
 export async function oclifHelp(words: readonly string[]): Promise<string> {
   const { isTTY, columns } = process.stdout;
   const maxWidth = isTTY && columns > 0 ? Math.max(columns, 40) : COLUMNS_DEFAULT;
-  const help = new GroupedHelp(await Config.load(packageRoot()), { maxWidth, stripAnsi: !isTTY });
+  const help = new GroupedHelp(await loadConfig(), { maxWidth, stripAnsi: !isTTY });
   return help.text(words.join(":"));
 }
 

@@ -239,6 +239,14 @@ test("--version names the release and the commit", async () => {
   );
 });
 
+test.each(["--version", "--help"])("%s works for a user ID without an account", (flag) => {
+  const preload = join(tempDir(), "no-account.cjs");
+  writeFileSync(preload, `require("node:os").userInfo = () => { throw new Error("ENOENT"); };`);
+  const words = ["--require", preload, join(bin, "etcdx"), flag];
+  const outcome = spawnSync(process.execPath, words, { env: { HOME: "/" }, encoding: "utf8" });
+  expect(outcome).toMatchObject({ status: 0, stdout: expect.stringContaining("etcdx/") });
+});
+
 test("the manifest and the command reference describe the commands that there are", () => {
   const { version } = JSON.parse(readFileSync(join(root, "package.json"), "utf8"));
   for (const [path, text] of Object.entries(commandFiles(version))) {
