@@ -54,3 +54,7 @@ test("the speed of clusters that start with three members is shown separately", 
   expect(lines).toContain("100 simulated seconds per second of one core");
   expect(lines).toContain("200 of them where a run begins with three members");
 });
+
+test("a batch without runs fails", () => {
+  expect(tallyOf(0).isPassed).toBe(false);
+});

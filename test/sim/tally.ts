@@ -72,7 +72,7 @@ export class Tally {
   }
 
   get isPassed(): boolean {
-    return this.failed.length === 0 && !this.missesEvents && !this.isTooUndecided;
+    return this.seeds > 0 && this.failed.length === 0 && !this.missesEvents && !this.isTooUndecided;
   }
 
   /** The results of the batch, one per line. */

@@ -8,6 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../../support/harness/cluster.ts";
 import { etcdxCommand } from "../../../support/harness/server-command.ts";
+import { reportSkipped } from "../../../support/harness/skipped.ts";
 import { editedKey, foundKeys, manyKeys, oddNames } from "./key-steps.ts";
 import { ended, kill, type Step, start } from "./session.ts";
 
@@ -121,7 +122,7 @@ function olderNodes(): string[] {
     const version = execFileSync(node, ["--version"], { encoding: "utf8" });
     return Number.parseInt(version.slice(1), 10) < NODE_MAJOR_MIN;
   });
-  if (old.length === 0) console.log("  left out: started by an old Node, which is not installed");
+  if (old.length === 0) reportSkipped("the start by an old Node, which is not installed");
   return old.slice(0, 1);
 }
 
