@@ -56,7 +56,8 @@ export default defineConfig({
         include: ["src/**/*.test.ts", testsIn("support")],
         exclude: WITH_PROCESSES,
       }),
-      project("sim", { include: [testsIn("sim")] }),
+      // With all cases, one model takes minutes of CPU time.
+      project("sim", { include: [testsIn("sim")], ...(isThorough && { testTimeout: 600_000 }) }),
       project("integration", {
         include: [testsIn("integration"), ...WITH_PROCESSES],
         exclude: isQuick ? [testsIn(SLOW_INTEGRATION)] : [],

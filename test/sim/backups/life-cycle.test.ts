@@ -6,7 +6,7 @@ import type { Defect } from "./member.ts";
 import { World } from "./world.ts";
 
 const SEEDS = Number(process.env["BACKUP_SEEDS"] ?? (isThorough ? 130 : 10));
-const TIMEOUT = { timeout: 120_000 + 1000 * SEEDS };
+const TIMEOUT = { timeout: 120_000 + 4000 * SEEDS };
 
 test(
   "the invariants of backups hold through clones, clock steps and changed settings",
