@@ -30,6 +30,8 @@ function openTable(): FailpointTable | undefined {
     if (created.has(name) && !created.set(name, terms)) end(`bad failpoint: ${name}=${terms}`);
   }
   if (address !== "") serve(created, address, settings);
+  // A child process, such as the one for backups, would fail to listen on the same address.
+  delete process.env["GOFAIL_HTTP"];
   return created;
 }
 
