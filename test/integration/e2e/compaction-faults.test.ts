@@ -4,7 +4,7 @@
 // has every acknowledged write, finishes the compaction unasked, and equals a member without faults.
 
 import { execFileSync } from "node:child_process";
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
@@ -29,7 +29,7 @@ import { clientOf, freshDataDir, ownServer, startIn } from "./members.ts";
 
 const root = join(import.meta.dirname, "../../..");
 const TARGET = LOADED - 2;
-/** The shipped interval. A backup that is deleted for lack of space would end a full disk. */
+/** The shipped interval. */
 const FLAGS = ["--backup-interval=1h"];
 /** A compaction stops after its first slice. */
 const PAUSED = "--compaction-sleep-interval=1h";
@@ -171,12 +171,12 @@ test("a half-done compaction that a restart has merged with the next survives a 
 const mayMount = process.getuid?.() === 0 && existsSync("/dev/loop-control");
 const testOnSmallDisk = test.runIf(orLeftOut(mayMount, "a full disk needs root and loop devices"));
 
-/** The WAL is on another disk, so that it is the store's write that fails. */
+/** The WAL and the backups are on another disk, so that it is the store's write that fails. */
 async function smallDisk() {
   const folder = tempDir();
   const disk = await SmallDisk.mount(join(folder, "disk"));
   onTestFinished(() => disk.unmount());
-  const args = [...FLAGS, `--wal-dir=${join(folder, "wal")}`];
+  const args = [...FLAGS, `--wal-dir=${folder}/wal`, `--backup-dir=${folder}/backups`];
   return { disk, dataDir: join(disk.path, "data"), args };
 }
 
@@ -191,6 +191,10 @@ testOnSmallDisk("a compaction that fills the disk is finished when there is spac
   // A compaction at the first revision flushes the index; the defragmentation leaves no free pages.
   await client.unary(KVService.compact, { revision: 1, physical: true });
   await client.unary(MaintenanceService.defragment, {});
+  // The space of the old store is free only when it is closed, and the journal is committed.
+  const mappings = () => readFileSync(`/proc/${server.pid}/maps`, "utf8");
+  await expect.poll(mappings).not.toContain(".mdb (deleted)");
+  execFileSync("sync", ["--file-system", disk.path]);
   await disk.fill(ROOM_BYTES);
   await requestCompaction(client, TARGET);
   await expectStopForSpace(server);
