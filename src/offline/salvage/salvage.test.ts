@@ -26,10 +26,11 @@ const STEPS = 300;
 const NONE = new Uint8Array(0);
 const ALL: Uint8Array = Uint8Array.of(0);
 const VALUE_BYTES = [10, 100, 300, 300, 1500, 5000];
+const ROOT = { username: "root", authRevision: 1 };
 
 function entryOf(index: number, txn: Parameters<typeof TxnRequest.encode>[0]): Entry {
   const writer = new WireWriter();
-  writeRequest(writer, "txn", TxnRequest.encode(txn), { low: index, high: 0 });
+  writeRequest(writer, "txn", TxnRequest.encode(txn), { low: index, high: 0 }, ROOT);
   return { type: EntryType.normal, term: 2, index, data: writer.copy() };
 }
 
@@ -44,7 +45,7 @@ function pairsOf(store: MvccStore, from = ALL, to = ALL) {
 }
 
 /** A store with a compaction, and its WAL. After a crash, its index lacks the last third of the rows. */
-async function member(hasCrashed: boolean, hasAuth = true) {
+async function member(hasCrashed: boolean) {
   const random = new SeededRandom(1);
   const folder = tempDir();
   const [live, directory] = [join(folder, "live"), join(folder, "store")];
@@ -53,8 +54,8 @@ async function member(hasCrashed: boolean, hasAuth = true) {
   const wal = Wal.create(disk, join(folder, "wal"), Uint8Array.of(8, 1));
   const entries: Entry[] = [];
   const written = new Set<string>();
-  if (hasAuth) backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
-  backend.put("authUsers", Buffer.from("root"), Buffer.from("\n\x04root"));
+  backend.put("auth", AUTH_KEYS.enabled, Uint8Array.of(1));
+  backend.put("authUsers", Buffer.from("root"), Buffer.from("\n\x04root\x1a\x04root"));
   for (let step = 1; step <= STEPS; step++) {
     const key = Buffer.from(`key${random.intBelow(90)}`);
     const value = Buffer.alloc(random.pick(VALUE_BYTES), `${step},`);
@@ -86,7 +87,7 @@ async function member(hasCrashed: boolean, hasAuth = true) {
   const used = withFile(path, (file) => readStore(file).usedPages());
   const pages = [...used.keys()].filter((page) => used[page] === 1);
   const { runs } = readRuns(disk, join(folder, "wal"));
-  return { folder, path, intact: readFileSync(path), pages, pairs, written, runs, hasAuth };
+  return { folder, path, intact: readFileSync(path), pages, pairs, written, runs };
 }
 
 type Member = Awaited<ReturnType<typeof member>>;
@@ -134,7 +135,7 @@ async function salvage(of: Member, bytes: Buffer, stores: string[] = []) {
   const report = lossLines(losses).join("\n");
   const invented = [...found.values()].filter(({ text }) => !of.written.has(text));
   expect([unreported, invented], report).toEqual([[], []]);
-  if (of.hasAuth && isAuthEnabled !== 1) {
+  if (isAuthEnabled !== 1) {
     expect(bytes.includes("authEnabled")).toBe(false);
     expect(report).toContain("authentication is disabled");
   }
@@ -214,8 +215,7 @@ describe.each([false, true])("after a crash: %s", (hasCrashed) => {
 });
 
 test("if the last state has lost its position or its tables, the WAL continues the state before", async () => {
-  // The entries have no user.
-  const of = await member(true, false);
+  const of = await member(true);
   const roots = of.pages.filter((page) => isRoot(of, page));
   expect(roots).toHaveLength(2);
   for (const page of roots) {
