@@ -125,7 +125,8 @@ describe("a second takeover", () => {
     directory.save();
     await directory.run(etcdx, ["trial"]);
     directory.copyBack();
-    const acknowledged = await directory.run(etcd, ["after1", "after2"]);
+    // The WAL must reach the store's position, which depends on the entries of each start.
+    const acknowledged = await directory.run(etcd, many("after"));
     const before = directory.files();
     await expect(directory.run(etcdx)).rejects.toThrow(
       /hold different data .* Nothing was changed/,

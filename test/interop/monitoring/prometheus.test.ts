@@ -25,6 +25,7 @@ const OF_FAULT = [
   "etcd_debugging_server_alarms",
   "etcdx_corruption_detected_seconds",
   "etcdx_member_silent_seconds",
+  "etcdx_quota_exceeded_requests_total",
 ];
 
 type Query = (expr: string) => Promise<{ readonly metric: Readonly<Record<string, string>> }[]>;
@@ -83,6 +84,7 @@ test.runIf(orLeftOut(hasPrometheus(), "prometheus is missing"))(
       `--listen-metrics-urls=http://${targets[at]}`,
       `--backup-dir=${join(dir, `backups-${at}`)}`,
       "--backup-interval=5s",
+      "--prefix-quotas=prefix=a bytes=100MiB",
       `--audit-log=${join(dir, `audit-${at}.log`)}`,
     ];
     const query = await startPrometheus(dir, targets);
