@@ -7,7 +7,7 @@ import { execFile } from "node:child_process";
 import { copyFileSync, mkdirSync, readdirSync, symlinkSync } from "node:fs";
 import { delimiter, dirname, join } from "node:path";
 import { promisify } from "node:util";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { freePort } from "../../support/harness/free-port.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -15,7 +15,9 @@ import { isThorough } from "../../support/harness/thorough.ts";
 
 const HERE = import.meta.dirname;
 const ROOT = process.env["RELEASE"] ?? join(HERE, "../../..");
-const TIMEOUT_MS = 110_000;
+/** A script starts over a hundred processes, one after another. */
+const TIMEOUT_MS = 400_000;
+vi.setConfig({ testTimeout: TIMEOUT_MS + 10_000 });
 
 function filesOf(extension: string): string[] {
   const all = readdirSync(HERE, { recursive: true, encoding: "utf8" });
