@@ -13,6 +13,7 @@ const FAILURES: readonly BucketFault[] = ["throttle", "deny", "lose response"];
 const CATCH_UP_MS_MAX = 90_000;
 const OTHER_WRITES_MAX = 200;
 const POLL_MS = 100;
+const CACHE_MS = 10_000;
 
 /** The bucket to which all members upload. */
 export class Bucket {
@@ -28,7 +29,7 @@ export class Bucket {
 
   /** Processes that are started from now on use it. */
   static async open(directory: string): Promise<Bucket> {
-    const server = await S3Server.start(join(directory, "s3"));
+    const server = await S3Server.start(join(directory, "s3"), "bucket", CACHE_MS);
     Object.assign(process.env, server.environment);
     return new Bucket(server, directory);
   }

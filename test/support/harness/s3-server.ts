@@ -63,13 +63,16 @@ export class S3Server implements AsyncDisposable {
     this.#proxy = createServer((from, to) => this.#serve(from, to, port));
   }
 
-  static async start(directory: string, bucket = "bucket"): Promise<S3Server> {
+  /**
+   * With `cacheMs`, the server notices files that a test places directly only after that time. Without it, each
+   * request reads its directory many times, and a hundred objects are enough to slow it down to seconds.
+   */
+  static async start(directory: string, bucket = "bucket", cacheMs = 0): Promise<S3Server> {
     const program = findRclone();
     if (program === undefined) throw new Error(NO_RCLONE);
     mkdirSync(join(directory, bucket), { recursive: true });
     const flags = [`--auth-key=${ACCESS_KEY},${SECRET_KEY}`, "--addr=127.0.0.1:0", "--config="];
-    // Tests also place files directly.
-    const words = ["serve", "s3", ...flags, "--dir-cache-time=0s", directory];
+    const words = ["serve", "s3", ...flags, `--dir-cache-time=${cacheMs}ms`, directory];
     const child = spawn(program, words, { stdio: ["ignore", "ignore", "pipe"] });
     const port = await new Promise<number>((resolve, reject) => {
       child.once("exit", () => reject(new Error("rclone has exited")));
