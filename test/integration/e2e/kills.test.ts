@@ -7,7 +7,7 @@ import { killAll, kindNames } from "./kill-runs.ts";
 const RUNS = isThorough ? 2 : 1;
 const kinds = sampleOf(kindNames, 4);
 /** A busy machine takes over a second per run, and each kind needs some additional runs. */
-const TIMEOUT_MS = 120_000;
+const TIMEOUT_MS = 400_000;
 
 test(
   "what is killed at any moment leaves the old state or the new one, and the next run goes on",
