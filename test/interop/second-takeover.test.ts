@@ -123,10 +123,11 @@ describe("a second takeover", () => {
     const directory = new Directory();
     await directory.run(etcd, many("before"), SNAPSHOTS);
     directory.save();
-    await directory.run(etcdx, ["trial"]);
+    // A repeated election would give one history another term, which tells them apart.
+    const oneElection = ["--election-timeout=10000"];
+    await directory.run(etcdx, ["trial"], oneElection);
     directory.copyBack();
-    // The WAL must reach the store's position, which depends on the entries of each start.
-    const acknowledged = await directory.run(etcd, many("after"));
+    const acknowledged = await directory.run(etcd, many("after"), oneElection);
     const before = directory.files();
     await expect(directory.run(etcdx)).rejects.toThrow(
       /hold different data .* Nothing was changed/,

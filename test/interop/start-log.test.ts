@@ -37,7 +37,8 @@ const GENUINE_ALONE = [
   /^added remote peer|^starting initial election tick|^prober detected|^peer became inactive/,
 ];
 /** etcd logs these only when a step is slow, or when a peer happens to be faster. */
-const TIMING = /took too long|^slow |^trace\[|^ignored out-of-date|^peer became active/;
+const TIMING =
+  /took too long|^slow |^trace\[|^ignored out-of-date|^peer became active|^Failed to detect schema version|^failed to update storage version/;
 
 interface Line {
   readonly level: string;
