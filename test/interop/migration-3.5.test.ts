@@ -6,7 +6,7 @@ import { spawnSync } from "node:child_process";
 import { expect, test } from "vitest";
 import { removedFlags } from "../../src/server/config/removed-flags.ts";
 import { configOf } from "../integration/docs/example-cluster.ts";
-import { Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
+import { LONG_TIMEOUTS, Runbook, SCRIPT_MS_MAX } from "../integration/docs/runbook.ts";
 import { olderCommands } from "../support/harness/server-command.ts";
 
 const options = { timeout: SCRIPT_MS_MAX + 10_000 };
@@ -46,6 +46,7 @@ async function etcdCluster(): Promise<Runbook> {
   }
   book.add(`${CHECKS}
     export ETCDCTL_ENDPOINTS=https://10.0.0.1:2379 VERSION=3.5
+    ${LONG_TIMEOUTS}
     export ETCDCTL_CACERT=ca.pem ETCDCTL_CERT=root.pem ETCDCTL_KEY=root.key
     for i in 1 2 3; do until version $i | grep '"etcdcluster":"3.5'; do sleep 0.2; done; done
     until etcdx ctl endpoint health --cluster; do sleep 1; done
