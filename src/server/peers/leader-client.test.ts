@@ -50,6 +50,21 @@ test("a renewal whose batch is overdue is also sent with etcd's request", async 
   expect(await follower(() => url)(2n)).toEqual(answers(22));
 });
 
+test.each([
+  ["timed out", rpcErrors.timeout],
+  [undefined, rpcErrors.noLeader],
+] as const)("without a leader, the batch's result %j decides the error", async (result, error) => {
+  const client = new LeaderClient({
+    client: new PeerClient(),
+    leaderUrls: () => [],
+    whenLed: async () => {},
+    timeoutMs: 0,
+    leaderSignal: () => new AbortController().signal,
+    batches: { renew: async () => result },
+  });
+  expect(await client.renew(4n)).toEqual({ kind: "refused", error });
+});
+
 test("a renewal that waits at a silent leader goes to its successor", async () => {
   const next = await startLeader((id, waiter) => waiter.renewed(Number(id)));
   let leadership = new AbortController();

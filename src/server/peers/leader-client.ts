@@ -10,7 +10,7 @@ import { type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { LeaderLeases, LeaseAnswer, MembersOutcome } from "../grpc/index.ts";
 import type { PeerAnswer, PeerClient, PeerRequest } from "./peer-request.ts";
 import { PROMOTE_PATH, promotionOutcome } from "./promotion.ts";
-import { RETRY_MS, type RenewalBatches } from "./renewal-batches.ts";
+import { type BatchedRenewal, RETRY_MS, type RenewalBatches } from "./renewal-batches.ts";
 
 export const LEASES_PATH = "/leases";
 export const LEASES_INTERNAL_PATH = "/leases/internal";
@@ -55,8 +55,11 @@ export class LeaderClient implements LeaderLeases {
         if (!isSent) this.#renewOne(ID, deadlineMs).then(resolve, reject);
         isSent = true;
       };
-      const batched = (ttl: number | undefined): void =>
-        ttl === undefined ? renewOne() : resolve({ kind: "answer", answer: ttl });
+      const batched = (outcome: BatchedRenewal): void => {
+        if (outcome === undefined) renewOne();
+        else if (outcome === "timed out") resolve({ kind: "refused", error: rpcErrors.timeout });
+        else resolve({ kind: "answer", answer: outcome });
+      };
       this.#options.batches.renew(ID, renewOne).then(batched, reject);
     });
   }

@@ -9,6 +9,7 @@ import { FrameError } from "./frames.ts";
 import {
   BATCH_RENEWALS_MAX,
   BATCHES_MAX,
+  type BatchedRenewal,
   type BatchSending,
   RESEND_MS,
   RETRY_MS,
@@ -28,7 +29,7 @@ class Members {
   readonly timers = new ManualTimers();
   readonly messages: { from: bigint; to: bigint; bytes: Uint8Array }[] = [];
   /** For each renewal, in the order of the calls. */
-  readonly results: (number | undefined | typeof PENDING)[] = [];
+  readonly results: (BatchedRenewal | typeof PENDING)[] = [];
   readonly overdue = new Set<bigint>();
   leader = 2n;
   sending: BatchSending = "sent";
@@ -175,6 +176,22 @@ test("a batch that was sent twice without a response is overdue", async () => {
   expect(members.results).toEqual([4, 5]);
 });
 
+test.each([
+  ["sent", "timed out"],
+  ["unreachable", undefined],
+] as const)(
+  "if the leader is lost after the attempt %j, the result is %j",
+  async (first, result) => {
+    const members = new Members();
+    members.sending = first;
+    await members.renew(4n);
+    members.leader = 0n;
+    members.sending = "unreachable";
+    await members.advance(TIMEOUT_MS + RETRY_MS);
+    expect([members.results, members.overdue.size]).toEqual([[result], 0]);
+  },
+);
+
 test("a response counts even if the batch was sent again meanwhile", async () => {
   const members = new Members();
   await members.renew(4n);
@@ -197,7 +214,7 @@ test("behind a silent leader, batches are limited and each renewal has its own t
   expect(new Set(members.messages.map(({ bytes }) => bytes.join())).size).toBe(BATCHES_MAX);
   await members.advance(TIMEOUT_MS - (count + 1) * 2 * RETRY_MS);
   for (let expired = 0; expired <= count; expired++) {
-    expect(members.results.filter((result) => result === undefined)).toHaveLength(expired);
+    expect(members.results.filter((result) => result !== PENDING)).toHaveLength(expired);
     await members.advance(2 * RETRY_MS);
   }
   expect(members.timers.pending).toBe(0);

@@ -40,6 +40,12 @@ const UNDECIDED = -1n;
 /** "unsupported" if the member is reachable, but has opened no stream that accepts batches. */
 export type BatchSending = "sent" | "unreachable" | "unsupported";
 
+/**
+ * The lease's new TTL; "timed out" if it was sent to a leader that did not respond in time; undefined
+ * if the caller has to send etcd's request.
+ */
+export type BatchedRenewal = number | "timed out" | undefined;
+
 export interface RenewalBatchesOptions {
   readonly send: (to: bigint, bytes: Uint8Array) => BatchSending;
   /** The current leader; `NONE` is unreachable. */
@@ -47,7 +53,7 @@ export interface RenewalBatchesOptions {
   /** Unique among all starts of this member. */
   readonly newNumber: () => bigint;
   readonly renewals: Pick<LeaseRenewals, "renew">;
-  /** After this time a renewal is undecided. */
+  /** After this time a renewal has timed out, or is undecided if it was never sent. */
   readonly timeoutMs: number;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -56,7 +62,7 @@ export interface RenewalBatchesOptions {
 interface Waiting {
   readonly id: bigint;
   readonly deadlineMs: number;
-  readonly resolve: (ttl: number | undefined) => void;
+  readonly resolve: (outcome: BatchedRenewal) => void;
   readonly overdue: () => void;
 }
 
@@ -64,8 +70,10 @@ interface Batch {
   readonly number: bigint;
   readonly waiting: readonly Waiting[];
   sentTo?: bigint | undefined;
-  /** How often it was sent to that member. */
+  /** How often it was sent to `sentTo`. */
   attempts: number;
+  /** To any leader, also a former one. */
+  wasSent?: true;
   cancelWait?: Cancel;
 }
 
@@ -80,11 +88,8 @@ export class RenewalBatches {
     this.#options = options;
   }
 
-  /**
-   * Resolves with the lease's new TTL; with undefined if the caller has to send etcd's request.
-   * After `overdue`, the caller sends that request and continues to wait here.
-   */
-  renew(id: bigint, overdue: () => void): Promise<number | undefined> {
+  /** After `overdue`, the caller sends etcd's request and continues to wait here. */
+  renew(id: bigint, overdue: () => void): Promise<BatchedRenewal> {
     const { clock, timers, timeoutMs } = this.#options;
     const deadlineMs = clock.monotonicMs() + timeoutMs;
     return new Promise((resolve) => {
@@ -129,7 +134,7 @@ export class RenewalBatches {
     const { send, leader, clock, timers } = this.#options;
     const nowMs = clock.monotonicMs();
     for (const { deadlineMs, resolve } of batch.waiting)
-      if (deadlineMs <= nowMs) resolve(undefined);
+      if (deadlineMs <= nowMs) resolve(batch.wasSent ? "timed out" : undefined);
     const next = batch.waiting.find(({ deadlineMs }) => deadlineMs > nowMs);
     if (next === undefined) return this.#end(batch, []);
     const ids = batch.waiting.map(({ id }) => id);
@@ -138,6 +143,7 @@ export class RenewalBatches {
     if (batch.attempts > STREAM_ATTEMPTS) for (const { overdue } of batch.waiting) overdue();
     const sending = send(to, encode([REQUEST, batch.number, ...ids]));
     batch.sentTo = sending === "sent" ? to : undefined;
+    if (sending === "sent") batch.wasSent = true;
     if (sending === "unsupported") return this.#end(batch, []);
     // Renewals whose deadlines are close to each other expire together.
     const leftMs = Math.max(next.deadlineMs - nowMs, RETRY_MS);
