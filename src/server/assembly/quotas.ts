@@ -39,7 +39,6 @@ export function buildQuotas(base: MemberBase, { access }: Logins): Quotas {
     return reserve === undefined ? 0 : bytesOf(reserve, quotaBytes());
   });
 
-  const exceeded = metrics.labeledCounter("etcdx_quota_exceeded_requests_total");
   const valueBytes = (key: Uint8Array) => store.head(key)?.valueBytes;
   const check = new QuotaCheck({
     rules,
@@ -49,9 +48,9 @@ export function buildQuotas(base: MemberBase, { access }: Logins): Quotas {
       return { rules: current, space, usage: counter.usage, valueBytes };
     },
     access,
-    exceeded: (rule, action) => exceeded.child(rule, action).inc(),
     clock,
     logger,
   });
+  metrics.collectEach("etcdx_quota_exceeded_requests_total", (emit) => check.eachCount(emit));
   return { counter, check };
 }

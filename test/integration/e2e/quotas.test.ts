@@ -41,10 +41,12 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
   for (let count = 0; count < 3; count++) await put(client, "/t/a/k");
   await expect.poll(() => used(clientUrl, "/t/a/")).toBeGreaterThan(90_000);
   expect(await used(clientUrl, "/t/a/")).toBeLessThan(91_000);
+  const rejected = () => metric(clientUrl, 'etcdx_quota_exceeded_requests_total{action="rejected"');
+  expect(await rejected()).toBe(0);
   await expect(put(client, "/t/a/k")).rejects.toMatchObject(overQuota);
   const { header } = await put(client, "/t/b/k");
   expect(header?.revision).toBe(5);
-  expect(await metric(clientUrl, "etcdx_quota_exceeded_requests_total")).toBe(1);
+  expect(await rejected()).toBe(1);
   await compact(client);
   await expect.poll(() => used(clientUrl, "/t/a/")).toBeLessThan(31_000);
   await put(client, "/t/a/k", 15_000);

@@ -25,7 +25,6 @@ const OF_FAULT = [
   "etcd_debugging_server_alarms",
   "etcdx_corruption_detected_seconds",
   "etcdx_member_silent_seconds",
-  "etcdx_quota_exceeded_requests_total",
 ];
 
 type Query = (expr: string) => Promise<{ readonly metric: Readonly<Record<string, string>> }[]>;

@@ -24,7 +24,6 @@ export interface QuotaCheckOptions {
   readonly rules: () => QuotaRules;
   readonly admission: (rules: QuotaRules) => Admission;
   readonly access: Pick<Access, "write">;
-  readonly exceeded: (rule: string, action: "rejected" | "logged") => void;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly logger: Logger;
 }
@@ -35,6 +34,7 @@ export const prefixText = ({ name }: PrefixQuota): string =>
 /** Applies the reserve and the prefix quotas to the writes of this member's clients (ADR 60). */
 export class QuotaCheck {
   readonly #options: QuotaCheckOptions;
+  readonly #exceeded = { rejected: new Map<string, number>(), logged: new Map<string, number>() };
   readonly #loggedMs = new Map<string, number>();
 
   constructor(options: QuotaCheckOptions) {
@@ -50,7 +50,7 @@ export class QuotaCheck {
   rejection(call: CallIdentity, request: Request): RpcError | undefined {
     const rules = this.#options.rules();
     if (request.kind !== "put" && request.kind !== "txn") return undefined;
-    const { admission, access, exceeded } = this.#options;
+    const { admission, access } = this.#options;
     const requestPut = request.kind === "put" ? request.put : undefined;
     const requestTxn = request.kind === "txn" ? request.txn : undefined;
     const excess = excessOf([{ requestPut, requestTxn }], admission(rules));
@@ -60,13 +60,26 @@ export class QuotaCheck {
     if (excess.kind === "prefix") excess.quota.wasExceeded = true;
     const rule = excess.kind === "prefix" ? excess.quota.rule : RESERVE;
     const action = rules.isEnforced ? "rejected" : "logged";
-    exceeded(rule, action);
+    this.#exceeded[action].set(rule, (this.#exceeded[action].get(rule) ?? 0) + 1);
     this.#log(excess, rule, action);
     if (!rules.isEnforced) return undefined;
     if (excess.kind === "reserve") return rpcErrors.noSpace;
     const fix = "delete keys and compact";
     const message = `etcdx: prefix quota exceeded (${rule}): ${usageText(excess)}; ${fix}`;
     return { code: GrpcCode.resourceExhausted, message };
+  }
+
+  /**
+   * The writes over each current limit. Counts of 0 are included, since Prometheus sees no increase
+   * in a series that begins with 1.
+   */
+  eachCount(emit: (count: number, rule: string, action: string) => void): void {
+    const { reserve, prefixes } = this.#options.rules();
+    const rules = new Set(prefixes.flatMap(({ text, limit }) => (limit === undefined ? [] : text)));
+    if (reserve !== undefined) rules.add(RESERVE);
+    for (const [action, counts] of Object.entries(this.#exceeded)) {
+      for (const rule of rules) emit(counts.get(rule) ?? 0, rule, action);
+    }
   }
 
   #log(excess: Excess, rule: string, action: string): void {
