@@ -167,7 +167,7 @@ function forwarding(batches: RenewalBatches): LeaderLeases {
   return {
     renew: async (id) => {
       const answer = await batches.renew(id, () => {});
-      return answer === undefined ? refused : { kind: "answer", answer };
+      return typeof answer === "number" ? { kind: "answer", answer } : refused;
     },
     timeToLive: async () => refused,
   };
