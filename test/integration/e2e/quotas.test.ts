@@ -59,7 +59,9 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
 
 test("--quota-reserve raises no alarm, keeps --quota-exempt-prefixes writable, and ends by itself", async () => {
   const flags = ["--quota-reserve=25%", "--quota-exempt-prefixes=/vital/"];
-  const { client } = await startMember("--quota-backend-bytes=4000000", ...flags);
+  const { client, clientUrl } = await startMember("--quota-backend-bytes=4000000", ...flags);
+  const series = 'etcdx_quota_exceeded_requests_total{action="rejected",rule="reserve"}';
+  expect(await metric(clientUrl, series)).toBe(0);
   const noSpace = { details: rpcErrors.noSpace.message };
   const fill = async (): Promise<void> => {
     for (let count = 0; count < 200; count++) await put(client, "k", 100_000);
@@ -126,4 +128,5 @@ test("SIGHUP adds rules for stored keys, sets --quota-mode, and removes them", a
   expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="logged"')).toBe(1);
   await reload("log -> enforce");
   await put(client, "/t/a/k");
+  expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="rejected"')).toBe(2);
 });

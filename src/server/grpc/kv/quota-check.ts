@@ -70,14 +70,15 @@ export class QuotaCheck {
   }
 
   /**
-   * The writes over each current limit. Counts of 0 are included, since Prometheus sees no increase
-   * in a series that begins with 1.
+   * The writes over each limit. Current rules are included with a count of 0, since Prometheus sees
+   * no increase in a series that begins with 1.
    */
   eachCount(emit: (count: number, rule: string, action: string) => void): void {
     const { reserve, prefixes } = this.#options.rules();
-    const rules = new Set(prefixes.flatMap(({ text, limit }) => (limit === undefined ? [] : text)));
-    if (reserve !== undefined) rules.add(RESERVE);
+    const current = prefixes.flatMap(({ text, limit }) => (limit === undefined ? [] : text));
+    if (reserve !== undefined) current.push(RESERVE);
     for (const [action, counts] of Object.entries(this.#exceeded)) {
+      const rules = new Set([...current, ...counts.keys()]);
       for (const rule of rules) emit(counts.get(rule) ?? 0, rule, action);
     }
   }
