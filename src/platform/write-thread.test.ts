@@ -60,7 +60,8 @@ test("an error of the system comes with its code, and the next order is not affe
   const { descriptor, thread } = bench();
   const bad = { ...rest, descriptor: 1_000_000, bytes: Buffer.from("x"), position: 0 };
   expect(() => thread.run(bad, LONG_MS)).toThrow(expect.objectContaining({ code: "EBADF" }));
-  await expect(Promise.resolve(thread.run(bad, 0))).rejects.toMatchObject({ code: "EBADF" });
+  // Without patience it throws or rejects, depending on how soon the thread is done.
+  await expect(async () => thread.run(bad, 0)).rejects.toMatchObject({ code: "EBADF" });
   expect(thread.run({ ...bad, descriptor }, LONG_MS)).toBeTypeOf("number");
 });
 
