@@ -116,8 +116,10 @@ function releaseCommand(directory: string): ServerCommand {
 }
 
 function releaseRound(previous: ServerCommand): typeof round {
+  // Before the load starts: this may build `dist`, which blocks the writers.
+  const current = etcdxCommand();
   return async (cluster, load, state) => {
-    for (const command of [etcdxCommand(), previous]) {
+    for (const command of [current, previous]) {
       await replaceAll(cluster, load, command);
       await checkState(cluster, state);
     }
