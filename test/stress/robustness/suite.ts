@@ -35,7 +35,7 @@ const READ_ERRORS = `
 `;
 const LONGER_WAIT = `
 	defer func(wait time.Duration) { WaitBeforeFailpoint = wait }(WaitBeforeFailpoint)
-	WaitBeforeFailpoint = 3 * time.Second`;
+	WaitBeforeFailpoint = 6 * time.Second`;
 const root = join(import.meta.dirname, "../../..");
 const folder = join(import.meta.dirname, "build");
 const source = join(folder, "tests");
@@ -84,7 +84,7 @@ export function buildSuite(): void {
   // A search that takes longer does not end in five minutes either.
   edit("robustness/main_test.go", "5*time.Minute", "time.Minute");
   // The known issues need 100 requests a second before the fault. On two CPUs, three members with client
-  // threads and backups do not reach that in their first second.
+  // threads and backups do not reach that in their first seconds.
   edit("robustness/main_test.go", /^func TestRobustnessRegression\(.*$/m, `$&${LONGER_WAIT}`);
   for (const name of OWN_TESTS) {
     copyFileSync(join(import.meta.dirname, name), join(source, "robustness", name));
