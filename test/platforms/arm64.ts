@@ -3,10 +3,22 @@
 // The arm64 release tarball under qemu-user. Emulation does not show arm64's weaker memory ordering.
 
 import assert from "node:assert/strict";
-import { readdirSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { freePort } from "../support/harness/free-port.ts";
 import { expectRun, native, root, startMember } from "./programs.ts";
+
+/**
+ * Writes a script that runs the tarball's Node in the emulator. It is also Node's `execPath`, since
+ * the kernel cannot start a member's child processes from a program of another architecture.
+ */
+function emulatedNode(cwd: string, qemu: readonly string[]): string {
+  const [script, preload] = [join(cwd, "node.sh"), join(cwd, "exec-path.cjs")];
+  writeFileSync(preload, `process.execPath = ${JSON.stringify(script)};\n`);
+  const command = `${qemu.join(" ")} "${join(cwd, "lib/node")}" --require "${preload}"`;
+  writeFileSync(script, `#!/bin/sh\nexec ${command} "$@"\n`, { mode: 0o755 });
+  return script;
+}
 
 export async function checkArm64(cwd: string): Promise<void> {
   const qemu = ["qemu-aarch64", "-cpu", "cortex-a72", "-L", "/usr/aarch64-linux-gnu"];
@@ -19,7 +31,7 @@ export async function checkArm64(cwd: string): Promise<void> {
   ]);
   const tarball = readdirSync(cwd).find((name) => name.endsWith(".tar.gz")) ?? "";
   expectRun(cwd, ["tar", "-xzf", tarball, "--strip-components=1"]);
-  const arm = [...qemu, join(cwd, "lib/node"), join(cwd, "lib/etcdx/bin/etcdx")];
+  const arm = [emulatedNode(cwd, qemu), join(cwd, "lib/etcdx/bin/etcdx")];
   expectRun(cwd, [...arm, "server", "--version"], { prints: /linux\/arm64/ });
   expectRun(cwd, [...arm, "init", `n1=127.0.0.1:${await freePort()}`, "--dir=c"]);
 
