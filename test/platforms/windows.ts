@@ -3,6 +3,7 @@
 // The package on Node for Windows, under Wine, against a member on this machine. Wine 8 cannot run
 // Node 26, load bcrypt, or map LMDB's files.
 
+import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
@@ -42,7 +43,11 @@ export async function checkWindows(cwd: string): Promise<void> {
     };
     const etcdx = program("etcdx");
     etcdx(["--version"], { prints: /win32-x64/ });
-    for (const words of [["server"], ["server", "--check-config"], ["dev"]]) {
+    // The server opens its log first, and under Wine `fstat` fails for a descriptor from Unix.
+    const server = `node node_modules/etcdx/${commands["etcdx"]} server 2>server.log`;
+    wine(["cmd", "/c", server], { code: 1 });
+    assert.match(readFileSync(join(cwd, "server.log"), "utf8"), /run it in WSL 2/);
+    for (const words of [["server", "--check-config"], ["dev"]]) {
       etcdx(words, { code: 1, prints: /run it in WSL 2/ });
     }
     etcdx(["init", "n1=10.0.0.1", "--dir=remote"], { prints: /Created remote/ });
