@@ -214,7 +214,7 @@ test("behind a silent leader, batches are limited and each renewal has its own t
   expect(new Set(members.messages.map(({ bytes }) => bytes.join())).size).toBe(BATCHES_MAX);
   await members.advance(TIMEOUT_MS - (count + 1) * 2 * RETRY_MS);
   for (let expired = 0; expired <= count; expired++) {
-    expect(members.results.filter((result) => result !== PENDING)).toHaveLength(expired);
+    expect(members.results.filter((result) => result === "timed out")).toHaveLength(expired);
     await members.advance(2 * RETRY_MS);
   }
   expect(members.timers.pending).toBe(0);
