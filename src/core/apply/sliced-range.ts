@@ -115,6 +115,7 @@ export class SlicedRange {
     if (!this.#isRead) this.#readOn(reader, rowsMax);
     else if (this.#gap !== undefined) this.#countGap(this.#gap, rowsMax);
     else this.#countLeft(reader, rowsMax);
+    if (this.result !== undefined) return;
     if (this.#isComplete(reader) && this.#sorted === undefined) this.#finish(this.#kvs);
   }
 
@@ -293,17 +294,15 @@ export class SlicedRange {
     if (kvs !== undefined) this.#finish(kvs);
   }
 
-  #finish(kvs: readonly KvView[]): RangeResult {
+  #finish(kvs: readonly KvView[]): void {
     const count = this.#total ?? this.#read + this.#left;
     if (this.#last !== undefined && this.#reader !== undefined && count > this.#read) {
       const { revision } = this.#reader;
       this.#store.pageCounts.note(this.#last, this.#request.rangeEnd, revision, count - this.#read);
     }
     const selected = { count, revision: this.#headerRevision };
-    const result = limited(this.#request, selected, kvs, this.#passing);
-    this.result = result;
+    this.result = limited(this.#request, selected, kvs, this.#passing);
     this.close();
-    return result;
   }
 }
 

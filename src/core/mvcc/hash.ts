@@ -62,6 +62,7 @@ export class HashJob {
   readonly #previous = new RevisionRef();
   readonly #jump = new RevisionRef();
   #pass: "collect" | "hash" | "done";
+  #isClosed = false;
   #from: Uint8Array;
   #hash = crc32c(BUCKET);
   /** The bytes hashed in this step, and how many there may be. */
@@ -90,6 +91,7 @@ export class HashJob {
     maxRows: number,
     maxBytes = HASHED_BYTES_PER_STEP,
   ): { done: false } | { done: true; result: StoredHash } {
+    invariant(!this.#isClosed && !this.isLost, "a closed or lost hash has no result");
     let left = Math.max(maxRows, 1);
     this.#stepBytes = 0;
     this.#stepBytesMax = maxBytes;
@@ -112,7 +114,7 @@ export class HashJob {
 
   /** Gives up and allows rows to be removed. Harmless when the job is done. */
   close(): void {
-    this.#pass = "done";
+    this.#isClosed = true;
     this.#release();
   }
 

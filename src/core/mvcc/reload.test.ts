@@ -115,6 +115,23 @@ test("a hash over rows of two states says that it is lost", async () => {
   expect((store.hashByRevision(0) as HashJob).isLost).toBe(false);
 });
 
+test("a reader or a hash that was closed early is not complete", () => {
+  const { store } = new World();
+  const reader = store.reader(bytes("k"), OPEN, { revision: 0, keysOnly: false, holds: true });
+  if (typeof reader === "string") throw new Error(reader);
+  reader.read(budget);
+  reader.close();
+  expect([reader.done, reader.read(budget), reader.count(7)]).toEqual([
+    false,
+    "compacted",
+    "compacted",
+  ]);
+  const job = store.hashByRevision(0) as HashJob;
+  job.step(7);
+  job.close();
+  expect(() => job.step(7)).toThrow("a closed or lost hash has no result");
+});
+
 function bound(world: World): Pick<World, "leader" | "store" | "receive"> {
   const { leader, store } = world;
   return { leader, store, receive: () => world.receive() };

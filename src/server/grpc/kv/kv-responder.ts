@@ -6,6 +6,7 @@ import { invariant } from "../../../base/invariant.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import {
   type ApplyResult,
+  type ErrorResult,
   executeRange,
   executeReadTxn,
   isWholeRange,
@@ -41,7 +42,7 @@ import type { ReadType, SlowRequests } from "../slow-requests.ts";
 import type { RequestTimes } from "../time-spent.ts";
 import { writePair, writeRangeEnd, writeResultBody } from "./kv-encoding.ts";
 import { LongRange } from "./long-range.ts";
-import type { LongReads } from "./long-reads.ts";
+import type { LongReads, ReadStep } from "./long-reads.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
 import { ResponsePages } from "./response-pages.ts";
 import { skippedInRange, skippedInTxn } from "./skipped-revisions.ts";
@@ -69,6 +70,15 @@ export interface KvResponderDependencies {
   readonly slices: Slices;
   readonly longReads: LongReads;
   readonly access: Access;
+}
+
+/** A range or a read-only transaction that is read in slices. */
+interface LongRead {
+  begin(refuse: (result: ErrorResult) => void): LongRange | ReadTxnWork;
+  /** The client has got this error. */
+  refused(result: ErrorResult): void;
+  /** Serves the request from the start. */
+  repeat(): void;
 }
 
 /** Encodes results as answers and warns about slow ones. */
@@ -153,29 +163,52 @@ export class KvResponder {
     const request: Request = { kind: "range", range };
     const pages = new ResponsePages(() => this.#emptyWriter());
     const beganMs = this.now();
-    const work = new LongRange({
-      call,
-      store: this.#replica.store,
-      request: range,
-      pages,
-      writeHeader: (writer, revision) =>
-        this.#headers.write(writer, revision, this.#replica.status().term),
-      refuse: ({ error }) => {
-        this.#slow.rangeDone(false, beganMs);
-        refuse(call, applyErrorStatus[error]);
-      },
-      respond: (result) => {
-        this.#slow.rangeDone(true, beganMs);
-        pages.respond(call);
-        const { length } = pages;
-        this.#finished("Range", call, times, request, requestBytes, result, length);
-      },
+    this.#runLong(call, {
+      begin: (refuse) =>
+        new LongRange({
+          call,
+          store: this.#replica.store,
+          request: range,
+          pages,
+          writeHeader: this.#writeHeader,
+          refuse,
+          respond: (result) => {
+            this.#slow.rangeDone(true, beganMs);
+            pages.respond(call);
+            const { length } = pages;
+            this.#finished("Range", call, times, request, requestBytes, result, length);
+          },
+        }),
+      refused: () => this.#slow.rangeDone(false, beganMs),
+      repeat: () => this.range(call, range, times, requestBytes),
     });
-    this.#runLong(work, call);
   }
 
-  #runLong(work: LongRange | ReadTxnWork, call: UnaryCall): void {
-    this.#longReads.run(work.step, call, () => {
+  readonly #writeHeader = (writer: WireWriter, revision: number): void =>
+    this.#headers.write(writer, revision, this.#replica.status().term);
+
+  /**
+   * A snapshot from the leader can remove the revision that a read holds. That read begins again,
+   * because a request for the current revision must not fail as compacted.
+   */
+  #runLong(call: UnaryCall, { begin, refused, repeat }: LongRead): void {
+    const { store } = this.#replica;
+    const { compactRevision } = store;
+    let isLost = false;
+    const work = begin((result) => {
+      isLost = result.error === "compacted" && store.compactRevision > compactRevision;
+      if (isLost) return;
+      refuse(call, applyErrorStatus[result.error]);
+      refused(result);
+    });
+    const step: ReadStep = (readStore) => {
+      const isDone = work.step(readStore);
+      if (!isLost) return isDone;
+      work.close();
+      repeat();
+      return true;
+    };
+    this.#longReads.run(step, call, () => {
       work.close();
       refuse(call, rpcErrors.requestTooManyRequests);
     });
@@ -202,22 +235,22 @@ export class KvResponder {
 
   #manyReads(call: UnaryCall, txn: TxnRequest, times: RequestTimes, requestBytes: number): void {
     const request: Request = { kind: "txn", txn };
-    const work = new ReadTxnWork({
-      call,
-      store: this.#replica.store,
-      request: txn,
-      writeHeader: (writer, revision) =>
-        this.#headers.write(writer, revision, this.#replica.status().term),
-      refuse: (result) => {
-        refuse(call, applyErrorStatus[result.error]);
-        this.#finished("ReadonlyTxn", call, times, request, requestBytes, result);
-      },
-      responded: (revision, succeeded, bytes) => {
-        const result: ApplyResult = { kind: "txn", revision, succeeded, responses: [] };
-        this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
-      },
+    const finished = (result: ApplyResult, bytes?: number): void =>
+      this.#finished("ReadonlyTxn", call, times, request, requestBytes, result, bytes);
+    this.#runLong(call, {
+      begin: (refuse) =>
+        new ReadTxnWork({
+          call,
+          store: this.#replica.store,
+          request: txn,
+          writeHeader: this.#writeHeader,
+          refuse,
+          responded: (revision, succeeded, bytes) =>
+            finished({ kind: "txn", revision, succeeded, responses: [] }, bytes),
+        }),
+      refused: finished,
+      repeat: () => this.readTxn(call, txn, times, requestBytes),
     });
-    this.#runLong(work, call);
   }
 
   /** Answers a proposal. */

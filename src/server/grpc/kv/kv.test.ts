@@ -2,50 +2,17 @@
 
 import { expect, test } from "vitest";
 import { KVService, PutRequest, PutResponse } from "../../../api/gen/etcdserverpb.ts";
-import { silentLogger } from "../../../base/contracts/logger.ts";
 import { NOBODY, readRequest } from "../../../core/apply/index.ts";
 import { MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
-import type { Metadata, UnaryCall } from "../../h2/index.ts";
 import type { ProposalWaiter, ReplicaHandle } from "../../replica/index.ts";
-import { Slices, TurnTimes } from "../../replica/index.ts";
-import { SlowRequests } from "../slow-requests.ts";
+import { Slices } from "../../replica/index.ts";
+import { FakeCall } from "../testing/fake-call.ts";
 import { openAccess } from "../testing/open-access.ts";
+import { silentSlowRequests } from "../testing/silent-slow-requests.ts";
 import { KvService } from "./kv.ts";
 import { LongReads } from "./long-reads.ts";
 import { SpaceCheck } from "./space-check.ts";
-
-class FakeCall implements UnaryCall {
-  readonly path = KVService.put.path;
-  readonly metadata = { get: () => undefined } as unknown as Metadata;
-  readonly peerAddress = "127.0.0.1:1";
-  readonly certificateName = undefined;
-  readonly deadlineMs = undefined;
-  ended = false;
-  readonly answers: Uint8Array[] = [];
-  readonly failures: [number, string][] = [];
-
-  respond(message: Uint8Array): void {
-    this.answers.push(message.slice());
-  }
-
-  release(): void {}
-
-  reserveResponseBytes(): boolean {
-    return true;
-  }
-
-  respondPages(pages: readonly Uint8Array[]): void {
-    this.answers.push(Buffer.concat(pages));
-  }
-
-  fail(code: number, message: string): void {
-    if (!this.ended) this.failures.push([code, message]);
-  }
-
-  onCancel(): void {}
-  observe(): void {}
-}
 
 /** The service on a replica that keeps every proposal pending until the test decides. */
 function putInFlight(): { call: FakeCall; waiter: ProposalWaiter } {
@@ -70,16 +37,7 @@ function putInFlight(): { call: FakeCall; waiter: ProposalWaiter } {
     whenCompacted: () => {},
   };
   const clock = { monotonicMs: () => 0, unixMs: () => 0 };
-  const slowRequests = new SlowRequests({
-    clock,
-    logger: silentLogger,
-    requestMs: 1000,
-    applyMs: 1000,
-    turns: new TurnTimes(),
-    role: () => "alone",
-    observeRange: () => {},
-    observeRead: () => {},
-  });
+  const slowRequests = silentSlowRequests();
   const slices = new Slices(clock, setImmediate);
   const space = new SpaceCheck({ admits: () => true, wait: () => {} });
   const access = openAccess();

@@ -14,37 +14,9 @@ import { WireWriter } from "../../../base/wire-writer.ts";
 import { executeReadTxn } from "../../../core/apply/index.ts";
 import { type Backend, MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
-import type { Metadata, UnaryCall } from "../../h2/index.ts";
+import { FakeCall } from "../testing/fake-call.ts";
 import { writeResultBody } from "./kv-encoding.ts";
 import { ReadTxnWork } from "./read-txn-work.ts";
-
-class FakeCall implements UnaryCall {
-  readonly path = "/";
-  readonly metadata = { get: () => undefined } as unknown as Metadata;
-  readonly peerAddress = "";
-  readonly certificateName = undefined;
-  readonly deadlineMs = undefined;
-  ended = false;
-  answer: Buffer | undefined;
-
-  respond(message: Uint8Array): void {
-    this.answer = Buffer.from(message);
-  }
-
-  release(): void {}
-
-  reserveResponseBytes(): boolean {
-    return true;
-  }
-
-  respondPages(pages: readonly Uint8Array[]): void {
-    this.answer = Buffer.concat(pages);
-  }
-
-  fail(): void {}
-  onCancel(): void {}
-  observe(): void {}
-}
 
 function filled(
   keys: number,
@@ -92,7 +64,7 @@ function atOnce(store: MvccStore, request: TxnRequest): Buffer {
   return Buffer.from(writer.view());
 }
 
-function begin(store: MvccStore, request: TxnRequest, call: UnaryCall): ReadTxnWork {
+function begin(store: MvccStore, request: TxnRequest, call: FakeCall): ReadTxnWork {
   const ignore = (): void => {};
   const refuse = ({ error }: { error: string }): void => expect.unreachable(error);
   return new ReadTxnWork({ call, store, request, refuse, writeHeader: ignore, responded: ignore });
@@ -116,7 +88,7 @@ test("in pieces, with writes and a compaction between, it is answered as at once
       }
     }
     expect(steps).toBeGreaterThan(8);
-    expect(call.answer?.equals(expected)).toBe(true);
+    expect(call.answer.equals(expected)).toBe(true);
   }
 });
 
@@ -128,7 +100,7 @@ test("when the client has left, what was held for it is given free", async () =>
   work.step((reads) => reads());
   call.ended = true;
   expect(work.step((reads) => reads())).toBe(true);
-  expect(call.answer).toBeUndefined();
+  expect(call.answers).toEqual([]);
   put(store, 0, 10);
   store.compact(store.currentRevision);
   for (let at = 0; at < 20 && store.isCompacting; at++) {
