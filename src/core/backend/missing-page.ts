@@ -26,6 +26,8 @@ export abstract class PageMissing extends Error {
 export interface MissingPages {
   /** Whether `PageMissing` ended the slice, which has therefore made no progress. */
   readonly wasInterrupted: boolean;
+  /** Where the first of them is in the file. */
+  readonly position: number;
   /** Reads them into the kernel's cache, off the main thread. Never rejects: the next slice meets the error. */
   prefetch(): Promise<unknown>;
 }

@@ -75,10 +75,11 @@ export class SliceReads {
     missing.mayWait = false;
     try {
       const wasInterrupted = missing.attempt(slice);
-      if (extents.length === 0) return undefined;
+      const [first] = extents;
+      if (first === undefined) return undefined;
       const prefetch = () =>
         Promise.all(extents.map((one) => cache.prefetch(one.position, one.length)));
-      return { wasInterrupted, prefetch };
+      return { wasInterrupted, position: first.position, prefetch };
     } finally {
       missing.mayWait = true;
       this.#start = 0;

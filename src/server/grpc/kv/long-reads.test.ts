@@ -8,7 +8,7 @@ import {
   MISSING_PAGES_MAX,
 } from "../../../core/backend/index.ts";
 import { Slices } from "../../replica/index.ts";
-import { LongReads } from "./long-reads.ts";
+import { LongReads, type ReadStep } from "./long-reads.ts";
 
 /** A member on which every slice ends at a missing page. */
 function member({ wasInterrupted = false, disk = (): Promise<unknown> => nextIteration() } = {}) {
@@ -20,6 +20,7 @@ function member({ wasInterrupted = false, disk = (): Promise<unknown> => nextIte
         if (!wasInterrupted) slice();
         return {
           wasInterrupted,
+          position: seen.fetches,
           prefetch: async () => {
             seen.fetches++;
             seen.fetchingMax = Math.max(seen.fetchingMax, ++seen.fetching);
@@ -59,6 +60,28 @@ test("a page that never becomes cached is read by the main thread in the end", a
   const { seen, list } = member({ wasInterrupted: true });
   expect(await list(2)).toBe("done");
   expect(seen.fetches).toBe(2 * INTERRUPTED_SLICES_MAX);
+});
+
+test("so is a page at which each slice ends without an interruption", async () => {
+  let isCachedRead = false;
+  let fetches = 0;
+  const readCached = (slice: () => void) => {
+    isCachedRead = true;
+    slice();
+    isCachedRead = false;
+    return { wasInterrupted: false, position: 4096, prefetch: async () => fetches++ };
+  };
+  const slices = new Slices({ monotonicMs: () => 0, unixMs: () => 0 }, setImmediate);
+  await new Promise<void>((resolve, reject) => {
+    const step: ReadStep = (readStore) => {
+      const isDone = readStore(() => !isCachedRead || fetches > 2 * INTERRUPTED_SLICES_MAX);
+      if (isDone) resolve();
+      return isDone === true;
+    };
+    const call = { peerAddress: "a", ended: false };
+    new LongReads({ readCached }, slices, setImmediate).run(step, call, reject);
+  });
+  expect(fetches).toBe(INTERRUPTED_SLICES_MAX + 1);
 });
 
 test("one slice's pages are fetched at a time, and clients take turns", async () => {

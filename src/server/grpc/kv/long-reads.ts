@@ -47,7 +47,9 @@ export class LongReads {
     let missing: MissingPages | undefined;
     // A short range must not read many pages that it does not need.
     let missingMax = 1;
+    /** Slices in a row that were interrupted, or missed the same page as the one before. */
     let interruptions = 0;
+    let lastPosition: number | undefined;
     const readStore = <T>(reads: () => T): T | undefined => {
       let result: T | undefined;
       const run = (): void => {
@@ -56,7 +58,10 @@ export class LongReads {
       // The page is unreadable, or was evicted again. Waiting for it reports the error, or makes progress.
       if (interruptions >= INTERRUPTED_SLICES_MAX) run();
       else missing = this.#backend.readCached(run, missingMax);
-      interruptions = missing?.wasInterrupted ? interruptions + 1 : 0;
+      const isStuck =
+        missing !== undefined && (missing.wasInterrupted || missing.position === lastPosition);
+      interruptions = isStuck ? interruptions + 1 : 0;
+      lastPosition = missing?.position;
       return result;
     };
     const slice = (): boolean => {
