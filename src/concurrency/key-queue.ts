@@ -9,6 +9,7 @@ import {
   Compare_CompareTarget as CompareTarget,
   KVService,
   type RangeRequest,
+  type RequestOp,
   type ResponseHeader,
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
@@ -47,6 +48,7 @@ export interface Participant {
   readonly key: Uint8Array;
   /** At which the key was created. */
   readonly revision: number;
+  readonly version: number;
   readonly value: Uint8Array;
   /** Whether nobody came before. */
   readonly isFirst: boolean;
@@ -78,24 +80,28 @@ export function createdAt(key: Uint8Array, createRevision: number): Init<Compare
   return { key, target: CompareTarget.CREATE, createRevision };
 }
 
-/** Joins a queue, or finds the place that this lease has in it: so it may be sent twice. */
+/**
+ * Joins a queue, or runs `ifPresent` and finds the place that this lease has in it: so it may be
+ * sent twice.
+ */
 export async function joinQueue(
   calls: Pick<KeyCalls, "ask">,
   name: Uint8Array,
   lease: bigint,
   value: Uint8Array = Buffer.alloc(0),
+  ifPresent: readonly Init<RequestOp>[] = [],
 ): Promise<Participant> {
   const key = queueKey(name, lease);
   const look = [{ requestRange: { key } }, { requestRange: firstIn(name) }];
   const { responses, header } = await calls.ask(KVService.txn, {
     compare: [createdAt(key, 0)],
     success: [{ requestPut: { key, value, lease } }, ...look],
-    failure: look,
+    failure: [...ifPresent, ...look],
   });
   const [own, first] = responses.slice(-2).map(({ responseRange }) => responseRange?.kvs[0]);
   const revision = own?.createRevision ?? 0;
   const isFirst = first?.createRevision === revision;
-  return { key, revision, value: own?.value ?? value, isFirst, header };
+  return { key, revision, version: own?.version ?? 0, value: own?.value ?? value, isFirst, header };
 }
 
 /** Resolves when all participants from before this revision have left. */

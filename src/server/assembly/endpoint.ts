@@ -235,7 +235,7 @@ function buildMethods(
   // Locks and elections are audited as the calls that they make.
   const methods = auditor?.audited(guarded) ?? guarded;
   const calls = LocalCalls.of(methods, clock);
-  const needs = { calls, access: logins.access, timers: base.timers };
+  const needs = { calls, access: logins.access };
   const coordination = new Map([...electionMethods(needs), ...lockMethods(needs)]);
   const all = new Map([
     ...methods,

@@ -151,7 +151,7 @@ test("a leader whose WAL stalls is replaced; its clients wait, and ours moves", 
   await cluster.sameHash();
 });
 
-test("at a stalled member, a failed Lock or Campaign leaves no key, and takes none from a holder", async () => {
+test("at a stalled member, a failed Lock or Campaign takes no key from a holder", async () => {
   const { cluster, server, stalled, healthy, recover } = await stallingCluster(1);
   const [failing, retrying] = [await grant(healthy, 600), await grant(healthy, 600)];
   const holding = await grant(healthy, 600);
@@ -163,13 +163,14 @@ test("at a stalled member, a failed Lock or Campaign leaves no key, and takes no
   process.kill(server.pid, "SIGUSR2");
   await server.logged("the disk stands still");
 
-  // The put of this call is the first write that stalls. It and the delete each take the request timeout.
+  // The put of this call is the first write that stalls, and its client repeats the call.
   const [lease, patient] = [failing.ID, { deadlineMs: 30_000 }];
   const name = Buffer.from("failed");
   const first = Promise.allSettled([
     stalled.client.unary(LockService.lock, { name, lease }, patient),
   ]);
   await expect.poll(() => attached(lease)).toHaveLength(1);
+  const repeated = await healthy.client.unary(LockService.lock, { name, lease });
   const held = { name: Buffer.from("held"), lease: holding.ID };
   const holder = await healthy.client.unary(LockService.lock, held);
   const retried = { name: Buffer.from("retried"), lease: retrying.ID };
@@ -182,11 +183,61 @@ test("at a stalled member, a failed Lock or Campaign leaves no key, and takes no
   abandoned.close();
   const timeout = { reason: { details: rpcErrors.timeout.message } };
   expect([...(await first), ...(await later)]).toMatchObject([timeout, timeout, timeout]);
-  expect(await attached(lease)).toEqual([]);
 
   await recover();
   // The second write is behind anything that the member has proposed after its recovery.
   for (const each of ["first", "second"]) await put(stalled.client, each);
+  expect(await attached(lease)).toEqual([repeated.key]);
   expect(await attached(retrying.ID)).toEqual([key]);
   expect(await attached(holding.ID)).toEqual([holder.key]);
+});
+
+test("a waiter that is canceled at a paused member takes no key from its retry", async () => {
+  const { server, stalled, healthy } = await stallingCluster(1);
+  const lock = ({ client }: MemberCalls, name: string, lease: bigint, options = {}) =>
+    client.unary(
+      LockService.lock,
+      { name: Buffer.from(name), lease },
+      { ...options, deadlineMs: 60_000 },
+    );
+  const versionOf = async (key: string) => (await healthy.get(key))?.version;
+  for (const id of [1n, 2n]) await grant(healthy, 600, id);
+  const abandoned = new AbortController();
+  for (const name of ["held", "awaited", "alone"]) {
+    await lock(healthy, name, 1n);
+    lock(stalled, name, 2n, { signal: abandoned.signal }).catch(() => {});
+    await expect.poll(async () => (await stalled.get(`${name}/2`))?.version).toBe(1);
+  }
+  await server.pause();
+  abandoned.abort();
+  for (const key of ["held/1", "alone/1"]) await healthy.del(key);
+  await lock(healthy, "held", 2n);
+  const awaited = lock(healthy, "awaited", 2n);
+  await expect.poll(() => versionOf("awaited/2")).toBe(2);
+  server.resume();
+  await expect.poll(() => versionOf("alone/2")).toBeUndefined();
+  await put(stalled.client, "behind the deletes");
+  await healthy.del("awaited/1");
+  await awaited;
+  expect(await versionOf("held/2")).toBe(2);
+});
+
+test("a waiter that requires a leader keeps waiting while its member has none", async () => {
+  const { cluster, stalled } = await stallingCluster(0);
+  const [name, metadata] = [Buffer.from("l"), { hasleader: "true" }];
+  for (const id of [1n, 2n]) await grant(stalled, 600, id);
+  const { key } = await stalled.client.unary(LockService.lock, { name, lease: 1n });
+  const options = { metadata, deadlineMs: 100_000 };
+  const waiter = stalled.client.unary(LockService.lock, { name, lease: 2n }, options);
+  await expect.poll(() => stalled.get("l/2")).toBeDefined();
+  const responses = stalled.client.bidi(WatchService.watch, options);
+  responses.write({ createRequest: { key: name } });
+  const ended = afterCreated(responses[Symbol.asyncIterator]());
+  ended.catch(() => {});
+  const others = [1, 2].map((at) => cluster.member(at).process);
+  for (const other of others) await other?.pause();
+  await expect(ended).rejects.toMatchObject({ details: rpcErrors.noLeader.message });
+  for (const other of others) other?.resume();
+  await expect.poll(() => stalled.client.unary(LockService.unlock, { key })).toBeDefined();
+  expect(Buffer.from((await waiter).key).toString()).toBe("l/2");
 });

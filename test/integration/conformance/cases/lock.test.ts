@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { beforeEach, expect, test } from "vitest";
+import { KVService } from "../../../../src/api/gen/etcdserverpb.ts";
 import { type LockResponse, LockService } from "../../../../src/api/gen/v3lockpb.ts";
 import { grant, revoke, revokeAll } from "../subjects/leases.ts";
 import { expectPastDeadline, expectRefusal, refusal } from "../subjects/refusal.ts";
@@ -58,6 +59,13 @@ describeCases("locks", () => {
   test("S-455 who leaves while waiting takes the key away", async () => {
     await lock(2n);
     await expectPastDeadline(lock(3n, 300));
+    await untilKeys(store(), "foo/", 1);
+  });
+
+  test("S-455 a repeated call that leaves takes the key away too", async () => {
+    await lock(2n);
+    await store().client.unary(KVService.put, { key: bytes("foo/3"), lease: 3n });
+    await expectPastDeadline(lock(3n, 1000));
     await untilKeys(store(), "foo/", 1);
   });
 
