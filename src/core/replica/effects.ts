@@ -69,8 +69,8 @@ export interface EarlyEventsEffect {
 }
 
 /**
- * Why a proposal or a read has no result. `leaderFailed`: it went to a leader that was replaced
- * before the entry was committed.
+ * Why a proposal or a read has no result. `leaderFailed`: a timeout of a proposal that was made
+ * shortly before an election.
  */
 export type Unserved = "timeout" | "leaderFailed" | "stopped" | "dropped";
 

@@ -234,7 +234,7 @@ export class EntryApplier<P extends Proposal> {
       entry.index === this.appliedIndex + 1,
       () => `entry ${entry.index} applied out of order`,
     );
-    if (entry.term !== this.appliedTerm) this.#beginTerm(entry.term);
+    this.appliedTerm = entry.term;
     if (entry.index <= this.#consistentIndex) {
       this.appliedIndex = entry.index;
       return;
@@ -247,16 +247,6 @@ export class EntryApplier<P extends Proposal> {
     if (own !== undefined) return this.#run(entry, own.request, own.caller, own);
     const { id, request, caller } = decodeRequest(entry.data);
     this.#run(entry, request, caller, this.#takeProposal(id));
-  }
-
-  /**
-   * Proposals of an earlier term that are still missing were lost with its leader. Their callers
-   * get an error now instead of after the timeout.
-   */
-  #beginTerm(term: number): void {
-    const { proposals } = this.#host;
-    this.appliedTerm = term;
-    if (proposals.size > 0) this.#host.unserved(proposals.takeBeforeTerm(term), "leaderFailed");
   }
 
   #takeProposal(id: bigint): P | undefined {

@@ -11,7 +11,7 @@ function proposal(id: number, bytes = 1): Proposal {
 
 function queueOf(...proposals: readonly Proposal[]): ProposalQueue<Proposal> {
   const queue = new ProposalQueue<Proposal>();
-  for (const [at, each] of proposals.entries()) queue.push(each, 10 + at, at);
+  for (const [at, each] of proposals.entries()) queue.push(each, 10 + at);
   return queue;
 }
 
@@ -55,7 +55,7 @@ test("the bytes that wait are bounded, and what was taken makes room", () => {
 test("the number that waits is bounded", () => {
   const queue = new ProposalQueue<Proposal>();
   const one = proposal(1, 0);
-  for (let count = 0; count < PENDING_PROPOSALS_MAX; count++) queue.push(one, 1, 1);
+  for (let count = 0; count < PENDING_PROPOSALS_MAX; count++) queue.push(one, 1);
   expect(queue.hasRoomFor(0)).toBe(false);
   expect(queue.takeAll()).toHaveLength(PENDING_PROPOSALS_MAX);
   expect(queue.hasRoomFor(0)).toBe(true);
@@ -66,7 +66,7 @@ test("taking keeps up with a long run of pushes", () => {
   const waiting: Proposal[] = [];
   for (let id = 0; id < 10_000; id++) {
     const each = proposal(id);
-    queue.push(each, id, 1);
+    queue.push(each, id);
     waiting.push(each);
     if (id % 4 === 3) {
       const oldest = waiting.shift();
@@ -78,4 +78,15 @@ test("taking keeps up with a long run of pushes", () => {
     }
   }
   expect(queue.takeAll()).toEqual(waiting);
+});
+
+test("a lost proposal at the head takes the room of one, however many pass it", () => {
+  const [lost, passing] = [proposal(0), proposal(1)];
+  const queue = queueOf(lost);
+  for (let count = 0; count < PENDING_PROPOSALS_MAX; count++) {
+    queue.push(passing, 20);
+    queue.takeById(passing.id);
+  }
+  expect([queue.size, queue.hasRoomFor(0)]).toEqual([1, true]);
+  expect(queue.takeExpired(10)).toEqual([lost]);
 });

@@ -25,8 +25,6 @@ export interface Proposal {
 interface Waiting<P> {
   readonly proposal: P;
   readonly deadlineTick: number;
-  /** The term in which it was passed to raft. */
-  term: number;
 }
 
 /**
@@ -36,6 +34,7 @@ interface Waiting<P> {
 export class ProposalQueue<P extends Proposal> {
   #waiting: (Waiting<P> | undefined)[] = [];
   #head = 0;
+  #size = 0;
   #bytes = 0;
   readonly #bytesMax: number;
 
@@ -44,7 +43,7 @@ export class ProposalQueue<P extends Proposal> {
   }
 
   get size(): number {
-    return this.#waiting.length - this.#head;
+    return this.#size;
   }
 
   get bytes(): number {
@@ -55,8 +54,9 @@ export class ProposalQueue<P extends Proposal> {
     return this.size < PENDING_PROPOSALS_MAX && this.#bytes + bytes <= this.#bytesMax;
   }
 
-  push(proposal: P, deadlineTick: number, term: number): void {
-    this.#waiting.push({ proposal, deadlineTick, term });
+  push(proposal: P, deadlineTick: number): void {
+    this.#waiting.push({ proposal, deadlineTick });
+    this.#size++;
     this.#bytes += proposal.data.length;
   }
 
@@ -79,34 +79,11 @@ export class ProposalQueue<P extends Proposal> {
     return undefined;
   }
 
-  /**
-   * Proposals not passed to raft before this term, in order and without those that no caller waits
-   * for: a write must not happen long after its caller was told that it failed.
-   */
-  moveTo(term: number, isMoved: (proposal: P) => boolean): P[] {
-    const moved: P[] = [];
-    for (const waiting of this.#waiting) {
-      if (waiting === undefined || !isMoved(waiting.proposal)) continue;
-      waiting.term = term;
-      if (waiting.proposal.waiter?.isGone !== true) moved.push(waiting.proposal);
-    }
-    return moved;
-  }
-
-  /** Removes and returns the proposals of earlier terms. */
-  takeBeforeTerm(term: number): P[] {
-    const taken: P[] = [];
-    const left: Waiting<P>[] = [];
-    for (const waiting of this.#waiting) {
-      if (waiting === undefined) continue;
-      if (waiting.term >= term) left.push(waiting);
-      else taken.push(waiting.proposal);
-    }
-    if (taken.length === 0) return taken;
-    for (const { data } of taken) this.#bytes -= data.length;
-    this.#waiting = left;
+  remove(proposals: ReadonlySet<P>): void {
+    this.#waiting = this.#waiting.filter((each) => each && !proposals.has(each.proposal));
     this.#head = 0;
-    return taken;
+    this.#size = this.#waiting.length;
+    this.#bytes = this.#waiting.reduce((sum, each) => sum + (each?.proposal.data.length ?? 0), 0);
   }
 
   /** Removes and returns the proposals past their deadline; deadlines ascend along the queue. */
@@ -131,12 +108,9 @@ export class ProposalQueue<P extends Proposal> {
     while (this.#head < this.#waiting.length && this.#waiting[this.#head] === undefined) {
       this.#head++;
     }
-    if (this.#head === this.#waiting.length) {
-      this.#waiting = [];
-      this.#head = 0;
-    } else if (this.#head > 1024 && this.#head * 2 > this.#waiting.length) {
-      this.#waiting = this.#waiting.slice(this.#head);
-      this.#head = 0;
-    }
+    // A proposal that was lost with a leader stays at the head until its deadline.
+    if (--this.#size * 2 >= this.#waiting.length) return;
+    this.#waiting = this.#waiting.filter((each) => each !== undefined);
+    this.#head = 0;
   }
 }

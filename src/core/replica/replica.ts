@@ -79,11 +79,13 @@ export class Replica<P extends Proposal, R> {
   #pendingAppends = 0;
   readonly #proposals: ProposalQueue<P>;
   readonly #reads: ReadQueue<R>;
-  #unproposed: Uint8Array[] = [];
+  #unproposed: P[] = [];
   #unproposedChanges: P[] = [];
   #unproposedLeaders: P[] = [];
-  /** The term in which proposals are passed to raft; 0 while there is no leader. */
-  #proposalTerm = 0;
+  /** When this member learned of the current leader. */
+  #electedTick = Number.NEGATIVE_INFINITY;
+  /** Whether the unproposed requests have waited for a leader. */
+  #wasLeaderless = false;
   #tick = 0;
   #effects: Effect<P, R>[] = [];
   readonly #counters = {
@@ -182,19 +184,11 @@ export class Replica<P extends Proposal, R> {
     const behind = this.#status.commit - this.appliedIndex;
     if (behind > this.#gapMax(proposal) || !this.#proposals.hasRoomFor(proposal.data.length))
       return "tooManyRequests";
-    this.#push(proposal);
+    this.#proposals.push(proposal, this.#tick + this.#options.requestTimeoutTicks);
     if (proposal.isLeaders === true) this.#unproposedLeaders.push(proposal);
     else if (proposal.request.kind === "memberChange") this.#unproposedChanges.push(proposal);
-    else this.#unproposed.push(proposal.data);
+    else this.#unproposed.push(proposal);
     return "accepted";
-  }
-
-  #push(proposal: P): void {
-    const deadline = this.#tick + this.#options.requestTimeoutTicks;
-    // Without a leader it waits here, where no change of term can lose it.
-    const term =
-      this.#hasLeader() && this.#proposalTerm > 0 ? this.#proposalTerm : Number.POSITIVE_INFINITY;
-    this.#proposals.push(proposal, deadline, term);
   }
 
   #gapMax({ request }: P): number {
@@ -410,60 +404,43 @@ export class Replica<P extends Proposal, R> {
   }
 
   #proposeChanges(): void {
-    const changes = this.#unproposedChanges;
-    this.#unproposedChanges = [];
-    for (const proposal of changes) {
+    for (const proposal of this.#unproposedChanges.splice(0)) {
       const { id, request } = proposal;
       // It failed meanwhile, or was never a change: nothing to propose.
       if (proposal.answered || request.kind !== "memberChange") continue;
       const change = confChangeOf(this.#options.requestIds.idOf(id), request.change);
-      if (this.#raft.proposeConfChange(change) === "ok") continue;
-      this.#proposals.takeById(id);
-      this.#unserved([proposal], "dropped");
+      if (this.#raft.proposeConfChange(change) !== "ok") this.#drop([proposal]);
     }
   }
 
   /** Only the leader proposes its own decisions. */
   #proposeLeaders(): void {
-    const proposals = this.#unproposedLeaders;
-    this.#unproposedLeaders = [];
-    for (const proposal of proposals) {
-      if (this.#status.role === "leader") {
-        this.#unproposed.push(proposal.data);
-        continue;
-      }
-      this.#proposals.takeById(proposal.id);
-      this.#unserved([proposal], "dropped");
-    }
+    const proposals = this.#unproposedLeaders.splice(0);
+    if (this.#status.role === "leader") this.#unproposed.push(...proposals);
+    else this.#drop(proposals);
   }
 
   #proposeWaiting(): void {
     if (this.#unproposedLeaders.length > 0) this.#proposeLeaders();
-    if (!this.#hasLeader()) this.#proposalTerm = 0;
-    if (!this.#hasLeader()) return;
-    if (this.#proposalTerm !== this.#status.term) this.#proposeInNewTerm();
+    if (this.#wasLeaderless && this.#hasLeader()) this.#forgetAbandoned();
+    this.#wasLeaderless = !this.#hasLeader();
+    if (this.#wasLeaderless) return;
     if (this.#unproposedChanges.length > 0) this.#proposeChanges();
     if (this.#unproposed.length === 0) return;
-    const batch = this.#unproposed;
-    this.#unproposed = [];
-    if (this.#raft.proposeAll(batch) === "ok") return;
-    const dropped = new Set(batch);
-    const proposals = this.#proposals.takeAll();
-    for (const proposal of proposals) {
-      if (dropped.has(proposal.data)) this.#unserved([proposal], "dropped");
-      else this.#push(proposal);
-    }
+    const batch = this.#unproposed.splice(0);
+    if (this.#raft.proposeAll(batch.map(({ data }) => data)) !== "ok") this.#drop(batch);
   }
 
-  /** Proposals that waited here belong to the new term, if their caller still waits. */
-  #proposeInNewTerm(): void {
-    this.#proposalTerm = this.#status.term;
-    const datas = new Set(this.#unproposed);
-    const changes = new Set(this.#unproposedChanges);
-    const isMoved = (proposal: P): boolean => datas.has(proposal.data) || changes.has(proposal);
-    const moved = this.#proposals.moveTo(this.#proposalTerm, isMoved);
-    this.#unproposed = moved.map(({ data }) => data).filter((data) => datas.has(data));
-    this.#unproposedChanges = moved.filter((proposal) => changes.has(proposal));
+  /** A write must not happen long after its caller has left, or was told that it failed. */
+  #forgetAbandoned(): void {
+    const isAwaited = ({ answered, waiter }: P): boolean => !answered && waiter?.isGone !== true;
+    this.#unproposed = this.#unproposed.filter(isAwaited);
+    this.#unproposedChanges = this.#unproposedChanges.filter(isAwaited);
+  }
+
+  #drop(proposals: readonly P[]): void {
+    this.#proposals.remove(new Set(proposals));
+    this.#unserved(proposals, "dropped");
   }
 
   #askReadIndex(): void {
@@ -515,6 +492,7 @@ export class Replica<P extends Proposal, R> {
   #onLeader(leader: bigint): void {
     if (leader !== NONE && leader !== this.#leader) {
       this.#counters.leaderChangesSeen++;
+      this.#electedTick = this.#tick;
       this.#reads.askAgain();
     }
     this.#leader = leader;
@@ -524,8 +502,13 @@ export class Replica<P extends Proposal, R> {
   }
 
   #expire(): void {
-    this.#unserved(this.#proposals.takeExpired(this.#tick), "timeout");
     const begun = this.#tick - this.#options.requestTimeoutTicks;
+    // As in etcd, a write that began up to two election timeouts before an election blames the leader.
+    const ticks = this.#electedTick - begun;
+    const reason =
+      ticks >= 0 && ticks <= 2 * this.#options.electionTicks ? "leaderFailed" : "timeout";
+    this.#unserved(this.#proposals.takeExpired(this.#tick), reason);
+    if (this.#wasLeaderless) this.#forgetAbandoned();
     const reads = this.#reads.takeStartedBefore(begun);
     if (reads.length === 0) return;
     this.#counters.readsFailed += reads.length;
