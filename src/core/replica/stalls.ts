@@ -107,6 +107,7 @@ export class Stalls {
   readonly #followers = new Map<bigint, WaitReport & { readonly tick: number }>();
   /** How long the fastest quorum has recently needed to store entries, as last computed by a leader. */
   quorumWaitMs = 0;
+  #ticksWithoutQuorum = 0;
   /** Whether, for all that this leader knows, the other voters could elect one of themselves. */
   #mayOthersElect = false;
   #tick = 0;
@@ -192,8 +193,15 @@ export class Stalls {
       (id === ownId ? this.report : this.#followers.get(id))?.appendMs ?? UNREACHABLE_MS;
     const quorum = Math.floor(voters.length / 2) + 1;
     const quorumWaitMs = voters.map(appendMsOf).sort((a, b) => a - b)[quorum - 1] ?? 0;
-    // A new leader has no reports yet, and one without a quorum steps down.
-    if (quorumWaitMs < UNREACHABLE_MS) this.quorumWaitMs = quorumWaitMs;
+    const hasAnswered = (id: bigint): boolean =>
+      id === ownId || this.#followers.get(id)?.tick === this.#tick - 1;
+    if (voters.filter(hasAnswered).length >= quorum) {
+      this.#ticksWithoutQuorum = 0;
+      this.quorumWaitMs = quorumWaitMs;
+    } else if (++this.#ticksWithoutQuorum > this.#electionTicks / 2) {
+      // Silent followers answer again on this report, before the leader would step down.
+      this.quorumWaitMs = UNREACHABLE_MS;
+    }
     const waitMs = this.#serveWaitMs;
     if (waitMs < this.#timeoutMs) return NONE;
 

@@ -176,6 +176,27 @@ test("with one member down, a stalled follower keeps the leader in place", () =>
     await cluster.run(HUNG_MS);
   }));
 
+test.each([0, 200, 400, 600, 800])(
+  "a silent follower answers again when another member fails %i ms later",
+  (laterMs) =>
+    story(3, async (cluster) => {
+      const leader = await cluster.leader();
+      const term = termOf(leader);
+      const [down, stalled] = cluster.machines.filter((each) => each !== leader) as [
+        Machine,
+        Machine,
+      ];
+      await cluster.grant(1n, 30);
+      hang(cluster, stalled, "stallMs");
+      await cluster.put("a", "1");
+      await cluster.run(2000 + laterMs);
+      cluster.stop(down);
+      await cluster.run(5000);
+      expect([await renew(cluster, leader, 1n), termOf(leader)]).toEqual([30, term]);
+      await cluster.run(HUNG_MS);
+    }),
+);
+
 test("with one member down, a lease outlasts the silence of a stalled leader only if it is renewed", () =>
   story(3, async (cluster) => {
     const leader = await cluster.leader();
