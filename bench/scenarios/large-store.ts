@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
-import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
+import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
 import { runProgram } from "../run-program.ts";
 import { toolOf } from "../servers.ts";
 import { writeSnapshot } from "../snapshot-file.ts";
+import { fileBytesOf } from "./file-bytes.ts";
 import { LONG_CALL, millisOf, startMember } from "./members.ts";
 import type { Scenario } from "./scenario.ts";
 import { putsUntil } from "./steady-load.ts";
@@ -38,7 +39,7 @@ export const largeStore: Scenario = {
     const memory = anonymousMegabytes(server.pid);
     const { count } = await client.unary(KVService.range, { ...ALL, countOnly: true }, LONG_CALL);
     if (count !== keys) throw new Error(`${count} of ${keys} keys were restored`);
-    const { dbSize } = await client.unary(MaintenanceService.status, {});
+    const fileBytes = await fileBytesOf(server.url);
     const pageMs = await millisOf(() => client.unary(KVService.range, { ...ALL, limit: 500 }));
 
     const save = ["snapshot", "save", join(directory, "saved.db"), `--endpoints=${server.url}`];
@@ -48,7 +49,7 @@ export const largeStore: Scenario = {
       { row: "snapshot restore, ms", value: restore.millis },
       { row: "snapshot restore: peak resident memory, MB", value: restore.residentMegabytes },
       { row: "restart until the first linearizable read, ms", value: restartMs },
-      { row: "store file, MiB", value: dbSize / 2 ** 20 },
+      { row: "store file, MiB", value: fileBytes / 2 ** 20 },
       { row: "anonymous memory after the restart, MiB", value: memory },
       { row: "the first 500 of all keys, ms", value: pageMs },
       { row: "snapshot save, ms", value: (await saved).millis },

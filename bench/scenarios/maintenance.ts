@@ -4,6 +4,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import type { Figure } from "../report.ts";
 import { put } from "../rows.ts";
+import { fileBytesOf } from "./file-bytes.ts";
 import { localReadsUntil } from "./local-reads.ts";
 import { LONG_CALL, millisOf, startMember } from "./members.ts";
 import type { Scenario } from "./scenario.ts";
@@ -40,7 +41,7 @@ export const maintenance: Scenario = {
       ...before,
       ...(await during("compaction", () => client.unary(KVService.compact, compact, LONG_CALL))),
       ...(await during("defrag", () => client.unary(MaintenanceService.defragment, {}, LONG_CALL))),
-      { row: "store after defrag, MB", value: (await status()).dbSize / 1e6 },
+      { row: "store after defrag, MB", value: (await fileBytesOf(server.url)) / 1e6 },
     ];
   },
 };

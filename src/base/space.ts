@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { REVISION_BYTES } from "./revision-key.ts";
+
 /** Shares of a limit at which there is a warning, and how far below it the next one is due again. */
 const WARNINGS = [0.95, 0.8];
 const AGAIN_BELOW = 0.05;
@@ -27,4 +29,12 @@ export class SpaceWarnings {
     this.#told.set(name, Math.max(level, told));
     return level > told;
   }
+}
+
+/** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */
+export const ROW_HEADER_BYTES = 16;
+
+/** What one revision of a key counts against a quota, given the size of its encoded `KeyValue`. */
+export function revisionDataBytes(pairBytes: number): number {
+  return ROW_HEADER_BYTES + REVISION_BYTES + pairBytes;
 }

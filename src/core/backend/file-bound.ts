@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// When the store's file is too large. The quota counts only pages in use, so it sees neither free
+// When the store's file is too large. The quota counts only rows, so it sees neither free
 // pages that the allocator does not reuse, nor those that an open view keeps from being reused.
 // See docs/adr/0044-bounded-store-file.md.
 

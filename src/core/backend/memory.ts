@@ -6,6 +6,7 @@ import type { BaseStore, BaseView, IndexFlush } from "./base-store.ts";
 import { BufferedBackend } from "./buffer/index.ts";
 import { type OperationLog, visitOperations } from "./buffer/operation-log.ts";
 import { SortedOperations } from "./buffer/sorted-operations.ts";
+import { rowDataBytes } from "./data-bytes.ts";
 import { OrderedMap } from "./ordered-map.ts";
 import { TABLES } from "./tables.ts";
 
@@ -18,6 +19,7 @@ const ROW_OVERHEAD_BYTES = 32;
 export class MemoryDisk {
   readonly tables: readonly OrderedMap<Uint8Array>[] = TABLES.map(() => new OrderedMap());
   bytes = 0;
+  dataBytes = 0;
 
   apply(chunks: readonly Uint8Array[]): void {
     visitOperations(chunks, (table, isPut, buffer, keyStart, valueStart, valueEnd) => {
@@ -52,7 +54,10 @@ export class MemoryDisk {
     const table = this.tables[number] as OrderedMap<Uint8Array>;
     const key = binaryString(buffer, keyStart, valueStart);
     const old = table.get(key);
-    if (old !== undefined) this.bytes -= ROW_OVERHEAD_BYTES + key.length + old.length;
+    if (old !== undefined) {
+      this.bytes -= ROW_OVERHEAD_BYTES + key.length + old.length;
+      this.dataBytes -= rowDataBytes(number, key.length, old, 0, old.length);
+    }
     if (!isPut) {
       table.delete(key);
       return;
@@ -60,6 +65,7 @@ export class MemoryDisk {
     const value = Uint8Array.prototype.slice.call(buffer, valueStart, valueEnd);
     table.set(key, value);
     this.bytes += ROW_OVERHEAD_BYTES + key.length + value.length;
+    this.dataBytes += rowDataBytes(number, key.length, value, 0, value.length);
   }
 }
 
@@ -129,6 +135,10 @@ class MemoryBase implements BaseStore {
 
   sizeInUseBytes(): number {
     return this.#disk.bytes;
+  }
+
+  dataBytes(): number {
+    return this.#disk.dataBytes;
   }
 
   async close(): Promise<void> {}

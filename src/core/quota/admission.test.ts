@@ -57,8 +57,8 @@ const txn = (success: Init<RequestOp>[], failure: Init<RequestOp>[] = []) => ({
 });
 
 test.each([
-  ["a put that fits", put("/t/a/k", 494), 500, "admitted"],
-  ["a put that does not", put("/t/a/k", 495), 500, "/t/a/"],
+  ["a put that fits", put("/t/a/k", 461), 500, "admitted"],
+  ["a put that does not", put("/t/a/k", 462), 500, "/t/a/"],
   ["another tenant", put("/t/b/k", 900), 5000, "admitted"],
   ["a rule without a limit", put("/t/free/k"), 5000, "admitted"],
   ["an exempt prefix", put("/t/leases/k"), 5000, "admitted"],
@@ -82,10 +82,12 @@ test.each([
 });
 
 test.each([
-  [put("k", 99), 89_900, "admitted"],
-  [put("k", 100), 89_900, "reserve"],
+  [put("k", 66), 89_900, "admitted"],
+  [put("k", 67), 89_900, "reserve"],
   [put("compact_rev_key"), 99_900, "admitted"],
   [txn([put("compact_rev_key"), put("k")]), 95_000, "reserve"],
+  [txn([txn([], [put("k", 600)]), put("k", 600)]), 89_000, "reserve"],
+  [txn([put("k", 600)], [put("k", 600)]), 89_000, "admitted"],
   [put("old", DELETION), 94_000, "admitted"],
   [put("old", DELETION), 95_000, "reserve"],
 ])("the reserve: case %#", (operation, usedBytes, expected) => {

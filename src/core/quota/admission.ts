@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { PutRequest, RequestOp } from "../../api/gen/etcdserverpb.ts";
-import type { Space } from "../../base/space.ts";
+import { revisionDataBytes, type Space } from "../../base/space.ts";
 import { mayBeDeletion } from "./kubernetes-deletion.ts";
 import type { PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
 import { bytesOf, isExempt, type QuotaRules } from "./rules.ts";
@@ -58,7 +58,9 @@ interface Added {
 function putExcess(put: PutRequest, admission: Admission, added: Added): Excess | undefined {
   const { rules, space, usage } = admission;
   const { key, value, ignoreValue } = put;
-  const bytes = key.length + (ignoreValue ? (admission.valueBytes(key) ?? 0) : value.length);
+  const bytes = revisionDataBytes(
+    key.length + (ignoreValue ? (admission.valueBytes(key) ?? 0) : value.length),
+  );
   const isDeletion = (): boolean => mayBeDeletion(value) && admission.valueBytes(key) !== undefined;
 
   const quota = usage?.quotaOf(key);

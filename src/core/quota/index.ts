@@ -5,6 +5,7 @@ export { type Admission, type Excess, excessOf } from "./admission.ts";
 export { type PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
 export {
   bytesOf,
+  keepsReserve,
   type Limit,
   type PrefixRule,
   QUOTA_BYTES_DEFAULT,

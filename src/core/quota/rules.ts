@@ -33,6 +33,10 @@ export function bytesOf(limit: Limit, quotaBytes: number): number {
   return "bytes" in limit ? limit.bytes : Math.floor(limit.share * quotaBytes);
 }
 
+export function keepsReserve({ reserve, isEnforced }: QuotaRules): boolean {
+  return isEnforced && reserve !== undefined;
+}
+
 /** The length of the prefix of `key` that matches the pattern; -1 if none does. */
 export function matchedLength(pattern: string, key: Uint8Array): number {
   let [patternAt, keyAt] = [0, 0];

@@ -73,11 +73,12 @@ export class BackendStorage implements Storage {
   }
 
   sizeBytes(): number {
-    return this.#backend.sizeBytes();
+    const { dataBytes, fileUsage, usedBytes } = this.#backend;
+    return dataBytes + Math.max(0, fileUsage.fileBytes - usedBytes);
   }
 
   sizeInUseBytes(): number {
-    return this.#backend.sizeInUseBytes();
+    return this.#backend.dataBytes;
   }
 
   wholeHash(): WholeHash {

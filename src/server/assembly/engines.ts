@@ -14,6 +14,7 @@ import { AuthStore, SimpleTokens } from "../../core/auth/index.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../core/lease/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
+import { keepsReserve } from "../../core/quota/index.ts";
 import { type RaftLogger, RawNode } from "../../core/raft/index.ts";
 import {
   HELD_LOG_MS,
@@ -105,6 +106,7 @@ export function buildEngines(
   const leases = buildLessor(config, backend, observer);
   const alarms = new AlarmSet(backend, { changed: observer.alarmChanged });
   const quota = new BackendQuota(config.quotaBackendBytes, backend, store);
+  quota.hasReserve = keepsReserve(config.quotaRules);
   // Only entries of etcd 3.4 carry passwords; all others have the hash with them.
   const hash = (password: string) => hashPassword(password, config.bcryptCost);
   const tokens = new SimpleTokens(config.authTokenTtlMs);

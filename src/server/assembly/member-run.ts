@@ -4,6 +4,7 @@ import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
+import { keepsReserve } from "../../core/quota/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
 import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
 import { openAuditWriter } from "../audit/index.ts";
@@ -167,6 +168,7 @@ export class MemberRun {
     const { quota } = engines;
     const before = live.current;
     live.current = config;
+    quota.hasReserve = keepsReserve(config.quotaRules);
     if (config.quotaBackendBytes !== before.quotaBackendBytes) {
       quota.configure(config.quotaBackendBytes);
       logQuota(this.#logger, quota.bytes, config.quotaBackendBytes);

@@ -49,7 +49,12 @@ export function buildFileWatch(parts: Parts): FileWatch {
     timers,
     logger,
   });
-  metrics.collect("etcdx_store_file_bound_bytes", () => watch.boundBytes);
+  metrics.collect("etcdx_store_file_bytes", () => backend.fileUsage.fileBytes);
+  // Alerts compare the bound with the reported size, so it leaves out the same bytes.
+  metrics.collect(
+    "etcdx_store_file_bound_bytes",
+    () => watch.boundBytes - backend.fileUsage.fileBytes + storage.sizeBytes(),
+  );
   metrics.collect("etcdx_compaction_backlog_rows", () => engines.store.compactionBacklog);
   metrics.collect("etcdx_index_backlog_bytes", () => backend.indexBacklogBytes);
   metrics.collect("etcdx_quota_waiting_writes", () => member.quotaGate.waitingWrites);

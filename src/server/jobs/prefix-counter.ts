@@ -6,6 +6,7 @@
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
+import { revisionDataBytes } from "../../base/space.ts";
 import type { Backend } from "../../core/backend/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
 import { bytesOf, PrefixUsage, type QuotaRules } from "../../core/quota/index.ts";
@@ -98,7 +99,7 @@ export class PrefixCounter {
     const { backend, timers } = this.#options;
     await storedRevisions(backend, timers, (row) => {
       if (this.#counting !== count || row.modRevision > count.revision) return false;
-      count.usage.add(row.key, row.end - row.start);
+      count.usage.add(row.key, revisionDataBytes(row.end - row.start));
       return true;
     });
     if (this.#counting !== count) return;
@@ -108,7 +109,8 @@ export class PrefixCounter {
 }
 
 function add({ usage, revision }: Count, events: readonly StoredEvent[]): void {
-  for (const event of events) if (event.main > revision) usage.add(event.key, event.kv.length);
+  for (const event of events)
+    if (event.main > revision) usage.add(event.key, revisionDataBytes(event.kv.length));
 }
 
 function areSame(one: QuotaRules, other: QuotaRules): boolean {

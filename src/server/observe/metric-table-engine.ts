@@ -88,8 +88,10 @@ export const engineMetrics = {
     exponential(0.001, 2, 14),
   ),
   etcd_mvcc_db_open_read_transactions: gauge("Open read transactions."),
-  etcd_mvcc_db_total_size_in_bytes: gauge("Allocated size of the database file."),
-  etcd_mvcc_db_total_size_in_use_in_bytes: gauge("Size in use, without free pages."),
+  etcd_mvcc_db_total_size_in_bytes: gauge("Size in use plus the free pages of the store's file."),
+  etcd_mvcc_db_total_size_in_use_in_bytes: gauge(
+    "Size of the stored rows, which counts against the quota.",
+  ),
   etcd_mvcc_delete_total: counter("Delete ranges executed."),
   etcd_mvcc_hash_duration_seconds: histogram(
     "Time of a whole-store hash.",

@@ -55,7 +55,10 @@ export const runtimeMetrics = {
     "name",
     "value",
   ]),
-  etcdx_store_file_bound_bytes: gauge("Size within which the member keeps the store's file."),
+  etcdx_store_file_bytes: gauge("Size of the store's file, with the key index and free pages."),
+  etcdx_store_file_bound_bytes: gauge(
+    "Size within which the member keeps etcd_mvcc_db_total_size_in_bytes.",
+  ),
   etcdx_corruption_detected_seconds: gauge(
     "Unix time at which this member last found corruption in one of its files; absent if never.",
     ["member", "file"],

@@ -2,12 +2,12 @@
 
 import { expect, test } from "vitest";
 import { QUOTA_WAIT_MS_MAX, QUOTA_WAIT_WRITES_MAX } from "../../core/backend/index.ts";
-import { BackendQuota, TABLES_BYTES } from "./backend-quota.ts";
+import { BackendQuota } from "./backend-quota.ts";
 import { QuotaGate } from "./quota-gate.ts";
 
 /** A store that is at its quota of 1,000 bytes. */
 function full(isCompacting: boolean) {
-  const state = { usedBytes: TABLES_BYTES + 1000, isCompacting, isActive: false, nowMs: 0 };
+  const state = { dataBytes: 1000, isCompacting, isActive: false, nowMs: 0 };
   const gate = new QuotaGate({
     quota: new BackendQuota(1000, state),
     alarm: {
@@ -38,10 +38,10 @@ test("writes wait in order for the space that a compaction frees", () => {
   const { state, gate, outcomes, write } = full(true);
   write(300);
   write(10);
-  state.usedBytes -= 100;
+  state.dataBytes -= 100;
   gate.check();
   expect([outcomes, gate.admits(10), gate.admits(0)]).toEqual([[], false, true]);
-  state.usedBytes -= 300;
+  state.dataBytes -= 300;
   gate.check();
   expect([outcomes, state.isActive, gate.admits(10)]).toEqual([
     ["300 room", "10 room"],
@@ -69,10 +69,10 @@ test("the wait is limited in time and in number, and neither limit raises the al
 });
 
 test.each([
-  ["frees enough", { usedBytes: TABLES_BYTES + 900, isCompacting: false }, false],
+  ["frees enough", { dataBytes: 900, isCompacting: false }, false],
   ["frees too little", { isCompacting: false }, true],
-  ["continues", { usedBytes: TABLES_BYTES + 1249 }, false],
-  ["falls far behind", { usedBytes: TABLES_BYTES + 1250 }, true],
+  ["continues", { dataBytes: 1249 }, false],
+  ["falls far behind", { dataBytes: 1250 }, true],
 ])("after an entry beyond the quota, a compaction that %s decides", (_name, change, isActive) => {
   const { state, gate } = full(true);
   gate.exceeded();

@@ -12,41 +12,48 @@ import { readRequest } from "../../core/apply/index.ts";
 import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
-import { BackendQuota, TABLES_BYTES } from "./backend-quota.ts";
+import { BackendQuota } from "./backend-quota.ts";
 import { NoSpaceAlarm } from "./no-space-alarm.ts";
 import type { ProposalWaiter } from "./replica-handle.ts";
 
 test("a quota of 0 is that of etcd, and one below zero is none", () => {
-  const backend = { usedBytes: TABLES_BYTES + QUOTA_BYTES_DEFAULT };
+  const backend = { dataBytes: QUOTA_BYTES_DEFAULT };
   const standard = new BackendQuota(0, backend);
   expect([standard.bytes, standard.hasRoomFor(1)]).toEqual([2147483648, false]);
   expect(new BackendQuota(-1, backend).hasRoomFor(1e12)).toBe(true);
 });
 
 test("what costs nothing has room in a store that is full, all else needs some left over", () => {
-  const quota = new BackendQuota(1000, { usedBytes: TABLES_BYTES + 900 });
+  const quota = new BackendQuota(1000, { dataBytes: 900 });
   expect([quota.hasRoomFor(99), quota.hasRoomFor(100)]).toEqual([true, false]);
-  const full = new BackendQuota(1000, { usedBytes: TABLES_BYTES + 1000 });
+  const full = new BackendQuota(1000, { dataBytes: 1000 });
   expect([full.hasRoomFor(0), full.hasRoomFor(1)]).toEqual([true, false]);
 });
 
 test("the quota does not reject writes while corruption suspends a compaction", () => {
   const hasRoom = (isCompacting: boolean, isCompactionSuspended: boolean): boolean => {
     const store = { isCompacting, isCompactionSuspended };
-    return new BackendQuota(1000, { usedBytes: TABLES_BYTES + 5000 }, store).hasRoomFor(1);
+    return new BackendQuota(1000, { dataBytes: 5000 }, store).hasRoomFor(1);
   };
   expect(hasRoom(true, true)).toBe(true);
   expect([hasRoom(true, false), hasRoom(false, true)]).toEqual([false, false]);
 });
 
+test("with a reserve, there is room up to 125% of the quota", () => {
+  const quota = new BackendQuota(1000, { dataBytes: 1200 });
+  quota.hasReserve = true;
+  expect([quota.hasRoomFor(49), quota.hasRoomFor(50)]).toEqual([true, false]);
+  expect(quota.space).toEqual({ usedBytes: 1200, limitBytes: 1000 });
+});
+
 test("rows count against the quota before they are on disk, and once when they are", async () => {
   const backend = openMemoryBackend(new MemoryDisk());
-  const before = backend.usedBytes;
+  const before = backend.dataBytes;
   backend.put("key", Buffer.from("r"), new Uint8Array(100_000));
-  expect(backend.usedBytes).toBeGreaterThanOrEqual(before + 100_000);
+  expect(backend.dataBytes).toBeGreaterThanOrEqual(before + 100_000);
   await backend.commit();
-  expect(backend.usedBytes).toBeGreaterThanOrEqual(before + 100_000);
-  expect(backend.usedBytes).toBeLessThan(before + 150_000);
+  expect(backend.dataBytes).toBeGreaterThanOrEqual(before + 100_000);
+  expect(backend.dataBytes).toBeLessThan(before + 150_000);
 });
 
 function noSpaceAlarm() {

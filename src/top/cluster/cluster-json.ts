@@ -3,7 +3,7 @@
 import type { ClusterState } from "./cluster-state.ts";
 import { MEMBER_STATE } from "./facts.ts";
 import { lagOf, problemsOf } from "./member-advice.ts";
-import { countedBytes, type MemberState, quotaOf, roleOf } from "./member-state.ts";
+import { countedBytes, fileBytesOf, type MemberState, quotaOf, roleOf } from "./member-state.ts";
 import { verdictOf, type Word } from "./verdict.ts";
 
 const STATUS: Readonly<Record<Word, string>> = {
@@ -54,7 +54,7 @@ function memberFields(member: MemberState, state: ClusterState) {
     entriesBehind: ifKnown(lagOf(member, state.members)),
     usedBytes: ifKnown(countedBytes(member)),
     quotaBytes: quotaOf(member) ?? null,
-    fileBytes: status?.dbSize ?? null,
+    fileBytes: fileBytesOf(member) ?? null,
     alarms: state.alarmsOf(member.id),
     backupFailing: member.measured?.metrics.isBackupFailing ?? null,
     corruptFile: member.measured?.metrics.corruptFile ?? null,

@@ -83,6 +83,11 @@ export function countedBytes({ status, measured }: MemberState): number {
   return (isGoEtcd ? status?.dbSize : status?.dbSizeInUse) ?? 0;
 }
 
+/** The size of the store's file. */
+export function fileBytesOf({ status, measured }: MemberState): number | undefined {
+  return status && (measured?.metrics.fileBytes ?? status.dbSize);
+}
+
 const ALARM = /^memberID:(\d+)\s+alarm:(\w+)/;
 
 /** What a status complains about besides alarms. */

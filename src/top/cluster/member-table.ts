@@ -13,7 +13,7 @@ import {
   widthOf,
 } from "../text.ts";
 import { lagOf } from "./member-advice.ts";
-import { countedBytes, type MemberState, quotaOf, roleOf } from "./member-state.ts";
+import { countedBytes, fileBytesOf, type MemberState, quotaOf, roleOf } from "./member-state.ts";
 import { slowestWithin } from "./metrics.ts";
 
 /** The data for a cell besides its member. */
@@ -102,7 +102,7 @@ const file: Column = {
   title: "FILE",
   width: 7,
   isRight: true,
-  cell: ({ status }) => ({ text: bytesText(status?.dbSize ?? 0) }),
+  cell: (member) => ({ text: bytesText(fileBytesOf(member) ?? 0) }),
 };
 const diskSync: Column = {
   title: "DISK SYNC",

@@ -24,6 +24,8 @@ export interface Metrics {
   readonly isStalled?: boolean;
   /** The file in which it has found corruption during the last day. */
   readonly corruptFile?: string | undefined;
+  /** The size of an etcdx member's store file, of which its status reports only a part. */
+  readonly fileBytes?: number | undefined;
   /** Whether the member is one of etcdx. */
   readonly isEtcdx: boolean;
   /** How far the member's clock is ahead of ours; undefined if its answer took too long to tell. */
@@ -79,6 +81,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     isStalled: (value("etcdx_stall_seconds") ?? 0) > 0,
     corruptFile: corruptFileIn(lines, nowMs),
     isEtcdx,
+    fileBytes: value("etcdx_store_file_bytes"),
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),
     diskSyncs,

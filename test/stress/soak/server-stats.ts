@@ -41,13 +41,17 @@ export async function metricsOf(
   const value = (name: string): number =>
     Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
   const delayMs = value('etcdx_event_loop_delay_seconds{quantile="0.99"}') * 1000;
-  const fileMib = value("etcd_mvcc_db_total_size_in_bytes") / 2 ** 20;
+  const reportedBytes = value("etcd_mvcc_db_total_size_in_bytes");
+  const fileBytes = value("etcdx_store_file_bytes") || reportedBytes;
+  const fileMib = fileBytes / 2 ** 20;
+  // etcd's metrics and the bound leave out the index and the unused parts of pages.
+  const uncountedBytes = fileBytes - reportedBytes;
   const highestBytes =
-    (value("etcdx_store_file_bound_bytes") - FILE_BOUND.bytes) / FILE_BOUND.factor;
+    (value("etcdx_store_file_bound_bytes") + uncountedBytes - FILE_BOUND.bytes) / FILE_BOUND.factor;
   const store = {
     fileMib,
     excessMib: Math.max(fileMib - highestBytes / 2 ** 20, 0),
-    usedMib: value("etcd_mvcc_db_total_size_in_use_in_bytes") / 2 ** 20,
+    usedMib: (value("etcd_mvcc_db_total_size_in_use_in_bytes") + uncountedBytes) / 2 ** 20,
     backlogRows: value("etcdx_compaction_backlog_rows"),
     defragmentations: value("etcd_disk_backend_defrag_duration_seconds_count"),
   };

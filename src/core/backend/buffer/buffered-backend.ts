@@ -23,6 +23,7 @@ import type { WritePace } from "../background-scheduler.ts";
 import type { BaseStore } from "../base-store.ts";
 import { BorrowedValue, lendingRows } from "../borrowed-rows.ts";
 import { type CorruptionError, corruptionIn } from "../corruption.ts";
+import { EMPTY_DATA_BYTES, rowDataBytes } from "../data-bytes.ts";
 import { BUFFER_RESERVE_SHARE } from "../limits.ts";
 import type { MissingPages } from "../missing-page.ts";
 import type { SliceTimer } from "../slice-timer.ts";
@@ -67,6 +68,7 @@ export class BufferedBackend implements Backend {
   #isInspecting = false;
   #rowCountsBytes = 0;
   #putTable = 0;
+  #putKeyBytes = 0;
   #putOperation = NONE;
   putBuffer: Uint8Array = EMPTY_BYTES;
 
@@ -209,6 +211,7 @@ export class BufferedBackend implements Backend {
     const { log } = this.#lane(number).active;
     const operation = log.beginPut(number, key, valueBytesMax);
     this.#putTable = number;
+    this.#putKeyBytes = key.length;
     this.#putOperation = operation;
     this.putBuffer = log.buffer(operation);
     return log.valueStart(operation);
@@ -217,6 +220,14 @@ export class BufferedBackend implements Backend {
   endPut(valueEnd: number, below: Existence): void {
     const { active } = this.#lane(this.#putTable);
     active.log.finishPut(valueEnd);
+    const start = active.log.valueStart(this.#putOperation);
+    active.dataBytes += rowDataBytes(
+      this.#putTable,
+      this.#putKeyBytes,
+      this.putBuffer,
+      start,
+      valueEnd,
+    );
     active.add(this.#putTable, this.#putOperation, BELOW[below]);
   }
 
@@ -481,8 +492,12 @@ export class BufferedBackend implements Backend {
   }
 
   get usedBytes(): number {
-    const { committedBytes, rows } = this.#committer.contents;
-    return committedBytes + rows.bytes;
+    return this.#committer.contents.committedBytes;
+  }
+
+  get dataBytes(): number {
+    const { committedDataBytes, rows } = this.#committer.contents;
+    return EMPTY_DATA_BYTES + committedDataBytes + rows.dataBytes;
   }
 
   get fileUsage(): Backend["fileUsage"] {

@@ -74,6 +74,7 @@ export class StoreContents {
   unindexedBytes = 0;
   /** Bytes of the file in use after the last write. */
   committedBytes = 0;
+  committedDataBytes = 0;
   fileUsage: FileUsage = { fileBytes: 0, highestUsedBytes: 0 };
   /** Number of open views of the base store. */
   views = 0;
@@ -93,6 +94,7 @@ export class StoreContents {
 
   measure(): void {
     this.committedBytes = this.base.sizeInUseBytes();
+    this.committedDataBytes = this.base.dataBytes();
     const highestUsedBytes = Math.max(this.fileUsage.highestUsedBytes, this.committedBytes);
     this.fileUsage = { fileBytes: this.base.sizeBytes(), highestUsedBytes };
   }

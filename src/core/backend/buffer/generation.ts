@@ -23,6 +23,8 @@ const UNORDERED_KEYS_MAX = 2048;
 /** The writes between two commits: the operations in order, and the last one per key. */
 export class Generation {
   readonly log = new OperationLog();
+  /** What its puts add to the data bytes at most. */
+  dataBytes = 0;
   readonly #overlays: (Overlay | undefined)[] = TABLES.map(() => undefined);
   /** The base store has the operations before this row already. */
   #unwritten: RowPosition = { table: 0, key: new Uint8Array(0) };
@@ -86,6 +88,10 @@ export class Lane {
 
   get bytes(): number {
     return this.#active.log.bytes + (this.#flushing?.log.bytes ?? 0);
+  }
+
+  get dataBytes(): number {
+    return this.#active.dataBytes + (this.#flushing?.dataBytes ?? 0);
   }
 
   /** Starts writing the active generation and begins a new one. */

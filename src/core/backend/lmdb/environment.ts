@@ -31,9 +31,11 @@ import type { BaseStore, BaseView } from "../base-store.ts";
 import { type OperationVisitor, visitOperations } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
 import type { CorruptionError } from "../corruption.ts";
+import { isDataTable, rowDataBytes } from "../data-bytes.ts";
 import { CACHED_PAGES, FREE_ENTRIES_LOADED_MAX, FREE_ENTRIES_RETAINED_MAX } from "../limits.ts";
 import { ChecksumKeeper } from "../pages/checksum-keeper.ts";
 import { PageChecksums, verifiedFile } from "../pages/checksums.ts";
+import { DATA_COUNT_KEY, type DataCount, dataCountRow } from "../pages/data-count.ts";
 import { DATA_FILE, PAGE_BYTES } from "../pages/format.ts";
 import { descriptorBytes, LeafReader } from "../pages/leaves.ts";
 import { metaOfState, newestMeta } from "../pages/meta.ts";
@@ -115,6 +117,9 @@ export class LmdbEnvironment {
   /** Whether index rows of the current batch are probably the last of their tables. */
   #appendsIndex = false;
   #hasOperations = false;
+  #dataCount: DataCount | undefined;
+  /** What the current transaction adds to the data bytes. */
+  #addedBytes = 0;
   /** The state that reads see, until `refresh`. */
   #held: Snapshot | undefined;
 
@@ -248,6 +253,12 @@ export class LmdbEnvironment {
     return this.#keeper;
   }
 
+  /** The data bytes of the last commit. Only the thread that writes may use it. */
+  get dataCount(): DataCount {
+    this.#dataCount ??= this.keeper.readDataCount();
+    return this.#dataCount;
+  }
+
   /** Executes packed operations as one transaction and returns when it is durable. */
   write(chunks: readonly Uint8Array[], isWanted: OperationFilter = anyOperation): void {
     failpoint("beforeStartDBTxn");
@@ -266,11 +277,17 @@ export class LmdbEnvironment {
   #transact(action: () => void): void {
     const { keeper } = this;
     const transaction = keeper.begin();
+    const { bytes, isExact } = this.dataCount;
     this.#hasOperations = false;
+    this.#addedBytes = 0;
     this.#root.transactionSync(() => {
       action();
-      if (this.#hasOperations) this.#writerRows.putSync(WRITER_KEY, writerRow(transaction));
+      if (!this.#hasOperations) return;
+      this.#writerRows.putSync(WRITER_KEY, writerRow(transaction));
+      if (!isExact) return;
+      this.#writerRows.putSync(DATA_COUNT_KEY, dataCountRow(transaction, bytes + this.#addedBytes));
     }, COMMIT_THEN_FLUSH);
+    this.#dataCount = { bytes: bytes + this.#addedBytes, isExact };
     failpoint("xBeforeChecksums");
     keeper.end();
   }
@@ -290,6 +307,7 @@ export class LmdbEnvironment {
         const value = buffer.subarray(valueStart, valueEnd);
         const isBehind = this.#changing(table, key).putSync(key, value, APPEND);
         invariant(isBehind, () => `a row out of order in ${TABLES[table]}`);
+        this.#addedBytes += rowDataBytes(table, key.length, buffer, valueStart, valueEnd);
       });
     });
   }
@@ -345,15 +363,28 @@ export class LmdbEnvironment {
     const key = buffer.subarray(keyStart, valueStart);
     const table = this.#changing(number, key);
     if (!isPut) {
-      table.removeSync(key);
+      const bytes = this.#dataBytesOf(number, key);
+      if (table.removeSync(key)) this.#addedBytes -= bytes;
       return;
     }
+    this.#addedBytes += rowDataBytes(number, key.length, buffer, valueStart, valueEnd);
     const value = buffer.subarray(valueStart, valueEnd);
     // Appending fills pages completely; LMDB refuses it if the key is not the greatest.
     const appends = number === TABLE_NUMBERS.key || (isIndexTable(number) && this.#appendsIndex);
     if (appends && table.putSync(key, value, APPEND)) return;
     this.#appendsIndex = false;
+    this.#addedBytes -= this.#dataBytesOf(number, key);
     table.putSync(key, value);
+  }
+
+  /** What a row counts within the current transaction; 0 if there is none. */
+  #dataBytesOf(table: number, key: Uint8Array): number {
+    if (!isDataTable(table)) return 0;
+    // A revision never changes, so its leaf has the size. LMDB would read all pages of the value.
+    const stored = table === TABLE_NUMBERS.key ? this.keeper.dataBytesOf(table, key) : undefined;
+    if (stored !== undefined) return stored;
+    const value = this.#table(table).getBinary(key);
+    return value === undefined ? 0 : rowDataBytes(table, key.length, value, 0, value.length);
   }
 
   async close(): Promise<void> {

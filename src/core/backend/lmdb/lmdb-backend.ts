@@ -282,6 +282,10 @@ class LmdbBase implements BaseStore {
     return this.#state.sizeInUseBytes;
   }
 
+  dataBytes(): number {
+    return this.#writer.dataBytes;
+  }
+
   async discard(): Promise<void> {
     await this.#exclusively(async () => {
       this.#isClosed = true;

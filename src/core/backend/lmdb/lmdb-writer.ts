@@ -46,8 +46,13 @@ export type WriterRequest =
   | { readonly kind: "close" };
 
 export type WriterAnswer =
-  | { readonly kind: "ready" }
-  | { readonly kind: "written"; readonly tookMs: number; readonly index?: IndexProgress }
+  | { readonly kind: "ready"; readonly dataBytes: number }
+  | {
+      readonly kind: "written";
+      readonly tookMs: number;
+      readonly dataBytes: number;
+      readonly index?: IndexProgress;
+    }
   /** Not awaited: the memory of packs that were executed. */
   | { readonly kind: "spare"; readonly memories: readonly ArrayBuffer[] }
   | { readonly kind: "copied" }
@@ -89,6 +94,10 @@ class WriterThread {
     this.#store = store;
     this.#environment = new LmdbEnvironment(store, new PageChecksums(checksums));
     this.#environment.keeper.saveIn(store);
+  }
+
+  get dataBytes(): number {
+    return this.#environment.dataCount.bytes;
   }
 
   serve(request: WriterRequest): void {
@@ -139,7 +148,11 @@ class WriterThread {
     const beganMs = performance.now();
     try {
       this.#environment.write(rows);
-      this.#answer({ kind: "written", tookMs: performance.now() - beganMs });
+      this.#answer({
+        kind: "written",
+        tookMs: performance.now() - beganMs,
+        dataBytes: this.dataBytes,
+      });
     } catch (error) {
       this.#fail(error);
       return;
@@ -162,7 +175,12 @@ class WriterThread {
     }
     this.#flush.written = to;
     const index = { written: to, next: operations.rowAt(to) };
-    this.#answer({ kind: "written", tookMs: performance.now() - beganMs, index });
+    this.#answer({
+      kind: "written",
+      tookMs: performance.now() - beganMs,
+      dataBytes: this.dataBytes,
+      index,
+    });
     this.#follow((copy) => copy.followIndex(operations, from, to));
     if (to < operations.length) return;
     this.#flush = undefined;
@@ -254,7 +272,7 @@ function start(): void {
   invariant(port !== null, "the writer runs in a thread of its own");
   const thread = new WriterThread(port, workerData);
   port.on("message", (request: WriterRequest) => thread.serve(request));
-  port.postMessage({ kind: "ready" } satisfies WriterAnswer);
+  port.postMessage({ kind: "ready", dataBytes: thread.dataBytes } satisfies WriterAnswer);
 }
 
 start();

@@ -50,6 +50,8 @@ export function readOnlyBackend(file: DiskFile): Backend {
     compact: refuse,
     sizeBytes: () => state.sizeBytes,
     sizeInUseBytes: () => state.sizeInUseBytes,
+    // No quota applies to a stopped store, so an estimate is enough.
+    dataBytes: () => state.sizeInUseBytes,
     close: async () => {},
     discard: async () => {},
   };

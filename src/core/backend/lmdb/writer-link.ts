@@ -35,6 +35,8 @@ export class WriterLink {
   onCorruption: (corruption: CorruptionError) => void = () => {};
   /** Called for corruption that has aborted a transaction, which is repeated if this resolves with true. */
   correct: (corruption: CorruptionError) => Promise<boolean> = async () => false;
+  /** As of the last transaction. */
+  dataBytes = 0;
   readonly #worker: Worker;
   readonly #packer = new OperationPacker();
   #waiting: Waiting | undefined;
@@ -197,6 +199,7 @@ export class WriterLink {
         this.#failed(revived(answer.found) ?? new BackendError(answer.message), answer.isHarmless);
         break;
       default: {
+        if ("dataBytes" in answer) this.dataBytes = answer.dataBytes;
         const waiting = this.#endRequest();
         if (answer.kind === waiting?.expected) waiting.resolve(answer);
         else waiting?.reject(new BackendError(`unexpected ${answer.kind}`));

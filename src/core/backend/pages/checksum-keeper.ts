@@ -15,6 +15,7 @@ import { CACHED_PAGES_OF_WRITER } from "../limits.ts";
 import { TABLES } from "../tables.ts";
 import { ChecksumWriter } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
+import { type DataCount, dataCountOf, nodeDataBytes } from "./data-count.ts";
 import { KIND_OVERFLOW, PAGE_KIND, PAGE_RUN, PAGE_TRANSACTION } from "./format.ts";
 import { LeafReader, livePages } from "./leaves.ts";
 import { metaOfState, newestMeta, type TreeShape } from "./meta.ts";
@@ -118,6 +119,18 @@ export class ChecksumKeeper {
     } catch (error) {
       throw withTable(error, TABLES[table] as string);
     }
+  }
+
+  /** The data bytes of a row before this transaction; undefined if it did not exist. */
+  dataBytesOf(table: number, key: Uint8Array): number | undefined {
+    const leaf = this.#old.leafOf(this.#state.tree(table), key);
+    const at = leaf?.find(key) ?? -1;
+    return leaf === undefined || at < 0 ? undefined : nodeDataBytes(table, leaf, at);
+  }
+
+  /** The data bytes of the last commit, from the file. */
+  readDataCount(): DataCount {
+    return dataCountOf(this.#old, this.#state);
   }
 
   /** Call it after the commit. Returns when the checksums of the new state are durable. */

@@ -185,6 +185,12 @@ export class TreePage {
     return this.bytes.subarray(this.keyStart, this.keyEnd);
   }
 
+  /** The length of a leaf's value, also of one on overflow pages. */
+  valueBytes(at: number): number {
+    this.select(at);
+    return this.#size;
+  }
+
   /** Whether the node describes a table. */
   isTable(at: number): boolean {
     this.select(at);

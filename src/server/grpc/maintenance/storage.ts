@@ -4,7 +4,9 @@ import type { WholeHash } from "../../../core/backend/index.ts";
 
 /** Sizes of the backend and its storage version. */
 export interface Storage {
+  /** `sizeInUseBytes` plus the free pages, which a defragmentation returns (ADR 66). */
   sizeBytes(): number;
+  /** What counts against the quota. */
   sizeInUseBytes(): number;
   /** Empty until the cluster version is decided. */
   storageVersion(): string;
