@@ -141,7 +141,9 @@ export function checkProperties<T>(name: string, object: T, rules: Rules, mislea
   if (object === undefined) return object;
   const known = (): string => Object.keys(rules).join(", ");
   if (!isObject(object) || types.isPromise(object) || Symbol.iterator in object) {
-    const problem = `an object with ${known()}, not ${describe(object)}`;
+    // One text for all numbers, so that the indexes of a `map` cause one warning.
+    const given = typeof object === "number" ? "a number" : describe(object);
+    const problem = `an object with ${known()}, not ${given}`;
     if (types.isPromise(object)) throw new TypeError(`${name} must be ${problem}`);
     warn(`${name} should be ${problem}`);
     return {} as T;

@@ -66,7 +66,7 @@ export class Election {
     first?: HoldOptions | ((leadership: Leadership) => T),
     second?: HoldOptions,
   ): Promise<Leadership | Awaited<T>> {
-    const options = holdOptionsOf(first, second, arguments);
+    const options = holdOptionsOf(first, second);
     const own = await waitInQueue(this.#calls, this.#name, valueBytes(value), options);
     const leadership = new Leadership(this.#calls, own);
     return typeof first === "function" ? Hold.during(leadership, first) : leadership;

@@ -39,13 +39,12 @@ const KEY_DELETED = "the key of the lock or election was deleted";
 export function holdOptionsOf(
   first: HoldOptions | ((hold: never) => unknown) | undefined,
   second: HoldOptions | undefined,
-  all: ArrayLike<unknown>,
 ): HoldOptions {
   if (typeof first !== "function" && typeof second === "function") {
     throw new TypeError(`the work must be a function before the options, not ${describe(first)}`);
   }
   const options = typeof first === "function" ? second : first;
-  return checkOptions(options, HOLD, all) ?? {};
+  return checkOptions(options, HOLD) ?? {};
 }
 
 /**

@@ -128,7 +128,7 @@ export class Keys {
 
   /** Stores a value, and returns the new revision. */
   async put(key: Key, value: Value, options: PutOptions = {}): Promise<number> {
-    const { lease, ...limits } = checkOptions(options, CALLS.put, arguments);
+    const { lease, ...limits } = checkOptions(options, CALLS.put);
     const request = { key: this.#at(key), value: valueBytes(value), lease: leaseIdOf(lease) };
     const { header } = await this.calls.write(KVService.put, request, limits);
     return header?.revision ?? 0;
@@ -136,7 +136,7 @@ export class Keys {
 
   /** Reads a key; undefined if it does not exist. */
   async get(key: Key, options: ReadOptions = {}): Promise<Entry | undefined> {
-    const { revision, ...limits } = checkOptions(options, CALLS.get, arguments);
+    const { revision, ...limits } = checkOptions(options, CALLS.get);
     const request = { key: this.#at(key), revision };
     const { kvs } = await this.calls.read(KVService.range, request, limits);
     return kvs[0] && new Entry(kvs[0], this.#namespace.length);
@@ -149,7 +149,7 @@ export class Keys {
   ): Promise<Entry[] & { readonly revision: number }> {
     const found: Entry[] = [];
     let revision = 0;
-    for await (const page of this.#pages(range, options, arguments)) {
+    for await (const page of this.#pages(range, options)) {
       revision = page.revision;
       for (const entry of page.entries) found.push(entry);
     }
@@ -158,11 +158,11 @@ export class Keys {
 
   /** Iterates over a range of any size at one revision, with one page in memory at a time. */
   async *entries(range: Range & Limited = {}, options?: ReadOptions): AsyncGenerator<Entry> {
-    for await (const { entries } of this.#pages(range, options, arguments)) yield* entries;
+    for await (const { entries } of this.#pages(range, options)) yield* entries;
   }
 
-  async *#pages(given: Range & Limited, options: ReadOptions | undefined, all: ArrayLike<unknown>) {
-    const { revision = 0, ...limits } = checkOptions(options, CALLS.getAll, all) ?? {};
+  async *#pages(given: Range & Limited, options: ReadOptions | undefined) {
+    const { revision = 0, ...limits } = checkOptions(options, CALLS.getAll, given) ?? {};
     const range = checkRange(
       withoutShared(given, options ?? {}, "revision"),
       LIMITED_RANGE,
@@ -188,7 +188,7 @@ export class Keys {
 
   /** Counts the keys in a range. */
   async count(range: Range = {}, options: ReadOptions = {}): Promise<number> {
-    const { revision, ...limits } = checkOptions(options, CALLS.count, arguments);
+    const { revision, ...limits } = checkOptions(options, CALLS.count, range);
     const bounds = withoutShared(range, options, "revision");
     const request = { ...keyRange(bounds, this.#namespace), revision, countOnly: true };
     return (await this.calls.read(KVService.range, request, limits)).count;
@@ -197,7 +197,7 @@ export class Keys {
   /** Deletes a key, and returns whether it existed. */
   async delete(key: Key, limits?: Limits): Promise<boolean> {
     const request = { key: this.#at(key) };
-    const checked = checkOptions(limits, CALLS.delete, arguments);
+    const checked = checkOptions(limits, CALLS.delete);
     return (await this.calls.write(KVService.deleteRange, request, checked)).deleted > 0;
   }
 
@@ -205,7 +205,7 @@ export class Keys {
   async deleteAll(range: Range, limits?: Limits): Promise<number> {
     checkNamed(range);
     const request = keyRange(range, this.#namespace);
-    const checked = checkOptions(limits, CALLS.deleteAll, arguments);
+    const checked = checkOptions(limits, CALLS.deleteAll, range);
     return (await this.calls.write(KVService.deleteRange, request, checked)).deleted;
   }
 
@@ -251,7 +251,7 @@ export class Keys {
 
   /** Watches a key or a range. Leave the loop, or close the watch, to cancel it. */
   watch(keys: Key | Range, options: WatchOptions = {}): Watch {
-    const { after, previous, ...limits } = checkOptions(options, CALLS.watch, arguments);
+    const { after, previous, ...limits } = checkOptions(options, CALLS.watch, keys);
     const request = {
       ...(isKey(keys)
         ? { key: this.#at(keys) }
@@ -279,7 +279,7 @@ export class Keys {
     first?: HoldOptions | ((lock: Hold) => T),
     second?: HoldOptions,
   ): Promise<Hold | Awaited<T>> {
-    const options = holdOptionsOf(first, second, arguments);
+    const options = holdOptionsOf(first, second);
     const own = await waitInQueue(this.calls, this.#at(name), new Uint8Array(), options);
     const lock = new Hold(this.calls, own);
     return typeof first === "function" ? Hold.during(lock, first) : lock;

@@ -3,7 +3,7 @@
 // One rule for the options of all calls: if ignoring an option would make the call wider,
 // unconditional, permanent or insecure, the call throws. Any other unknown option only warns, since
 // programs share one object between calls. Each call names the effects that it can lose, and one table
-// has the names by which this library and other clients ask for them.
+// has the names by which this library and other clients ask for them. The table is best effort.
 
 import { types } from "node:util";
 import { nearestWord } from "../../base/nearest-word.ts";
@@ -115,7 +115,7 @@ export function asksFor(effects: readonly Effect[], rules: Rules = {}): Misleads
 export interface CallRules {
   readonly rules: Rules;
   readonly effects: readonly Effect[];
-  /** What a number in place of the options probably means, such as `{ revision }`. */
+  /** What a quantity in place of the options probably means, such as `{ revision }`. */
   readonly number?: string;
 }
 
@@ -124,26 +124,22 @@ export const WRITE: CallRules = { rules: LIMITS, effects: ["condition", "expiry"
 
 /**
  * The known options of a call, checked and converted.
- * @param all the call's arguments, by which the index that `map` passes is told from a revision
+ * @param range the call's range, which may be the same object
  * @throws {TypeError} if ignoring something would change the result
  */
-export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unknown> = []): T {
+export function checkOptions<T>(options: T, call: CallRules, range?: unknown): T {
   const { rules, effects, number } = call;
-  // As a revision, 0 is the current one.
-  const isDefault = options === 0 && "revision" in rules;
-  const isIgnored = isIndex(all) || isDefault;
-  if (typeof options === "bigint" || (number !== undefined && !isIgnored && isQuantity(options))) {
+  if (typeof options === "bigint" || (number !== undefined && isQuantity(options))) {
     const example = number === undefined ? "" : `, such as ${number}`;
     throw new TypeError(`the options must be an object${example}, not ${describe(options)}`);
   }
   const misleads = asksFor(effects, rules);
   // A range that is also the options, or has the same bounds, loses nothing.
-  const [first] = Array.from(all);
   const isShared = (property: string, object: Record<string, unknown>): boolean =>
     effects.includes("bounds") &&
-    isObject(first) &&
+    isObject(range) &&
     /^(?:prefix|from|to|limit)$/.test(property) &&
-    first[property] === object[property];
+    range[property] === object[property];
   return checkProperties(
     "the options",
     options,
@@ -152,23 +148,14 @@ export function checkOptions<T>(options: T, call: CallRules, all: ArrayLike<unkn
   );
 }
 
-/** The index that `Array.from` would pass next. `Array.fromAsync` and iterators take any time until then. */
-let nextIndex = 0;
-
-/** Whether these are the arguments of a callback of `map` or `Array.from`. */
-function isIndex(all: ArrayLike<unknown>): boolean {
-  const [element, index, array] = Array.from(all).slice(-3);
-  if (Array.isArray(array)) return typeof index === "number" && Object.is(array[index], element);
-  if (all.length !== 2 || (index !== 0 && index !== nextIndex)) return false;
-  nextIndex = index + 1;
-  return true;
-}
-
-/** Whether a value in place of the options may be a revision, a TTL, a lease ID or a limit. */
+/**
+ * Whether a value in place of the options may be a revision, a TTL, a lease ID or a limit. A number
+ * only warns: `map` and `Array.from` pass their index there.
+ */
 function isQuantity(value: unknown): boolean {
   const isText =
     typeof value === "string" && /^(?:\d+\w{0,2}|[\da-f]{15,16}|[ep]x|[nx]x)$/i.test(value);
-  return typeof value === "number" || isText || types.isDate(value);
+  return isText || types.isDate(value);
 }
 
 /**

@@ -74,7 +74,7 @@ export class Attempt {
 
   /** Buffers a write of the value as it is now. */
   put(key: Key, value: Value, options: { readonly lease?: Lease | bigint | undefined } = {}): void {
-    const checked = checkOptions(options, PUT, arguments);
+    const checked = checkOptions(options, PUT);
     const lease = leaseIdOf(checked.lease);
     this.#buffer(key, { requestPut: { key: this.#at(key), value: valueBytes(value), lease } });
   }

@@ -84,12 +84,11 @@ const NAMESPACE = [{ namespace: "n/" }, { key_prefix: "n/" }];
 const CONDITIONAL = [{ revision: 0 }, { exists: false }, { ifVersion: 1 }, { dryRun: true }];
 const EXPIRING = [{ ttl: 5 }, { leaseId: 7n }, { expiresIn: 5 }];
 const WRITE = [...CONDITIONAL, ...EXPIRING];
-const NUMBERS = [3, "3"];
+const NUMBERS = ["3"];
 const NARROWER = [{ prefix: "b" }, { to: "b" }];
 const WAIT = [
   ...NAMESPACE,
   ...NUMBERS,
-  0,
   { timeout: 0 },
   { wait: false },
   { timeoutMS: 0 },
@@ -223,10 +222,8 @@ test("methods work as callbacks of map, and with options that they share", async
   expect(entries).toMatchObject(keys.map((text) => ({ text })));
   expect(await etcd.count(shared, shared)).toBe(2);
   expect(await Promise.all(Array.from(keys, js(etcd.get.bind(etcd))))).toEqual(entries);
-  // `Array.fromAsync` waits for each call.
-  for (const [at, key] of keys.entries()) expect(await etcd.get(key, js(at))).toEqual(entries[at]);
-  expect(await etcd.get(js(keys[0]), js(0))).toEqual(entries[0]);
-  await expect(etcd.get(js(keys[0]), js(2))).rejects.toThrow(TypeError);
+  // Two concurrent `Array.fromAsync` pass these indexes.
+  for (const at of [0, 0, 1, 1]) expect(await etcd.get(js(keys[at]), js(at))).toEqual(entries[at]);
   expect(await Promise.all(keys.map(js(etcd.delete.bind(etcd))))).toEqual([true, true]);
 });
 
@@ -244,6 +241,7 @@ test.each<[string, () => unknown]>([
   ["`transport` should be", () => new Etcd(server, js({ transport: "grpc" }))],
   ["silenceTimeoutMs", () => new Etcd(server, channel({ "grpc.max_reconnect_backoff_ms": 9 }))],
   ["`timeoutMs` should be", () => etcd.put("a", 1, js({ timeoutMs: "30000" }))],
+  ["with lease, timeoutMs, signal, not a number", () => etcd.put("a", 1, js(30))],
   ["ignoring `version`", () => etcd.put("a", 1, js({ version: "1.2.0" }))],
   ["ignoring `token`", () => etcd.lock("l", (lock) => etcd.put("a", 1, lock))],
   ["ignoring `limit`", () => etcd.count(js({ prefix: "a", limit: 1 }))],
