@@ -15,6 +15,7 @@ import {
 import { BoltError, BoltReader, checkBolt } from "../../core/bolt/index.ts";
 import { diskCause, diskRemedy } from "../disk-problem.ts";
 import { type Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
+import { parses } from "../salvage/row-parses.ts";
 
 /** The applied state of a member, in either program's store. */
 export interface StoreRows {
@@ -95,7 +96,7 @@ export function withSalvageReader<T>(
   return unlessUnreadable(() => {
     const file = disk.open(path, "read");
     try {
-      return use(new SalvageReader(file, options));
+      return use(new SalvageReader(file, { ...options, parses }));
     } finally {
       file.close();
     }

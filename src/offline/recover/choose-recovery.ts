@@ -2,6 +2,7 @@
 
 import type { Disk } from "../../base/contracts/disk.ts";
 import { majorityOf } from "../../base/majority.ts";
+import { EMPTY_GENERATION, generationOf, isTimelineId } from "../../core/archive/index.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { ClusterMembership, formatId, type Member } from "../../core/membership/index.ts";
 import { decodeConfChange, EntryType } from "../../core/raft/index.ts";
@@ -43,7 +44,7 @@ export interface Recovery {
   readonly canResume: boolean;
 }
 
-/** Throws an `OfflineError` if nothing can be recovered, or the directories are of several clusters. */
+/** Throws an `OfflineError` if nothing can be recovered, or the directories are of several clusters or timelines. */
 export function chooseRecovery(disk: Disk, all: readonly Remains[], maySalvage: boolean): Recovery {
   refuseStrangers(all);
   const runs = all.flatMap((remains) => remains.runs);
@@ -114,15 +115,29 @@ function usedBy({ store, steps }: Plan, all: readonly Remains[]): Remains[] {
   ];
 }
 
+/** What the directories of one Raft log agree on, if they know it. A restore can repeat a cluster ID. */
+const TRAITS: readonly (readonly [of: string, read: (remains: Remains) => string | undefined])[] = [
+  ["clusters", ({ identity }) => identity && formatId(identity.cluster)],
+  ["timelines", ({ history }) => (isTimelineId(history) ? history : undefined)],
+  ["timelines", ({ history }) => beginningOf(history)],
+  ["timelines", ({ origin }) => origin && `began with state ${origin}`],
+];
+
+function beginningOf(history: string | undefined): string | undefined {
+  if (history === "bootstrapped" || history === "restored") return history;
+  const generation = isTimelineId(history) ? generationOf(history) : 0;
+  if (generation === 0) return undefined;
+  return generation === EMPTY_GENERATION ? "bootstrapped" : "restored";
+}
+
 function refuseStrangers(all: readonly Remains[]): void {
-  const known = all.filter(({ identity }) => identity !== undefined);
-  const [first] = known;
-  const stranger = known.find(({ identity }) => identity?.cluster !== first?.identity?.cluster);
-  if (first === undefined || stranger === undefined) return;
-  const [one, other] = [first, stranger].map(
-    ({ dataDir, identity }) => `${dataDir} (${formatId(identity?.cluster ?? 0n)})`,
-  );
-  throw new OfflineError(`${one} and ${other} are of different clusters; name those of one`);
+  for (const [of, read] of TRAITS) {
+    const known = all.filter((each) => read(each) !== undefined);
+    if (new Set(known.map(read)).size <= 1) continue;
+    const names = known.map((each) => `${each.dataDir} (${read(each)})`);
+    const list = `${names.slice(0, -1).join(", ")} and ${names.at(-1)}`;
+    throw new OfflineError(`${list} are of different ${of}; name those of one`);
+  }
 }
 
 /** The members at the plan's end, and the voters before and after each change that may be uncommitted. */

@@ -3,8 +3,15 @@
 import { join } from "node:path";
 import { META_KEYS } from "../../api/storage-schema.ts";
 import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
+import { readSmallFile } from "../../base/small-file.ts";
 import { checkDerivedTables } from "../../convert/index.ts";
-import { CorruptionError, ETCD_TABLES, storedState } from "../../core/backend/index.ts";
+import {
+  CorruptionError,
+  ETCD_TABLES,
+  type SalvageReader,
+  storedState,
+  unlessUnreadable,
+} from "../../core/backend/index.ts";
 import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
 import { dataPaths } from "../../member/index.ts";
@@ -50,6 +57,10 @@ export interface Remains {
   readonly end: EntryId | undefined;
   /** From the WAL; undefined without one. */
   readonly identity: { readonly member: bigint; readonly cluster: bigint } | undefined;
+  /** The fingerprint of the state with which its cluster began, if the member has seen that. */
+  readonly origin: string | undefined;
+  /** The ID of its timeline, or how its log began; see `member/history` in ADR 48. */
+  readonly history: string | undefined;
   /** What is corrupt or missing. */
   readonly problems: readonly string[];
 }
@@ -82,10 +93,18 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
     last: [...stores, ...runs.map(endOf)].sort(compareEnds).at(-1),
     end: hasEnd && !hasForgotten && last !== undefined ? endOf(last) : undefined,
     identity: survey?.log.metadata,
+    origin: matchIn(disk, join(paths.member, "origin"), /^\S+ \S+ ([0-9a-f.]+)$/),
+    history: matchIn(disk, join(paths.member, "history"), /^([\w.]+)$/),
     problems: findings.list
       .filter(({ severity }) => severity === "error")
       .map(({ file, problem }) => `${file}: ${problem}`),
   };
+}
+
+/** The pattern's group in a file of one line; undefined if the file is missing or corrupt. */
+function matchIn(disk: Disk, path: string, pattern: RegExp): string | undefined {
+  const line = unlessUnreadable(() => disk.stat(path) && readSmallFile(disk, path));
+  return pattern.exec(line?.trim() ?? "")?.[1];
 }
 
 async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<FoundStore[]> {
@@ -99,7 +118,11 @@ async function storesIn(disk: Disk, snap: string, findings: Findings): Promise<F
   for (const path of own === undefined ? received : [own, ...received]) {
     const count = stores.length;
     await withStoreFile(disk, path, findings, "all-pages", async (store) => {
-      const mismatch = store.lmdb && mismatchIn(disk, snap, store.lmdb.file);
+      const file = store.lmdb?.file;
+      const isSuspect = file !== undefined && isUnproven(disk, snap, file);
+      if (isSuspect && withSalvageReader(disk, path, hasGaps) === true)
+        return findings.error(path, "a row cannot be decoded", "");
+      const mismatch = isSuspect ? mismatchIn(file) : undefined;
       if (mismatch !== undefined) findings.error(path, mismatch, "");
       stores.push({ ...positionOf(store), isCorrupt: false, needsSalvage: false, mismatch });
     });
@@ -124,11 +147,21 @@ function positionOf({ path, get, each }: Pick<StoreRows, "path" | "get" | "each"
   };
 }
 
-/** Only for a store that has not passed a scrub with checksums: the comparison is slow. */
-function mismatchIn(disk: Disk, snap: string, file: DiskFile): string | undefined {
+/** Whether a store has not passed a scrub with checksums. Only then are its rows examined, which is slow. */
+function isUnproven(disk: Disk, snap: string, file: DiskFile): boolean {
   const isMarked = disk.stat(join(snap, "..", "corrupt")) !== undefined;
+  return isMarked || storedState(file).checksums?.isComplete !== true;
+}
+
+function hasGaps(reader: SalvageReader): boolean {
+  let gaps = 0;
+  for (const table of ETCD_TABLES) reader.each(table, { row: () => {}, gap: () => gaps++ });
+  return gaps > 0;
+}
+
+function mismatchIn(file: DiskFile): string | undefined {
   try {
-    if (isMarked || storedState(file).checksums?.isComplete !== true) checkDerivedTables(file);
+    checkDerivedTables(file);
     return undefined;
   } catch (error) {
     if (error instanceof CorruptionError) return error.message;
@@ -144,12 +177,10 @@ function corruptStore(disk: Disk, path: string): FoundStore[] {
       get: (table, key) => reader.get(table, key),
       each: (table, row) => reader.each(table, { row, gap: () => {} }),
     });
-    let gaps = 0;
-    for (const table of ETCD_TABLES) reader.each(table, { row: () => {}, gap: () => gaps++ });
     // Without checksums, nothing proves that only derived tables are corrupt.
     const needsSalvage =
       !reader.checksums.isComplete ||
-      gaps > 0 ||
+      hasGaps(reader) ||
       reader.correctedPages.length > 0 ||
       !reader.isNewest;
     if (!reader.hasTables && reader.looseLeaves.all.length === 0) return undefined;

@@ -20,6 +20,7 @@ import { changesIn } from "./entry-changes.ts";
 import { hasLooseRow, LooseRows } from "./loose-rows.ts";
 import type { Losses } from "./losses.ts";
 import { isPairOf, type MissingRow, MissingRows, withValue } from "./missing-rows.ts";
+import { parses } from "./row-parses.ts";
 
 /** Values from WALs are kept in memory; beyond this, further ones stay lost. */
 const WAL_VALUE_BYTES_MAX = 64 * 1024 * 1024;
@@ -54,9 +55,9 @@ export async function salvageStore(
   const files = [path, ...others.stores].map((each) => disk.open(each, "read"));
   try {
     const [file, ...otherFiles] = files as [DiskFile, ...DiskFile[]];
-    const reader = new SalvageReader(file);
+    const reader = new SalvageReader(file, { parses });
     const otherReaders = otherFiles.flatMap(
-      (each) => unlessUnreadable(() => new SalvageReader(each)) ?? [],
+      (each) => unlessUnreadable(() => new SalvageReader(each, { parses })) ?? [],
     );
     const missing = new MissingRows(reader);
     for (const other of otherReaders) fillFromStore(missing.rows, other);

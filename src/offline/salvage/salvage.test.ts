@@ -296,6 +296,19 @@ test("a large value is taken from the WAL if its pages confirm it, or from anoth
   expect(lossLines(await salvage(of, without, [join(of.folder, "live/data.mdb")]))).toEqual([]);
 });
 
+test("without checksums, a row that does not parse is a gap, in the rows and in the index", async () => {
+  const of = await member(false);
+  rmSync(join(dirname(of.path), "checksums"));
+  for (const isLarge of [true, false]) {
+    const fits = (length: number): boolean => (isLarge ? length > PAGE : length < 100);
+    const [name, pair] = [...of.pairs].find(([, { text }]) => fits(text.length)) ?? [];
+    // The tag of the key gets a wire type that does not exist.
+    const text = pair?.text ?? "";
+    const broken = of.intact.toString("latin1").replaceAll(text, () => `\x0f${text.slice(1)}`);
+    expect((await salvage(of, Buffer.from(broken, "latin1"))).wrong).toEqual([name]);
+  }
+});
+
 test("a transaction that compares a lost value puts its keys, and those of later ones, in doubt", () => {
   const losses: Losses = {
     keys: [{ key: Buffer.from("lost"), revision: 5 }],

@@ -187,6 +187,25 @@ test("directories of different clusters are refused", async () => {
   );
 });
 
+const MEMBER = "1 2";
+test.each([
+  ["history", "bootstrapped", "restored", "bootstrapped"],
+  ["history", "a.1.5", "restored", "bootstrapped"],
+  ["history", "a.2.5", "a.2.6", "a.2.5"],
+  ["origin", `${MEMBER} 5.1.a`, `${MEMBER} 9.1.b`, "began with state 5.1.a"],
+  ["history", "a.1.5", "bootstrapped", undefined],
+  ["history", "joined", "restored", undefined],
+  ["origin", `${MEMBER} -`, `${MEMBER} 9.1.b`, undefined],
+])("member/%s is %s and %s", async (file, first, second, named) => {
+  for (const [at, line] of [first, second].entries()) {
+    await makeMember(at, 3, []);
+    writeFileSync(join(folder, `n${at}/member`, file), `${line}\n`);
+  }
+  const { stderr } = await run("recover D/n0 D/n1 --data-dir D/made");
+  const refusal = /n0 \((.+)\) and \S+n1 \(.+\) are of different timelines; name those of one/;
+  expect(refusal.exec(stderr)?.[1]).toBe(named);
+});
+
 function damage(path: string, offset: number): void {
   const bytes = readFileSync(path);
   bytes.fill(0xff, offset, offset + 64);

@@ -43,6 +43,12 @@ export interface SalvageVisitor {
   gap(gap: Gap): void;
 }
 
+export interface SalvageOptions {
+  readonly correctsBits?: boolean;
+  /** A row that fails this is a gap: its page may have had no checksum when it became corrupt. */
+  readonly parses: (table: string, key: Uint8Array, value: Uint8Array) => boolean;
+}
+
 export class SalvageReader {
   /** The file as it is. */
   readonly file: DiskFile;
@@ -54,6 +60,7 @@ export class SalvageReader {
   /** By page, the number of its flipped bit; -1 if it has other corruption. */
   readonly #bits = new Map<number, number>();
   readonly #leaves: LeafReader;
+  readonly #parses: SalvageOptions["parses"];
   readonly #meta: Meta;
   /** Undefined if the list of tables is lost. */
   readonly #trees: ReadonlyMap<string, Tree> | undefined;
@@ -62,7 +69,8 @@ export class SalvageReader {
   #unreachable: Unreachable | undefined;
 
   /** Throws a `CorruptionError` if nothing identifies the file as a store. */
-  constructor(file: DiskFile, { correctsBits } = { correctsBits: true }) {
+  constructor(file: DiskFile, { correctsBits = true, parses }: SalvageOptions) {
+    this.#parses = parses;
     const { meta, checksums = new PageChecksums() } = storedState(anySize(file));
     this.file = file;
     this.checksums = checksums;
@@ -103,14 +111,15 @@ export class SalvageReader {
   /** Valid until the next call; undefined also if the row is in a gap. */
   get(table: string, key: Uint8Array): Uint8Array | undefined {
     const tree = this.#trees?.get(table);
-    return tree && unlessUnreadable(() => this.#leaves.get(tree, key));
+    const value = tree && unlessUnreadable(() => this.#leaves.get(tree, key));
+    return value && this.#parses(table, key, value) ? value : undefined;
   }
 
   /** Passes on the rows and the gaps of a table, in key order. */
   each(table: string, visitor: SalvageVisitor): void {
     let rest: KeyRange | undefined = ALL_KEYS;
     const visitLeaf = (leaf: TreePage): void => {
-      visitRows(leaf, visitor);
+      visitRows(leaf, visitor, (key, value) => this.#parses(table, key, value));
       rest = { from: Uint8Array.of(...leaf.key(leaf.count - 1), 0), to: undefined };
     };
     this.#eachLeaf(this.#trees?.get(table), visitLeaf, (gap) => {
@@ -227,11 +236,15 @@ interface Unreachable {
   readonly orphans: readonly LooseLeaf[];
 }
 
-function visitRows(leaf: TreePage, visitor: SalvageVisitor): void {
+function visitRows(
+  leaf: TreePage,
+  visitor: SalvageVisitor,
+  parses: (key: Uint8Array, value: Uint8Array) => boolean,
+): void {
   for (let at = 0; at < leaf.count; at++) {
     const value = unlessUnreadable(() => leaf.borrowValue(at));
     const key = leaf.key(at);
-    if (value !== undefined) visitor.row(key, value);
+    if (value !== undefined && parses(key, value)) visitor.row(key, value);
     else {
       const pages = unlessUnreadable(() => leaf.overflow(at)) ?? { first: 0, count: 0 };
       visitor.gap({ kind: "value", from: key, to: Uint8Array.of(...key, 0), pages });
