@@ -63,6 +63,7 @@ export interface SimMember {
   readonly membership: ClusterMembership;
   readonly isDead: boolean;
   readonly isSyncing: boolean;
+  readonly installedSnapshots: number;
   /** Called when the run ends: pending requests will get no answer. */
   readonly onDeath: Set<() => void>;
   wake(): void;

@@ -47,6 +47,7 @@ export class Member implements SimMember {
   readonly leases: Lessor;
   readonly loop: ReplicaLoop;
   isDead = false;
+  installedSnapshots = 0;
   /** Called when the run ends: pending requests will get no answer. */
   readonly onDeath = new Set<() => void>();
   readonly #server: ServerMember;
@@ -225,6 +226,7 @@ export class Member implements SimMember {
       },
       restored: () => {
         this.#earlyEvents.length = 0;
+        this.installedSnapshots++;
         judge.onInstalled(this);
         this.fanout.onRestored();
         operator.onInstalled(machine);

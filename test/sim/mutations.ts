@@ -342,6 +342,21 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: "take a closed list for a complete one",
+    edits: [
+      {
+        file: "src/core/mvcc/range-reader.ts",
+        find: "this.#isClosed = true;",
+        replace: "this.#from = undefined;",
+      },
+      {
+        file: "src/core/apply/sliced-range.ts",
+        find: "    if (this.result !== undefined) return;\n    if (this.#isComplete",
+        replace: "    if (this.#isComplete",
+      },
+    ],
+  },
+  {
     name: "keep the leadership while stalled",
     edits: [replica("replica.ts", "this.#raft.transferLeader(to);", "")],
   },

@@ -40,6 +40,13 @@ export class WatchedReplica extends Replica<WaitingProposal, ReadWaiter> {
     return effects;
   }
 
+  override stop(): Effect<WaitingProposal, ReadWaiter>[] {
+    // A second crash, while the member reports its failure, would reach no guard.
+    const { crashIn } = this.#machine;
+    if (crashIn !== undefined) crashIn.steps = Number.POSITIVE_INFINITY;
+    return super.stop();
+  }
+
   #show(effect: Effect<WaitingProposal, ReadWaiter>): void {
     const { judge, coverage } = this.#machine.world;
     if (effect.kind === "append") {

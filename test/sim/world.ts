@@ -13,6 +13,7 @@ import { BEYOND, type Fault, planFaults } from "./faults.ts";
 import { inflict } from "./inflict.ts";
 import { Judge } from "./judge.ts";
 import { LeaseClient } from "./lease-clients.ts";
+import { Lists } from "./lists.ts";
 import { Machine } from "./machine.ts";
 import { Network } from "./network.ts";
 import { Operator } from "./operator.ts";
@@ -92,6 +93,7 @@ export class World implements SimWorld {
   readonly faults: readonly Fault[];
   readonly slowness: Slowness | undefined;
   readonly #watchers: Watcher[];
+  readonly #lists: Lists;
   readonly #faultsMs: number;
   isBeyond = false;
   isCalm = false;
@@ -129,6 +131,7 @@ export class World implements SimWorld {
     this.#leaseClients = [1, 2].map((number) => new LeaseClient(this, number));
     const count = this.tuning.watchers;
     this.#watchers = Array.from({ length: count }, (_, number) => new Watcher(this, number));
+    this.#lists = new Lists(this, options.seed);
   }
 
   /** Creates a machine for a new member; it starts once the member was added. */
@@ -201,6 +204,7 @@ export class World implements SimWorld {
   async run(): Promise<void> {
     for (const machine of this.machines) this.startMember(machine.id);
     this.workload.start();
+    if (this.slowness === undefined) this.#lists.start();
     for (const client of this.#leaseClients) client.start();
     for (const watcher of this.#watchers) watcher.start();
     for (const fault of this.faults) this.schedule.at(fault.atMs, () => inflict(this, fault));
@@ -286,6 +290,7 @@ export class World implements SimWorld {
     this.transcript.note("calm");
     this.network.calm();
     this.workload.stop();
+    this.#lists.stop();
     for (const client of this.#leaseClients) client.stop();
     for (const machine of this.machines) {
       machine.crashIn = undefined;
