@@ -8,8 +8,9 @@ import type {
   TxnRequest,
 } from "../../../api/gen/etcdserverpb.ts";
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
-import { binaryString } from "../../../base/binary-string.ts";
-import { KeyIntervals } from "../../../base/key-intervals.ts";
+import { binaryString, bytesOf } from "../../../base/binary-string.ts";
+import { type Interval, IntervalTree } from "../../../base/interval-tree.ts";
+import { keyAfter } from "../../../core/mvcc/index.ts";
 
 const SORT_ORDER_LAST = 2;
 const SORT_TARGET_LAST = 4;
@@ -75,7 +76,9 @@ function hasDistinctWrites(operations: readonly RequestOp[]): boolean {
 /** Keys that a list of operations may put, and ranges that it may delete. */
 interface Writes {
   readonly puts: Set<string>;
-  readonly deletes: KeyIntervals;
+  readonly deletes: Interval[];
+  /** The same ranges, for lookups. */
+  readonly deleted: IntervalTree<true>;
 }
 
 /**
@@ -83,11 +86,13 @@ interface Writes {
  * put and deleted. Branches of one nested transaction exclude each other; siblings do not.
  */
 function writesOf(operations: readonly RequestOp[]): Writes | undefined {
-  const writes: Writes = { puts: new Set(), deletes: new KeyIntervals() };
+  const writes: Writes = { puts: new Set(), deletes: [], deleted: new IntervalTree() };
   for (const { requestDeleteRange } of operations) {
-    if (requestDeleteRange !== undefined) {
-      writes.deletes.add(requestDeleteRange.key, requestDeleteRange.rangeEnd);
-    }
+    if (requestDeleteRange === undefined) continue;
+    const { key, rangeEnd } = requestDeleteRange;
+    // An end of one zero byte gives an empty range here, as in etcd's check: clients delete from a
+    // key on, and put a later key in the same transaction.
+    addDelete(writes, { start: key, end: rangeEnd.length === 0 ? keyAfter(key) : rangeEnd });
   }
   for (const { requestTxn } of operations) {
     if (requestTxn !== undefined && !addNested(writes, requestTxn)) return undefined;
@@ -107,13 +112,19 @@ function addNested(writes: Writes, txn: TxnRequest): boolean {
     if (success.puts.has(key)) continue;
     if (!addPut(writes, key)) return false;
   }
-  writes.deletes.addAll(success.deletes);
-  writes.deletes.addAll(failure.deletes);
+  for (const range of [...success.deletes, ...failure.deletes]) addDelete(writes, range);
   return true;
 }
 
+function addDelete(writes: Writes, range: Interval): void {
+  writes.deletes.push(range);
+  writes.deleted.set(range, true);
+}
+
 function addPut(writes: Writes, key: string): boolean {
-  if (writes.puts.has(key) || writes.deletes.contains(key)) return false;
+  const found: true[] = [];
+  if (writes.deletes.length > 0) writes.deleted.collect(bytesOf(key), found);
+  if (writes.puts.has(key) || found.length > 0) return false;
   writes.puts.add(key);
   return true;
 }
