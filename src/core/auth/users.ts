@@ -6,6 +6,7 @@ import type {
   AuthUserChangePasswordRequest,
 } from "../../api/gen/etcdserverpb.ts";
 import { compareBytes, EMPTY_BYTES } from "../../base/bytes.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import { isStorable, nameBytes } from "./auth-rows.ts";
 import { type AuthState, ROOT_ROLE, ROOT_USER } from "./auth-state.ts";
 import type { AuthRefusal } from "./refusal.ts";
@@ -76,8 +77,9 @@ export class Users {
       return "roleNotFound";
     }
     if (user.roles.includes(role)) return undefined;
-    const roles = [...user.roles, role];
-    this.#put({ ...user, roles: roles.sort((a, b) => compareBytes(nameBytes(a), nameBytes(b))) });
+    const bytes = nameBytes(role);
+    const at = partitionPoint(user.roles, (each) => compareBytes(nameBytes(each), bytes) < 0);
+    this.#put({ ...user, roles: user.roles.toSpliced(at, 0, role) });
     return undefined;
   }
 
