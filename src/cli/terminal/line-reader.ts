@@ -5,31 +5,37 @@ import type { Terminal } from "./terminal.ts";
 
 const NEWLINE = 0x0a;
 
+/** Cuts chunks into lines. The chunks of a line are joined once, when its newline arrives. */
+class LineSplitter {
+  #begun: Uint8Array[] = [];
+
+  *lines(chunk: Uint8Array): Generator<ByteText> {
+    let start = 0;
+    for (let end = chunk.indexOf(NEWLINE); end !== -1; end = chunk.indexOf(NEWLINE, start)) {
+      const last = chunk.subarray(start, end);
+      yield decodeBytes(this.#begun.length === 0 ? last : Buffer.concat([...this.#begun, last]));
+      this.#begun = [];
+      start = end + 1;
+    }
+    if (start < chunk.length) this.#begun.push(chunk.subarray(start));
+  }
+}
+
 /** Reads the standard input line by line. */
 export class LineReader {
-  readonly #terminal: Terminal;
-  #buffered: Uint8Array = new Uint8Array(0);
-  #scanned = 0;
+  readonly #lines: Iterator<ByteText, void>;
 
   constructor(terminal: Terminal) {
-    this.#terminal = terminal;
+    this.#lines = (function* () {
+      const splitter = new LineSplitter();
+      for (let chunk = terminal.read(); chunk; chunk = terminal.read())
+        yield* splitter.lines(chunk);
+    })();
   }
 
   /** The next line without its newline; undefined at the end, even after an incomplete line. */
   line(): ByteText | undefined {
-    for (;;) {
-      const end = this.#buffered.indexOf(NEWLINE, this.#scanned);
-      if (end !== -1) {
-        const line = decodeBytes(this.#buffered.subarray(0, end));
-        this.#buffered = this.#buffered.subarray(end + 1);
-        this.#scanned = 0;
-        return line;
-      }
-      this.#scanned = this.#buffered.length;
-      const chunk = this.#terminal.read();
-      if (chunk === undefined) return undefined;
-      this.#buffered = Buffer.concat([this.#buffered, chunk]);
-    }
+    return this.#lines.next().value ?? undefined;
   }
 }
 
@@ -37,16 +43,8 @@ export class LineReader {
  * Lines of the standard input without their newlines, as they arrive; an incomplete one is dropped.
  */
 export async function* inputLines(terminal: Pick<Terminal, "input">): AsyncGenerator<ByteText> {
-  let rest: Uint8Array = new Uint8Array(0);
-  for await (const chunk of terminal.input()) {
-    rest = rest.length === 0 ? chunk : Buffer.concat([rest, chunk]);
-    let start = 0;
-    for (let end = rest.indexOf(NEWLINE); end !== -1; end = rest.indexOf(NEWLINE, start)) {
-      yield decodeBytes(rest.subarray(start, end));
-      start = end + 1;
-    }
-    rest = rest.subarray(start);
-  }
+  const splitter = new LineSplitter();
+  for await (const chunk of terminal.input()) yield* splitter.lines(chunk);
 }
 
 /** The rest of the input after the lines that were read. */
