@@ -68,3 +68,9 @@ test("an entry names its request, in one of two forms", () => {
     "header:{ID:5} compaction:{revision:3}",
   ]);
 });
+
+test("a long key is cut off", () => {
+  const range = RangeRequest.create({ key: Buffer.alloc(1_000_000, "k") });
+  const text = `key:"${"k".repeat(4096)}"...(1000000 bytes)`;
+  expect(describeRequest({ kind: "range", range })).toBe(text);
+});

@@ -29,8 +29,12 @@ function fieldsText(fields: readonly Field[]): string {
   return given.map(([name, value]) => `${name}:${value}`).join(" ");
 }
 
+/** Quoting a key of megabytes would take seconds. */
+const KEY_BYTES_MAX = 4096;
+
 function bytesText(bytes: Uint8Array): string {
-  return bytes.length === 0 ? "" : goQuoteBytes(bytes);
+  if (bytes.length <= KEY_BYTES_MAX) return bytes.length === 0 ? "" : goQuoteBytes(bytes);
+  return `${goQuoteBytes(bytes.subarray(0, KEY_BYTES_MAX))}...(${bytes.length} bytes)`;
 }
 
 function enumText(names: Readonly<Record<string, number>>, number: number): string {
