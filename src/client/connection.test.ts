@@ -128,6 +128,40 @@ describe.each(transports)("on $transport, with an HTTP/2 server", ({ on }) => {
     for (const message of messages) stream.write(encodeMessage(message));
   }
 
+  test("calls that wait for a stream when the server sends GOAWAY were not processed", async () => {
+    const served: http2.ServerHttp2Stream[] = [];
+    serve = (stream) => {
+      stream.session?.settings({ maxConcurrentStreams: 2 }, () =>
+        respond(stream, new Uint8Array()),
+      );
+      stream.session?.once("localSettings", () => stream.end());
+    };
+    expect((await range(connection)).kind).toBe("answer");
+    serve = (stream) => {
+      if (served.push(stream) < 2) return;
+      stream.session?.goaway(0, stream.id);
+      for (const each of served) {
+        respond(each, new Uint8Array());
+        each.end();
+      }
+    };
+    const attempts = await Promise.all(Array.from({ length: 20 }, () => range(connection)));
+    const kinds = attempts.map(({ kind }) => kind);
+    expect(kinds).toEqual(["answer", "answer", ...Array(18).fill("unconnected")]);
+  });
+
+  test("a server may allow no table of headers", async () => {
+    const small = http2.createServer({ settings: { headerTableSize: 0 } });
+    onTestFinished(() => void small.close());
+    small.on("stream", (stream: http2.ServerHttp2Stream) => {
+      respond(stream, new Uint8Array());
+      stream.end();
+    });
+    await once(small.listen(0, "127.0.0.1"), "listening");
+    const other = open(`127.0.0.1:${(small.address() as AddressInfo).port}`, on);
+    for (const _ of [1, 2]) expect((await range(other)).kind).toBe("answer");
+  });
+
   test("a refused stream was not processed; one whose connection drops may have been", async () => {
     serve = (stream) => stream.close(http2.constants.NGHTTP2_REFUSED_STREAM);
     expect((await range(connection)).kind).toBe("unconnected");

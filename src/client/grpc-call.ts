@@ -12,11 +12,21 @@ import {
   STREAM_WINDOW_BYTES,
 } from "./transport.ts";
 
-/** Statuses that grpc-js gives to calls which no server has processed. */
-const UNSENT = /^(?:Stream refused by server|Channel closed before call started)$/;
+/**
+ * Statuses that grpc-js gives to calls which no server has processed. It does not pass on a stream's
+ * reset code, so only these texts show it. A refused stream has the second while its request is being written.
+ */
+const UNSENT = new RegExp(
+  [
+    "^Stream refused by server$",
+    "^Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM$",
+    "^Failed to start HTTP/2 stream with error ",
+    "^Channel closed before call started$",
+  ].join("|"),
+);
 const TOO_LARGE = /^Received message larger than max \((\d+) vs\.? (\d+)\)/;
 /** A broken socket, which grpc-js does not always report as unavailable. */
-const BROKEN = /triggered by internal client error|^Write error: |^Failed to start HTTP\/2 stream/;
+const BROKEN = /triggered by internal client error|^Write error: /;
 
 const same = (message: Buffer): Buffer => message;
 

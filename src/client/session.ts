@@ -40,6 +40,11 @@ import { STREAM_WINDOW_BYTES } from "./transport.ts";
 const HEADER_LIST_BYTES_MAX = 64 * 1024;
 /** The connection as a whole has no window of its own: streams have. */
 const CONNECTION_REPORT = 2 ** 30;
+/**
+ * Sets the size of HPACK's dynamic table, which requests never use, to 0. A server that announces less
+ * than the default size requires such an update (RFC 7541, section 4.2).
+ */
+const NO_TABLE = Buffer.of(0x20);
 /** Calls that wait until the server allows another stream; more are refused. */
 const CALLS_WAITING_MAX = 100_000;
 /** Codes that mean the same to a call, by the reason of its stream's reset. */
@@ -147,12 +152,13 @@ export class Session implements FrameSink, Carrier {
   }
 
   #open(socket: Socket, call: Call): void {
+    const block = this.#nextStreamId === 1 ? Buffer.concat([NO_TABLE, call.fields]) : call.fields;
     call.streamId = this.#nextStreamId;
     call.sendWindow = this.#streamWindow;
     this.#nextStreamId += 2;
     this.#calls.set(call.streamId, call);
     socket.cork();
-    this.#write(encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, call.streamId, call.fields));
+    this.#write(encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, call.streamId, block));
     this.#send(call);
     socket.uncork();
     if (this.#nextStreamId > WINDOW_BYTES_MAX) this.#drain();
