@@ -4,6 +4,22 @@ import { type ConnectionOptions, DEFAULT_CIPHERS } from "node:tls";
 import { serverNameProblem } from "./server-name.ts";
 import { authoritiesIn, clientAuthorities } from "./system-authorities.ts";
 
+const [OPENSSL_MAJOR = 0, OPENSSL_MINOR = 0] = process.versions.openssl.split(".").map(Number);
+
+/**
+ * OpenSSL's default groups, and the two hybrid ones that Go has in addition. `*` sends a key share, `?`
+ * skips a group that the build lacks, and `/` begins less preferred ones. Before 3.5 OpenSSL has neither
+ * hybrid groups nor this syntax.
+ */
+export const KEY_EXCHANGE_GROUPS: { readonly ecdhCurve?: string } =
+  OPENSSL_MAJOR > 3 || (OPENSSL_MAJOR === 3 && OPENSSL_MINOR >= 5)
+    ? {
+        ecdhCurve:
+          "?*X25519MLKEM768:?SecP256r1MLKEM768:?SecP384r1MLKEM1024/?*X25519:?secp256r1/" +
+          "?X448:?secp384r1:?secp521r1/?ffdhe2048:?ffdhe3072",
+      }
+    : {};
+
 /** PEM bytes. */
 interface ClientFiles {
   readonly authorities?: Uint8Array;
@@ -24,6 +40,7 @@ export function secureOptions(tls: ClientFiles = {}): ConnectionOptions {
     rejectUnauthorized: tls.insecureSkipVerify !== true,
     checkServerIdentity: serverNameProblem,
     ciphers: cipherList(),
+    ...KEY_EXCHANGE_GROUPS,
     ...(ca === undefined ? {} : { ca }),
     ...(tls.certificate === undefined ? {} : { cert: Buffer.from(tls.certificate) }),
     ...(tls.key === undefined ? {} : { key: Buffer.from(tls.key) }),

@@ -62,9 +62,11 @@ export type {
 } from "./server-config.ts";
 export {
   cipherProblem,
+  SKIPPED_CIPHERS,
   type TlsConfig,
   tlsCipher,
   tlsRangeProblem,
   tlsVersion,
   tlsVersionProblem,
+  unavailableCiphers,
 } from "./tls-config.ts";

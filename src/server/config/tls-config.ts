@@ -24,7 +24,7 @@ export interface TlsConfig {
   readonly isAuto: boolean;
   /** Lifetime of that certificate, in years. */
   readonly autoValidityYears: number;
-  /** OpenSSL's names; empty for its defaults. They do not apply to TLS 1.3. */
+  /** OpenSSL's names; empty for Go's defaults. They do not apply to TLS 1.3. */
   readonly ciphers: readonly string[];
   readonly minVersion: TlsVersion;
   readonly maxVersion: TlsVersion;
@@ -60,6 +60,9 @@ const ciphers: ReadonlyMap<string, string> = new Map([
   ["TLS_AES_256_GCM_SHA384", ""],
   ["TLS_CHACHA20_POLY1305_SHA256", ""],
 ]);
+/** Go's names of the suites that Node's OpenSSL lacks. */
+const UNAVAILABLE =
+  /^TLS_(?:(?:ECDHE_)?RSA_WITH_(?:RC4_128|3DES_EDE_CBC)|ECDHE_ECDSA_WITH_RC4_128)_SHA$/;
 export const cipherNames: readonly string[] = [...ciphers.keys()];
 
 /** Node's name for etcd's `TLS1.2`; undefined for an unknown version. */
@@ -91,10 +94,20 @@ export function tlsRangeProblem(
   return undefined;
 }
 
-/** The error for the first unknown or removed cipher suite. */
+export const SKIPPED_CIPHERS = "skipping TLS cipher suites that etcdx does not have";
+
+/** Those that etcd knows and this server cannot offer. */
+export function unavailableCiphers(suites: readonly string[]): string[] {
+  return suites.filter((name) => UNAVAILABLE.test(name));
+}
+
+/** The error for the first unknown cipher suite, or for a list of which nothing would be left. */
 export function cipherProblem(suites: readonly string[]): string | undefined {
-  const unknown = suites.find((name) => !ciphers.has(name));
-  return unknown === undefined ? undefined : `unexpected TLS cipher suite "${unknown}"`;
+  const unknown = suites.find((name) => !ciphers.has(name) && !UNAVAILABLE.test(name));
+  if (unknown !== undefined) return `unexpected TLS cipher suite "${unknown}"`;
+  const [skipped] = unavailableCiphers(suites);
+  if (skipped === undefined || suites.some((name) => ciphers.get(name))) return undefined;
+  return `etcdx does not have the TLS cipher suite "${skipped}": add one with AES or ChaCha20 for TLS 1.2`;
 }
 
 export function readTls(settings: Settings): {

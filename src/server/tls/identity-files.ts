@@ -9,7 +9,7 @@ import type { ReadFile } from "../../platform/renewed-files.ts";
 import { fieldsOf } from "../../platform/tls/certificate-fields.ts";
 import type { Side } from "../../platform/tls/certificate-path.ts";
 import { ChainVerifier } from "../../platform/tls/chain-verifier.ts";
-import { cipherList } from "../../platform/tls/secure-options.ts";
+import { cipherList, KEY_EXCHANGE_GROUPS } from "../../platform/tls/secure-options.ts";
 import { authoritiesIn, systemAuthorities } from "../../platform/tls/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { RevocationList } from "./revocation-list.ts";
@@ -62,6 +62,15 @@ function certificatesIn(path: string, blocks: readonly PemBlock[]): X509Certific
   });
 }
 
+/** What Go offers for TLS 1.2, in its order: no RSA key exchange, and no CBC with SHA-256. */
+const GO_DEFAULT_CIPHERS = [
+  "AES128-GCM-SHA256",
+  "AES256-GCM-SHA384",
+  "CHACHA20-POLY1305",
+  "AES128-SHA",
+  "AES256-SHA",
+].flatMap((cipher) => [`ECDHE-ECDSA-${cipher}`, `ECDHE-RSA-${cipher}`]);
+
 /** Parses all files for a port or for outgoing connections, or throws. */
 export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
   const read: ReadFile = (path) => {
@@ -90,7 +99,8 @@ export function readIdentity(files: TlsFiles, readFile: ReadFile): Identity {
     context: createSecureContext({
       ...(own === undefined ? {} : { cert: own.cert.repeat(staysAlone ? 2 : 1), key: own.key }),
       ...(ca.length === 0 ? {} : { ca, allowPartialTrustChain: true }),
-      ciphers: cipherList(files.ciphers),
+      ciphers: cipherList(files.ciphers.length > 0 ? files.ciphers : GO_DEFAULT_CIPHERS),
+      ...KEY_EXCHANGE_GROUPS,
       minVersion: files.minVersion,
       maxVersion: files.maxVersion,
       // Without it, OpenSSL refuses sessions that go on where client certificates are demanded. The

@@ -181,6 +181,25 @@ describeLongCases("seen on the running etcd: TLS", () => {
     });
   });
 
+  test("Go's weak cipher suites are offered only if they are named", async () => {
+    const weak = { ciphers: "ECDHE-ECDSA-AES128-SHA256", maxVersion: "TLSv1.2" } as const;
+    await serving([], async (port) => {
+      expect(await ask(port, weak)).toBe("refused");
+      expect(await ask(port, { ...weak, ciphers: "ECDHE-ECDSA-AES128-SHA" })).toBe(200);
+      for (const ecdhCurve of [
+        "X25519MLKEM768",
+        "SecP256r1MLKEM768",
+        "SecP384r1MLKEM1024",
+        "P-521",
+      ])
+        expect(await ask(port, { ecdhCurve }), ecdhCurve).toBe(200);
+    });
+    const named = `${SUITE},TLS_ECDHE_ECDSA_WITH_AES_128_CBC_SHA256,TLS_RSA_WITH_3DES_EDE_CBC_SHA`;
+    await serving([`--cipher-suites=${named}`], async (port) => {
+      expect(await ask(port, weak)).toBe(200);
+    });
+  });
+
   test.each([
     ["O-tls-6", [], "TLS key/cert (--cert-file, --key-file) must be provided for client url"],
     ["O-tls-7", ["CERT"], "KeyFile and CertFile must both be present"],
