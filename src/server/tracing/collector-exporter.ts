@@ -1,6 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ExportResult, ExportResultCode } from "@opentelemetry/core";
+import {
+  type ExportResult,
+  ExportResultCode,
+  getStringFromEnv,
+  parseKeyPairsIntoRecord,
+} from "@opentelemetry/core";
 import { ProtobufTraceSerializer } from "@opentelemetry/otlp-transformer";
 import type { ReadableSpan, SpanExporter } from "@opentelemetry/sdk-trace";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -20,11 +25,21 @@ const method = {
   response: { decode: () => true },
 };
 
+/** As OTLP specifies, the variable for traces replaces the general one. */
+function headersFromEnvironment(): Record<string, string> {
+  const text =
+    getStringFromEnv("OTEL_EXPORTER_OTLP_TRACES_HEADERS") ??
+    getStringFromEnv("OTEL_EXPORTER_OTLP_HEADERS");
+  const pairs = Object.entries(parseKeyPairsIntoRecord(text));
+  return Object.fromEntries(pairs.map(([name, value]) => [name.toLowerCase(), value]));
+}
+
 /** Sends spans to a collector, with our own gRPC client. */
 export class CollectorExporter implements SpanExporter {
   readonly #address: string;
   readonly #client: Client;
   readonly #logger: Logger;
+  readonly #metadata = headersFromEnvironment();
   #isAway = false;
   #isStopping = false;
 
@@ -37,21 +52,23 @@ export class CollectorExporter implements SpanExporter {
   export(spans: ReadableSpan[], done: (result: ExportResult) => void): void {
     const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array(0);
     const deadlineMs = Date.now() + (this.#isStopping ? LAST_EXPORT_MS_MAX : EXPORT_MS_MAX);
-    this.#client.call(method, request, { deadlineMs }).then(
-      () => {
-        if (this.#isAway) this.#tell("info", "sending traces to the collector again", {});
-        this.#isAway = false;
-        done({ code: ExportResultCode.SUCCESS });
-      },
-      (error: unknown) => {
-        const fields = { error: errorText(error), lost: spans.length };
-        const text = "cannot send traces to the collector; they are dropped until it recovers";
-        if (!this.#isAway) this.#tell("warn", text, fields);
-        this.#isAway = true;
-        // It was already logged; the library would drop it.
-        done({ code: ExportResultCode.FAILED });
-      },
-    );
+    this.#client
+      .call(method, request, { deadlineMs, metadata: this.#metadata, repeatable: true })
+      .then(
+        () => {
+          if (this.#isAway) this.#tell("info", "sending traces to the collector again", {});
+          this.#isAway = false;
+          done({ code: ExportResultCode.SUCCESS });
+        },
+        (error: unknown) => {
+          const fields = { error: errorText(error), lost: spans.length };
+          const text = "cannot send traces to the collector; they are dropped until it recovers";
+          if (!this.#isAway) this.#tell("warn", text, fields);
+          this.#isAway = true;
+          // It was already logged; the library would drop it.
+          done({ code: ExportResultCode.FAILED });
+        },
+      );
   }
 
   /** The next export is the last one. */

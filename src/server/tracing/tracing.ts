@@ -1,7 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { W3CTraceContextPropagator } from "@opentelemetry/core";
-import { resourceFromAttributes } from "@opentelemetry/resources";
+import {
+  detectResources,
+  resourceAttributesEnvDetector,
+  resourceFromAttributes,
+} from "@opentelemetry/resources";
 import {
   AlwaysOffSampler,
   BatchSpanProcessor,
@@ -46,10 +50,13 @@ export function startTracing(config: TracingConfig, logger: Logger): Tracing {
   });
   const exporter = new CollectorExporter(config.address, logger);
   const provider = new TracerProvider({
-    resource: resourceFromAttributes({
-      "service.name": serviceName,
-      ...(instanceId === "" ? {} : { "service.instance.id": instanceId }),
-    }),
+    // As in etcd, the flags override OTEL_RESOURCE_ATTRIBUTES.
+    resource: detectResources({ detectors: [resourceAttributesEnvDetector] }).merge(
+      resourceFromAttributes({
+        "service.name": serviceName,
+        ...(instanceId === "" ? {} : { "service.instance.id": instanceId }),
+      }),
+    ),
     sampler: new ParentBasedSampler({ root }),
     spanLimits: { attributeValueLengthLimit: ATTRIBUTE_CHARACTERS_MAX },
     spanProcessors: [new BatchSpanProcessor({ exporter, maxQueueSize: WAITING_SPANS_MAX })],

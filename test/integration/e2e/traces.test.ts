@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { afterAll, beforeAll, expect, test } from "vitest";
+import { afterAll, beforeAll, expect, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
@@ -16,12 +16,15 @@ beforeAll(async () => {
   const command = etcdxCommand();
   collector = await TraceCollector.start();
   const tracing = ["--enable-distributed-tracing", "--distributed-tracing-address"];
+  vi.stubEnv("OTEL_EXPORTER_OTLP_HEADERS", "Authorization=Basic%20YQ==,tenant=a");
+  vi.stubEnv("OTEL_RESOURCE_ATTRIBUTES", "zone=z1,service.name=other");
   server = await ServerProcess.start(command, {
     args: [
       ...[...tracing, collector.address, "--log-level=debug"],
       ...["--distributed-tracing-service-name=s1", "--distributed-tracing-instance-id=i1"],
     ],
   });
+  vi.unstubAllEnvs();
   client = new GrpcClient(server.endpoint);
 });
 afterAll(async () => {
@@ -47,13 +50,19 @@ test("a call is traced when its client wants it, and all spans are sent before t
   expect(pages[0]).toContain(`recv: {&#34;key&#34;:&#34;${key.toString("base64")}&#34;}`);
   expect(pages[1]).toContain("ready to serve client requests");
 
+  collector.rejections = 1;
   await server.kill("SIGTERM");
   const bytes = (hex: string): string => Buffer.from(hex, "hex").toString("base64");
   const [inner, outer, ...others] = collector.spans;
   expect(others).toEqual([]);
   expect(inner).toMatchObject({ name: "put", parentSpanId: outer?.spanId });
   expect(outer).toMatchObject({ traceId: bytes(trace), parentSpanId: bytes(parent) });
-  expect(outer?.resource).toEqual({ "service.name": "s1", "service.instance.id": "i1" });
+  expect(outer?.resource).toEqual({
+    "service.name": "s1",
+    "service.instance.id": "i1",
+    zone: "z1",
+  });
+  expect(collector.headers).toMatchObject({ authorization: "Basic YQ==", tenant: "a" });
 });
 
 test("a collector that is away costs the traces, and is told once", async () => {

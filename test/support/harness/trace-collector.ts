@@ -81,6 +81,10 @@ export interface CollectedSpan {
 /** Receives traces over OTLP like OpenTelemetry's collector, on its own port. */
 export class TraceCollector {
   readonly spans: CollectedSpan[] = [];
+  /** Of the last export. */
+  headers: Readonly<Record<string, unknown>> = {};
+  /** So many exports are still rejected as unavailable. */
+  rejections = 0;
   readonly #server = new grpc.Server();
   #wake: () => void = () => {};
   #port = 0;
@@ -122,9 +126,11 @@ export class TraceCollector {
       { export: method },
       {
         export: (
-          { request }: grpc.ServerUnaryCall<Buffer, Buffer>,
+          { request, metadata }: grpc.ServerUnaryCall<Buffer, Buffer>,
           answer: grpc.sendUnaryData<Buffer>,
         ) => {
+          if (this.rejections-- > 0) return answer({ code: grpc.status.UNAVAILABLE });
+          this.headers = metadata.getMap();
           this.spans.push(...spansOf(request));
           this.#wake();
           answer(null, Buffer.alloc(0));
