@@ -130,6 +130,7 @@ async function membersByLog(
   index: number,
 ): Promise<ReadonlyMap<bigint, Member> | undefined> {
   const start = newest !== undefined && newest.index <= index ? newest : undefined;
+  if (start !== undefined && start.membership === undefined) return undefined;
   const from = start?.index ?? 0;
   if ((log.firstIndex ?? 1) > from + 1 || index > log.lastIndex) return undefined;
   const changes = log.changes.filter((made) => made.index > from && made.index <= index);
@@ -137,10 +138,10 @@ async function membersByLog(
   const backend = openMemoryBackend();
   try {
     const membership = new ClusterMembership(backend);
-    for (const member of start?.membership.members ?? []) {
+    for (const member of start?.membership?.members ?? []) {
       membership.change({ kind: "add", member });
     }
-    for (const id of start?.membership.removedIds ?? []) membership.rememberRemoved(id);
+    for (const id of start?.membership?.removedIds ?? []) membership.rememberRemoved(id);
     for (const { change } of changes) {
       if (change === undefined) continue;
       const made = memberChangeOf(change);

@@ -18,7 +18,8 @@ export interface KnownSnapshot {
   readonly path: string;
   readonly index: number;
   readonly term: number;
-  readonly membership: SnapshotMembership;
+  /** Undefined in a snapshot from etcd 3.8, which sends none. */
+  readonly membership: SnapshotMembership | undefined;
 }
 
 /**
@@ -38,7 +39,7 @@ export function checkSnapFiles(
     const snapshot = readSnap(disk, directory, name, findings);
     if (snapshot === undefined || !vouchedFor(path, snapshot, survey, findings)) continue;
     const membership = readMembership(path, snapshot, findings);
-    if (membership === undefined) continue;
+    if (membership === undefined && snapshot.data.length > 0) continue;
     const { index, term } = snapshot.metadata;
     known.push({ path, index, term, membership });
   }
@@ -130,7 +131,7 @@ function readMembership(
   findings: Findings,
 ): SnapshotMembership | undefined {
   try {
-    return decodeMembershipV2(data);
+    return data.length === 0 ? undefined : decodeMembershipV2(data);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     findings.error(path, `its membership is invalid (${error.message})`, REMEDY_SNAP);

@@ -7,7 +7,10 @@ import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { openLmdbBackend } from "../../../src/core/backend/index.ts";
+import { EMPTY_CONF_STATE } from "../../../src/core/raft/index.ts";
+import { Snapshotter } from "../../../src/core/snap/index.ts";
 import { FileLock } from "../../../src/platform/file-lock.ts";
+import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { genuineEtcdutl } from "../../interop/etcdutl-process.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
@@ -74,6 +77,14 @@ describe("a sound directory", () => {
     expect((await check(await laggingDirectory())).stdout).toMatch(
       /, 2 rows of keys, .*\nclean\n$/,
     );
+  });
+
+  test("with a .snap file without a membership, as etcd 3.8 sends it", async () => {
+    const directory = goDirectory("3.7.1");
+    const metadata = { index: 42, term: 2, confState: EMPTY_CONF_STATE };
+    const snapshotter = new Snapshotter(new NodeDisk(), join(directory, "member/snap"));
+    await snapshotter.save({ data: new Uint8Array(0), metadata });
+    expect(await check(directory)).toMatchObject({ code: 0, stderr: "" });
   });
 
   test("as JSON, with a warning: a .snap file that Go etcd would look for is missing", async () => {
