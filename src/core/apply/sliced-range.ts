@@ -212,14 +212,12 @@ export class SlicedRange {
     this.#count = undefined;
     this.#total = count;
     const { key, rangeEnd, limit, countOnly } = this.#request;
-    if (!countOnly) {
-      const keys = limit + TAIL_SPARE_KEYS;
-      const tail = this.#wantsTail && count > keys && this.#store.keyBefore(rangeEnd, keys);
-      this.#readsTail = !!tail && compareBytes(tail, key) > 0;
-      return this.#open(tail && this.#readsTail ? tail : key);
-    }
-    const revision = this.#store.currentRevision;
-    this.result = limited(this.#request, { count, revision }, [], 0);
+    const keys = limit + TAIL_SPARE_KEYS;
+    const wantsTail = !countOnly && this.#wantsTail && count > keys;
+    const tail = wantsTail && this.#store.keyBefore(rangeEnd, keys);
+    this.#readsTail = !!tail && compareBytes(tail, key) > 0;
+    this.#open(tail && this.#readsTail ? tail : key);
+    if (countOnly) this.#finish([]);
   }
 
   #readOn(reader: RangeReader, rows: number): void {

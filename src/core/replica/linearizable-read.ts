@@ -25,6 +25,10 @@ interface Confirmed<R> extends Batch<R> {
  * IDs: unique in the whole group.
  */
 export class ReadQueue<R> {
+  /** Requests for a read index that timed out, and responses that came after their reads had ended. */
+  slowRequests = 0;
+  /** Requests for a read index that were open when the leader changed. */
+  failedRequests = 0;
   #next: R[] = [];
   #nextTick = 0;
   #asked: Asked<R> | undefined;
@@ -65,13 +69,18 @@ export class ReadQueue<R> {
 
   /** Another member leads: open requests are sent again at once. */
   askAgain(): void {
-    if (this.#asked !== undefined) this.#asked.askedTick = Number.NEGATIVE_INFINITY;
+    if (this.#asked === undefined) return;
+    this.#asked.askedTick = Number.NEGATIVE_INFINITY;
+    this.failedRequests++;
   }
 
   /** Takes raft's response; one to the request of an earlier batch is ignored. */
   confirm(context: bigint, index: number): void {
     const asked = this.#asked;
-    if (asked === undefined || !asked.contexts.includes(context)) return;
+    if (asked === undefined || !asked.contexts.includes(context)) {
+      this.slowRequests++;
+      return;
+    }
     this.#asked = undefined;
     this.#confirmed.push({ reads: asked.reads, startTick: asked.startTick, index });
   }
@@ -145,6 +154,7 @@ export class ReadQueue<R> {
     }
     if (this.#asked !== undefined && this.#asked.startTick <= tick) {
       batches.push(this.#asked);
+      this.slowRequests++;
       this.#asked = undefined;
     }
     if (late.length > 0) {

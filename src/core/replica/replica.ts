@@ -57,7 +57,8 @@ export type DiskWaits = Omit<Waits, "apply">;
 export interface ReplicaCounters {
   readonly leaderChangesSeen: number;
   readonly proposalsFailed: number;
-  readonly readsFailed: number;
+  readonly failedReadIndexes: number;
+  readonly slowReadIndexes: number;
   readonly slowApplies: number;
   /** Messages of other members that were refused. */
   readonly messagesRefused: number;
@@ -91,7 +92,6 @@ export class Replica<P extends Proposal, R> {
   readonly #counters = {
     leaderChangesSeen: 0,
     proposalsFailed: 0,
-    readsFailed: 0,
     messagesRefused: 0,
   };
   readonly #peerRules: PeerRules;
@@ -125,8 +125,14 @@ export class Replica<P extends Proposal, R> {
     };
   }
 
-  get counters(): ReplicaCounters {
-    return { ...this.#counters, slowApplies: this.#entries.slowApplies };
+  /** A copy of the current values. */
+  counters(): ReplicaCounters {
+    return {
+      ...this.#counters,
+      slowApplies: this.#entries.slowApplies,
+      slowReadIndexes: this.#reads.slowRequests,
+      failedReadIndexes: this.#reads.failedRequests,
+    };
   }
 
   /** The members of the group after the last applied entry. */
@@ -510,9 +516,7 @@ export class Replica<P extends Proposal, R> {
     this.#unserved(this.#proposals.takeExpired(this.#tick), reason);
     if (this.#wasLeaderless) this.#forgetAbandoned();
     const reads = this.#reads.takeStartedBefore(begun);
-    if (reads.length === 0) return;
-    this.#counters.readsFailed += reads.length;
-    this.#effects.push({ kind: "unread", reads, reason: "timeout" });
+    if (reads.length > 0) this.#effects.push({ kind: "unread", reads, reason: "timeout" });
   }
 
   #unserved(proposals: readonly P[], reason: Unserved): void {

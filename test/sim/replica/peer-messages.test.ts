@@ -225,7 +225,7 @@ describe("a message is dropped, and told once,", () => {
     await fresh.step(type, init);
     await fresh.step(type, init);
     expect(fresh.causes).toEqual([cause]);
-    expect(fresh.member.replica.counters.messagesRefused).toBe(2);
+    expect(fresh.member.replica.counters().messagesRefused).toBe(2);
     expect(fresh.status).toEqual(before);
   });
 });
@@ -266,7 +266,7 @@ test("an answer to a read that this member never requested is ignored", async ()
 test("senders without end are told of up to a limit, then the cause once more", async () => {
   const group = await new PlayedGroup().follow();
   for (let from = 1000n; from < 2000n; from++) await group.step(T.MsgAppResp, { from, index: 1 });
-  expect(group.member.replica.counters.messagesRefused).toBe(1000);
+  expect(group.member.replica.counters().messagesRefused).toBe(1000);
   expect(group.causes.length).toBe(257);
 });
 

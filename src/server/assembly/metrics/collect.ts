@@ -46,22 +46,27 @@ export function collectMetrics(registry: MetricRegistry, counted: Counted): void
 
 function collectRaft(registry: MetricRegistry, { engines, loop, state }: Counted): void {
   const { replica } = engines;
-  const { counters } = replica;
   const { identity, membership } = state;
   const { memberId } = identity;
   registry.collect("etcd_server_has_leader", () => Number(replica.status.leader !== 0n));
   registry.collect("etcd_server_is_leader", () => Number(replica.status.leader === memberId));
   registry.collect("etcd_server_is_learner", () => Number(membership.isLearner(memberId)));
-  registry.collect("etcd_server_leader_changes_seen_total", () => counters.leaderChangesSeen);
+  registry.collect(
+    "etcd_server_leader_changes_seen_total",
+    () => replica.counters().leaderChangesSeen,
+  );
   registry.collect("etcd_server_heartbeat_send_failures_total", () => loop.lateHeartbeats);
   // These two are indexes, as in etcd.
   registry.collect("etcd_server_proposals_committed_total", () => replica.status.commit);
   registry.collect("etcd_server_proposals_applied_total", () => replica.appliedIndex);
   registry.collect("etcd_server_proposals_pending", () => replica.pendingProposals);
-  registry.collect("etcd_server_proposals_failed_total", () => counters.proposalsFailed);
-  registry.collect("etcd_server_slow_apply_total", () => counters.slowApplies);
-  registry.collect("etcd_server_slow_read_indexes_total", () => 0);
-  registry.collect("etcd_server_read_indexes_failed_total", () => counters.readsFailed);
+  registry.collect("etcd_server_proposals_failed_total", () => replica.counters().proposalsFailed);
+  registry.collect("etcd_server_slow_apply_total", () => replica.counters().slowApplies);
+  registry.collect("etcd_server_slow_read_indexes_total", () => replica.counters().slowReadIndexes);
+  registry.collect(
+    "etcd_server_read_indexes_failed_total",
+    () => replica.counters().failedReadIndexes,
+  );
   registry.collect("etcdx_voters", () => membership.members().filter((m) => !m.isLearner).length);
   registry.collectEach("etcd_network_known_peers", (emit) => {
     for (const { id } of membership.members()) emit(1, hexId(memberId), hexId(id));

@@ -20,7 +20,6 @@ export function unusedMetrics(registry: MetricRegistry): void {
     "etcd_debugging_mvcc_index_compaction_pause_duration_milliseconds",
     "etcd_debugging_snap_save_marshalling_duration_seconds",
     "etcd_snap_db_fsync_duration_seconds",
-    "etcd_snap_fsync_duration_seconds",
   ] as const) {
     registry.histogram(name);
   }
@@ -115,12 +114,14 @@ export function timedFiles(
   files: SnapshotFiles,
 ): SnapshotFiles {
   const total = registry.histogram("etcd_debugging_snap_save_total_duration_seconds");
+  const fsync = registry.histogram("etcd_snap_fsync_duration_seconds");
   return {
     ...files,
     saveFile: async (place) => {
       const beganMs = clock.monotonicMs();
       await files.saveFile(place);
-      total.observe((clock.monotonicMs() - beganMs) / 1000);
+      // Writing and syncing, which etcd measures together, is all of the work.
+      for (const each of [total, fsync]) each.observe((clock.monotonicMs() - beganMs) / 1000);
     },
   };
 }
