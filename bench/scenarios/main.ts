@@ -17,6 +17,7 @@ import { largeStore } from "./large-store.ts";
 import { maintenance } from "./maintenance.ts";
 import { memory } from "./memory.ts";
 import { nodeClient } from "./node-client.ts";
+import { raisedLimits } from "./raised-limits.ts";
 import { repair } from "./repair.ts";
 import { followerRestart } from "./restarts.ts";
 import type { Scenario } from "./scenario.ts";
@@ -31,6 +32,7 @@ const SCENARIOS: readonly Scenario[] = [
   bursts,
   putFlood,
   tlsReconnect,
+  raisedLimits,
   memory,
   archive,
   clientThreads,
