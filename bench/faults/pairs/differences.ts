@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 // In what the subject fared worse than the reference under one schedule.
 
+import { metricDifferences } from "./metric-differences.ts";
+import type { Values } from "./metrics.ts";
+
 /** What one client saw. */
 export interface ClientView {
   /** Each as "operation: kind". */
@@ -20,12 +23,24 @@ export interface ScheduleView {
   readonly peerBytes: number;
   /** Members that have exited without being killed. */
   readonly exits: number;
+  /** Of the guarantees that `Check`s test. */
+  readonly violations: readonly string[];
+  /** How many lists were checked. */
+  readonly lists: number;
+  /** By how much the seed's requests have changed each series, before the faults. */
+  readonly seededMetrics: Values;
+  /** Counters and histograms of all members, after the faults. */
+  readonly totalMetrics: Values;
+  /** Of the quota, before the faults. */
+  readonly quotaShare: number;
 }
 
 export const ABANDONED_TTL = 10;
 /** An election takes one to two timeouts, at random, and a split vote as much again. */
 const GAP_TOLERANCE_MS = 4000;
 const PEER_BYTES_FACTOR = 10;
+/** With less of etcd's share, its alert on size against quota would come too late. */
+const QUOTA_FACTOR_MIN = 0.5;
 
 /** Which of the errors in one of these groups a request gets depends on chance. */
 const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
@@ -80,5 +95,14 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     found.push({ what: "peer traffic", figures: `${megabytes.join(" / ")} MB` });
   }
   if (subject.exits > reference.exits) found.push({ what: "a member has exited" });
-  return found;
+  if (
+    !(
+      subject.quotaShare <= reference.quotaShare &&
+      subject.quotaShare >= QUOTA_FACTOR_MIN * reference.quotaShare
+    )
+  ) {
+    const figures = [subject, reference].map(({ quotaShare }) => quotaShare.toPrecision(3));
+    found.push({ what: "share of the quota", figures: figures.join(" / ") });
+  }
+  return [...found, ...metricDifferences(subject, reference)];
 }

@@ -13,6 +13,8 @@ import type { ScheduleOutcome } from "./trial.ts";
 
 /** Elections are random, so a difference counts only if each of this many runs has it. */
 const RUNS = 3;
+/** Of one run, if a trial fails before it has a result. */
+const ATTEMPTS_MAX = 3;
 
 const seedsOf = ({ seed, rounds = 1 }: Options): number[] =>
   Array.from({ length: rounds }, (_, at) => seed + at);
@@ -35,45 +37,62 @@ function variantsOf(subject: ServerCommand): ServerCommand[] {
   ];
 }
 
-function compare(subject?: ScheduleOutcome, reference?: ScheduleOutcome): Difference[] {
-  if (subject?.kind === "measured" && reference?.kind === "measured")
-    return differences(subject, reference);
-  const reasons = [subject, reference].flatMap((each) =>
-    each?.kind === "measured" ? [] : `${each?.kind}: ${each?.reason.slice(0, 300)}`,
-  );
-  return [{ what: "no result", figures: reasons.join("; ") }];
+type Measured = Extract<ScheduleOutcome, { kind: "measured" }>;
+
+/** Repeats a run in which a trial has no result. Returns why the last one had none. */
+async function measure(name: string, servers: readonly ServerCommand[], options: Options) {
+  const trials = servers.map((server) => ({ name, server }));
+  for (let attempt = 1; ; attempt++) {
+    const views = await runTogether<ScheduleOutcome>(trials, options);
+    const record = { name, servers: servers.map((each) => each.name), views };
+    appendFileSync(join(OUT_DIR, "pairs.jsonl"), `${JSON.stringify(record)}\n`);
+    const unmeasured = views.find((view) => view.kind !== "measured");
+    if (unmeasured === undefined) return views as Measured[];
+    if (unmeasured.kind === "skipped" || attempt === ATTEMPTS_MAX) return unmeasured;
+  }
 }
 
-/** The differences of each variant that repeat, or why this machine cannot produce the faults. */
-async function runSeed(name: string, options: Options) {
+interface SeedResult {
+  /** Violations, differences that repeat, or why there is no result. */
+  readonly failures: readonly string[];
+  /** What the subject's last trial covered. */
+  readonly covered: string;
+}
+
+/** Returns a text if this machine cannot produce the faults. */
+async function runSeed(name: string, options: Options): Promise<SeedResult | string> {
   const [subject, reference] = options.commands;
   if (subject === undefined || reference === undefined) throw new Error("pairs need a reference");
   const left = new Map<ServerCommand, Difference[] | undefined>(
     variantsOf(subject).map((server) => [server, undefined]),
   );
+  const failures: string[] = [];
+  let covered = "";
   for (let run = 1; run <= RUNS && left.size > 0; run++) {
-    const servers = [reference, ...left.keys()];
-    const trials = servers.map((server) => ({ name, server }));
-    const [theirs, ...ours] = await runTogether<ScheduleOutcome>(trials, options);
-    if (theirs?.kind === "skipped") return theirs.reason;
-    const record = {
-      name,
-      run,
-      servers: servers.map((each) => each.name),
-      views: [theirs, ...ours],
-    };
-    appendFileSync(join(OUT_DIR, "pairs.jsonl"), `${JSON.stringify(record)}\n`);
+    const views = await measure(name, [reference, ...left.keys()], options);
+    if (!Array.isArray(views)) {
+      if (views.kind === "skipped") return views.reason;
+      const reason = `no result in ${ATTEMPTS_MAX} attempts: ${views.reason.slice(0, 300)}`;
+      return { failures: [...failures, reason], covered };
+    }
+    const [theirs, ...ours] = views as [Measured, ...Measured[]];
     for (const [at, [server, earlier]] of [...left].entries()) {
-      const found = compare(ours[at], theirs).filter(
+      const view = ours[at] as Measured;
+      failures.push(...view.violations.map((violation) => `${server.name}: ${violation}`));
+      const snapshots = view.totalMetrics["etcd_network_snapshot_receive_success"] ?? 0;
+      covered = `, ${view.lists} lists, ${snapshots} Raft snapshots`;
+      const found = differences(view, theirs).filter(
         ({ what }) => earlier?.some((each) => each.what === what) ?? true,
       );
       if (found.length === 0) left.delete(server);
       else left.set(server, found);
     }
   }
-  return [...left].flatMap(([server, found = []]) =>
-    found.map(({ what, figures }) => `${server.name}: ${what}${figures ? ` (${figures})` : ""}`),
-  );
+  for (const [server, found = []] of left) {
+    for (const { what, figures } of found)
+      failures.push(`${server.name}: ${what}${figures ? ` (${figures})` : ""}`);
+  }
+  return { failures, covered };
 }
 
 export async function comparePairs(names: readonly string[], options: Options): Promise<void> {
@@ -84,12 +103,15 @@ export async function comparePairs(names: readonly string[], options: Options): 
     for (let row = rows.shift(); row !== undefined; row = rows.shift()) {
       const found = await runSeed(row.name, options);
       if (typeof found === "string") return console.log(`SKIPPED: ${row.name}: ${found}`);
-      if (found.length > 0) worse++;
-      const result = found.length === 0 ? " no difference" : ["", ...found].join("\n  ");
-      console.log(`${row.name} (${row.text}):${result}`);
+      const { failures, covered } = found;
+      if (failures.length > 0) worse++;
+      const result = failures.length === 0 ? " no difference" : ["", ...failures].join("\n  ");
+      console.log(`${row.name} (${row.text}${covered}):${result}`);
     }
   };
   await Promise.all(Array.from({ length: options.parallel ?? 1 }, work));
-  console.log(`${worse} of ${names.length} seeds have a difference in each of ${RUNS} runs.`);
+  console.log(
+    `${worse} of ${names.length} seeds have a violation, no result, or a difference in each of ${RUNS} runs.`,
+  );
   if (worse > 0) process.exitCode = 1;
 }

@@ -5,15 +5,19 @@ import { writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../../test/support/harness/cluster.ts";
-import type { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
+import { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
 import { run } from "../../system.ts";
 import type { TrialSetup, Unmeasured } from "../fault.ts";
+import { ContendedLocks } from "./contended-locks.ts";
 import { ABANDONED_TTL, type ScheduleView } from "./differences.ts";
 import { type Grant, RENEWED_TTL } from "./driver.ts";
 import { goDrivers } from "./go-driver.ts";
 import { HttpDriver } from "./http-driver.ts";
 import { Injector } from "./injector.ts";
+import { LastWrites } from "./last-writes.ts";
 import { libraryDriver } from "./library-driver.ts";
+import { Lists } from "./lists.ts";
+import { changesBy, scrape, sendRequests, totals } from "./metrics.ts";
 import { MEMBERS, scheduleOf } from "./schedule.ts";
 import { QUEUE_PREFIX, QUEUES, QUIET_KEY, Workload } from "./workload.ts";
 
@@ -27,6 +31,8 @@ const PATIENCE_MS = (RENEWED_TTL + 5) * 1000;
 /** At least one backup meets the faults. */
 const BACKUP_SECONDS = 20;
 const POLL_MS = 1000;
+/** The checks begin earlier, so that clients wait for locks when the first fault begins. */
+const LEAD_MS = 4000;
 const HOLDER = "holder";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -91,6 +97,18 @@ async function abandonLease(cluster: TestCluster, cleanup: AsyncDisposableStack)
   return () => Math.round((goneMs ?? performance.now()) - grantedMs);
 }
 
+/** The highest share on any member, by the metrics of etcd's alert. */
+async function quotaShareOf({ endpoints }: TestCluster): Promise<number> {
+  // Both servers commit their stores within a second.
+  await delay(POLL_MS);
+  const shares = (await Promise.all(endpoints.map(scrape))).map(
+    ({ values }) =>
+      Number(values["etcd_mvcc_db_total_size_in_bytes"]) /
+      Number(values["etcd_server_quota_backend_bytes"]),
+  );
+  return Math.max(...shares);
+}
+
 /** Ends what the clients wait for, and collects what they saw. */
 async function finish(cluster: TestCluster, clients: readonly Workload[]) {
   const running = MEMBERS.filter((at) => cluster.member(at).process?.hasExited === false);
@@ -148,15 +166,28 @@ export async function scheduleTrial(
     await cluster.dispose();
   });
   await cluster.lead(0);
+  const { endpoints } = cluster;
+  const direct = endpoints.map((endpoint) => new GrpcClient(endpoint));
+  for (const each of direct) cleanup.defer(() => each.close());
+  const seededMetrics = await changesBy(endpoints, () => sendRequests(direct, seed));
+  const [lists, locks] = [new Lists(direct, seed), new ContendedLocks(direct)];
+  const checks = [lists, locks, new LastWrites(direct)];
+  await cluster.ask(0, (client) => lists.fill(client).then(() => locks.grant(client)));
+  const quotaShare = await quotaShareOf(cluster);
   const clients = await startClients(cluster, cleanup);
   await cluster.ask(0, (client) => prepareHistory(client, clients));
   await ready();
 
   await cluster.lead(0);
+  for (const check of checks) check.start();
+  await delay(LEAD_MS);
   const abandonedLeaseMs = await abandonLease(cluster, cleanup);
   const bytesBefore = injector.peerBytes();
   await injector.apply(cluster, cleanup.use(new AsyncDisposableStack()));
   const peerBytes = injector.peerBytes() - bytesBefore;
   const measured = { peerBytes, abandonedLeaseMs: abandonedLeaseMs() };
-  return { kind: "measured", ...measured, ...(await finish(cluster, clients)) };
+  const views = await finish(cluster, clients);
+  const violations = (await Promise.all(checks.map((check) => check.finish()))).flat();
+  const metrics = { seededMetrics, quotaShare, totalMetrics: await totals(endpoints) };
+  return { kind: "measured", ...measured, ...views, ...metrics, violations, lists: lists.count };
 }

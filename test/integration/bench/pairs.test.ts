@@ -9,10 +9,33 @@ import {
 } from "../../../bench/faults/pairs/differences.ts";
 import { SCHEDULE_MS, scheduleOf } from "../../../bench/faults/pairs/schedule.ts";
 
+const PUTS = "etcd_mvcc_put_total of member 1";
+const CHANGES = "etcd_server_leader_changes_seen_total";
+
 function view(client: Partial<ClientView> = {}, rest: Partial<ScheduleView> = {}): ScheduleView {
   const clients = { go: { errors: [], gapsMs: { put: 1000 }, isLeaseLost: false, ...client } };
-  return { clients, stuckQueues: [], abandonedLeaseMs: 10_000, peerBytes: 1e6, exits: 0, ...rest };
+  const measured = { abandonedLeaseMs: 10_000, peerBytes: 1e6, exits: 0, quotaShare: 0.1 };
+  const metrics = { seededMetrics: { [PUTS]: 5 }, totalMetrics: { [CHANGES]: 2 } };
+  return { clients, stuckQueues: [], violations: [], lists: 1, ...measured, ...metrics, ...rest };
 }
+
+test.each<[string, Partial<ScheduleView>]>([
+  [`${CHANGES} does not move`, { totalMetrics: { [CHANGES]: 0 } }],
+  [`${CHANGES} does not move`, { totalMetrics: {} }],
+  [PUTS, { seededMetrics: { [PUTS]: 6 } }],
+  [PUTS, { seededMetrics: {} }],
+  ["share of the quota", { quotaShare: 0.11 }],
+  ["share of the quota", { quotaShare: 0.04 }],
+  ["share of the quota", { quotaShare: Number.NaN }],
+])("%s is a difference: %j", (what, metrics) => {
+  expect(differences(view({}, metrics), view())).toMatchObject([{ what }]);
+});
+
+test("a counter may move by another amount under faults, and a listed metric may differ", () => {
+  const size = "etcd_mvcc_db_total_size_in_bytes of member 0";
+  const metrics = { totalMetrics: { [CHANGES]: 7 }, seededMetrics: { [PUTS]: 5, [size]: 4096 } };
+  expect(differences(view({}, metrics), view())).toEqual([]);
+});
 
 test.each([
   ["go: request: stalled", view({ errors: ["request: stalled"] })],
