@@ -37,7 +37,7 @@ export { Head, RevisionRef, readTrailer } from "./head.ts";
 export type { HistorySlice } from "./history.ts";
 export { type ImportTarget, KeyRowImporter } from "./import.ts";
 export type { PairSink, SliceBudget } from "./key-index.ts";
-export { DIRECT_KEY_BYTES_MAX, keyAfter } from "./key-table.ts";
+export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
 export { KvView } from "./kv-view.ts";
 export type { LeaseList } from "./lease-keys.ts";
 export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";

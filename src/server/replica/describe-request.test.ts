@@ -74,3 +74,10 @@ test("a long key is cut off", () => {
   const text = `key:"${"k".repeat(4096)}"...(1000000 bytes)`;
   expect(describeRequest({ kind: "range", range })).toBe(text);
 });
+
+test("a long list of operations is cut off", () => {
+  const txn = TxnRequest.create({ success: Array(1000).fill(RequestOp.create({ requestRange })) });
+  const text = describeRequest({ kind: "txn", txn });
+  expect(text.match(/request_range/g)).toHaveLength(128);
+  expect(text).toMatch(/ \.\.\.\(1000 in all\)> failure:<>$/);
+});

@@ -110,10 +110,18 @@ function operationText(operation: RequestOp): string {
   return `request_delete_range:{${deleteRangeText(requestDeleteRange)}}`;
 }
 
+/** The default of `--max-txn-ops`. Describing more would take longer than applying them. */
+const ITEMS_MAX = 128;
+
+function listText<T>(items: readonly T[], textOf: (item: T) => string): string {
+  const text = items.slice(0, ITEMS_MAX).map(textOf).join(" ");
+  return items.length > ITEMS_MAX ? `${text} ...(${items.length} in all)` : text;
+}
+
 function txnText({ compare, success, failure }: TxnRequest): string {
-  const compares = compare.map(compareText).join(" ");
-  const then = success.map(operationText).join(" ");
-  const otherwise = failure.map(operationText).join(" ");
+  const compares = listText(compare, compareText);
+  const then = listText(success, operationText);
+  const otherwise = listText(failure, operationText);
   return `compare:<${compares}> success:<${then}> failure:<${otherwise}>`;
 }
 

@@ -9,8 +9,7 @@ import type {
 } from "../../../api/gen/etcdserverpb.ts";
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { binaryString, bytesOf } from "../../../base/binary-string.ts";
-import { type Interval, IntervalTree } from "../../../base/interval-tree.ts";
-import { keyAfter } from "../../../core/mvcc/index.ts";
+import { IntervalTree } from "../../../base/interval-tree.ts";
 
 const SORT_ORDER_LAST = 2;
 const SORT_TARGET_LAST = 4;
@@ -76,9 +75,10 @@ function hasDistinctWrites(operations: readonly RequestOp[]): boolean {
 /** Keys that a list of operations may put, and ranges that it may delete. */
 interface Writes {
   readonly puts: Set<string>;
-  readonly deletes: Interval[];
-  /** The same ranges, for lookups. */
-  readonly deleted: IntervalTree<true>;
+  readonly deletes: DeleteRangeRequest[];
+  /** The deletes of single keys and of ranges, for lookups. */
+  readonly deletedKeys: Set<string>;
+  readonly deletedRanges: IntervalTree<true>;
 }
 
 /**
@@ -86,13 +86,14 @@ interface Writes {
  * put and deleted. Branches of one nested transaction exclude each other; siblings do not.
  */
 function writesOf(operations: readonly RequestOp[]): Writes | undefined {
-  const writes: Writes = { puts: new Set(), deletes: [], deleted: new IntervalTree() };
+  const writes: Writes = {
+    puts: new Set(),
+    deletes: [],
+    deletedKeys: new Set(),
+    deletedRanges: new IntervalTree(),
+  };
   for (const { requestDeleteRange } of operations) {
-    if (requestDeleteRange === undefined) continue;
-    const { key, rangeEnd } = requestDeleteRange;
-    // An end of one zero byte gives an empty range here, as in etcd's check: clients delete from a
-    // key on, and put a later key in the same transaction.
-    addDelete(writes, { start: key, end: rangeEnd.length === 0 ? keyAfter(key) : rangeEnd });
+    if (requestDeleteRange !== undefined) addDelete(writes, requestDeleteRange);
   }
   for (const { requestTxn } of operations) {
     if (requestTxn !== undefined && !addNested(writes, requestTxn)) return undefined;
@@ -116,15 +117,19 @@ function addNested(writes: Writes, txn: TxnRequest): boolean {
   return true;
 }
 
-function addDelete(writes: Writes, range: Interval): void {
+function addDelete(writes: Writes, range: DeleteRangeRequest): void {
+  const { key, rangeEnd } = range;
   writes.deletes.push(range);
-  writes.deleted.set(range, true);
+  if (rangeEnd.length === 0) writes.deletedKeys.add(binaryString(key));
+  // An end of one zero byte gives an empty range here, as in etcd's check: clients delete from a
+  // key on, and put a later key in the same transaction.
+  else writes.deletedRanges.set({ start: key, end: rangeEnd }, true);
 }
 
 function addPut(writes: Writes, key: string): boolean {
   const found: true[] = [];
-  if (writes.deletes.length > 0) writes.deleted.collect(bytesOf(key), found);
-  if (writes.puts.has(key) || found.length > 0) return false;
+  if (writes.deletedRanges.size > 0) writes.deletedRanges.collect(bytesOf(key), found);
+  if (writes.puts.has(key) || writes.deletedKeys.has(key) || found.length > 0) return false;
   writes.puts.add(key);
   return true;
 }
