@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { dirname, join } from "node:path";
-import { setTimeout as delay } from "node:timers/promises";
 import type { Disk } from "../base/contracts/disk.ts";
 import {
   type Backend,
@@ -11,15 +10,13 @@ import {
 } from "../core/backend/index.ts";
 import { type DataPaths, dataPaths } from "../member/index.ts";
 import { lockMemberDirectory } from "../platform/data-directory-lock.ts";
-import { type FileLock, LockHeldError } from "../platform/file-lock.ts";
+import type { FileLock } from "../platform/file-lock.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
 import { remedyFor } from "./finding.ts";
 import { requireOneState } from "./one-state.ts";
 import type { ReportProgress } from "./progress.ts";
 import { requireSoundStore } from "./sound-store.ts";
-
-const LOCK_POLL_MS = 50;
 
 export interface MemberRequest {
   /** The path as given by the user. */
@@ -96,19 +93,14 @@ async function lockWaiting(
   { lockWaitMs }: MemberRequest,
 ): Promise<FileLock> {
   const start = performance.now();
-  for (;;) {
-    try {
-      const { member: memberDirectory, wal: walDirectory } = paths;
-      return await lockMemberDirectory({ memberDirectory, walDirectory });
-    } catch (cause) {
-      if (!(cause instanceof LockHeldError)) throw cause;
-      if (lockWaitMs > 0 && performance.now() - start >= lockWaitMs) {
-        const text = `timeout: ${path} is in use by ${cause.holder}; stop it first`;
-        throw new OfflineError(text, { cause });
-      }
-    }
-    await delay(LOCK_POLL_MS);
-  }
+  return lockMemberDirectory(
+    { memberDirectory: paths.member, walDirectory: paths.wal },
+    (cause) => {
+      if (lockWaitMs <= 0 || performance.now() - start < lockWaitMs) return true;
+      const text = `timeout: ${path} is in use by ${cause.holder}; stop it first`;
+      throw new OfflineError(text, { cause });
+    },
+  );
 }
 
 /** Opens our own store after checking all of it, with progress. */

@@ -1,9 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import fs from "node:fs";
+import { setTimeout as delay } from "node:timers/promises";
 import { DiskError } from "../base/contracts/disk.ts";
 import { FileLock, LockHeldError } from "./file-lock.ts";
 import { findForeignLock } from "./foreign-lock.ts";
+
+const LOCK_POLL_MS = 50;
+
+interface MemberDirectories {
+  readonly memberDirectory: string;
+  readonly walDirectory: string;
+}
 
 function filesIn(directory: string): string[] {
   if (!fs.existsSync(directory)) return [];
@@ -15,7 +23,7 @@ function filesIn(directory: string): string[] {
   }
 }
 
-/** The lock is a socket in the directory, in which this user may not be allowed to create files. */
+/** The lock is a folder in the directory, in which this user may not be allowed to create files. */
 async function acquire(directory: string): Promise<FileLock> {
   try {
     return await FileLock.acquire(directory);
@@ -28,13 +36,23 @@ async function acquire(directory: string): Promise<FileLock> {
 /**
  * Locks the member directory for this process: refuses if an etcd has its log or database locked,
  * then excludes other processes of this program. An etcd that is started later does not notice this
- * lock. Throws a `LockHeldError`, or a `DiskError` if it cannot check.
+ * lock. Tries again for as long as `waits` says so. Throws a `LockHeldError`, or a `DiskError` if it
+ * cannot check.
  */
-export async function lockMemberDirectory(paths: {
-  readonly memberDirectory: string;
-  readonly walDirectory: string;
-}): Promise<FileLock> {
-  const { memberDirectory, walDirectory } = paths;
+export async function lockMemberDirectory(
+  paths: MemberDirectories,
+  waits: (held: LockHeldError) => boolean = () => false,
+): Promise<FileLock> {
+  for (; ; await delay(LOCK_POLL_MS)) {
+    try {
+      return await lockOnce(paths);
+    } catch (cause) {
+      if (!(cause instanceof LockHeldError) || !waits(cause)) throw cause;
+    }
+  }
+}
+
+async function lockOnce({ memberDirectory, walDirectory }: MemberDirectories): Promise<FileLock> {
   const lock = await acquire(memberDirectory);
   try {
     const foreign = findForeignLock([`${memberDirectory}/snap/db`, ...filesIn(walDirectory)]);

@@ -6,6 +6,7 @@ import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
 import { keepsReserve } from "../../core/quota/index.ts";
 import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
+import type { FileLock } from "../../platform/file-lock.ts";
 import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
 import { openAuditWriter } from "../audit/index.ts";
 import {
@@ -191,15 +192,24 @@ export class MemberRun {
   }
 
   /** Locks the data directory and opens it, after converting its files if necessary. */
+  /** As `etcd`, it waits for the previous process, as when two pods share a volume for a moment. */
+  #lock({ member, wal }: DataPaths): Promise<FileLock> {
+    let hasLogged = false;
+    return lockMemberDirectory({ memberDirectory: member, walDirectory: wal }, ({ holder }) => {
+      if (!this.#config.isCalledEtcd) return false;
+      const text = "the data directory is in use by another process; waiting for it to exit";
+      if (!hasLogged) this.#logger.log("warn", CALLER, text, { path: member, holder });
+      hasLogged = true;
+      return true;
+    });
+  }
+
   async #openData(paths: DataPaths): Promise<OpenedMember> {
     const { disk, clock, wal } = this.#platform;
     const logger = this.#logger;
     prepareDataDir(disk, paths, logger);
     logSettings(disk, this.#config, paths, logger);
-    const lock = await lockMemberDirectory({
-      memberDirectory: paths.member,
-      walDirectory: paths.wal,
-    });
+    const lock = await this.#lock(paths);
     this.#cleanup.add(() => lock.leave());
     this.#cleanup.add(() => {
       if (this.#isStopping) resetCrashCount(disk, paths);

@@ -16,7 +16,7 @@ import {
 } from "node:fs";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
-import { afterAll, describe, expect, test } from "vitest";
+import { afterAll, describe, expect, onTestFinished, test } from "vitest";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { LmdbEnvironment } from "../../../src/core/backend/lmdb/environment.ts";
 import { freePort } from "../../support/harness/free-port.ts";
@@ -39,6 +39,7 @@ import {
   walDirectory,
 } from "./members.ts";
 
+const ROOT = join(import.meta.dirname, "../../..");
 const PUTS = 20;
 const isRoot = process.getuid?.() === 0;
 
@@ -113,6 +114,24 @@ describe("a start is refused with cause and fix when", () => {
     );
     await put(client, "after");
     expect(await storedKeys(client)).toEqual(new Set(["before", "after"]));
+  });
+
+  test("but as etcd it waits for that process, and stops on a signal meanwhile", async () => {
+    const dataDir = freshDataDir();
+    const first = await startIn(dataDir);
+    await put(clientOf(first), "before");
+    const asEtcd = { name: "etcd", words: [process.execPath, join(ROOT, "bin/etcd")] };
+    const waiting = async (): Promise<ServerProcess> => {
+      const server = await ServerProcess.begin(asEtcd, { dataDir });
+      onTestFinished(() => server.dispose());
+      await expect.poll(() => server.log).toContain("waiting for it to exit");
+      return server;
+    };
+    const [stopped, next] = [await waiting(), await waiting()];
+    await stopped.kill("SIGTERM");
+    await first.kill("SIGTERM");
+    const client = clientOf(next);
+    await expect.poll(() => storedKeys(client)).toEqual(new Set(["before"]));
   });
 
   test("a file stands in the place of the data directory", async () => {
