@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
-import { ETCD_TABLES, etcdValueEnd, type PinnedView } from "../core/backend/index.ts";
+import {
+  ETCD_TABLES,
+  type EtcdTable,
+  etcdValueEnd,
+  type PinnedView,
+} from "../core/backend/index.ts";
 import type { DatabaseWriter } from "../core/etcd-db/index.ts";
+
+/** A step of an export ends after this many bytes of rows. */
+const STEP_BYTES = 256 * 1024;
 
 /** Rows that replace the store's or are added to them, by table; without a value, a row is omitted. */
 export type ExportEdits = ReadonlyMap<
@@ -19,6 +27,15 @@ export function exportRows(
   writer: DatabaseWriter,
   edits: ExportEdits = new Map(),
 ): void {
+  for (const _ of exportSteps(view, writer, edits));
+}
+
+/** Does the work of `exportRows`, and yields after each step. */
+export function* exportSteps(
+  view: Pick<PinnedView, "scan">,
+  writer: DatabaseWriter,
+  edits: ExportEdits = new Map(),
+): Generator<void, void> {
   for (const table of ETCD_TABLES) {
     writer.openBucket(table);
     const edited = edits.get(table);
@@ -26,19 +43,38 @@ export function exportRows(
       putEdited(view, writer, table, edited);
       continue;
     }
-    const hasTrailers = table === "key";
-    view.scan(table, EMPTY_BYTES, undefined, (keys, keyStart, keyEnd, values, start, end) => {
-      const valueEnd = hasTrailers ? etcdValueEnd(values, start, end) : end;
-      writer.putPair(keys, keyStart, keyEnd, values, start, valueEnd);
-      return true;
-    });
+    for (let from: Uint8Array | undefined = EMPTY_BYTES; from !== undefined; ) {
+      from = putSome(view, writer, table, from);
+      yield;
+    }
   }
+}
+
+/** Returns the key at which to continue; undefined at the end of the table. */
+function putSome(
+  view: Pick<PinnedView, "scan">,
+  writer: DatabaseWriter,
+  table: EtcdTable,
+  from: Uint8Array,
+): Uint8Array | undefined {
+  const hasTrailers = table === "key";
+  let next: Uint8Array | undefined;
+  let bytes = 0;
+  view.scan(table, from, undefined, (keys, keyStart, keyEnd, values, start, end) => {
+    const valueEnd = hasTrailers ? etcdValueEnd(values, start, end) : end;
+    writer.putPair(keys, keyStart, keyEnd, values, start, valueEnd);
+    bytes += keyEnd - keyStart + end - start;
+    if (bytes < STEP_BYTES) return true;
+    next = Buffer.concat([keys.subarray(keyStart, keyEnd), Uint8Array.of(0)]);
+    return false;
+  });
+  return next;
 }
 
 function putEdited(
   view: Pick<PinnedView, "scan">,
   writer: DatabaseWriter,
-  table: (typeof ETCD_TABLES)[number],
+  table: EtcdTable,
   edits: readonly { readonly key: Uint8Array; readonly value: Uint8Array | undefined }[],
 ): void {
   const rows = new Map<string, Uint8Array>();

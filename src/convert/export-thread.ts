@@ -4,27 +4,19 @@
 // bytes.
 
 import { invariant } from "../base/invariant.ts";
-import { type SharedState, sharedView } from "../core/backend/index.ts";
-import { BoltReader } from "../core/bolt/index.ts";
-import { readRevisions, writeDatabase } from "../core/etcd-db/index.ts";
-import type { Snapshot } from "../core/raft/index.ts";
+import { PageSnapshot, type SharedState, sharedView } from "../core/backend/index.ts";
 import { transferring } from "../platform/call-channel.ts";
-import { NodeDisk } from "../platform/node-disk.ts";
 import { createSha256 } from "../platform/sha256.ts";
 import { letOthersIn, yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { serveParentThread } from "../platform/worker-thread.ts";
-import { exportRows } from "./export-rows.ts";
-import { snapshotOf } from "./exported-snapshot.ts";
-import { PageSnapshotExport } from "./page-snapshot-export.ts";
-import { TemporaryFile } from "./temporary-file.ts";
+import { DatabaseExport } from "./database-export.ts";
+import { revisionOf, snapshotOf } from "./exported-snapshot.ts";
 
 /** What to export the store as: etcd's database, or its own pages, see `PageSnapshot`. */
 export type ExportForm = "database" | "pages";
 
 export interface ExportJob {
   readonly form: ExportForm;
-  /** The temporary file. */
-  readonly path: string;
   readonly chunkBytes: number;
   /** If there are any, the chunks are the database and its hash, encrypted to these keys of age. */
   readonly recipients?: readonly string[] | undefined;
@@ -38,19 +30,8 @@ export type ExportChunk =
 /** A state that can be read once, in order. */
 interface Exported {
   readonly sizeBytes: number;
-  readonly snapshot: Snapshot;
   /** Fills `target` with the next bytes, which is not longer than the rest. */
   read(target: Uint8Array): void;
-  /** Ends the use of the store. */
-  close(): void;
-}
-
-function exportDatabase(store: SharedState, file: TemporaryFile): Exported {
-  const view = sharedView(store);
-  const { sizeBytes } = writeDatabase(file, (writer) => exportRows(view, writer));
-  const snapshot = snapshotOf(view);
-  releaseStore();
-  return { sizeBytes, snapshot, read: (target) => file.read(target), close: () => {} };
 }
 
 /** Returns the next response on each call, after the end the end again. */
@@ -69,6 +50,7 @@ function plainChunks(exported: Exported, chunkBytes: number) {
     const bytes = memory?.length === size ? memory : new Uint8Array(size);
     exported.read(bytes);
     left -= size;
+    if (left === 0) parent.notify("releaseStore");
     digest.update(bytes);
     return { kind: "chunk", bytes } as const;
   };
@@ -98,46 +80,30 @@ async function encryptedChunks(
   };
 }
 
-let exported: Exported | undefined;
 let chunks: Chunks | undefined;
 
-async function start({ form, path, chunkBytes, recipients = [] }: ExportJob, store: SharedState) {
-  const file = new TemporaryFile(new NodeDisk(), path);
-  exported =
-    form === "pages"
-      ? new PageSnapshotExport(store, releaseStore, file)
-      : exportDatabase(store, file);
-  const { sizeBytes, snapshot } = exported;
-  const revision = form === "pages" ? 0 : readRevisions(new BoltReader(file.source)).current;
+async function start({ form, chunkBytes, recipients = [] }: ExportJob, store: SharedState) {
+  const view = sharedView(store);
+  const exported = form === "pages" ? new PageSnapshot(store) : new DatabaseExport(view);
   const plain = plainChunks(exported, chunkBytes);
   chunks = recipients.length === 0 ? plain : await encryptedChunks(plain, recipients);
-  return { sizeBytes, snapshot, revision };
+  return { sizeBytes: exported.sizeBytes, snapshot: snapshotOf(view), revision: revisionOf(view) };
 }
 
 /** `memory` may be used for the result. */
 async function next(memory: Uint8Array<ArrayBuffer> | undefined): Promise<ExportChunk> {
-  invariant(chunks !== undefined, "chunks are requested between start and close");
+  invariant(chunks !== undefined, "chunks are requested after the start");
   const chunk = await chunks(memory);
   letOthersIn();
   return chunk.kind === "chunk" ? transferring(chunk, chunk.bytes.buffer) : chunk;
 }
 
-function close(): void {
-  exported?.close();
-  exported = undefined;
-  chunks = undefined;
-}
-
-/** The pinned state is not read any more. */
-function releaseStore(): void {
-  parent.notify("releaseStore");
-}
-
 export interface ExportParent {
+  /** The pinned state is not read any more. */
   releaseStore(): void;
 }
 
-const calls = { start, next, close };
+const calls = { start, next };
 export type ExportCalls = typeof calls;
 
 yieldToOtherThreads();

@@ -2,7 +2,8 @@
 
 import { CLUSTER_KEYS, META_KEYS } from "../api/storage-schema.ts";
 import { copyBytes, EMPTY_BYTES } from "../base/bytes.ts";
-import type { PinnedView, Table } from "../core/backend/index.ts";
+import { mainOf } from "../base/revision-key.ts";
+import type { Backend, PinnedView, Table } from "../core/backend/index.ts";
 import { decodeMember } from "../core/membership/index.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../core/raft/index.ts";
 import { encodeMembershipV2 } from "../core/snap/index.ts";
@@ -31,6 +32,17 @@ export function snapshotOf(view: Pick<PinnedView, "scan">): Snapshot {
       confState: { ...EMPTY_CONF_STATE, voters: idsOf(false), learners: idsOf(true) },
     },
   };
+}
+
+/** The revision that a member would have with this state. */
+export function revisionOf(view: Pick<Backend, "get" | "lastKey">): number {
+  const mainIn = (revision: Uint8Array | undefined): number => (revision ? mainOf(revision, 0) : 1);
+  return Math.max(
+    mainIn(view.lastKey("key")),
+    mainIn(view.get("meta", META_KEYS.finishedCompactRevision)),
+    mainIn(view.get("meta", META_KEYS.scheduledCompactRevision)),
+    1,
+  );
 }
 
 /** The rows of a small table by their keys as text. */

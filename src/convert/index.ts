@@ -9,8 +9,7 @@
 // - `rebuildDerivedTables` imports the rows of a store of ours in the same way.
 // - `exportRows` writes a database from one committed state of a store.
 // - `StoreExport` does that while the member runs, or reads a page snapshot of the store: a separate
-//   thread returns the bytes on request, those of a slow reader from a temporary file, so that it
-//   blocks neither the loop nor the store's free pages.
+//   thread produces the bytes on request from a pinned view, without a copy on disk (ADR 67).
 //
 // Not here: when to do so, and a member's other files (`server`, `offline`).
 

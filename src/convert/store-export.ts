@@ -1,8 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { asError } from "../base/error-text.ts";
 import { invariant } from "../base/invariant.ts";
 import { threadUrl } from "../base/thread-url.ts";
-import { type Backend, corruptionIn, type PinnedView } from "../core/backend/index.ts";
+import {
+  type Backend,
+  corruptionIn,
+  type PinnedView,
+  TRANSFER_CHECK_MS,
+  TransferCost,
+  type TransferRoom,
+} from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { transferring } from "../platform/call-channel.ts";
 import { WorkerThread } from "../platform/worker-thread.ts";
@@ -11,14 +19,13 @@ import type { ExportCalls, ExportChunk, ExportJob, ExportParent } from "./export
 /** Number of chunks prepared in advance. */
 const AHEAD_MAX = 4;
 
-type ExportedStore = Pick<Backend, "pin" | "reportFinding">;
+type ExportedStore = Pick<Backend, "pin" | "reportFinding" | "fileUsage">;
 
 export interface StartedExport {
   readonly export: StoreExport;
   readonly sizeBytes: number;
   /** The exported state's position in the log, with its members. */
   readonly snapshot: Snapshot;
-  /** 0 for a page snapshot. */
   readonly revision: number;
 }
 
@@ -35,24 +42,31 @@ export class StoreExport {
   readonly #store: ExportedStore;
   /** Open for as long as the thread may read it. */
   #view: PinnedView | undefined;
+  readonly #checks: NodeJS.Timeout;
   /** The chunks requested in advance. */
   readonly #ahead: Promise<ExportChunk>[] = [];
   /** The last returned chunk: it is free when another one is requested. */
   #given: Uint8Array<ArrayBuffer> | undefined;
 
-  private constructor(store: ExportedStore, view: PinnedView) {
+  private constructor(store: ExportedStore, view: PinnedView, room: TransferRoom) {
     this.#store = store;
     this.#view = view;
+    const cost = new TransferCost(store.fileUsage, room);
+    this.#checks = setInterval(() => this.#check(cost), TRANSFER_CHECK_MS).unref();
   }
 
   /**
-   * Starts exporting the committed state. Returns the size of the database in bytes once it is
-   * written; from then on the store is no longer needed. Rejects if that fails.
+   * Starts exporting the committed state, and resolves once its size is known. If the open view costs
+   * more than `room` allows, this or a later `next` rejects.
    */
-  static async start(store: ExportedStore, job: ExportJob): Promise<StartedExport> {
+  static async start(
+    store: ExportedStore,
+    job: ExportJob,
+    room: TransferRoom,
+  ): Promise<StartedExport> {
     const view = store.pin();
     invariant(view.shared !== undefined, "only a store in a file is exported");
-    const started = new StoreExport(store, view);
+    const started = new StoreExport(store, view, room);
     try {
       return { export: started, ...(await started.#thread.call("start", job, view.shared)) };
     } catch (error) {
@@ -86,18 +100,28 @@ export class StoreExport {
     throw error;
   }
 
+  #check(cost: TransferCost): void {
+    try {
+      const problem = cost.problem(this.#store.fileUsage);
+      if (problem !== undefined) this.close(new Error(problem));
+    } catch (error) {
+      this.close(asError(error));
+    }
+  }
+
   #releaseStore(): void {
+    clearInterval(this.#checks);
     this.#view?.close();
     this.#view = undefined;
   }
 
-  /** Frees everything; later requests reject. */
-  close(): void {
+  /** Frees everything; later requests reject, with the reason if there is one. */
+  close(reason?: Error): void {
+    clearInterval(this.#checks);
     this.#thread
-      .call("close")
-      .finally(() => this.#thread.stop())
+      .stop(reason)
       .finally(() => this.#releaseStore())
-      // A thread that has failed holds nothing.
+      // A store that is closed has released the view already.
       .catch(() => {});
   }
 }

@@ -5,7 +5,7 @@
 // See docs/adr/0044-bounded-store-file.md.
 
 import {
-  DEFRAGMENT_SPARE_BYTES,
+  DISK_FULL_BYTES,
   DISK_RESERVE_BYTES,
   FILE_BOUND,
   FILE_DEFRAGMENT,
@@ -58,5 +58,5 @@ export function isDefragmentUrgent(fileBytes: number, room: FileRoom): boolean {
 export function fillsDisk(fileBytes: number, room: FileRoom): boolean {
   const quotaBytes = room.quotaBytes();
   if (quotaBytes < 0 || fileBytes <= quotaBytes) return false;
-  return room.diskFreeBytes() < DEFRAGMENT_SPARE_BYTES;
+  return room.diskFreeBytes() < DISK_FULL_BYTES;
 }

@@ -146,8 +146,13 @@ export const FILE_CHECK_MS = 500;
 export const DEFRAGMENT_RETRY_MS = 10_000;
 /** With less free disk space, a file that needs a defragmentation raises NOSPACE. */
 export const DISK_RESERVE_BYTES = 256 * MIB;
-/** A defragmentation leaves this much of the disk free: room for the next segment of the WAL. */
-export const DEFRAGMENT_SPARE_BYTES = 80 * MIB;
+/** With less free disk space, a file beyond the quota raises NOSPACE: room for a segment of the WAL. */
+export const DISK_FULL_BYTES = 80 * MIB;
+/** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
+export const DEFRAGMENT_SPARE = { bytes: 8 * MIB, commits: 8 } as const;
+/** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */
+export const TRANSFER_FREE_SHARE_MAX = 1 / 4;
+export const TRANSFER_CHECK_MS = 100;
 
 /** Verified pages that the main thread keeps for lookups: 4 MiB. */
 export const CACHED_PAGES = 1024;
@@ -170,5 +175,5 @@ invariant(
   "a start alone causes no defragmentation",
 );
 invariant(FILE_DEFRAGMENT.factor < FILE_BOUND.factor, "a defragmentation begins before the bound");
-invariant(DEFRAGMENT_SPARE_BYTES < DISK_RESERVE_BYTES, "the alarm leaves room for the WAL");
+invariant(DISK_FULL_BYTES < DISK_RESERVE_BYTES, "the alarm leaves room for the WAL");
 invariant(FREE_ENTRIES_RETAINED_MAX < FREE_ENTRIES_LOADED_MAX, "a full free list is not kept");

@@ -25,7 +25,7 @@
 // writer thread closes it, since freeing a large file takes time.
 //
 // The copy must not take the space that the log needs: it does not start if there is too little
-// space, and stops if space runs out.
+// space, and stops when only a margin is left, which grows with the size of the commits.
 
 import { existsSync, renameSync, rmSync } from "node:fs";
 import { join } from "node:path";
@@ -35,6 +35,7 @@ import { invariant } from "../../../base/invariant.ts";
 import { syncPath } from "../../../base/sync-path.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
+import { DEFRAGMENT_SPARE } from "../limits.ts";
 import { CHECKSUM_FILE, DATA_FILE } from "../pages/format.ts";
 import { TABLES } from "../tables.ts";
 import { LmdbEnvironment } from "./environment.ts";
@@ -42,6 +43,8 @@ import { spaceLeft } from "./space.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
 const STEP_BYTES = 2 * 1024 * 1024;
+/** Full pages take about this multiple of the data bytes at most: the index repeats small pairs. */
+const COPY_FACTOR = 2;
 const FILES = [DATA_FILE, CHECKSUM_FILE, "lock.mdb"] as const;
 
 /** The directory of a store's copy. */
@@ -79,6 +82,7 @@ export class StoreCopy {
   #table = 0;
   #last: Uint8Array | undefined;
   #committedBytes = 0;
+  #largestCommitBytes = 0;
   #isPlaced = false;
 
   /** Throws if the copy cannot start. `spareBytes` stay free on the disk. */
@@ -89,7 +93,8 @@ export class StoreCopy {
     removeLeftovers(store);
     const { sizeInUseBytes } = source.hold();
     source.refresh();
-    this.#checkSpace(sizeInUseBytes);
+    // After a compaction, the pages in use may be mostly empty.
+    this.#checkSpace(Math.min(sizeInUseBytes, COPY_FACTOR * source.dataCount.bytes));
     this.environment = new LmdbEnvironment(compactingDirectory(store));
   }
 
@@ -105,13 +110,14 @@ export class StoreCopy {
   /** Copies the next rows, durably. */
   step(): void {
     const wanted = Math.max(STEP_BYTES, 2 * this.#committedBytes);
+    this.#largestCommitBytes = Math.max(this.#largestCommitBytes, this.#committedBytes);
     this.#committedBytes = 0;
-    this.#checkSpace(wanted);
     const log = new OperationLog();
     this.#source.refresh();
     while (!this.isComplete && log.bytes < wanted) this.#gather(log, wanted);
     // A view left open would keep the store from reusing its free pages.
     this.#source.refresh();
+    this.#checkSpace(log.bytes);
     this.environment.append(log.chunks());
   }
 
@@ -179,10 +185,11 @@ export class StoreCopy {
 
   #checkSpace(neededBytes: number): void {
     const free = spaceLeft(this.#store);
-    if (free >= neededBytes + this.#spareBytes) return;
+    const spareBytes = this.#spareBytes + DEFRAGMENT_SPARE.commits * this.#largestCommitBytes;
+    if (free >= neededBytes + spareBytes) return;
     throw new Error(
       `no space left for the copy of ${this.#store}: it needs ${neededBytes} more bytes and ` +
-        `${this.#spareBytes} must stay free, but only ${free} are available; free some disk ` +
+        `${spareBytes} must stay free, but only ${free} are available; free some disk ` +
         "space",
     );
   }

@@ -21,7 +21,7 @@ import { IndexParts } from "../buffer/index-parts.ts";
 import type { OperationLog } from "../buffer/operation-log.ts";
 import type { RowPosition } from "../buffer/sorted-operations.ts";
 import { CorruptionError } from "../corruption.ts";
-import { COMMIT_BYTES, DEFRAGMENT_SPARE_BYTES } from "../limits.ts";
+import { COMMIT_BYTES, DEFRAGMENT_SPARE } from "../limits.ts";
 import type { MissingPages } from "../missing-page.ts";
 import { PageChecksums } from "../pages/checksums.ts";
 import { correctPage } from "../pages/flipped-bit.ts";
@@ -74,7 +74,7 @@ class LmdbBase implements BaseStore {
     this.#writer = writer;
     writer.onCorruption = (corruption) => this.onCorruption(corruption);
     writer.correct = (corruption) => this.#correct(corruption);
-    this.#spareBytes = options.defragmentSpareBytes ?? DEFRAGMENT_SPARE_BYTES;
+    this.#spareBytes = options.defragmentSpareBytes ?? DEFRAGMENT_SPARE.bytes;
     this.#partBytes = options.indexPartBytes;
   }
 

@@ -19,12 +19,18 @@ import { TABLE_NUMBERS } from "../tables.ts";
 export type CommittedView = Pick<PinnedView, "scan"> & Pick<Backend, "get">;
 
 /** A state that another thread has pinned. Rows of the index tables may be older than the others. */
-export function sharedView({ descriptor, path, checksums, state }: SharedState): CommittedView {
+export function sharedView({
+  descriptor,
+  path,
+  checksums,
+  state,
+}: SharedState): CommittedView & Pick<Backend, "lastKey"> {
   const file = descriptorBytes(descriptor, path);
   const rows = verifiedState(file, new PageChecksums(checksums), metaOfState(state));
   const borrowed = new BorrowedValue();
   return {
     get: (table, key) => borrowed.replace(rows.get(TABLE_NUMBERS[table], key)),
+    lastKey: (table) => lastKeyOf(rows, TABLE_NUMBERS[table]),
     scan: (table, from, to, visit) =>
       void rows.scan(TABLE_NUMBERS[table], from, to, lendingRows(visit)),
   };
@@ -42,8 +48,7 @@ export function readOnlyBackend(file: DiskFile): Backend {
     scan: (table, from, to, visit) => state.scan(table, from, to, visit),
     count: (table, from, to) => state.count(table, { from, to }, Number.POSITIVE_INFINITY).count,
     rows: (table) => state.tree(table).rows,
-    lastKey: (table) =>
-      state.count(table, { from: undefined, to: undefined, isBackwards: true }, 0).next,
+    lastKey: (table) => lastKeyOf(state, table),
     write: refuse,
     writeIndex: refuse,
     pin: refuse,
@@ -56,6 +61,10 @@ export function readOnlyBackend(file: DiskFile): Backend {
     discard: async () => {},
   };
   return new BufferedBackend(base);
+}
+
+function lastKeyOf(state: LmdbState, table: number): Uint8Array | undefined {
+  return state.count(table, { from: undefined, to: undefined, isBackwards: true }, 0).next;
 }
 
 function verifiedState(file: StoreBytes, checksums: PageChecksums, meta: Meta): LmdbState {

@@ -8,7 +8,7 @@
 
 import { IS_LITTLE_ENDIAN } from "../../../base/byte-order.ts";
 import { invariant } from "../../../base/invariant.ts";
-import type { PinnedView, SharedState } from "../backend.ts";
+import type { SharedState } from "../backend.ts";
 import { corruptPage } from "../corruption.ts";
 import { LAYOUT } from "../lmdb/environment.ts";
 import { PageChecksums, verifiedFile } from "./checksums.ts";
@@ -40,7 +40,6 @@ const CHUNK_BYTES = 64 * PAGE_BYTES;
 export class PageSnapshot {
   readonly sizeBytes: number;
   readonly #file: StoreBytes;
-  readonly #store: LmdbFile;
   readonly #runs: Iterator<PageRun, undefined>;
   readonly #chunk = new Uint8Array(CHUNK_BYTES);
   /** The next bytes, then what is left of the run in the file. */
@@ -51,8 +50,7 @@ export class PageSnapshot {
   constructor({ descriptor, path, checksums, state }: SharedState) {
     const meta = metaOfState(state);
     this.#file = verifiedFile(descriptorBytes(descriptor, path), new PageChecksums(checksums));
-    this.#store = new LmdbFile(this.#file, meta);
-    const used = this.#store.usedPages();
+    const used = new LmdbFile(this.#file, meta).usedPages();
     const metas = metaPages(meta);
     this.#head = Buffer.concat([runHead({ first: 0, count: FIRST_TREE_PAGE }), metas]);
     this.#runs = withEnd(runsOf(used));
@@ -60,11 +58,6 @@ export class PageSnapshot {
     for (const { count } of runsOf(used)) size += RUN_HEAD_BYTES + count * PAGE_BYTES;
     this.sizeBytes = size;
   }
-
-  /** The rows of a small table. */
-  readonly scan: PinnedView["scan"] = (table, _from, _to, visit) => {
-    this.#store.each(table, (key, value) => visit(key, 0, key.length, value, 0, value.length));
-  };
 
   /** Reads on: fills `target`, which is not longer than the rest. */
   read(target: Uint8Array): void {

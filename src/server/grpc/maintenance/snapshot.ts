@@ -11,7 +11,7 @@ import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import { singleRequest } from "../single-request.ts";
 
 const CALLER = "grpc/maintenance/snapshot.ts";
-/** Concurrent snapshots; each takes its size on the disk. */
+/** Concurrent snapshots; each keeps a view of the store open. */
 export const SNAPSHOTS_MAX = 4;
 /** Measured memory of one export. The first never waits for it, so that a backup is always possible. */
 const EXPORT_BYTES = 24 * 1024 * 1024;

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { join } from "node:path";
 import { type ExportForm, StoreExport } from "../../../convert/index.ts";
 import type { Backend } from "../../../core/backend/index.ts";
+import { diskFreeBytes } from "../../../platform/disk-space.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";
@@ -11,8 +11,6 @@ import type { StateStream } from "./snapshot-post.ts";
 const CHUNK_BYTES = 512 * 1024;
 /** The same for a page snapshot, which needs less work. */
 const PAGES_CHUNK_BYTES = 1024 * 1024;
-/** Names that start so are cleared away at a start. */
-const TEMPORARY_PREFIX = "tmp-export";
 
 /** Exports the store of a running member, by default as a database of etcd. */
 export function storeExporter(
@@ -22,17 +20,18 @@ export function storeExporter(
 ): (
   form?: ExportForm,
   recipients?: readonly string[],
+  isForMember?: boolean,
 ) => Promise<StateStream & { readonly revision: number }> {
-  let exports = 0;
-  return async (wanted = "database", recipients = []) => {
-    exports++;
-    const path = join(paths.snap, `${TEMPORARY_PREFIX}-${exports}`);
+  return async (wanted = "database", recipients = [], isForMember = false) => {
     await member.commitStore();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";
     const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
-    const job = { form, path, chunkBytes, recipients };
-    const started = await StoreExport.start(backend, job);
+    const job = { form, chunkBytes, recipients };
+    const started = await StoreExport.start(backend, job, {
+      diskFreeBytes: () => diskFreeBytes(paths.member),
+      isForMember,
+    });
     return {
       isPageSnapshot: form === "pages",
       sizeBytes: started.sizeBytes,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { ClientRequest } from "node:http";
+import { asError } from "../../../base/error-text.ts";
 import { PAGE_FORMAT, PAGE_SNAPSHOT_HASH_BYTES } from "../../../core/backend/index.ts";
 import { encoded, encodeMessage, type Message, type Snapshot } from "../../../core/raft/index.ts";
 import type { DatabaseStream } from "../../grpc/index.ts";
@@ -105,7 +106,11 @@ async function writeAll(
 ): Promise<void> {
   for (const bytes of first) await write(request, bytes);
   for (;;) {
-    const chunk = await state.next();
+    const chunk = await state.next().catch((error: unknown) => {
+      // Otherwise both ends would wait for the other until their time limit.
+      request.destroy(asError(error));
+      throw error;
+    });
     if (chunk.kind === "end") {
       if (state.isPageSnapshot) await write(request, chunk.hash);
       break;

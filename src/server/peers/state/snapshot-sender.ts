@@ -16,7 +16,7 @@ import { takesPageSnapshots } from "./page-format.ts";
 import { postSnapshot, type StateStream } from "./snapshot-post.ts";
 
 const CALLER = "peers/state/snapshot-sender.ts";
-/** Snapshots sent concurrently: each takes its size on the disk, and time of the store. */
+/** Snapshots sent concurrently: each keeps a view of the store open, and takes its time. */
 const SENDING_MAX = 2;
 /**
  * All of them together: a network of ten gigabits has a third left for the work of the cluster, and
