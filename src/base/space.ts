@@ -31,6 +31,14 @@ export class SpaceWarnings {
   }
 }
 
+/**
+ * The disk that a full quota can need: with small values the store's file takes three quotas, and its
+ * copy during a defragmentation two. The rest is for the WAL.
+ */
+export function plannedDiskBytes(quotaBytes: number): number {
+  return 5 * quotaBytes + 2 ** 30;
+}
+
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */
 export const ROW_HEADER_BYTES = 16;
 

@@ -68,7 +68,9 @@ test("a streamed database equals one that is written to a file, and needs none",
   expect(checkBolt(new BoltReader(file)).findings).toEqual([]);
   const started = await start(backend, "database");
   expect([started.revision, readdirSync(directory)]).toEqual([4, ["store"]]);
-  expect((await readAll(started)).equals(file.read(0, sizeBytes))).toBe(true);
+  const expected = Buffer.alloc(sizeBytes);
+  file.readInto(expected, 0);
+  expect((await readAll(started)).equals(expected)).toBe(true);
 });
 
 describe.each(["database", "pages"] as const)("an export as %s", (form) => {

@@ -44,6 +44,13 @@ test("what may change is taken over, and the rest is named each time until a res
   expect(quotas).toEqual([9, 9]);
 });
 
+test("a doubtful rule is applied with a warning", async () => {
+  const { after } = reloading("name: a\n");
+  const logged = await after('name: a\nrate-limits: ["user=* requests=5", "user=root"]\n');
+  expect(logged.map(([level]) => level)).toEqual(["info", "warn"]);
+  expect(logged[1]?.[1]).toEqual({ warning: expect.stringMatching(/user=root.*never applies/) });
+});
+
 test("nothing is taken over of a file that does not hold", async () => {
   const { after, quotas } = reloading("name: a\n");
   const [[level, fields] = []] = await after("quota-backend-bytes: 9\nmax-wals: x\n");

@@ -2,7 +2,12 @@
 
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import type { ConfigReport, ConfigRow, ServerConfig } from "../../server/config/index.ts";
+import {
+  type ConfigReport,
+  type ConfigRow,
+  DOUBTFUL_RULE,
+  type ServerConfig,
+} from "../../server/config/index.ts";
 
 const CALLER = "server/reload.ts";
 
@@ -68,7 +73,7 @@ export class Reload {
     this.#state = "idle";
   }
 
-  #take({ rows, config, problems }: ConfigReport): void {
+  #take({ rows, config, problems, warnings }: ConfigReport): void {
     if (config === undefined) {
       const message = "the configuration file is invalid; no changes applied";
       this.#logger.log("error", CALLER, message, { problems });
@@ -83,6 +88,10 @@ export class Reload {
     this.#logger.log("info", CALLER, "reloaded the configuration file", {
       changed: taken?.map(({ name, value }) => `${name}: ${before.get(name)} -> ${value}`),
     });
+    for (const warning of warnings) {
+      if (warning.startsWith(DOUBTFUL_RULE))
+        this.#logger.log("warn", CALLER, DOUBTFUL_RULE, { warning });
+    }
     // They are compared again next time, so that they are reported as long as they are not active.
     this.#rows = this.#rows.map((row) => taken?.find(({ name }) => name === row.name) ?? row);
     if (left === undefined || left.length === 0) return;

@@ -3,6 +3,7 @@
 // Checks of what the members run with: certificates, versions and settings.
 
 import { bytesText, spanText } from "../../base/quantity-text.ts";
+import { plannedDiskBytes } from "../../base/space.ts";
 import type { MemberFacts } from "./facts.ts";
 import { type Check, canCommit, eachWith, isUp, namesOf } from "./finding.ts";
 
@@ -117,12 +118,17 @@ export const migration: Check = function* (facts) {
       ? `upgrade ${namesOf(old)} to etcd 3.5 first`
       : (unwell.length > 0 || !canCommit(facts)) && "every member must be up, without an alarm";
   const largest = Math.max(...upstream.map(({ status }) => status?.usedBytes ?? 0));
+  const quotaBytes = Math.max(...upstream.map(({ status }) => status?.quotaBytes ?? 0));
+  const plan =
+    quotaBytes > 0
+      ? `; a full quota can need a disk of ${bytesText(plannedDiskBytes(quotaBytes))}`
+      : "";
   yield {
     severity: "info",
     summary: `the cluster is ${obstacle ? "not " : ""}ready for a rolling migration to etcdx`,
     evidence:
       obstacle ||
-      `${namesOf(upstream)} can be migrated, each with ${bytesText(3 * largest)} of free disk space`,
+      `${namesOf(upstream)} can be migrated, each with ${bytesText(3 * largest)} of free disk space${plan}`,
     advice: "Before each member, run the preflight on its machine, with its flags:",
     command: "etcdx server --check-config --config-file FILE",
     page: "migration.md#the-preflight",

@@ -5,8 +5,9 @@ import { RequestOp } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
 import { excessOf } from "./admission.ts";
 import { mayBeDeletion } from "./kubernetes-deletion.ts";
+import { PatternSet } from "./pattern-set.ts";
 import { PREFIXES_MAX, PrefixUsage } from "./prefix-usage.ts";
-import { matchedLength, type QuotaRules } from "./rules.ts";
+import type { QuotaRules } from "./rules.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text, "latin1");
 const RULES: QuotaRules = {
@@ -49,7 +50,29 @@ test.each([
   ["/r/*.*/*/", "/r/pods/a.b/c/", -1],
   ["/r/*-a/", "/r/b-a-a/k", 9],
 ])("the pattern %s matches %s up to %i", (pattern, key, length) => {
-  expect(matchedLength(pattern, bytes(key))).toBe(length);
+  expect(new PatternSet([pattern]).match(bytes(key))?.length ?? -1).toBe(length);
+});
+
+test("a set of patterns finds the same as trying each in turn", () => {
+  const words = (letters: string, length: number): string[] =>
+    length === 0
+      ? [""]
+      : words(letters, length - 1).flatMap((word) => [...letters].map((last) => word + last));
+  const all = [...words("a*/", 3).map((word) => `${word}/`), "ab", "b"];
+  for (const first of all.keys()) {
+    const patterns = all
+      .slice(first)
+      .concat(all.slice(0, first))
+      .filter((_, at) => at % 3 === 0);
+    const expressions = patterns.map((each) => new RegExp(`^${each.replaceAll("*", "[^/]*")}`));
+    const set = new PatternSet(patterns);
+    const keys = words("ab/", 5);
+    const expected = keys.map((key) => {
+      const index = expressions.findIndex((each) => each.test(key));
+      return index < 0 ? undefined : { index, length: expressions[index]?.exec(key)?.[0].length };
+    });
+    expect(keys.map((key) => set.match(bytes(key)))).toEqual(expected);
+  }
 });
 
 const txn = (success: Init<RequestOp>[], failure: Init<RequestOp>[] = []) => ({
@@ -73,8 +96,8 @@ test.each([
     "/t/a/",
   ],
   ["two branches", txn([put("/t/a/1", 300)], [put("/t/a/2", 300)]), 500, "admitted"],
-  ["a deletion", put("/t/a/old", DELETION), 2900, "admitted"],
-  ["a deletion beyond three times the limit", put("/t/a/old", DELETION), 3000, "/t/a/"],
+  ["a deletion", put("/t/a/old", DELETION), 1000, "admitted"],
+  ["a deletion beyond the margin", put("/t/a/old", DELETION), 1050, "/t/a/"],
   ["a create that imitates a deletion", put("/t/a/new", DELETION), 1000, "/t/a/"],
   ["another update", put("/t/a/old", "{}"), 1000, "/t/a/"],
 ])("prefix quotas: %s", (_, operation, tenantBytes, expected) => {
@@ -92,6 +115,11 @@ test.each([
   [put("old", DELETION), 95_000, "reserve"],
 ])("the reserve: case %#", (operation, usedBytes, expected) => {
   expect(decide(operation, 0, usedBytes)).toBe(expected);
+});
+
+test("a prefix over its limit does not get the reserve's room for deletions", () => {
+  expect(decide(put("/t/a/old", DELETION), 500, 94_000)).toBe("admitted");
+  expect(decide(put("/t/a/old", DELETION), 1000, 94_000)).toBe("reserve");
 });
 
 test.each([

@@ -6,8 +6,8 @@ import { mayBeDeletion } from "./kubernetes-deletion.ts";
 import type { PrefixQuota, PrefixUsage } from "./prefix-usage.ts";
 import { bytesOf, isExempt, type QuotaRules } from "./rules.ts";
 
-/** Deleting writes each object once more, and again for each finalizer but the last. */
-const DELETION_FACTOR = 3;
+/** The share of its limit by which deletions may exceed a prefix: each writes its object once more. */
+const DELETION_MARGIN = 0.1;
 /** The part of the reserve that deletions leave to the exempt prefixes. */
 const EXEMPT_SHARE = 0.5;
 
@@ -24,7 +24,12 @@ export interface Admission {
 
 export type Excess =
   | { readonly kind: "reserve" }
-  | { readonly kind: "prefix"; readonly quota: PrefixQuota; readonly limitBytes: number };
+  | {
+      readonly kind: "prefix";
+      readonly quota: PrefixQuota;
+      readonly limitBytes: number;
+      readonly addedBytes: number;
+    };
 
 /** The first limit that any branch of these operations would exceed. */
 export function excessOf(
@@ -64,13 +69,15 @@ function putExcess(put: PutRequest, admission: Admission, added: Added): Excess 
   const isDeletion = (): boolean => mayBeDeletion(value) && admission.valueBytes(key) !== undefined;
 
   const quota = usage?.quotaOf(key);
+  let isOverLimit = false;
   if (quota !== undefined) {
     const addedBytes = (added.byPrefix.get(quota.name) ?? 0) + bytes;
     added.byPrefix.set(quota.name, addedBytes);
     const limitBytes = bytesOf(quota.limit, space.limitBytes);
     const usedBytes = quota.usedBytes + addedBytes;
-    if (usedBytes > limitBytes && !(usedBytes <= DELETION_FACTOR * limitBytes && isDeletion()))
-      return { kind: "prefix", quota, limitBytes };
+    isOverLimit = usedBytes > limitBytes;
+    if (isOverLimit && !(usedBytes <= (1 + DELETION_MARGIN) * limitBytes && isDeletion()))
+      return { kind: "prefix", quota, limitBytes, addedBytes };
   }
 
   added.total += bytes;
@@ -78,5 +85,7 @@ function putExcess(put: PutRequest, admission: Admission, added: Added): Excess 
   const reserveBytes = bytesOf(rules.reserve, space.limitBytes);
   const freeBytes = space.limitBytes - space.usedBytes - added.total;
   if (freeBytes >= reserveBytes || isExempt(rules, key)) return undefined;
-  return freeBytes >= EXEMPT_SHARE * reserveBytes && isDeletion() ? undefined : { kind: "reserve" };
+  // A flood of encrypted updates looks like deletions, and must not take their room from other prefixes.
+  const hasRoom = !isOverLimit && freeBytes >= EXEMPT_SHARE * reserveBytes;
+  return hasRoom && isDeletion() ? undefined : { kind: "reserve" };
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { binaryString } from "../../base/binary-string.ts";
-import { isExempt, type Limit, matchedLength, type QuotaRules } from "./rules.ts";
+import { PatternSet } from "./pattern-set.ts";
+import type { Limit, QuotaRules } from "./rules.ts";
 
 /** Beyond this many prefixes, the smaller half is forgotten. */
 export const PREFIXES_MAX = 10_000;
@@ -19,13 +20,20 @@ export interface PrefixQuota {
   wasExceeded?: boolean;
 }
 
+/** The exempt prefixes, then the patterns of the rules: the first that matches a key decides. */
+export function patternsOf({ exempt, prefixes }: QuotaRules): PatternSet {
+  return new PatternSet([...exempt, ...prefixes.map(({ pattern }) => pattern)]);
+}
+
 /** The stored bytes under each prefix that one set of rules limits. */
 export class PrefixUsage {
   readonly #rules: QuotaRules;
+  readonly #patterns: PatternSet;
   #quotas = new Map<string, PrefixQuota>();
 
   constructor(rules: QuotaRules) {
     this.#rules = rules;
+    this.#patterns = patternsOf(rules);
   }
 
   get quotas(): Iterable<PrefixQuota> {
@@ -34,14 +42,13 @@ export class PrefixUsage {
 
   /** The quota of a key; undefined if it has none. A prefix without keys is not tracked. */
   quotaOf(key: Uint8Array): PrefixQuota | undefined {
-    for (const { text: rule, pattern, limit } of this.#rules.prefixes) {
-      const length = matchedLength(pattern, key);
-      if (length < 0) continue;
-      if (limit === undefined || isExempt(this.#rules, key)) return undefined;
-      const name = binaryString(key.subarray(0, Math.min(length, NAME_BYTES_MAX)));
-      return this.#quotas.get(name) ?? { name, rule, limit, usedBytes: 0 };
-    }
-    return undefined;
+    const { prefixes, exempt } = this.#rules;
+    const match = this.#patterns.match(key);
+    if (match === undefined || match.index < exempt.length) return undefined;
+    const rule = prefixes[match.index - exempt.length];
+    if (rule?.limit === undefined) return undefined;
+    const name = binaryString(key.subarray(0, Math.min(match.length, NAME_BYTES_MAX)));
+    return this.#quotas.get(name) ?? { name, rule: rule.text, limit: rule.limit, usedBytes: 0 };
   }
 
   /** Counts one stored revision of a key. */

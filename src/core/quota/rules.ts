@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { PatternSet } from "./pattern-set.ts";
+
 /** etcd's default for `--quota-backend-bytes`. */
 export const QUOTA_BYTES_DEFAULT = 2 * 1024 * 1024 * 1024;
 
@@ -25,8 +27,7 @@ export interface QuotaRules {
   readonly isEnforced: boolean;
 }
 
-const SLASH = 0x2f;
-const STAR = 0x2a;
+const exemptSets = new WeakMap<QuotaRules, PatternSet>();
 
 /** Infinite for a share if the store has no quota. */
 export function bytesOf(limit: Limit, quotaBytes: number): number {
@@ -37,28 +38,11 @@ export function keepsReserve({ reserve, isEnforced }: QuotaRules): boolean {
   return isEnforced && reserve !== undefined;
 }
 
-/** The length of the prefix of `key` that matches the pattern; -1 if none does. */
-export function matchedLength(pattern: string, key: Uint8Array): number {
-  let [patternAt, keyAt] = [0, 0];
-  // The last star of the current segment, and the first byte of the key that it does not cover.
-  let [starAt, starEnd] = [-1, 0];
-  while (patternAt < pattern.length) {
-    const wanted = pattern.charCodeAt(patternAt);
-    if (wanted === STAR) {
-      starAt = patternAt++;
-      starEnd = keyAt;
-    } else if (wanted === key[keyAt]) {
-      if (wanted === SLASH) starAt = -1;
-      patternAt++;
-      keyAt++;
-    } else if (starAt >= 0 && starEnd < key.length && key[starEnd] !== SLASH) {
-      patternAt = starAt + 1;
-      keyAt = ++starEnd;
-    } else return -1;
+export function isExempt(rules: QuotaRules, key: Uint8Array): boolean {
+  let set = exemptSets.get(rules);
+  if (set === undefined) {
+    set = new PatternSet(rules.exempt);
+    exemptSets.set(rules, set);
   }
-  return keyAt;
-}
-
-export function isExempt({ exempt }: QuotaRules, key: Uint8Array): boolean {
-  return exempt.some((prefix) => matchedLength(prefix, key) >= 0);
+  return set.match(key) !== undefined;
 }

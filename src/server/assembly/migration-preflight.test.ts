@@ -1,7 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { type PeerFacts, peerFindings, spaceFindings } from "./migration-preflight.ts";
+import {
+  type PeerFacts,
+  peerFindings,
+  quotaFindings,
+  spaceFindings,
+} from "./migration-preflight.ts";
 
 function peer(server: string | undefined, cluster = "3.5.0", isSelf = false): PeerFacts {
   const versions = server === undefined ? undefined : { server, cluster };
@@ -14,6 +19,16 @@ test.each([
   [300, "note"],
 ])("%d free bytes for a database of 100 are a %s", (free, level) => {
   expect(spaceFindings(100, free).map((finding) => finding.level)).toEqual([level]);
+});
+
+test.each([
+  [1.9e9, 2e9, 12e9, /^$/],
+  [3e9, 2e9, 12e9, /^warning: .*exceeds the quota of 2.0 GB[^\n]*$/],
+  [1e9, 2e9, 8e9, /^warning: the disk has 8.0 GB, .* need up to 11 GB[^\n]*$/],
+  [3e9, -1, 8e9, /^$/],
+])("a database of %d bytes, a quota of %d and a disk of %d", (database, quota, disk, expected) => {
+  const lines = quotaFindings(database, quota, disk).map(({ level, text }) => `${level}: ${text}`);
+  expect(lines.join("\n")).toMatch(expected);
 });
 
 test.each([

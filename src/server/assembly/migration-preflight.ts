@@ -6,8 +6,11 @@ import { statSync } from "node:fs";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { siBytes } from "../../base/si-bytes.ts";
+import { plannedDiskBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
+import { BoltReader } from "../../core/bolt/index.ts";
 import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
+import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { dataPaths, isGoDataDirectory } from "../bootstrap/index.ts";
@@ -44,6 +47,11 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
     "such as Gardener's etcd-backup-restore, stop working, and a rollback needs etcdx util export";
   return [
     ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
+    ...quotaFindings(
+      reportedBytes(paths.goDatabase),
+      config.quotaBackendBytes || QUOTA_BYTES_DEFAULT,
+      limitBytes,
+    ),
     ...(config.forceNewCluster
       ? []
       : peerFindings(await askPeers(config), config.clusterVersionMax)),
@@ -57,6 +65,38 @@ export function spaceFindings(databaseBytes: number, freeBytes: number): Finding
   if (freeBytes >= wanted) return [{ level: "note", text: `the start imports the data: ${sizes}` }];
   const text = `${sizes}; the migration needs up to ${siBytes(wanted)}: free space, or defragment etcd`;
   return [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
+}
+
+/** etcd's `dbSize`, which its quota counts. The file is allocated ahead. */
+function reportedBytes(path: string): number {
+  const file = new NodeDisk().open(path, "read");
+  try {
+    const { highWater, pageBytes } = new BoltReader(file).meta;
+    return highWater * pageBytes;
+  } catch {
+    // etcd may be writing. If the database is really corrupt, the import says so.
+    return 0;
+  } finally {
+    file.close();
+  }
+}
+
+/** The data never counts more than `databaseBytes`. `quotaBytes` is below zero for none. */
+export function quotaFindings(
+  databaseBytes: number,
+  quotaBytes: number,
+  diskBytes: number,
+): Finding[] {
+  if (quotaBytes < 0) return [];
+  const quota = `the quota of ${siBytes(quotaBytes)}`;
+  const plannedBytes = plannedDiskBytes(quotaBytes);
+  const texts = [
+    databaseBytes >= quotaBytes &&
+      `etcd's database of ${siBytes(databaseBytes)} exceeds ${quota}, so this member may raise NOSPACE for the cluster: pass etcd's --quota-backend-bytes, or compact and defragment etcd`,
+    diskBytes < plannedBytes &&
+      `the disk has ${siBytes(diskBytes)}, but small values that fill ${quota} need up to ${siBytes(plannedBytes)}: enlarge the disk before the data grows that far`,
+  ];
+  return texts.flatMap((text) => (text === false ? [] : { level: "warning", text }));
 }
 
 export function peerFindings(

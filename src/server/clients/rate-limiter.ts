@@ -1,12 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { BlockList, isIP } from "node:net";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
-import type { RateLimitConfig, RateRule } from "../config/index.ts";
+import { matcherOf, type RateLimitConfig, type RateRule } from "../config/index.ts";
 import {
   type CallInfo,
   type CallObserver,
@@ -223,17 +222,6 @@ interface LimitedCall extends CallInfo {
 
 function limitText({ rule }: Account, waitMs: number): string {
   return `etcdx: rate limit exceeded (${rule.text}): retry in ${Math.ceil(waitMs)} ms`;
-}
-
-function matcherOf({ by, match }: RateRule): (name: string) => boolean {
-  if (match === "*") return () => true;
-  if (by === "user") return (name) => name === match;
-  const familyOf = (address: string) => (isIP(address) === 4 ? "ipv4" : "ipv6");
-  const [address = "", bits] = match.split("/");
-  const block = new BlockList();
-  if (bits === undefined) block.addAddress(address, familyOf(address));
-  else block.addSubnet(address, Number(bits), familyOf(address));
-  return (name) => isIP(name) !== 0 && block.check(name, familyOf(name));
 }
 
 /** `10.0.0.1` of `10.0.0.1:5000`, `::1` of `[::1]:5000`, and `@` for a unix socket. */

@@ -226,7 +226,9 @@ function setValue(row: FlagRow, path: string, value: Json, values: Map<string, F
   const section = sectionTypes.find(([prefix]) => path.startsWith(prefix))?.[1];
   const owner = section ?? (fileOnlyKeys.has(path) ? "configYAML.configJSON" : "configYAML.Config");
   const fail = (what: string, type: string): YamlRefusal =>
-    mismatch(`${what} into Go struct field ${owner}.${path} of type ${type}`);
+    row.isOwn
+      ? new YamlRefusal(`${path}: expected ${expectedText(row, list)}, found ${what}`)
+      : mismatch(`${what} into Go struct field ${owner}.${path} of type ${type}`);
   if (list) {
     if (!Array.isArray(value)) throw fail(describe(value), "[]string");
     const items: string[] = [];
@@ -247,13 +249,21 @@ function setValue(row: FlagRow, path: string, value: Json, values: Map<string, F
     values.set(row.name, parsed.value);
   } else if (goType !== undefined) {
     values.set(row.name, readNumber(row, value, goType, fail));
-  } else if (row.name === "max-cluster-version" && typeof value === "number") {
-    // YAML reads an unquoted 3.5 as a number.
+  } else if (row.isOwn && (typeof value === "number" || typeof value === "bigint")) {
+    // YAML reads an unquoted version, or a size in bytes, as a number.
     readText(row, String(value), values);
   } else {
     if (typeof value !== "string") throw fail(describe(value), "string");
     readText(row, value, values);
   }
+}
+
+/** etcd has no error for the keys that it lacks, so they get plain words instead of Go's. */
+function expectedText({ type }: FlagRow, isList: boolean): string {
+  if (isList) return "a list with one line of text for each item, such as - name=value";
+  if (type === "bool") return "true or false";
+  if (type === "duration") return "a duration such as 30m";
+  return goTypes.has(type) ? "a whole number" : "text";
 }
 
 function readNumber(

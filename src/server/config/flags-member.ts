@@ -221,7 +221,7 @@ export const memberFlags: readonly FlagRow[] = [
     "strings",
     "compact_rev_key,/registry/leases/,/registry/masterleases/",
     "member",
-    "Comma-separated key prefixes that neither --quota-reserve nor --prefix-quotas limits.",
+    "Comma-separated key prefixes that neither --quota-reserve nor --prefix-quotas limits. compact_rev_key is always exempt.",
     { isOwn: true },
   ),
   row(

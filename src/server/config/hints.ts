@@ -40,6 +40,9 @@ const BARE_ADDRESS =
 export function hintFor(refusal: string): string | undefined {
   const address = BARE_ADDRESS.exec(refusal)?.[1];
   if (address !== undefined) return `http://${address}`;
+  // The errors about the values of our own flags say what is valid.
+  if (flagTable.some(({ name, isOwn }) => isOwn && new RegExp(`^(--)?${name}[ :]`).test(refusal)))
+    return undefined;
   const successor = successorOf(/-(experimental-[\w-]+)$/.exec(refusal)?.[1] ?? "");
   if (successor !== undefined) return successor;
   for (const [, quoted, last] of refusal.matchAll(/"([^"]+)"|: ([\w-]+)$/g)) {

@@ -52,7 +52,8 @@ export {
   type LoadOptions,
   loadServerConfig,
 } from "./load.ts";
-export { parseRateRule, type RateLimitConfig, type RateRule } from "./rate-limits.ts";
+export { matcherOf, parseRateRule, type RateLimitConfig, type RateRule } from "./rate-limits.ts";
+export { DOUBTFUL_RULE } from "./rule-flags.ts";
 export type {
   AutoCompactionConfig,
   LoggingConfig,

@@ -4,23 +4,41 @@ import { binaryString } from "../../base/binary-string.ts";
 import {
   type Limit,
   type PrefixRule,
+  patternsOf,
   QUOTA_BYTES_DEFAULT,
   type QuotaRules,
 } from "../../core/quota/index.ts";
 import { parseByteSize } from "./byte-size.ts";
-import { modeProblem, ruleProblem, ruleTexts } from "./rule-flags.ts";
+import {
+  LAST_WITHOUT_LIMIT,
+  modeProblem,
+  parseRule,
+  punctuationDoubt,
+  type RuleDoubt,
+  ruleProblem,
+  ruleTexts,
+  shadowedBy,
+  unquoted,
+} from "./rule-flags.ts";
 import type { Settings } from "./settings.ts";
 
 const EXAMPLE = '"prefix=/tenants/*/ bytes=200MiB" or "prefix=/registry/*/ bytes=25%"';
 /** A smaller size most likely lacks its unit. */
 const BYTES_MIN = 1000;
+/** kube-apiserver writes this key before each compaction, so a limit on it could never end. */
+const ALWAYS_EXEMPT = "compact_rev_key";
 
 export function readQuotaRules(settings: Settings): QuotaRules {
   const rules = ruleTexts(settings, "prefix-quotas").map(parsePrefixRule);
   return {
     reserve: parseLimit(settings.text("quota-reserve")),
     prefixes: rules.filter((rule) => typeof rule !== "string"),
-    exempt: ruleTexts(settings, "quota-exempt-prefixes").map(asBytes),
+    exempt: [
+      ...new Set([
+        ALWAYS_EXEMPT,
+        ...ruleTexts(settings, "quota-exempt-prefixes").map(unquoted).map(asBytes),
+      ]),
+    ],
     isEnforced: settings.text("quota-mode") !== "log",
   };
 }
@@ -45,6 +63,33 @@ export function quotaProblem(settings: Settings): string | undefined {
   return `--quota-reserve must be a size or a percentage, such as 100MiB or 5%, of at most half of the quota (got ${JSON.stringify(text)})`;
 }
 
+export function* quotaDoubts(settings: Settings): Iterable<RuleDoubt> {
+  for (const rule of ruleTexts(settings, "quota-exempt-prefixes")) {
+    const reason = punctuationDoubt(unquoted(rule));
+    if (reason !== undefined) yield { option: "quota-exempt-prefixes", rule, reason };
+  }
+  const rules = readQuotaRules(settings);
+  const { prefixes, exempt } = rules;
+  const patterns = patternsOf(rules);
+  const quotaBytes = Number(settings.integer("quota-backend-bytes")) || QUOTA_BYTES_DEFAULT;
+  const doubtOf = ({ pattern, limit }: PrefixRule, at: number): string | undefined => {
+    // As a key, the pattern's stars are matched only by stars: what matches it, matches all its keys.
+    const bytes = Buffer.from(pattern, "latin1");
+    const first = (patterns.match(bytes)?.index ?? 0) - exempt.length;
+    if (first < 0 && limit !== undefined)
+      return "it never applies, because its keys are in --quota-exempt-prefixes";
+    if (first >= 0 && first < at) return shadowedBy(prefixes[first]?.text ?? "");
+    if (limit === undefined && at === prefixes.length - 1) return LAST_WITHOUT_LIMIT;
+    if (limit !== undefined && "bytes" in limit && quotaBytes > 0 && limit.bytes > quotaBytes)
+      return "its limit is above --quota-backend-bytes, so the store fills first";
+    return punctuationDoubt(bytes.toString());
+  };
+  for (const [at, rule] of prefixes.entries()) {
+    const reason = doubtOf(rule, at);
+    if (reason !== undefined) yield { option: "prefix-quotas", rule: rule.text, reason };
+  }
+}
+
 const asBytes = (text: string): string => binaryString(Buffer.from(text));
 
 function parseLimit(text: string): Limit | undefined {
@@ -56,15 +101,14 @@ function parseLimit(text: string): Limit | undefined {
 
 /** A rule, or what is wrong with the text. */
 export function parsePrefixRule(text: string): PrefixRule | string {
-  const [subject = "", word, ...more] = text.split(/\s+/);
-  const prefix = /^prefix=(.+)$/.exec(subject)?.[1];
-  if (prefix === undefined) return "does not begin with prefix=";
+  const words = parseRule(text, ["prefix"], ["bytes"]);
+  if (typeof words === "string") return words;
+  const { subject: prefix, limits } = words;
   if (prefix.includes("*") && !prefix.endsWith("/")) return "has a *, and so must end in /";
   const pattern = asBytes(prefix);
-  if (word === undefined) return { text, pattern, limit: undefined };
-  const unknown = word.startsWith("bytes=") ? more[0] : word;
-  if (unknown !== undefined) return `has the unknown or repeated limit ${unknown}`;
-  const limit = parseLimit(word.slice("bytes=".length));
+  const size = limits.get("bytes");
+  if (size === undefined) return { text, pattern, limit: undefined };
+  const limit = parseLimit(size);
   return limit
     ? { text, pattern, limit }
     : "needs a size of 1kB or more, or a percentage, for bytes";

@@ -16,8 +16,9 @@ import { LEASE_CHECKPOINT, LEASE_CHECKPOINT_PERSIST, switchedOn } from "./featur
 import { flagTable } from "./flag-table.ts";
 import { readLogRotation } from "./log-rotation.ts";
 import { memoryLimitProblem } from "./memory-limit.ts";
-import { quotaProblem } from "./quotas.ts";
-import { rateLimitProblem } from "./rate-limits.ts";
+import { quotaDoubts, quotaProblem } from "./quotas.ts";
+import { rateLimitDoubts, rateLimitProblem } from "./rate-limits.ts";
+import { DOUBTFUL_RULE } from "./rule-flags.ts";
 import type { LoggingConfig, LogThreshold } from "./server-config.ts";
 import type { Settings } from "./settings.ts";
 import { tlsRangeProblem, tlsVersionProblem } from "./tls-config.ts";
@@ -142,6 +143,8 @@ export function* settingsProblems(
   yield* found(memoryLimitProblem(settings));
   yield* found(rateLimitProblem(settings));
   yield* found(quotaProblem(settings));
+  for (const doubt of [...rateLimitDoubts(settings), ...quotaDoubts(settings)])
+    warn(DOUBTFUL_RULE, doubt);
   yield* found(auditProblem(settings));
   const prefixes = wildcardPrefixes(settings);
   if (prefixes.length > 0)

@@ -8,7 +8,7 @@ import { type AddressInfo, createServer as createTcpServer, type Server } from "
 import { expect, onTestFinished, test } from "vitest";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
-import { createMessage, MessageType } from "../../core/raft/index.ts";
+import { createMessage, EMPTY_CONF_STATE, MessageType } from "../../core/raft/index.ts";
 import { CLUSTER_ID_HEADER, VERSION_HEADER } from "./headers.ts";
 import { LeaderClient } from "./leader-client.ts";
 import { PeerClient } from "./peer-request.ts";
@@ -139,4 +139,29 @@ test("a connection that is taken and never answered gets no state", async () => 
   const { signal } = new AbortController();
   const post = { client: new PeerClient(), own, url, signal, pace: async () => {}, takingMs: 50 };
   await expect(postSnapshot(post, message, state)).rejects.toThrow("taken the connection");
+});
+
+test("a snapshot whose export fails ends at once, and its receiver sees that it is incomplete", async () => {
+  const received = Promise.withResolvers<boolean>();
+  const url = await urlOf(
+    createServer((request) => {
+      request.on("error", () => {}).on("close", () => received.resolve(request.complete));
+      request.resume();
+    }),
+  );
+  const state: StateStream = {
+    snapshot: {
+      data: new Uint8Array(),
+      metadata: { index: 5, term: 1, confState: EMPTY_CONF_STATE },
+    },
+    isPageSnapshot: false,
+    sizeBytes: 10,
+    next: () => Promise.reject(new Error("the disk is almost full")),
+    close: () => {},
+  };
+  const message = createMessage({ type: MessageType.MsgSnap, from: 1n, to: 7n, term: 1 });
+  const { signal } = new AbortController();
+  const post = { client: new PeerClient(), own, url, signal, pace: async () => {} };
+  await expect(postSnapshot(post, message, state)).rejects.toThrow("the disk is almost full");
+  expect(await received.promise).toBe(false);
 });

@@ -64,7 +64,10 @@ export class QuotaCheck {
     this.#log(excess, rule, action);
     if (!rules.isEnforced) return undefined;
     if (excess.kind === "reserve") return rpcErrors.noSpace;
-    const fix = "delete keys and compact";
+    const fix =
+      excess.addedBytes > excess.limitBytes
+        ? "write less, or ask the operator for a higher limit"
+        : "delete keys, and wait for the next compaction or ask the operator for one";
     const message = `etcdx: prefix quota exceeded (${rule}): ${usageText(excess)}; ${fix}`;
     return { code: GrpcCode.resourceExhausted, message };
   }
@@ -98,7 +101,7 @@ export class QuotaCheck {
   }
 }
 
-function usageText({ quota, limitBytes }: Extract<Excess, { kind: "prefix" }>): string {
+function usageText({ quota, limitBytes, addedBytes }: Extract<Excess, { kind: "prefix" }>): string {
   const sizes = `${siBytes(quota.usedBytes)} of ${siBytes(limitBytes)}`;
-  return `${prefixText(quota)} uses ${sizes}, history included`;
+  return `${prefixText(quota)} uses ${sizes}, history included, and the request needs ${siBytes(addedBytes)}`;
 }
