@@ -172,8 +172,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # Needs twice the database, 1 GB for the WAL, and one more database per backup. Backups are
-          # deleted early to fit: this holds all 48 up to 180 MB, and two at the default quota of 2 GiB.
+          # Needs up to five times the data, 1 GB for the WAL, and one database per backup. Backups are
+          # deleted early to fit: this holds all 48 up to 180 MB. Small values that fill the default
+          # quota of 2 GiB need 16Gi.
           requests: { storage: 10Gi }
 ---
 apiVersion: v1

@@ -49,7 +49,8 @@ serviceAccount:
 audit:
   enabled: false
 
-# Needs twice the database, and 1 GB for the WAL. A change needs the manual's procedure.
+# Needs up to five times the data, and 1 GB for the WAL: set 11Gi if small values may fill the default
+# quota of 2 GiB. A later change needs the manual's procedure.
 storage:
   size: 8Gi
   className: ""
