@@ -61,7 +61,10 @@ export class ContendedLocks implements Check {
       holders.delete(contender);
       // A client never takes a name twice, so a late delete is harmless.
       const key = Buffer.from(queueKey(name, FIRST_LEASE + contender));
-      await Promise.any(this.#clients.map((each) => each.unary(KVService.deleteRange, { key })));
+      const release = (client: GrpcClient) => client.unary(KVService.deleteRange, { key });
+      while (!this.#stop.signal.aborted) {
+        if (await Promise.any(this.#clients.map(release)).catch(() => delay(RETRY_MS))) return;
+      }
     };
     for (const [contender, startMs] of START_MS.entries())
       contend(contender, startMs).catch(() => {});
@@ -71,7 +74,8 @@ export class ContendedLocks implements Check {
   #acquire(round: number, name: string, contender: number): Promise<unknown> {
     const request = { name: Buffer.from(name), lease: BigInt(FIRST_LEASE + contender) };
     const { signal } = this.#stop;
-    const options = { deadlineMs: ENDLESS_MS, metadata: { hasleader: "true" }, signal };
+    const metadata = round % 8 < 4 ? { hasleader: "true" } : {};
+    const options = { deadlineMs: ENDLESS_MS, metadata, signal };
     let hasWon = false;
     const attempts = this.#clients.map(async (_, attempt, clients) => {
       await delay(attempt * RETRY_MS);

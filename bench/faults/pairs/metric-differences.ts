@@ -2,7 +2,6 @@
 // Which metrics must have etcd's values, and why the others do not.
 
 import type { Difference, ScheduleView } from "./differences.ts";
-import { nameOf } from "./metrics.ts";
 
 type Exceptions = readonly (readonly [reason: string, names: RegExp])[];
 
@@ -10,6 +9,7 @@ type Exceptions = readonly (readonly [reason: string, names: RegExp])[];
 const NEED_NOT_MOVE: Exceptions = [
   ["steps of a commit of bbolt", /^etcd_debugging_disk_backend_commit_(rebalance|spill)_/],
   ["there is no index in memory", /^etcd_debugging_mvcc_index_compaction_pause_/],
+  ["events wait in streams, which count bytes", /^etcd_debugging_mvcc_pending_events_/],
   ["there is no v2 store", /^etcd_debugging_(store_|snap_save_marshalling_)/],
   ["a received snapshot is imported, not synced as a file", /^etcd_snap_db_fsync_/],
 ];
@@ -17,14 +17,16 @@ const NEED_NOT_MOVE: Exceptions = [
 /** Metrics that move here too, but not by the same amount. */
 const NOT_DETERMINED: Exceptions = [
   ["batches end by time", /_(backend_commit|backend_commit_write|wal_write|wal_fsync)_duration_/],
-  ["a compaction has other slices, and ends at another time", /_db_compaction_(pause_|last$)/],
+  ["a compaction has other slices, and ends at another time", /_db_compaction_(pause_|last)/],
   ["the store has another format", /^etcd_mvcc_db_total_size_/],
   [
     "heartbeats and probes are sent by time",
     /^etcd_network_peer_(sent_bytes|received_bytes|round_trip)_/,
   ],
-  ["responses contain IDs and the store's size", /^etcd_network_client_grpc_sent_bytes_total$/],
-  ["the machine's load decides", /^etcd_server_(heartbeat_send_failures|slow_\w+)_total$/],
+  ["entries contain IDs that depend on the time", /^etcd_disk_wal_write_bytes_/],
+  ["etcd reads a key to answer a compaction", /^etcd_mvcc_range_total .* a compaction$/],
+  ["responses contain IDs and the store's size", /^etcd_network_client_grpc_sent_bytes_total/],
+  ["the machine's load decides", /^etcd_server_(heartbeat_send_failures|slow_\w+)_total/],
   ["etcd also counts a failed response, and the end of a stream", /^grpc_server_msg_/],
 ];
 
@@ -41,8 +43,7 @@ export function metricDifferences(subject: Metrics, reference: Metrics): Differe
   }
   for (const series of Object.keys({ ...subject.seededMetrics, ...reference.seededMetrics })) {
     const [ours = 0, theirs = 0] = [subject, reference].map((each) => each.seededMetrics[series]);
-    const name = nameOf(series.replace(/ of member \d+$/, ""));
-    if (ours !== theirs && !isIn([...NEED_NOT_MOVE, ...NOT_DETERMINED], name))
+    if (ours !== theirs && !isIn([...NEED_NOT_MOVE, ...NOT_DETERMINED], series))
       found.push({ what: series, figures: `${ours} / ${theirs}` });
   }
   return found;

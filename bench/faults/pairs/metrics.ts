@@ -2,6 +2,7 @@
 // The values of the members' metrics: after requests that the seed determines, and after the faults.
 
 import { on } from "node:events";
+import { setTimeout as delay } from "node:timers/promises";
 import {
   ClusterService,
   Compare_CompareTarget as CompareTarget,
@@ -19,6 +20,7 @@ export type Values = Readonly<Record<string, number>>;
 
 const REQUESTS = 120;
 const KEYS = 10;
+const SETTLE_MS = 1000;
 const FIRST_LEASE = 2000;
 /** Member IDs and versions. */
 const VARYING_LABELS = /,?\b(?:From|To|Local|Remote|server_\w+|cluster_\w+)="[^"]*"/g;
@@ -37,17 +39,41 @@ export async function scrape(endpoint: string): Promise<{ values: Values; gauges
   return { values, gauges };
 }
 
-export const nameOf = (series: string): string => series.replace(/\{.*/, "");
+const nameOf = (series: string): string => series.replace(/\{.*/, "");
 
-/** By how much `work` changes each series of each member, as "SERIES of member N". */
-export async function changesBy(endpoints: readonly string[], work: () => Promise<void>) {
+/** By how much the seed's requests, and then a compaction, change each series of each member. */
+export async function seededChanges(
+  endpoints: readonly string[],
+  clients: readonly GrpcClient[],
+  seed: number,
+): Promise<Values> {
+  let revision = 0;
+  const byRequests = await changesBy("requests", endpoints, async () => {
+    revision = await sendRequests(clients, seed);
+    await applyAll(clients);
+  });
+  const byCompaction = await changesBy("a compaction", endpoints, async () => {
+    await clients[0]?.unary(KVService.compact, { revision, physical: true });
+    await applyAll(clients);
+    // A physical compaction waits only for the member that has the client.
+    await delay(SETTLE_MS);
+  });
+  return { ...byRequests, ...byCompaction };
+}
+
+async function applyAll(clients: readonly GrpcClient[]): Promise<void> {
+  for (const client of clients) await client.unary(KVService.range, { key: Buffer.from("any") });
+}
+
+/** As "SERIES of member N after WHAT". */
+async function changesBy(what: string, endpoints: readonly string[], work: () => Promise<void>) {
   const before = await Promise.all(endpoints.map(scrape));
   await work();
   const changes: Record<string, number> = {};
   for (const [at, { values }] of (await Promise.all(endpoints.map(scrape))).entries()) {
     for (const [series, value] of Object.entries(values)) {
       const change = value - (before[at]?.values[series] ?? 0);
-      if (change !== 0) changes[`${series} of member ${at}`] = change;
+      if (change !== 0) changes[`${series} of member ${at} after ${what}`] = change;
     }
   }
   return changes;
@@ -69,9 +95,9 @@ export async function totals(endpoints: readonly string[]): Promise<Values> {
 
 /**
  * Sends the seed's requests one after another, each to any member. Some of them fail. None asks for
- * previous pairs: etcd reads and counts those on all members, etcdx only on the client's.
+ * previous pairs: etcd reads and counts those on all members, etcdx only on the client's. Returns the last revision.
  */
-export async function sendRequests(clients: readonly GrpcClient[], seed: number): Promise<void> {
+async function sendRequests(clients: readonly GrpcClient[], seed: number): Promise<number> {
   const random = new SeededRandom(seed);
   const key = (): Buffer => Buffer.from(`seeded/${random.intBelow(KEYS)}`);
   const all = { key: Buffer.from("seeded/"), rangeEnd: Buffer.from("seeded0") };
@@ -114,10 +140,9 @@ export async function sendRequests(clients: readonly GrpcClient[], seed: number)
   const { header } = await leader.unary(KVService.put, put());
   const revision = header?.revision ?? 0;
   for await (const [{ events }] of responses) if (events.at(-1).kv.modRevision === revision) break;
-  await leader.unary(KVService.compact, { revision, physical: true });
-  // Each member has then applied everything. The watch stays open: its end would be counted at any time.
-  for (const client of clients) await client.unary(KVService.range, { key: key() });
+  // The watch stays open, since its end would be counted at any time.
   watch.on("error", () => {});
+  return revision;
 }
 
 async function renew(client: GrpcClient, ID: bigint): Promise<void> {

@@ -17,7 +17,7 @@ import { Injector } from "./injector.ts";
 import { LastWrites } from "./last-writes.ts";
 import { libraryDriver } from "./library-driver.ts";
 import { Lists } from "./lists.ts";
-import { changesBy, scrape, sendRequests, totals } from "./metrics.ts";
+import { scrape, seededChanges, totals } from "./metrics.ts";
 import { MEMBERS, scheduleOf } from "./schedule.ts";
 import { QUEUE_PREFIX, QUEUES, QUIET_KEY, Workload } from "./workload.ts";
 
@@ -32,7 +32,7 @@ const PATIENCE_MS = (RENEWED_TTL + 5) * 1000;
 const BACKUP_SECONDS = 20;
 const POLL_MS = 1000;
 /** The checks begin earlier, so that clients wait for locks when the first fault begins. */
-const LEAD_MS = 4000;
+const LEAD_MS = 5000;
 const HOLDER = "holder";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
@@ -169,7 +169,7 @@ export async function scheduleTrial(
   const { endpoints } = cluster;
   const direct = endpoints.map((endpoint) => new GrpcClient(endpoint));
   for (const each of direct) cleanup.defer(() => each.close());
-  const seededMetrics = await changesBy(endpoints, () => sendRequests(direct, seed));
+  const seededMetrics = await seededChanges(endpoints, direct, seed);
   const [lists, locks] = [new Lists(direct, seed), new ContendedLocks(direct)];
   const checks = [lists, locks, new LastWrites(direct)];
   await cluster.ask(0, (client) => lists.fill(client).then(() => locks.grant(client)));
@@ -184,10 +184,19 @@ export async function scheduleTrial(
   const abandonedLeaseMs = await abandonLease(cluster, cleanup);
   const bytesBefore = injector.peerBytes();
   await injector.apply(cluster, cleanup.use(new AsyncDisposableStack()));
-  const peerBytes = injector.peerBytes() - bytesBefore;
-  const measured = { peerBytes, abandonedLeaseMs: abandonedLeaseMs() };
+  const measured = { abandonedLeaseMs: abandonedLeaseMs() };
   const views = await finish(cluster, clients);
+  // By now a member that was slow to return has received its entries too.
+  const peerBytes = injector.peerBytes() - bytesBefore;
   const violations = (await Promise.all(checks.map((check) => check.finish()))).flat();
   const metrics = { seededMetrics, quotaShare, totalMetrics: await totals(endpoints) };
-  return { kind: "measured", ...measured, ...views, ...metrics, violations, lists: lists.count };
+  return {
+    kind: "measured",
+    ...measured,
+    ...views,
+    ...metrics,
+    peerBytes,
+    violations,
+    lists: lists.count,
+  };
 }
