@@ -22,7 +22,8 @@ import { importStoreRows } from "./import-rows.ts";
 export function verifyPages(file: DiskFile): void {
   const found: CorruptionError[] = [];
   readStore(file).check((problem, table) => found.push(new CorruptionError(problem, table)));
-  const corruption = found.find(({ isDerived }) => !isDerived) ?? found[0];
+  const ofRows = found.filter(({ isDerived }) => !isDerived);
+  const corruption = ofRows.find(({ isInValue }) => !isInValue) ?? ofRows[0] ?? found[0];
   if (corruption !== undefined) throw corruption;
 }
 

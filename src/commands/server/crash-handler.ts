@@ -25,7 +25,7 @@ export function installCrashHandler(target: EscapeTarget, logger: Logger): { rel
   const end = (error: unknown): void => {
     const { stack: stacktrace = undefined, cause = undefined } =
       error instanceof Error ? error : {};
-    // Corruption ends the read that has found it in this way, after the member has reported it.
+    // Corruption ends the entry that has met it in this way, after the member has reported it.
     if (error instanceof Error && "report" in error && typeof error.report === "string") {
       logger.log("fatal", CALLER, "server failed", { error: error.report });
     } else {

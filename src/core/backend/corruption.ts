@@ -11,6 +11,8 @@ const CODE = "ERR_STORE_CORRUPT";
 export const FREE_LIST = "the free list";
 export const TABLE_LIST = "the list of tables";
 
+const IN_VALUE = "a large value: ";
+
 const IRREPLACEABLE: ReadonlySet<string> = new Set([...ETCD_TABLES, TABLE_LIST]);
 
 /** Proof that the store does not have the bytes that were written. I/O errors are no such proof. */
@@ -25,6 +27,8 @@ export class CorruptionError extends Error {
   isMismatch = false;
   /** The message with file and remedy, once the member has reported it. */
   report: string | undefined;
+  /** Set by a scan that has failed at a large value: its key, and its last bytes if those are intact. */
+  row: { readonly key: Uint8Array; readonly tail: Uint8Array | undefined } | undefined;
 
   constructor(message: string, table?: string) {
     super(message);
@@ -37,6 +41,11 @@ export class CorruptionError extends Error {
   /** Whether the corrupt table can be rebuilt from etcd's tables. */
   get isDerived(): boolean {
     return this.table !== undefined && !IRREPLACEABLE.has(this.table);
+  }
+
+  /** Whether the page has only a part of one value, so that it can be freed without being read. */
+  get isInValue(): boolean {
+    return this.message.includes(IN_VALUE);
   }
 
   /** Names the table, unless a nested read has named another. */
@@ -65,12 +74,28 @@ export function corruptionIn(error: unknown): CorruptionError | undefined {
   return corruptionIn(error.cause);
 }
 
-/** Undefined for a corrupt page, and for one that the disk cannot read. */
+/** Whether a read has failed at a corrupt page, or at one that the disk cannot read. */
+export function isUnreadable(error: unknown): error is Error {
+  if (error instanceof CorruptionError || error instanceof DiskError) return true;
+  return error instanceof Error && "isUnreadablePage" in error;
+}
+
+/** Undefined if the read fails with an error that `isUnreadable`. */
 export function unlessUnreadable<T>(read: () => T): T | undefined {
   try {
     return read();
   } catch (error) {
-    if (error instanceof CorruptionError || error instanceof DiskError) return undefined;
+    if (isUnreadable(error)) return undefined;
+    throw error;
+  }
+}
+
+/** Runs a read of overflow pages, and marks the corruption that it throws as `isInValue`. */
+export function inValue<T>(read: () => T): T {
+  try {
+    return read();
+  } catch (error) {
+    if (error instanceof CorruptionError) error.message = IN_VALUE + error.message;
     throw error;
   }
 }

@@ -21,8 +21,8 @@
  * resolved, except for small entries while `hasReserve` is true.
  *
  * Every page that is read from the file is verified against its checksum (ADR 46). Corruption is a
- * `CorruptionError`. If a request has needed the page, all reads and commits fail from then on
- * (`Backend.onCorruption`); if background work has found it, the store continues (`Backend.finding`).
+ * `CorruptionError`. A read throws it, and the store continues (`Backend.finding`). If a commit or an
+ * entry has needed the page, all reads and commits fail from then on (`Backend.onCorruption`).
  *
  * Two implementations pass the same tests: `openLmdbBackend`, whose writes run in a separate thread
  * so that the main thread only copies bytes, and `openMemoryBackend`, whose `MemoryDisk` keeps what
@@ -47,7 +47,13 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
-export { CorruptionError, corruptionIn, FREE_LIST, unlessUnreadable } from "./corruption.ts";
+export {
+  CorruptionError,
+  corruptionIn,
+  FREE_LIST,
+  isUnreadable,
+  unlessUnreadable,
+} from "./corruption.ts";
 export {
   type FileRoom,
   fileBoundBytes,

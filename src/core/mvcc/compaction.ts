@@ -2,12 +2,20 @@
 
 import { failpoint } from "../../base/failpoint.ts";
 import { encodeRevision, isTombstone, mainOf, subOf } from "../../base/revision-key.ts";
-import { type Backend, COMPACTION_QUEUE_ROWS_MAX, CorruptionError } from "../backend/index.ts";
+import {
+  type Backend,
+  COMPACTION_QUEUE_ROWS_MAX,
+  CorruptionError,
+  etcdValueEnd,
+  type RowVisitor,
+} from "../backend/index.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { HashJob, type StoredHash } from "./hash.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { KeyIndex } from "./key-index.ts";
 import { KvView } from "./kv-view.ts";
+import { RevisionSet } from "./revision-set.ts";
+import { scanIntactRows } from "./rows.ts";
 
 /** Number of hashes of past compactions that are kept, as in etcd 3.7. */
 const HASHES_MAX = 10;
@@ -29,9 +37,11 @@ interface Run {
   /** The passes after the hash: superseded rows and tombstones, then the index's tombstone entries. */
   phase: "rows" | "index";
   from: Uint8Array;
-  readonly doomed: DeleteQueue;
+  doomed: DeleteQueue;
   /** Whether no more rows are searched until `doomed` is empty. */
   isDraining: boolean;
+  /** Set once a trailer was unreadable: the rows with corrupt values that the search has passed. */
+  corruptRows?: RevisionSet;
 }
 
 /**
@@ -42,6 +52,9 @@ interface Run {
  *
  * Rows are removed in the table's order, so that a page is written once for many of them. A row is
  * thus never removed before its predecessor, which a restart could not find otherwise.
+ *
+ * A corrupt value is removed like any other. If its trailer is unreadable too, nothing names the row
+ * before it. The search then begins again at the first row, and looks each intact one up in the index.
  *
  * The index may lag behind the rows on disk, and after a crash only the tombstone's row shows that
  * its key is deleted. So nothing is removed before the index is on disk up to the target.
@@ -134,13 +147,13 @@ export class Compactor {
 
   /** Visits or removes at most `rowsMax` rows; returns the target when a compaction is finished. */
   step(rowsMax: number, pagesMax: number): number | undefined {
-    const run = this.#current();
-    if (run === undefined) return undefined;
     try {
-      return this.#step(run, rowsMax, pagesMax);
+      const run = this.#current();
+      return run && this.#step(run, rowsMax, pagesMax);
     } catch (error) {
-      if (!(error instanceof CorruptionError)) throw error;
-      // A scan has ended midway. If its page is corrected, the run begins again, as after a restart.
+      const run = this.#run;
+      if (!(error instanceof CorruptionError) || run === undefined) throw error;
+      // A scan has ended midway. The run begins again as after a restart, and so without a hash.
       run.hash?.close();
       this.#run = undefined;
       this.#due.unshift({ target: run.target, isClean: false });
@@ -176,9 +189,17 @@ export class Compactor {
     const { target, isClean } = due;
     const previous = this.#finished;
     const from = encodeRevision(Math.max(previous, 0), 0, false);
-    const hash = isClean && this.#computesHashes ? this.#startHash(target, previous) : undefined;
     const doomed = new DeleteQueue();
-    this.#run = { target, previous, hash, phase: "rows", from, doomed, isDraining: false };
+    this.#run = {
+      target,
+      previous,
+      hash: undefined,
+      phase: "rows",
+      from,
+      doomed,
+      isDraining: false,
+    };
+    if (isClean && this.#computesHashes) this.#run.hash = this.#startHash(target, previous);
     return this.#run;
   }
 
@@ -229,13 +250,13 @@ export class Compactor {
   /** True when all rows up to the target have been searched. */
   #findRows(run: Run, rowsMax: number): boolean {
     if (!this.#backend.prepareScan("key", rowsMax)) return false;
-    const { doomed } = run;
     const to = encodeRevision(run.target + 1, 0, false);
     let rows = 0;
     let ended = true;
+    let hasLostTrailer = false;
     const { timer } = this.#index;
     timer.start();
-    this.#backend.scan("key", run.from, to, (keys, keyStart, keyEnd, values, _start, end) => {
+    const visit: RowVisitor = (keys, keyStart, keyEnd, values, start, end) => {
       if (rows === rowsMax || timer.isOver()) {
         run.from = Uint8Array.prototype.slice.call(keys, keyStart, keyEnd);
         ended = false;
@@ -243,18 +264,38 @@ export class Compactor {
       }
       rows++;
       const main = mainOf(keys, keyStart);
-      if (main > run.previous) {
-        readTrailer(values, end, this.#previous, this.#jump);
-        const { isSet, main: older, sub, tombstone } = this.#previous;
-        const isDoomed = isSet && (!tombstone || older === run.target);
-        if (isDoomed) doomed.add(older, sub, tombstone);
-      }
-      if (isTombstone(keyStart, keyEnd) && main < run.target) {
-        doomed.add(main, subOf(keys, keyStart), true);
+      if (main > run.previous) this.#addPredecessor(run, values, end);
+      const sub = subOf(keys, keyStart);
+      if (isTombstone(keyStart, keyEnd)) {
+        if (main < run.target) run.doomed.add(main, sub, true);
+      } else if (run.corruptRows !== undefined) {
+        const { hasKey, key } = new KvView(values, start, etcdValueEnd(values, start, end));
+        if (hasKey && this.#index.isSuperseded(key, main, sub, run.target))
+          run.doomed.add(main, sub, false);
       }
       return true;
+    };
+    scanIntactRows(this.#backend, run.from, to, visit, (key, tail) => {
+      const main = mainOf(key, 0);
+      run.corruptRows?.add(main, subOf(key, 0));
+      if (main <= run.previous) return;
+      if (tail === undefined) hasLostTrailer = true;
+      else this.#addPredecessor(run, tail, tail.length);
     });
-    return ended;
+    if (!hasLostTrailer || run.corruptRows !== undefined) return ended;
+    run.corruptRows = new RevisionSet();
+    run.doomed = new DeleteQueue();
+    run.from = encodeRevision(0, 0, false);
+    return false;
+  }
+
+  /** Queues the row that the trailer at the end of a row names, unless its own visit has queued it. */
+  #addPredecessor({ doomed, target, corruptRows }: Run, row: Uint8Array, end: number): void {
+    readTrailer(row, end, this.#previous, this.#jump);
+    const { isSet, main, sub, tombstone } = this.#previous;
+    if (!isSet) return;
+    const isDoomed = tombstone ? main === target : (corruptRows?.has(main, sub) ?? true);
+    if (isDoomed) doomed.add(main, sub, tombstone);
   }
 
   /** Also removes entries that a crash has left without their tombstone. */

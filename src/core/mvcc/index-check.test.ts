@@ -108,7 +108,7 @@ test.each([
   backend.delete("key", encodeRevision(missing, 0, false));
   const read = () => store.range(bytes("large"), NO_END, { revision, limit: 0 });
   expect(read).toThrow(`table key: revision ${missing}_0 is missing`);
-  return expect(backend.commit()).rejects.toThrow("is missing");
+  expect(backend.finding?.message).toContain("is missing");
 });
 
 test("a difference is reported with its key", () => {

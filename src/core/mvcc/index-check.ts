@@ -66,7 +66,7 @@ export class IndexCheck {
     this.isWaiting = table !== "key" && hasManyDeletes() && this.#waits++ < WAITS_MAX;
     if (this.isWaiting) backend.wantIndex("paced");
     else if (index().prepareScan(STEP_SORTED_KEYS) && backend.prepareScan(table, STEP_SORTED_KEYS))
-      backend.inspect(() => this.#checkNextRows(table));
+      this.#checkNextRows(table);
     return true;
   }
 
@@ -78,8 +78,12 @@ export class IndexCheck {
       if (last === undefined) this.#phase++;
       this.#from = last === undefined ? EMPTY_BYTES : Buffer.concat([last.key, Uint8Array.of(0)]);
     } catch (error) {
-      if (!(error instanceof WireError)) throw error;
-      throw mismatch(table, `a row is no key-value pair (${error.message})`);
+      const found =
+        error instanceof WireError
+          ? mismatch(table, `a row is no key-value pair (${error.message})`)
+          : error;
+      if (found instanceof CorruptionError) this.#host.backend.reportFinding(found);
+      throw found;
     }
   }
 

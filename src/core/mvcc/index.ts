@@ -44,6 +44,7 @@ export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
 export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";
 export { INLINE_BYTES_MAX } from "./row-writer.ts";
+export { scanIntactRows } from "./rows.ts";
 export {
   type MvccOptions,
   MvccStore,

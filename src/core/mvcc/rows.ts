@@ -1,11 +1,30 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { REVISION_BYTES, TOMBSTONE_BYTES, writeRevision } from "../../base/revision-key.ts";
-import { CorruptionError, type RowStore } from "../backend/index.ts";
+import { type Backend, CorruptionError, type RowStore, type RowVisitor } from "../backend/index.ts";
 import { RevisionRef, readTrailer } from "./head.ts";
 
 export function missingRow(main: number, sub: number): CorruptionError {
   return new CorruptionError(`revision ${main}_${sub} is missing`).inTable("key");
+}
+
+/** Scans the table `key`, and passes each row whose large value is corrupt to `skipped` instead. */
+export function scanIntactRows(
+  backend: Pick<Backend, "scan">,
+  from: Uint8Array,
+  to: Uint8Array | undefined,
+  visit: RowVisitor,
+  skipped: (key: Uint8Array, tail: Uint8Array | undefined) => void = () => {},
+): void {
+  for (let next = from; ; ) {
+    try {
+      return backend.scan("key", next, to, visit);
+    } catch (error) {
+      if (!(error instanceof CorruptionError) || error.table !== "key" || !error.row) throw error;
+      skipped(error.row.key, error.row.tail);
+      next = Uint8Array.of(...error.row.key, 0);
+    }
+  }
 }
 
 /** Rows of the table `key`, by revision. A missing row that no compaction can have removed is corruption. */
@@ -64,7 +83,7 @@ export class Rows {
 
   #reportMissing(main: number, sub: number): never {
     const corruption = missingRow(main, sub);
-    this.#backend.reportCorruption?.(corruption);
+    this.#backend.reportFinding?.(corruption);
     throw corruption;
   }
 }

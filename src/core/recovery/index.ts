@@ -31,7 +31,7 @@ export {
   type Witness,
 } from "./recovery-plan.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
-export { type RepairStep, type RepairView, repairStep } from "./repair.ts";
+export { canOthersServe, type RepairStep, type RepairView, repairStep } from "./repair.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
 export type {

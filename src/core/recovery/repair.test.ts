@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Member } from "../membership/index.ts";
-import { type RepairView, repairStep } from "./repair.ts";
+import { canOthersServe, type RepairView, repairStep } from "./repair.ts";
 
 const member = (id: bigint): Member => ({
   id,
@@ -42,4 +42,13 @@ test.each<[string, Partial<RepairView>, string]>([
 test("the leadership goes only to an intact voter", () => {
   const view = { ...HEALTHY, leader: 1n, isCorrupt: peers(true, false) };
   expect(repairStep(view)).toEqual({ kind: "transfer", candidates: [3n] });
+});
+
+test.each<[string, Partial<RepairView>, boolean]>([
+  ["two intact peers", {}, true],
+  ["a corrupt peer", { isCorrupt: peers(false, true) }, false],
+  ["a peer that is down", { isCorrupt: peers(false, "down") }, false],
+  ["no other member", { members: [member(1n)], isCorrupt: peers() }, false],
+])("whether the others can serve, with %s", (_name, change, canServe) => {
+  expect(canOthersServe({ ...HEALTHY, ...change })).toBe(canServe);
 });

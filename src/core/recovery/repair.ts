@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What a running member does about corruption that no request has needed (ADR 54). It can go on, since
+// What a running member does about corruption that a read has found (ADR 54). It can go on, since
 // it verifies each read. Stopping starts a rejoin, and helps only if that rejoin can finish: with one
 // member of three down, it would end the quorum instead.
 
+import { majorityOf } from "../../base/majority.ts";
 import type { Member } from "../membership/index.ts";
 import { areOthersQuorum, rejoinLimit } from "./rejoin.ts";
 
@@ -33,6 +34,15 @@ export function repairStep(view: RepairView): RepairStep {
   if (leader === ownId && candidates.length > 0) return { kind: "transfer", candidates };
   const reason = obstacle(view, candidates);
   return reason === undefined ? { kind: "stop" } : { kind: "serve", reason };
+}
+
+/** Whether clients lose nothing if they avoid this member: the intact others are a quorum. */
+export function canOthersServe({ members, ownId, isCorrupt }: RepairView): boolean {
+  const isIntact = (id: bigint): boolean => isCorrupt.get(id) === false;
+  const voters = members.filter(({ isLearner }) => !isLearner);
+  return (
+    voters.filter(({ id }) => id !== ownId && isIntact(id)).length >= majorityOf(voters.length)
+  );
 }
 
 function obstacle(view: RepairView, intact: readonly bigint[]): string | undefined {

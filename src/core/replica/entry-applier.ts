@@ -14,7 +14,7 @@ import {
   type Progress,
   type Request,
 } from "../apply/index.ts";
-import type { Backend } from "../backend/index.ts";
+import { type Backend, CorruptionError } from "../backend/index.ts";
 import {
   type ConfState,
   type Entry,
@@ -182,7 +182,17 @@ export class EntryApplier<P extends Proposal> {
     if (running.proposal !== undefined) this.#host.unserved([running.proposal], reason);
   }
 
+  /** An entry that meets a corrupt page may be partly applied, so the store must not commit it. */
   #step(): void {
+    try {
+      this.#applyStep();
+    } catch (error) {
+      if (error instanceof CorruptionError) this.#options.backend.reportCorruption(error);
+      throw error;
+    }
+  }
+
+  #applyStep(): void {
     if (this.#unfinished !== undefined) {
       const { running, progress } = this.#unfinished;
       this.#unfinished = undefined;

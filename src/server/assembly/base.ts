@@ -107,7 +107,7 @@ export function buildBase(opened: Opened): MemberBase {
   });
   const times = maintenanceTimes(metrics);
   const storage = new BackendStorage(backend, engines.quota, { clock, logger, times });
-  const slices = new Slices(clock, (turn) => timers.soon(turn));
+  const slices = new Slices(clock, (turn) => timers.soon(turn), member.loop.failedReads.report);
   const memory = memoryBudget(config);
   logMemory(memory, logger);
   return {
@@ -122,7 +122,7 @@ export function buildBase(opened: Opened): MemberBase {
     longReads: new LongReads(backend, slices, (run) => timers.soon(run)),
     memory,
     load: SharedLoad.create(memory.heldBytesMax),
-    hashes: new HashJobs({ replica: member.loop, backend, storage, slices, clock, times }),
+    hashes: new HashJobs({ replica: member.loop, storage, slices, clock, times }),
     renewals: new LeaseRenewals(member.loop, clock),
     backupStatus: new BackupStatus(),
     timeline: openTimeline(opened, engines),

@@ -9,6 +9,7 @@ import {
   markCorrupt,
   recordCorruption,
   rejoinedIds,
+  removeMarker,
 } from "../bootstrap/index.ts";
 import {
   CorruptionCheck,
@@ -24,6 +25,8 @@ import type { Assembly } from "./assembly.ts";
 const CALLER = "assembly/corruption.ts";
 const REWRITTEN_TEXT =
   "pages of the store were corrupt on the disk, and were rewritten from memory; check the disk";
+const UNHEALTHY_TEXT =
+  "requests fail because the store is corrupt; the other members can serve them";
 
 /** Reacts to corruption of the store, and exports the metrics. The result is not running yet. */
 export function watchStore(assembly: Assembly): Scrubber {
@@ -76,6 +79,7 @@ export function watchStore(assembly: Assembly): Scrubber {
 function storeRepair(assembly: Assembly): StoreRepair {
   const { config, backend, member, state, peers, client, disk, paths, clock } = assembly;
   const { memberId } = state.identity;
+  const { failedReads } = member.loop;
   const survey = async (): Promise<RepairView> => {
     const members = state.membership.members();
     const isCorrupt = new Map<bigint, boolean>();
@@ -97,6 +101,15 @@ function storeRepair(assembly: Assembly): StoreRepair {
   };
   return new StoreRepair({
     finding: () => backend.finding,
+    ended: () => {
+      failedReads.hasFailed = false;
+      removeMarker(disk, paths, "corrupt");
+      assembly.logger.log("info", CALLER, "the corrupt page of the store is not used any more");
+    },
+    surveyed: (canOthersServe) => {
+      member.diskStall.corruption =
+        canOthersServe && failedReads.hasFailed ? UNHEALTHY_TEXT : undefined;
+    },
     survey,
     transferLeader: (to) => member.loop.transferLeader(to, config.electionTimeoutMs),
     stopMember: (finding) => member.fail(finding),

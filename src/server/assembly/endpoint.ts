@@ -220,6 +220,7 @@ function buildMethods(
     hasLeader: () => loop.status().leader !== 0n,
     isLearner: () => state.membership.isLearner(loop.memberId),
     mayHave34Members: () => mayHave34Members(state.membership),
+    readFailed: loop.failedReads.report,
     logger,
   });
   const watching = auditor?.watched(watch.watch) ?? watch.watch;

@@ -4,6 +4,7 @@ import { AlarmType, RangeRequest } from "../../api/gen/etcdserverpb.ts";
 import { ETCD_VERSION } from "../../api/versions.ts";
 import type { AlarmSet } from "../../core/alarm/index.ts";
 import { executeRange } from "../../core/apply/index.ts";
+import { unlessUnreadable } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { refusalStatus, type Storage } from "../grpc/index.ts";
 import type { AlarmName, HealthSource, ServerVersions } from "../http/index.ts";
@@ -56,7 +57,8 @@ export class MemberHealth implements HealthSource {
   }
 
   async serializableRead(): Promise<void> {
-    executeRange(this.#replica.store, PROBE);
+    // A restart does not help against a corrupt page, and other members may be worse off.
+    unlessUnreadable(() => executeRange(this.#replica.store, PROBE));
   }
 
   linearizableRead(): Promise<void> {
@@ -66,7 +68,7 @@ export class MemberHealth implements HealthSource {
     return new Promise((resolve, reject) => {
       this.#replica.read({
         serve: () => {
-          executeRange(this.#replica.store, PROBE);
+          unlessUnreadable(() => executeRange(this.#replica.store, PROBE));
           resolve();
         },
         unserved: (reason) => reject(new Error(refusalStatus[reason].message)),

@@ -9,6 +9,7 @@ import {
 import { behind, ZERO_BYTE } from "../../base/prefix-end.ts";
 import type { ApplyResult } from "../../core/apply/index.ts";
 import { idField, type Keys, keyFields, span } from "../../core/audit/index.ts";
+import { unlessUnreadable } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import { type Outcome, oneLine, opField, type Subject } from "./subject.ts";
 
@@ -150,7 +151,7 @@ export function leaseEndSubject(
   const lines = ({ result, applied }: Outcome): string[] => {
     const revoked = applied?.kind === "leaseRevoke" ? applied.keys : undefined;
     // The entry may still commit, and delete the keys that the lease has now.
-    const keys = result === "unknown" ? store.listOfLease(id) : revoked;
+    const keys = result === "unknown" ? unlessUnreadable(() => store.listOfLease(id)) : revoked;
     const count = result === "ok" ? `,"deleted":${revoked?.count ?? 0}` : "";
     const { first = [], count: all = 0, last } = keys ?? {};
     const lines = [opField(op) + lease + count, ...first.map((key) => deletion({ key }))];

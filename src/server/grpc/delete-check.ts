@@ -134,7 +134,8 @@ export class DeleteCheck {
       if (done === true) measured(value);
       return done === true;
     };
-    if (!this.#options.slices.run(step, call.peerAddress))
+    const failed = (): void => refuse(call, refusalStatus.unreadable);
+    if (!this.#options.slices.run(step, call.peerAddress, failed))
       refuse(call, rpcErrors.requestTooManyRequests);
   }
 

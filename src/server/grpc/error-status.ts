@@ -47,4 +47,11 @@ export const refusalStatus: Readonly<Record<Refusal, RpcError>> = {
   dropped: rpcErrors.leaderChanged,
   tooManyRequests: rpcErrors.requestTooManyRequests,
   tooLarge: rpcErrors.requestTooLarge,
+  // With this code, clients repeat a read at another member.
+  unreadable: {
+    code: GrpcCode.unavailable,
+    message:
+      "etcdx: this member cannot read the data: its store is corrupt, or its disk fails; " +
+      "use another member, and see this member's log for the remedy",
+  },
 };

@@ -8,6 +8,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { isUnreadable } from "../../core/backend/index.ts";
 import type {
   CallInfo,
   StreamCall,
@@ -19,6 +20,7 @@ import type {
 import { HeldStream } from "../h2/index.ts";
 import type { Access, CallIdentity } from "./auth/access.ts";
 import { needOf } from "./auth/auth-requirement.ts";
+import { refusalStatus } from "./error-status.ts";
 import { failing } from "./failed-work.ts";
 import { malformedRequest } from "./malformed.ts";
 import { type Methods, refuse, wrapped } from "./service.ts";
@@ -45,6 +47,8 @@ export interface GateDependencies {
   readonly mayHave34Members: () => boolean;
   /** Called for each call, with the client's version. */
   readonly called: (type: "unary" | "stream", version: string | undefined) => void;
+  /** Called for a call that has failed at an unreadable page of the store. */
+  readonly readFailed?: (error: Error) => void;
   readonly logger: Logger;
 }
 
@@ -74,7 +78,18 @@ export class Gate {
       else handler(call, message);
     };
     // The checks decode requests too.
-    return (call, message) => run(call, message, checked);
+    return (call, message) => this.#run(call, message, checked);
+  }
+
+  /** A request that does not decode ends the call with gRPC's own text. */
+  #run(call: UnaryCall, message: Uint8Array, handler: UnaryHandler): void {
+    try {
+      handler(call, message);
+    } catch (error) {
+      if (!isUnreadable(error)) return refuse(call, malformedRequest(error));
+      this.#dependencies.readFailed?.(error);
+      refuse(call, refusalStatus.unreadable);
+    }
   }
 
   #judge(call: UnaryCall, message: Uint8Array, handler: UnaryHandler): void {
@@ -92,7 +107,7 @@ export class Gate {
       .then(() => {
         if (call.ended) return call.release();
         const late = access.refusal(call, need);
-        if (late === undefined) run(call, kept, handler);
+        if (late === undefined) this.#run(call, kept, handler);
         else refuse(call, late);
       })
       .catch(failing(call, this.#dependencies.logger));
@@ -158,15 +173,6 @@ export class Gate {
       this.#unjudged--;
     };
     return judged.then(over, over);
-  }
-}
-
-/** A request that does not decode ends the call with gRPC's own text. */
-function run(call: UnaryCall, message: Uint8Array, handler: UnaryHandler): void {
-  try {
-    handler(call, message);
-  } catch (error) {
-    refuse(call, malformedRequest(error));
   }
 }
 

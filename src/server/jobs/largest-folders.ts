@@ -5,7 +5,7 @@ import { pause, type Timers } from "../../base/contracts/timers.ts";
 import { FOLDER_LEVELS, folderCut } from "../../base/folder-sizes.ts";
 import { LargestSums } from "../../base/largest-sums.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
-import type { Backend } from "../../core/backend/index.ts";
+import { type Backend, unlessUnreadable } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
 import { PIECE, PIECE_PAUSE_MS, storedRevisions } from "./stored-revisions.ts";
 
@@ -33,9 +33,9 @@ export async function largestFolders(
   let currentBytes = 0;
   const reader = store.reader(ALL, ALL, { revision: 0, keysOnly: false, holds: false });
   while (typeof reader !== "string" && !reader.done) {
-    const pairs = reader.read(PIECE);
-    // A compaction has removed the history, and what was left to read.
-    if (pairs === "compacted")
+    const pairs = unlessUnreadable(() => reader.read(PIECE));
+    // A page is corrupt, or a compaction has removed the history and what was left to read.
+    if (pairs === undefined || pairs === "compacted")
       return { folders: largest.map(([name, bytes]) => describe(name, bytes, 0)), historyShare: 0 };
     for (const { key, valueBytes } of pairs) {
       currentBytes += key.length + valueBytes;

@@ -4,7 +4,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import type { Random } from "../../base/contracts/random.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { type RepairView, repairStep } from "../../core/recovery/index.ts";
+import { canOthersServe, type RepairView, repairStep } from "../../core/recovery/index.ts";
 
 const CALLER = "jobs/store-repair.ts";
 /** Between two decisions, plus as much at random: two corrupt members must not stop together. */
@@ -13,8 +13,11 @@ const PAUSE_MS = 1000;
 const FAILED_TRANSFER_PAUSE_MS = 60_000;
 
 export interface StoreRepairOptions {
-  /** Undefined once a snapshot has replaced the store. */
+  /** Undefined once a snapshot has replaced the store, or the corrupt page is free. */
   readonly finding: () => Error | undefined;
+  readonly ended: () => void;
+  /** Called after each survey. */
+  readonly surveyed: (canOthersServe: boolean) => void;
   readonly survey: () => Promise<RepairView>;
   readonly transferLeader: (to: bigint) => Promise<boolean>;
   readonly stopMember: (finding: Error) => void;
@@ -63,11 +66,16 @@ export class StoreRepair {
   /** Resolves with the pause before the next step. */
   async #step(): Promise<number> {
     const { survey, transferLeader, stopMember, random, logger } = this.#options;
-    const step = repairStep(await survey());
+    const view = await survey();
+    const step = repairStep(view);
     const finding = this.#options.finding();
     if (this.#state !== "active") return 0;
-    if (finding === undefined) this.#state = "idle";
-    else if (step.kind === "stop") {
+    this.#options.surveyed(finding !== undefined && canOthersServe(view));
+    if (finding === undefined) {
+      this.#state = "idle";
+      this.#loggedReason = "";
+      this.#options.ended();
+    } else if (step.kind === "stop") {
       this.stop();
       stopMember(finding);
     } else if (step.kind === "transfer") {
@@ -77,7 +85,7 @@ export class StoreRepair {
       if (!(await transferLeader(to))) return FAILED_TRANSFER_PAUSE_MS;
     } else if (step.reason !== this.#loggedReason) {
       this.#loggedReason = step.reason;
-      const text = "the store stays corrupt; serving until a request needs the corrupt data";
+      const text = "the store stays corrupt; requests that need the corrupt data fail";
       logger.log("error", CALLER, text, { reason: step.reason });
     }
     return PAUSE_MS;

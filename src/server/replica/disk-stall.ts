@@ -40,6 +40,8 @@ interface WalSource {
 export class DiskStall {
   /** Called after `isUnhealthy` has changed. */
   readonly listeners = new Set<() => void>();
+  /** Set while requests fail at a corrupt page, and the other members can serve them. */
+  corruption: string | undefined;
   readonly #wal: WalSource;
   readonly #replica: StallSource;
   readonly #clock: Clock;
@@ -66,13 +68,13 @@ export class DiskStall {
 
   /** Whether clients should use another member. Other stalls are only logged and counted. */
   get isUnhealthy(): boolean {
-    return this.#replica.isUnhealthy;
+    return this.#replica.isUnhealthy || this.corruption !== undefined;
   }
 
   /** What is wrong and since when; undefined unless the member is unhealthy. */
   get cause(): string | undefined {
     const { stall } = this;
-    return stall && this.isUnhealthy ? this.#describe(stall) : undefined;
+    return stall && this.#replica.isUnhealthy ? this.#describe(stall) : this.corruption;
   }
 
   #describe({ cause, waitMs }: Stall): string {

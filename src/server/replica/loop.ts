@@ -33,6 +33,7 @@ import {
   type Stall,
   type Unserved,
 } from "../../core/replica/index.ts";
+import { FailedReads } from "./failed-reads.ts";
 import type { LogWriter } from "./log-writer.ts";
 import {
   logLateHeartbeat,
@@ -136,6 +137,7 @@ export class ReplicaLoop implements ReplicaHandle {
   readonly #options: LoopOptions;
   readonly #entryWriter = new WireWriter(4096);
   readonly #entries = new ByteArena();
+  readonly failedReads: FailedReads;
   readonly #outbox: Outbox;
   #callbacks: LoopCallbacks | undefined;
   #stopTicking: Cancel = () => {};
@@ -161,6 +163,7 @@ export class ReplicaLoop implements ReplicaHandle {
     this.#outbox = new Outbox(dependencies.clock, dependencies.timers, (messages) =>
       this.#callbacks?.send(messages),
     );
+    this.failedReads = new FailedReads(dependencies.clock, dependencies.logger);
     this.store = dependencies.store;
     this.leases = dependencies.leases;
     this.clusterId = options.clusterId;
@@ -434,6 +437,15 @@ export class ReplicaLoop implements ReplicaHandle {
     this.wake();
   }
 
+  #serve(waiter: ReadWaiter): void {
+    try {
+      waiter.serve();
+    } catch (error) {
+      this.failedReads.report(error);
+      waiter.unserved("unreadable");
+    }
+  }
+
   #cause(reason: Unserved): Refusal {
     const isLost = reason === "timeout" && this.#callbacks?.hasLostConnection() === true;
     return isLost ? "connectionLost" : reason;
@@ -476,7 +488,7 @@ export class ReplicaLoop implements ReplicaHandle {
       case "read":
         this.turns.answersMs = this.#clock.monotonicMs();
         this.#pendingReads -= effect.reads.length;
-        for (const waiter of effect.reads) waiter.serve();
+        for (const waiter of effect.reads) this.#serve(waiter);
         return;
       case "unread":
         this.#pendingReads -= effect.reads.length;

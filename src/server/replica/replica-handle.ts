@@ -6,7 +6,7 @@ import type { MvccStore } from "../../core/mvcc/index.ts";
 import type { Proposal, Unserved } from "../../core/replica/index.ts";
 
 /** Why a valid request has no result. */
-export type Refusal = Unserved | "connectionLost" | "tooManyRequests" | "tooLarge";
+export type Refusal = Unserved | "connectionLost" | "tooManyRequests" | "tooLarge" | "unreadable";
 
 /** The callbacks of a linearizable read. Exactly one of the two is called, once. */
 export interface ReadWaiter {

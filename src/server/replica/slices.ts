@@ -23,6 +23,7 @@ export type Step = () => boolean;
 interface Job {
   readonly step: Step;
   readonly client: string;
+  readonly failed: (() => void) | undefined;
 }
 
 /**
@@ -34,6 +35,7 @@ interface Job {
 export class Slices {
   readonly #clock: Clock;
   readonly #later: (turn: () => void) => void;
+  readonly #report: ((error: unknown) => void) | undefined;
   readonly #underWay = new FairQueue<Job>();
   readonly #waiting = new FairQueue<Job>();
   #scheduled = false;
@@ -41,17 +43,20 @@ export class Slices {
   #begun = 0;
   #beginningsMs = 0;
 
-  constructor(clock: Clock, later: (turn: () => void) => void) {
+  /** `report` gets the error of a step, and rethrows it unless only that job has failed. */
+  constructor(clock: Clock, later: (turn: () => void) => void, report?: (error: unknown) => void) {
+    this.#report = report;
     this.#clock = clock;
     this.#later = later;
   }
 
   /**
    * Runs the first slice immediately, or in a later iteration if enough jobs have started in this one. False
-   * if too many jobs wait already. `client` is the connection that the job is for.
+   * if too many jobs wait already. `client` is the connection that the job is for. `failed` is called
+   * if a step cannot read the store, which ends the job.
    */
-  run(step: Step, client = ""): boolean {
-    const job = { step, client };
+  run(step: Step, client = "", failed?: () => void): boolean {
+    const job = { step, client, failed };
     const hasRoom = this.#underWay.length < UNDER_WAY_MAX;
     if (hasRoom && this.#hasTime && this.#waiting.length === 0) {
       this.#begin(job);
@@ -77,7 +82,7 @@ export class Slices {
     let isDone: boolean;
     let nowMs: number;
     do {
-      isDone = job.step();
+      isDone = this.#step(job);
       nowMs = this.#clock.monotonicMs();
     } while (!isDone && nowMs < untilMs);
     this.#beginningsMs += nowMs - beganMs;
@@ -85,6 +90,17 @@ export class Slices {
     this.#begun++;
     this.#underWay.push(job.client, job);
     this.#schedule();
+  }
+
+  #step({ step, failed }: Job): boolean {
+    try {
+      return step();
+    } catch (error) {
+      if (failed === undefined || this.#report === undefined) throw error;
+      this.#report(error);
+      failed();
+      return true;
+    }
   }
 
   #schedule(): void {
@@ -101,7 +117,7 @@ export class Slices {
     do {
       const job = this.#underWay.shift();
       if (job === undefined) break;
-      if (!job.step()) this.#underWay.push(job.client, job);
+      if (!this.#step(job)) this.#underWay.push(job.client, job);
     } while (this.#clock.monotonicMs() < untilMs);
     this.#beginWaiting();
     if (this.#underWay.length + this.#waiting.length > 0) this.#schedule();

@@ -1,18 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, cpSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import { closeSync, cpSync, existsSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { expect, test } from "vitest";
-import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
+import { expect, onTestFinished, test } from "vitest";
+import {
+  KVService,
+  MaintenanceService,
+  type WatchResponse,
+  WatchService,
+} from "../../../src/api/gen/etcdserverpb.ts";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { readStore } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { TestCluster } from "../../support/harness/cluster.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import {
   clientOf,
   freshDataDir,
+  ownServer,
   pretendPurge,
   put,
   putMany,
@@ -75,13 +83,17 @@ test.each<[string, (client: GrpcClient) => Promise<unknown>, string, number]>([
   ["a read", pairOf, VALUE, 2],
   ["apply", (client) => put(client, KEY.toString(), "next"), "next", 3],
 ])(
-  "%s that meets a damaged index stops the member, and a start rebuilds it",
-  async (_name, request, value, version) => {
+  "%s fails at a damaged index, only apply stops the member, and a start rebuilds it",
+  async (name, request, value, version) => {
     const { dataDir, hash } = await stoppedMember();
     const server = await startIn(dataDir, { args });
     damage(dataDir, "head");
     await expect(request(clientOf(server))).rejects.toThrow();
-    await expectStop(server, "table head: page ", "start the member again");
+    if (name === "apply") await expectStop(server, "table head: page ", "start the member again");
+    else {
+      await server.logged("start the member again");
+      expect((await server.kill("SIGTERM")).code).not.toBe(1);
+    }
 
     const repaired = await startIn(dataDir, { args });
     expect(repaired.log).toContain("rebuilt the derived tables");
@@ -119,6 +131,94 @@ test("a single member serves with a corrupt row that no client reads, also after
 
   const checked = await runOwn(utilProgram, ["check", "--data-dir", dataDir]);
   expect(checked.stdout).toContain('a corrupt page has the current row of key "key80"');
+});
+
+const LARGE = `LARGE${"x".repeat(10_000)}`;
+const UNREADABLE = "this member cannot read the data: its store is corrupt";
+
+/** Commits the store, and zeroes a sector of `LARGE` in it. */
+async function damageLarge(client: GrpcClient, dataDir: string): Promise<void> {
+  await client.unary(MaintenanceService.hash, {});
+  const descriptor = openSync(storeFile(dataDir), "r+");
+  const at = readFileSync(descriptor).indexOf(LARGE);
+  writeSync(descriptor, Buffer.alloc(512), 0, 512, at + 5000);
+  closeSync(descriptor);
+}
+
+test("each kind of read fails at a corrupt value, and a compaction removes it", async () => {
+  const dataDir = freshDataDir();
+  const server = await startIn(dataDir, { args });
+  const client = clientOf(server);
+  const [key, rangeEnd] = [Buffer.from("large"), Buffer.from("m")];
+  await put(client, "large", LARGE);
+  await damageLarge(client, dataDir);
+  for (const serializable of [true, false]) {
+    for (const request of [
+      { key, serializable },
+      { key, rangeEnd, serializable },
+    ]) {
+      const reads = [
+        () => client.unary(KVService.range, request),
+        () => client.unary(KVService.txn, { success: [{ requestRange: request }] }),
+        () => client.serverStream(KVService.rangeStream, request).toArray(),
+      ];
+      for (const read of reads)
+        await expect(read()).rejects.toMatchObject({
+          code: 14,
+          details: expect.stringContaining(UNREADABLE),
+        });
+    }
+  }
+
+  const watch = client.bidi(WatchService.watch);
+  const responses = watch[Symbol.asyncIterator]();
+  const next = async (): Promise<WatchResponse> => (await responses.next()).value;
+  const canceled = {
+    canceled: true,
+    compactRevision: 0,
+    cancelReason: expect.stringContaining(UNREADABLE),
+  };
+  watch.write({ createRequest: { key, startRevision: 1 } });
+  expect([await next(), await next()]).toMatchObject([{ created: true }, canceled]);
+  for (const prevKv of [false, true]) {
+    watch.write({ createRequest: { key, prevKv } });
+    await next();
+  }
+  await put(client, "large", "new");
+  expect([await next(), await next()]).toMatchObject([
+    { watchId: 1n, events: [{}] },
+    { watchId: 2n, ...canceled },
+  ]);
+  await responses.return?.();
+
+  await server.logged("the store stays corrupt");
+  expect((await fetch(`${server.url}/readyz`)).status).toBe(200);
+  await client.unary(KVService.compact, { revision: 3, physical: true });
+  await server.logged("the corrupt page of the store is not used any more");
+  expect(await metricsOf(server)).toContain("\netcdx_store_corrupt 0");
+  expect(existsSync(join(dataDir, "member/corrupt"))).toBe(false);
+  await client.serverStream(MaintenanceService.snapshot, {}).toArray();
+});
+
+test("a member whose requests fail is unhealthy only while the others can serve", async () => {
+  const cluster = await TestCluster.start([ownServer(), ownServer(), ownServer()], tempDir());
+  onTestFinished(() => cluster.dispose());
+  await cluster.lead(1);
+  const server = cluster.member(0).process as ServerProcess;
+  const client = clientOf(server);
+  const readiness = async (): Promise<string> => (await fetch(`${server.url}/readyz`)).text();
+  await put(client, "large", LARGE);
+  await damageLarge(client, server.dataDir);
+  await expect(client.unary(MaintenanceService.hashKV, {})).rejects.toThrow("corrupt cluster");
+  await server.logged("the store stays corrupt");
+  expect(await readiness()).toBe("ok\n");
+  await expect(client.unary(KVService.range, { key: Buffer.from("large") })).rejects.toThrow(
+    UNREADABLE,
+  );
+  await expect.poll(readiness).toContain("requests fail because the store is corrupt");
+  expect((await fetch(`${server.url}/livez`)).status).toBe(200);
+  await cluster.member(2).process?.kill("SIGKILL");
+  await expect.poll(readiness).toBe("ok\n");
 });
 
 test.each(["the scrubber", "a compaction", "a commit"])(

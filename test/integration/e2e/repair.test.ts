@@ -68,7 +68,7 @@ test("members that have all reported corruption check their own stores, and star
   expect(await cluster.ask(0, storedKeys)).toEqual(keys);
 });
 
-const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util recover --salvage.*\n$/;
+const REMEDY = /data\.mdb is corrupt: .*--rejoin.*etcdx util recover --salvage/;
 
 /** The directory of a single member, in which the value of `k0` is corrupt. */
 async function corruptDataDir(args: readonly string[]): Promise<string> {
@@ -101,13 +101,14 @@ test("a start after a crash finds a corrupt page, and without peers serves the o
   await expectServing(dataDir, ["--rejoin"]);
 });
 
-test("without --rejoin, a read of a corrupt page stops the member with the remedy", async () => {
+test("without --rejoin, a read of a corrupt page fails, and the log has the remedy", async () => {
   const dataDir = await corruptDataDir([]);
   const server = await startIn(dataDir);
-  await expect(
-    clientOf(server).unary(KVService.range, { key: Buffer.from("k0") }),
-  ).rejects.toThrow();
-  expect(await server.exited()).toEqual({ code: 1, signal: null });
+  await expect(clientOf(server).unary(KVService.range, { key: Buffer.from("k0") })).rejects.toThrow(
+    "its store is corrupt",
+  );
+  await server.logged("found corruption in the store");
+  await server.kill("SIGTERM");
   expect(server.log).toMatch(REMEDY);
   await expectServing(dataDir, []);
 });

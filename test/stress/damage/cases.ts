@@ -20,6 +20,12 @@ import {
 } from "./files.ts";
 import { hasEnded, type Program, SupervisedMember } from "./supervised-member.ts";
 
+/** The prefix is over its limit, so that each compaction causes a scan of all rows. */
+export const BACKGROUND_READERS = [
+  "--space-monitor",
+  "--prefix-quotas=prefix=key bytes=1KiB",
+  "--quota-mode=log",
+];
 const FLAGS = [
   "--rejoin",
   "--heartbeat-interval=300",
@@ -28,6 +34,7 @@ const FLAGS = [
   // A member that has rejoined gets a snapshot, and cannot rebuild its store from its WAL.
   "--snapshot-count=20",
   "--snapshot-catchup-entries=10",
+  ...BACKGROUND_READERS,
 ];
 const FILE_SHARES: readonly FileKind[] = [
   ...fileKinds,
@@ -73,7 +80,7 @@ export function planCase(seed: number, number: number): DamageCase {
 /** The first line of these in the member's log says what found the corruption. */
 const DETECTORS: readonly (readonly [RegExp, string])[] = [
   [/cannot continue.*"wal: /, "the scrubber of the WAL"],
-  [/found corruption in the store/, "the scrubber of the store"],
+  [/found corruption in the store/, "a read or the scrubber of the store"],
   [/a meta page of the store is corrupt/, "the check of the meta pages"],
   [/cannot continue.* is corrupt/, "the running member"],
   [/^ended by SIG(?!KILL|TERM)/, "a crash, then the check of the store"],

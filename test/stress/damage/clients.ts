@@ -198,6 +198,7 @@ export class Clients {
     stream.write({ createRequest: { ...ALL, startRevision: oldestRevision + 1, prevKv: true } });
     try {
       for await (const response of stream as AsyncIterable<WatchResponse>) {
+        if (response.canceled && response.compactRevision === 0) break;
         const found = response.events.map(eventText);
         const due = expected.splice(0, found.length);
         this.#check("a watch", [response.compactRevision, ...found], [0, ...due]);

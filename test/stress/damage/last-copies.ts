@@ -14,6 +14,7 @@ import type { RecoverRequest } from "../../../src/offline/recover/recover.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Acknowledged, currentPairs } from "./acknowledged.ts";
+import { BACKGROUND_READERS } from "./cases.ts";
 import { damageFile, damageKinds, newestSnapshot, overwrite, rowsOn, usedPages } from "./files.ts";
 import { type Program, SupervisedMember } from "./supervised-member.ts";
 
@@ -24,6 +25,7 @@ const FLAGS = [
   "--scrub-interval=2s",
   "--snapshot-count=20",
   "--snapshot-catchup-entries=10",
+  ...BACKGROUND_READERS,
 ];
 const ETCDX = join(import.meta.dirname, "../../../bin/etcdx");
 const UNREAD = "an overwritten value";

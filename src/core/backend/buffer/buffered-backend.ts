@@ -61,11 +61,12 @@ export class BufferedBackend implements Backend {
   #isClosing = false;
   #corruption: CorruptionError | undefined;
   #onCorruption: (corruption: CorruptionError) => void = () => {};
-  finding: CorruptionError | undefined;
+  #finding:
+    | { readonly error: CorruptionError; readonly pageVersion: number | undefined }
+    | undefined;
   #onFinding: (finding: CorruptionError) => void = () => {};
   /** Settles when a new finding is corrected, or has become `finding`. */
   #correcting: Promise<void> | undefined;
-  #isInspecting = false;
   #rowCountsBytes = 0;
   #putTable = 0;
   #putKeyBytes = 0;
@@ -74,7 +75,12 @@ export class BufferedBackend implements Backend {
 
   constructor(base: BaseStore, options: BackendOptions = {}) {
     this.#committer = new Committer(this, base, options.indexOperations);
+    this.#listenTo(base);
+  }
+
+  #listenTo(base: BaseStore): void {
     base.onCorruption = (corruption) => this.reportCorruption(corruption);
+    base.onFinding = (finding) => this.reportFinding(finding);
   }
 
   get #base(): BaseStore {
@@ -364,10 +370,10 @@ export class BufferedBackend implements Backend {
     while (committer.isWriting) await committer.written();
     const before = committer.contents;
     committer.contents = next.#committer.contents;
-    this.#base.onCorruption = (corruption) => this.reportCorruption(corruption);
+    this.#listenTo(this.#base);
     this.keepRowCounts(this.#rowCountsBytes);
     this.#base.correction = before.base.correction;
-    this.finding = undefined;
+    this.#finding = undefined;
     taken();
     committer.endEntry();
     if (before.views === 0) void before.base.discard();
@@ -391,7 +397,11 @@ export class BufferedBackend implements Backend {
       await this.#base.compact(() => this.#isClosing);
       committer.contents.measure();
     } catch (cause) {
-      if (cause instanceof DefragmentError) this.#rethrow(cause);
+      if (cause instanceof DefragmentError) {
+        const finding = corruptionIn(cause);
+        if (finding !== undefined) this.reportFinding(finding);
+        throw cause;
+      }
       const text = `defragment the backend: ${errorText(cause)}`;
       committer.failure ??= new BackendError(text, { cause });
       throw committer.failure;
@@ -411,10 +421,20 @@ export class BufferedBackend implements Backend {
   }
 
   reportCorruption(corruption: CorruptionError): void {
-    if (this.#corruption !== undefined || this.#isClosing || this.#isInspecting) return;
+    if (this.#corruption !== undefined || this.#isClosing) return;
     this.#corruption = corruption;
     this.#committer.failure ??= corruption;
     this.#onCorruption(corruption);
+  }
+
+  get finding(): CorruptionError | undefined {
+    const found = this.#finding;
+    if (found && found.pageVersion !== this.#versionOf(found.error)) this.#finding = undefined;
+    return this.#finding?.error;
+  }
+
+  #versionOf({ isInValue, page }: CorruptionError): number | undefined {
+    return isInValue && page !== undefined ? this.#base.pageVersion?.(page) : undefined;
   }
 
   onFinding(listener: (finding: CorruptionError) => void): void {
@@ -429,9 +449,10 @@ export class BufferedBackend implements Backend {
   reportFinding(finding: CorruptionError): void {
     if (this.#correcting !== undefined || !this.#isNews(finding)) return;
     const base = this.#base;
+    const pageVersion = this.#versionOf(finding);
     const report = (): void => {
       if (base !== this.#base || !this.#isNews(finding)) return;
-      this.finding = finding;
+      this.#finding = { error: finding, pageVersion };
       this.#onFinding(finding);
     };
     this.#correcting = base.correct?.(finding)?.then((isCorrected) => {
@@ -444,24 +465,10 @@ export class BufferedBackend implements Backend {
   #isNews(finding: CorruptionError): boolean {
     // After `close`, a view in another thread may have read whatever has got the file's descriptor.
     if (this.#corruption !== undefined || this.#isClosing) return false;
-    return this.finding === undefined || (this.finding.isMismatch && !finding.isMismatch);
-  }
-
-  inspect<T>(work: () => T): T {
-    this.#isInspecting = true;
-    try {
-      return work();
-    } catch (error) {
-      return this.#rethrow(error);
-    } finally {
-      this.#isInspecting = false;
-    }
-  }
-
-  #rethrow(error: unknown): never {
-    const finding = corruptionIn(error);
-    if (finding !== undefined) this.reportFinding(finding);
-    throw error;
+    const rank = ({ isMismatch, isInValue }: CorruptionError): number =>
+      isMismatch ? 0 : isInValue ? 1 : 2;
+    const known = this.finding;
+    return known === undefined || rank(finding) > rank(known);
   }
 
   get hasAllChecksums(): boolean {

@@ -44,6 +44,7 @@ interface Reading {
 class LmdbBase implements BaseStore {
   commitBytes = COMMIT_BYTES;
   onCorruption: (corruption: CorruptionError) => void = () => {};
+  onFinding: (finding: CorruptionError) => void = () => {};
   correction: BitCorrection | undefined;
   /**
    * A reader may report a page after a commit has corrected it, so one such finding is dropped for each
@@ -79,7 +80,7 @@ class LmdbBase implements BaseStore {
   }
 
   #beginReading(environment: LmdbEnvironment): Reading {
-    environment.onCorruption = (corruption) => this.onCorruption(corruption);
+    environment.onCorruption = (corruption) => this.onFinding(corruption);
     if (this.#openPageCache !== undefined) environment.openPageCache = this.#openPageCache;
     environment.rowCounts.resize(this.#rowCountsBytes);
     return { environment, views: 0 };
@@ -191,6 +192,10 @@ class LmdbBase implements BaseStore {
 
   get hasAllChecksums(): boolean {
     return this.#environment.checksums.isComplete;
+  }
+
+  pageVersion(page: number): number {
+    return this.#environment.checksums.versionOf(page);
   }
 
   scrub(): Promise<ScrubProgress> {

@@ -5,6 +5,7 @@
 // states. The replaced ones are still in the file, and are verified, since their copies are about to
 // get checksums.
 
+import { join } from "node:path";
 import { compareSlices } from "../../../base/binary-string.ts";
 import { IS_LITTLE_ENDIAN as IS_LITTLE } from "../../../base/byte-order.ts";
 import { equalBytes } from "../../../base/bytes.ts";
@@ -16,7 +17,15 @@ import { TABLES } from "../tables.ts";
 import { ChecksumWriter } from "./checksum-file.ts";
 import { type PageChecksums, verifiedFile } from "./checksums.ts";
 import { type DataCount, dataCountOf, nodeDataBytes } from "./data-count.ts";
-import { KIND_OVERFLOW, PAGE_KIND, PAGE_RUN, PAGE_TRANSACTION } from "./format.ts";
+import {
+  DATA_FILE,
+  KIND_OVERFLOW,
+  LMDB_HEADER_BYTES,
+  PAGE_BYTES,
+  PAGE_KIND,
+  PAGE_RUN,
+  PAGE_TRANSACTION,
+} from "./format.ts";
 import { LeafReader, livePages } from "./leaves.ts";
 import { metaOfState, newestMeta, type TreeShape } from "./meta.ts";
 import { PageScrub, readRun } from "./scrub.ts";
@@ -212,7 +221,12 @@ export class ChecksumKeeper {
           written.push(run);
         }
       }
-      const [, values] = this.#withoutCommon(old, added);
+      const [freed, values] = this.#withoutCommon(old, added);
+      // A new version ends a finding in the page. Readers of older states still need its checksum.
+      for (const { first, count } of freed) {
+        for (let page = first; page < first + count; page++)
+          this.#checksums.set(page, this.#checksums.checksumOf(page));
+      }
       for (const run of values) {
         readRun(this.#file, run, (first, pages) => this.#checksums.compute(first, pages));
         written.push(run);
@@ -222,7 +236,7 @@ export class ChecksumKeeper {
     }
   }
 
-  /** To free a value, LMDB reads only its header. Corruption after that is gone with the value. */
+  /** To free a value, LMDB reads only its header, so a corrupt header is written again from the leaf. */
   #verifyHeader({ first, count }: PageRun): void {
     readRun(this.#file, { first, count: 1 }, (_, page) => {
       const view = new DataView(page.buffer, page.byteOffset);
@@ -231,7 +245,20 @@ export class ChecksumKeeper {
         view.getBigUint64(PAGE_TRANSACTION, IS_LITTLE) <= this.#state.meta.transaction &&
         view.getUint16(PAGE_KIND, IS_LITTLE) === KIND_OVERFLOW &&
         view.getUint32(PAGE_RUN, IS_LITTLE) === count;
-      if (!isExpected) this.#checksums.verify(first, page);
+      if (isExpected || this.#checksums.matches(first, page)) return;
+      // Without checksums the leaf may be wrong, and lead to a page that is no part of the value.
+      if (this.#saved === undefined || !this.#checksums.isComplete)
+        return this.#checksums.verify(first, page);
+      page.fill(0, 0, LMDB_HEADER_BYTES);
+      view.setBigUint64(0, BigInt(first), IS_LITTLE);
+      view.setUint16(PAGE_KIND, KIND_OVERFLOW, IS_LITTLE);
+      view.setUint32(PAGE_RUN, count, IS_LITTLE);
+      const file = this.#disk.open(join(this.#saved.directory, DATA_FILE), "write");
+      try {
+        file.write(page.subarray(0, LMDB_HEADER_BYTES), first * PAGE_BYTES);
+      } finally {
+        file.close();
+      }
     });
   }
 

@@ -195,9 +195,6 @@ describe("corruption while the store is open", () => {
     return backend.commit();
   };
   test.each<[string, (backend: Backend, store: string) => unknown]>([
-    ["a lookup", (backend) => backend.get("auth", keyOf(150))],
-    ["a scan", rowsOf],
-    ["a count", (backend) => backend.count("auth", START, undefined)],
     ["a commit", (backend) => fill(backend, "later")],
     ["a commit that deletes", removeRange],
   ])("is found by %s, reported once, and never gets a checksum", async (_name, action) => {
@@ -285,52 +282,68 @@ describe("corruption while the store is open", () => {
     });
   });
 
-  test("in a large value is deleted with it, unless it is in the header", async () => {
+  test.each([
+    ["its middle", 100],
+    ["the transaction in its header", -9],
+    ["the page number in its header", -24],
+  ])("in a large value, in %s, is a finding until the value is deleted", async (_name, offset) => {
     const store = await filled("first");
     const path = join(store, DATA_FILE);
-    const start = readFileSync(path).indexOf("first".repeat(2000));
     await using(store, async (backend) => {
-      flip(path, start + 100);
+      flip(path, readFileSync(path).indexOf("first".repeat(2000)) + offset);
+      await expect(scrubAll(backend)).rejects.toThrow("table auth: a large value: page");
       backend.delete("auth", keyOf(7));
+      expect(backend.finding?.isInValue).toBe(true);
       await backend.commit();
-      expect(problemsOf(store)).toEqual([]);
-      // The last byte of the transaction that has written the next one.
-      flip(path, readFileSync(path).indexOf("first".repeat(2000)) - 9);
-      backend.delete("auth", keyOf(107));
-      await expect(backend.commit()).rejects.toThrow("does not match its checksum");
+      expect(backend.finding).toBeUndefined();
+    });
+    expect(problemsOf(store)).toEqual([]);
+    expect(withFile(store, (file) => readStore(file).accountForPages().errors)).toEqual([]);
+  });
+
+  test("of a leaf is kept in preference to that of a large value before it", async () => {
+    const store = await filled("first");
+    const path = join(store, DATA_FILE);
+    await using(store, async (backend) => {
+      flip(path, readFileSync(path).indexOf("first".repeat(2000)) + 100);
+      flipValue(store, 150, "first");
+      for (const at of [7, 150, 7]) expect(() => backend.get("auth", keyOf(at))).toThrow();
+      expect(backend.finding?.isInValue).toBe(false);
+    });
+    expect(problemsOf(store)).toEqual([expect.stringMatching(/^table auth: page /)]);
+  });
+
+  test.each<[string, (backend: Backend) => unknown]>([
+    ["a defragmentation", (backend) => backend.defragment()],
+    ["the scrubber", scrubAll],
+    ["a lookup", (backend) => backend.get("auth", keyOf(150))],
+    ["a scan", rowsOf],
+    ["a count", (backend) => backend.count("auth", START, undefined)],
+  ])("is a finding if %s meets it, and the store continues", async (_name, action) => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      flipValue(store, 150, "first");
+      await expect(async () => action(backend)).rejects.toThrow("does not match its checksum");
+      expect(backend.finding?.message).toContain("does not match its checksum");
+      await fill(backend, "later", 3);
+      expect(Buffer.from(backend.get("auth", keyOf(1)) ?? []).toString()).toContain("later");
+      expect(() => backend.get("auth", keyOf(150))).toThrow(CorruptionError);
     });
   });
 
-  const readSnapshot = (backend: Backend): void => {
-    const view = backend.pin();
-    try {
-      backend.inspect(() => {
+  test("fails a page snapshot", async () => {
+    const store = await filled("first");
+    await using(store, async (backend) => {
+      flipValue(store, 150, "first");
+      const view = backend.pin();
+      const read = (): unknown => {
         const snapshot = new PageSnapshot(view.shared as SharedState);
-        snapshot.read(new Uint8Array(snapshot.sizeBytes));
-      });
-    } finally {
+        return snapshot.read(new Uint8Array(snapshot.sizeBytes));
+      };
+      expect(read).toThrow("does not match its checksum");
       view.close();
-    }
-  };
-  test.each<[string, (backend: Backend) => unknown]>([
-    ["a defragmentation", (backend) => backend.defragment()],
-    ["a page snapshot", readSnapshot],
-    ["the scrubber", scrubAll],
-    ["other background work", (backend) => backend.inspect(() => rowsOf(backend))],
-  ])(
-    "is a finding if %s meets it, and the store continues until a read does",
-    async (_name, action) => {
-      const store = await filled("first");
-      await using(store, async (backend) => {
-        flipValue(store, 150, "first");
-        await expect(async () => action(backend)).rejects.toThrow("does not match its checksum");
-        expect(backend.finding?.message).toContain("does not match its checksum");
-        await fill(backend, "later", 3);
-        expect(Buffer.from(backend.get("auth", keyOf(1)) ?? []).toString()).toContain("later");
-        expect(() => backend.get("auth", keyOf(150))).toThrow(CorruptionError);
-      });
-    },
-  );
+    });
+  });
 });
 
 test("a pass ends although each step is followed by more rows than it has read", async () => {

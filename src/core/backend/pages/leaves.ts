@@ -66,7 +66,7 @@ export function unreadablePage(path: string, position: number, cause: unknown): 
     `cannot read page ${Math.floor(position / PAGE_BYTES)} of the store ${path} ` +
     `(${errorText(cause)}); check the kernel log and the disk; if the error persists, replace this ` +
     "member or, if it is the only one, run etcdx util recover --salvage";
-  return Object.assign(new BackendError(report, { cause }), { report });
+  return Object.assign(new BackendError(report, { cause }), { report, isUnreadablePage: true });
 }
 
 export function livePages(file: PageSource["file"]): PageSource {

@@ -112,6 +112,7 @@ export class LmdbFile {
   /**
    * Reads every page of every tree and checks that each page belongs to one tree, that keys ascend,
    * and that the counts agree. Reports one line per tree, since corruption ends the walk through it.
+   * Corruption of the tree itself is reported in preference to that of a large value.
    */
   check(report: (problem: string, table: string) => void): void {
     const used = new Uint8Array(Math.ceil(this.#source.pages / 8));
@@ -127,7 +128,8 @@ export class LmdbFile {
         if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`, table);
       } catch (error) {
         if (!(error instanceof CorruptionError)) throw error;
-        report(`${name}: ${error.message}`, table);
+        const worst = (error.isInValue && this.#corruptionOfPages(tree)) || error;
+        report(`${name}: ${worst.message}`, table);
       }
     }
   }
@@ -137,6 +139,15 @@ export class LmdbFile {
     return accountForPages(this.usedPages(), this.#source.isLittle, (visit) => {
       this.#walk(this.#meta.free, undefined, (_key, record) => void visit(record));
     });
+  }
+
+  #corruptionOfPages(tree: Tree): CorruptionError | undefined {
+    try {
+      return void usedPages(this.#source, [tree]);
+    } catch (error) {
+      if (error instanceof CorruptionError) return error;
+      throw error;
+    }
   }
 
   #cached(number: number, height: number): TreePage {

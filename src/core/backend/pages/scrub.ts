@@ -11,7 +11,14 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { errorCode } from "../../../base/system-error.ts";
 import type { ScrubProgress } from "../backend.ts";
-import { CorruptionError, corruptPage, FREE_LIST, TABLE_LIST, withTable } from "../corruption.ts";
+import {
+  CorruptionError,
+  corruptPage,
+  FREE_LIST,
+  inValue,
+  TABLE_LIST,
+  withTable,
+} from "../corruption.ts";
 import { SCRUB_STEP_MS, SCRUB_STEP_PAGES } from "../limits.ts";
 import type { PageChecksums } from "./checksums.ts";
 import { DATA_FILE, PAGE_BYTES } from "./format.ts";
@@ -142,7 +149,7 @@ export class PageScrub {
             pass.from = leaf.key(at).slice();
             return false;
           }
-          if (run !== undefined && !isNew(run.first)) readRun(this.#file, run);
+          if (run !== undefined && !isNew(run.first)) inValue(() => readRun(this.#file, run));
           hasAdvanced = true;
         }
         return true;

@@ -2,16 +2,19 @@
 
 import { invariant } from "../../../base/invariant.ts";
 import type { CountedPiece, RowVisitor } from "../backend.ts";
-import { CorruptionError, TABLE_LIST } from "../corruption.ts";
+import { CorruptionError, TABLE_LIST, unlessUnreadable } from "../corruption.ts";
 import type { SliceTimer } from "../slice-timer.ts";
 import { TABLES } from "../tables.ts";
 import { PAGE_BYTES } from "./format.ts";
 import type { KeyRange, LeafReader } from "./leaves.ts";
 import { type Meta, type Tree, treeOf } from "./meta.ts";
 import { RowCounts } from "./row-counts.ts";
+import type { TreePage } from "./tree-page.ts";
 
 /** The pages that every store has: two metas and the list of tables. */
 const OWN_PAGES = 3;
+/** More than the trailer of a row of `key`, and less than any value on overflow pages. */
+const TAIL_BYTES = 64;
 const NO_ROWS: Tree = { root: undefined, depth: 0, rows: 0, hasOverflows: false, pages: 0 };
 export const ALL_KEYS: KeyRange = { from: undefined, to: undefined };
 
@@ -71,7 +74,7 @@ export class LmdbState {
           leaf.select(at);
           const { keyStart, keyEnd } = leaf;
           if (leaf.isOverflowValue) {
-            const value = leaf.borrowValue(at);
+            const value = largeValue(leaf, at);
             if (!visit(bytes, keyStart, keyEnd, value, 0, value.length)) return false;
           } else if (!visit(bytes, keyStart, keyEnd, bytes, keyEnd, leaf.valueEnd)) return false;
         }
@@ -107,5 +110,17 @@ export class LmdbState {
     invariant(table !== undefined, "a table's number is valid");
     if (error instanceof CorruptionError) this.#onCorruption(error.inTable(table));
     return error;
+  }
+}
+
+/** The error names the row, so that a scan can continue after it. */
+function largeValue(leaf: TreePage, at: number): Uint8Array {
+  try {
+    return leaf.borrowValue(at);
+  } catch (error) {
+    if (!(error instanceof CorruptionError && error.isInValue)) throw error;
+    const tail = unlessUnreadable(() => leaf.valueTail(at, TAIL_BYTES));
+    error.row = { key: leaf.key(at).slice(), tail };
+    throw error;
   }
 }

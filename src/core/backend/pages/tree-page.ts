@@ -7,7 +7,7 @@ import { compareSlices } from "../../../base/binary-string.ts";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import type { DiskFile } from "../../../base/contracts/disk.ts";
 import { fromHalves } from "../../../base/halves.ts";
-import { type CorruptionError, corruptPage } from "../corruption.ts";
+import { type CorruptionError, corruptPage, inValue } from "../corruption.ts";
 import {
   DEPTH_MAX,
   FIRST_TREE_PAGE,
@@ -280,6 +280,21 @@ export class TreePage {
   borrowValue(at: number, lender: TreePage = this): Uint8Array {
     const run = this.overflow(at);
     if (run === undefined) return this.bytes.subarray(this.keyEnd, this.valueEnd);
+    return inValue(() => this.#readValue(run, lender));
+  }
+
+  /** The last bytes of a value on overflow pages. Only their pages are read. */
+  valueTail(at: number, length: number): Uint8Array {
+    const { first } = this.overflow(at) as PageRun;
+    const { file, pageBytes } = this.#source;
+    const end = HEADER_BYTES + this.#size;
+    const start = Math.floor((end - length) / pageBytes) * pageBytes;
+    const pages = new Uint8Array(Math.ceil(end / pageBytes) * pageBytes - start);
+    if (file.readInto(pages, first * pageBytes + start) < pages.length) throw beyondEnd(first);
+    return pages.subarray(end - start - length, end - start);
+  }
+
+  #readValue(run: PageRun, lender: TreePage): Uint8Array {
     const { file, pageBytes } = this.#source;
     const end = HEADER_BYTES + this.#size;
     const length = Math.ceil(end / pageBytes) * pageBytes;

@@ -2,6 +2,7 @@
 
 import { bytesIn } from "../../../base/bytes.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { unlessUnreadable } from "../../backend/index.ts";
 import type { StoredEvent } from "../event.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import type { WatchLimits } from "./limits.ts";
@@ -93,7 +94,8 @@ export class LiveFanOut {
     for (const watchers of found) {
       for (const watcher of watchers) {
         if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
-        this.#hand(watcher, event.main, outgoing.alone(watcher.options.withPrevious));
+        if (this.#isReadable(watcher, outgoing))
+          this.#hand(watcher, event.main, outgoing.alone(watcher.options.withPrevious));
       }
     }
   }
@@ -126,9 +128,18 @@ export class LiveFanOut {
     for (const watchers of found) {
       for (const watcher of watchers) {
         if (event.main < watcher.nextRevision || !watcher.wants(event.kind)) continue;
-        this.#addPending(watcher, outgoing);
+        if (this.#isReadable(watcher, outgoing)) this.#addPending(watcher, outgoing);
       }
     }
+  }
+
+  /** A watcher whose previous pair cannot be read is left to the catch-up, which cancels it. */
+  #isReadable(watcher: Watcher, outgoing: OutgoingEvent): boolean {
+    if (!watcher.options.withPrevious || unlessUnreadable(() => outgoing.field(true))) return true;
+    watcher.pending = undefined;
+    watcher.nextRevision = outgoing.event.main;
+    if (watcher.state === "synced") this.#states.toUnsynced(watcher);
+    return false;
   }
 
   /** Past the limits, a watcher reads the revision from history instead, in steps. */

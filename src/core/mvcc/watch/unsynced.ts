@@ -2,6 +2,7 @@
 
 import { bytesIn } from "../../../base/bytes.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { unlessUnreadable } from "../../backend/index.ts";
 import type { HistorySlice } from "../history.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import { LargeRevision } from "./large-revision.ts";
@@ -18,6 +19,12 @@ const ROWS_PER_INDEXED_EVENT = 8;
  * so that it reaches the others and they share the rest.
  */
 const TURN_STEPS = 4;
+
+const UNREADABLE = { compactRevision: 0, isUnreadable: true };
+
+function isRead(read: () => void): boolean {
+  return unlessUnreadable(() => read() ?? true) === true;
+}
 
 /** One watcher's events of a slice: whole revisions within a size limit, and at least one. */
 class CatchUpResponse {
@@ -87,6 +94,14 @@ export class CatchUp {
     const chosen = this.#choose(revision);
     const leader = chosen[0];
     if (leader === undefined) return;
+    // Alone, the first watcher may not need the corrupt page. The others get their turn.
+    const isSent = [chosen, [leader]].some((watchers) =>
+      isRead(() => this.#sendSlice(leader, watchers, revision)),
+    );
+    if (!isSent) this.#states.cancel(leader, UNREADABLE);
+  }
+
+  #sendSlice(leader: Watcher, chosen: readonly Watcher[], revision: number): void {
     const from = leader.nextRevision;
     const slice = this.#read(leader, chosen, revision);
     if (slice === undefined) return;
@@ -147,7 +162,12 @@ export class CatchUp {
       this.#large = undefined;
       return;
     }
-    if (!large.isRead) return large.read();
+    if (!large.isRead) {
+      if (isRead(() => large.read())) return;
+      for (const watcher of watchers) this.#states.cancel(watcher, UNREADABLE);
+      this.#large = undefined;
+      return;
+    }
     const next = large.revision + 1;
     let bytes = 0;
     for (const { watchers: same, state, pages, eventCount } of large.responses.values()) {

@@ -65,7 +65,10 @@ export class WatcherStates {
   }
 
   /** Closes a watcher, and tells its client from which revision on it can watch again. */
-  cancel(watcher: Watcher, cause: Pick<WatchDelivery, "compactRevision" | "exceededBytes">): void {
+  cancel(
+    watcher: Watcher,
+    cause: Pick<WatchDelivery, "compactRevision" | "exceededBytes" | "isUnreadable">,
+  ): void {
     const { id, stream } = watcher;
     this.close(watcher);
     stream.forget(watcher);

@@ -12,6 +12,8 @@ export interface WatchDelivery {
   readonly compactRevision: number;
   /** With a cancel: its cause is not a compaction, but a revision with more bytes than this. */
   readonly exceededBytes?: number;
+  /** The watcher is cancelled, because the store cannot read one of its events. */
+  readonly isUnreadable?: boolean;
   /** The watcher accepts a response in fragments. */
   readonly fragment: boolean;
   /**

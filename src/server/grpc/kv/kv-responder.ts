@@ -208,9 +208,9 @@ export class KvResponder {
       repeat();
       return true;
     };
-    this.#longReads.run(step, call, () => {
+    this.#longReads.run(step, call, (error) => {
       work.close();
-      refuse(call, rpcErrors.requestTooManyRequests);
+      refuse(call, error);
     });
   }
 

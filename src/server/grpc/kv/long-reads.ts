@@ -6,6 +6,7 @@
 // The pages of one slice are fetched at a time, and clients take turns: Node's few threads for reads also
 // sync files and resolve names, and they serve in the order of arrival.
 
+import type { RpcError } from "../../../api/rpc-errors.ts";
 import { FairQueue } from "../../../base/fair-queue.ts";
 import {
   type Backend,
@@ -16,6 +17,7 @@ import {
 } from "../../../core/backend/index.ts";
 import type { UnaryCall } from "../../h2/index.ts";
 import type { Slices } from "../../replica/index.ts";
+import { refusalStatus } from "../error-status.ts";
 
 /** Runs the part of a slice that reads the store. Undefined if a missing page has interrupted it. */
 export type StoreReads = <T>(reads: () => T) => T | undefined;
@@ -42,8 +44,8 @@ export class LongReads {
     this.#slices = slices;
   }
 
-  /** Calls `reject` if too many reads wait. */
-  run(step: ReadStep, call: Caller, reject: () => void): void {
+  /** Calls `reject` if too many reads wait, or a page is unreadable. */
+  run(step: ReadStep, call: Caller, reject: (error: RpcError) => void): void {
     let missing: MissingPages | undefined;
     // A short range must not read many pages that it does not need.
     let missingMax = 1;
@@ -67,13 +69,14 @@ export class LongReads {
     const slice = (): boolean => {
       if (step(readStore)) return true;
       if (missing === undefined) return false;
-      if (!this.#enqueue(missing, call, queue)) reject();
+      if (!this.#enqueue(missing, call, queue)) reject(refusalStatus.tooManyRequests);
       if (!missing.wasInterrupted) missingMax = Math.min(2 * missingMax, MISSING_PAGES_MAX);
       missing = undefined;
       return true;
     };
     const queue = (): void => {
-      if (!this.#slices.run(slice, call.peerAddress)) reject();
+      const failed = (): void => reject(refusalStatus.unreadable);
+      if (!this.#slices.run(slice, call.peerAddress, failed)) reject(refusalStatus.tooManyRequests);
     };
     queue();
   }

@@ -155,8 +155,7 @@ class RangeStream implements SingleRequest {
     if (this.#chunks === undefined) return;
     this.#stopWaiting?.();
     this.#beganMs = this.#options.times.now();
-    const reject = (): void => this.#fail(rpcErrors.requestTooManyRequests);
-    this.#options.longReads.run(this.#step, this.#call, reject);
+    this.#options.longReads.run(this.#step, this.#call, (error) => this.#fail(error));
   }
 
   readonly #step = (readStore: StoreReads): boolean => {

@@ -203,8 +203,9 @@ export class LeaseService {
       else answer();
       return true;
     };
+    const failed = (): void => refuse(call, refusalStatus.unreadable);
     if (items.length <= itemsPerPiece) step();
-    else if (!this.#slices.run(step, call.peerAddress)) {
+    else if (!this.#slices.run(step, call.peerAddress, failed)) {
       refuse(call, rpcErrors.requestTooManyRequests);
     }
   }

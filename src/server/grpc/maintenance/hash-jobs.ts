@@ -2,7 +2,7 @@
 
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Clock } from "../../../base/contracts/clock.ts";
-import { type Backend, CorruptionError } from "../../../core/backend/index.ts";
+import { unlessUnreadable } from "../../../core/backend/index.ts";
 import type { StoredHash } from "../../../core/mvcc/index.ts";
 import type { ReplicaHandle, Slices } from "../../replica/index.ts";
 import type { MaintenanceTimes, Storage } from "./storage.ts";
@@ -26,7 +26,6 @@ export interface HashWaiter<T> {
 
 export interface HashJobsOptions {
   readonly replica: ReplicaHandle;
-  readonly backend: Pick<Backend, "inspect">;
   readonly storage: Storage;
   readonly slices: Slices;
   readonly clock: Clock;
@@ -71,7 +70,7 @@ export class HashJobs {
   ofRevision(revision: number, waiter: HashWaiter<StoredHash>): void {
     if (this.#running >= HASH_JOBS_MAX) return waiter.refused(rpcErrors.requestTooManyRequests);
     const { replica, clock, times } = this.#options;
-    const found = this.#unlessCorrupt(() => replica.store.hashByRevision(revision));
+    const found = unlessUnreadable(() => replica.store.hashByRevision(revision));
     if (found === undefined) return waiter.refused(rpcErrors.corrupt);
     if (found.kind === "hash") return waiter.done(found);
     if (found.kind !== "job") {
@@ -95,16 +94,6 @@ export class HashJobs {
     });
   }
 
-  /** A hash reads overwritten values too, and a corrupt one must not stop the member (ADR 54). */
-  #unlessCorrupt<T>(work: () => T): T | undefined {
-    try {
-      return this.#options.backend.inspect(work);
-    } catch (error) {
-      if (error instanceof CorruptionError) return undefined;
-      throw error;
-    }
-  }
-
   #run(
     waiter: Pick<HashWaiter<never>, "isOver" | "refused" | "stopped">,
     job: { step(): boolean; close(): void },
@@ -115,7 +104,7 @@ export class HashJobs {
         job.close();
         waiter.stopped?.();
       } else {
-        const isDone = this.#unlessCorrupt(() => job.step());
+        const isDone = unlessUnreadable(() => job.step());
         if (isDone === false) return false;
         if (isDone === undefined) {
           job.close();

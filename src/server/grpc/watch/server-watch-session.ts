@@ -19,6 +19,7 @@ import type {
 } from "../../../core/mvcc/watch/index.ts";
 import type { StreamCall } from "../../h2/index.ts";
 import type { Access } from "../auth/access.ts";
+import { refusalStatus } from "../error-status.ts";
 import { malformedMessage } from "../malformed.ts";
 import type { WatchControl, WatchEncoder } from "./watch-encoding.ts";
 import { splitFields } from "./watch-fragment.ts";
@@ -240,6 +241,8 @@ export class ServerWatchSession implements WatchSink {
   deliver(delivery: WatchDelivery): boolean {
     const { encoder, observer } = this.#context;
     const { watchId, revision, compactRevision, events } = delivery;
+    if (delivery.isUnreadable === true)
+      return this.#write(encoder.compacted(watchId, revision, 0, refusalStatus.unreadable.message));
     if (compactRevision > 0) {
       const { exceededBytes: bytesMax } = delivery;
       const reason = bytesMax === undefined ? "" : tooLarge(compactRevision - 1, bytesMax);
