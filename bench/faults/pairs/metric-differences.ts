@@ -10,6 +10,7 @@ const NEED_NOT_MOVE: Exceptions = [
   ["steps of a commit of bbolt", /^etcd_debugging_disk_backend_commit_(rebalance|spill)_/],
   ["there is no index in memory", /^etcd_debugging_mvcc_index_compaction_pause_/],
   ["events wait in streams, which count bytes", /^etcd_debugging_mvcc_pending_events_/],
+  ["a read holds no transaction", /^etcd_mvcc_db_open_read_transactions/],
   ["there is no v2 store", /^etcd_debugging_(store_|snap_save_marshalling_)/],
   ["a received snapshot is imported, not synced as a file", /^etcd_snap_db_fsync_/],
 ];
