@@ -19,8 +19,8 @@ import type { DirectoryFormat, RestoreNote } from "./build/restore-build.ts";
 import { refuseUsed, storeAt } from "./build/store-database.ts";
 import type { StorageVersion } from "./build/version-edits.ts";
 import { checkHash, MISSING_HASH } from "./check/check-hash.ts";
-import { rejectCompressed } from "./database/compressed-file.ts";
 import { isEncryptedFile } from "./database/database-file.ts";
+import { rejectEncoded, rejectPipe } from "./database/unsupported-file.ts";
 import { describeFailure, type Spelling } from "./describe-failure.ts";
 import { OfflineError } from "./errors.ts";
 import type { Plan } from "./recover/choose-recovery.ts";
@@ -90,7 +90,8 @@ function withoutPrefix(text: string): string {
  * Refuses a non-empty data directory and an existing log directory, except for one left in this
  * data directory by an interrupted restore.
  */
-export function checkTargets(disk: Disk, { dataDir, walDir }: RestoreRequest): void {
+export function checkTargets(disk: Disk, { snapshot, dataDir, walDir }: RestoreRequest): void {
+  rejectPipe(snapshot);
   const data = resolve(dataDir);
   if (!isEmptyOrAbsent(disk, data)) {
     throw new OfflineError(`data-dir ${goQuote(dataDir)} not empty or could not be read`);
@@ -217,7 +218,7 @@ async function sourceOf(disk: Disk, snapshot: string, request: RestoreRequest) {
   refuseReplacedDatabase(disk, snapshot, request.snapshot);
   const file = disk.open(snapshot, "read");
   try {
-    rejectCompressed(file, request.snapshot);
+    rejectEncoded(file, request.snapshot);
     return isEncryptedFile(file) ? copied : plain;
   } finally {
     file.close();

@@ -10,7 +10,7 @@ import { EtcdDbError } from "../../core/etcd-db/index.ts";
 import { findLockHolder } from "../../platform/file-lock.ts";
 import { findForeignLock } from "../../platform/foreign-lock.ts";
 import { OfflineError } from "../errors.ts";
-import { rejectCompressed } from "./compressed-file.ts";
+import { rejectEncoded, rejectPipe } from "./unsupported-file.ts";
 
 const LOCK_POLL_MS = 50;
 const AGE_MAGIC = Buffer.from("age-encryption.org/");
@@ -34,7 +34,7 @@ export function readDatabase<T>(
   const holder = async () => findForeignLock([resolve(options.path)])?.holder;
   return readFile(options, holder, (file) => {
     const { path } = options;
-    rejectCompressed(file, path);
+    rejectEncoded(file, path);
     if (!isEncryptedFile(file)) return action(new BoltReader(file), file);
     throw new OfflineError(
       `${path} is encrypted; decrypt it with age -d -i KEY_FILE -o FILE first`,
@@ -90,6 +90,7 @@ function checkFile(disk: Disk, path: string): void {
     throw translate(error, path);
   }
   if (stat === undefined) throw new OfflineError(`stat ${path}: no such file or directory`);
+  rejectPipe(path);
   if (stat.isDirectory) {
     throw new OfflineError(
       `invalid database: ${path} is a directory; use the database file in it, such as ` +

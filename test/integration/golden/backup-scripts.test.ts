@@ -2,6 +2,7 @@
 //
 // A script that checks or restores a backup relies on the exit code.
 
+import { execFileSync } from "node:child_process";
 import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { gzipSync } from "node:zlib";
@@ -59,6 +60,21 @@ test.each(["status", "restore"])("snapshot %s names a compressed file", async (c
     code: 1,
     stderr: expect.stringContaining(`${path} is compressed (gzip); unpack it with gunzip first`),
   });
+});
+
+test.each(["status", "restore"])("snapshot %s names age's armor, and a pipe", async (command) => {
+  const armored = fileOf(Buffer.from("-----BEGIN AGE ENCRYPTED FILE-----\nYWdl\n"));
+  const pipe = `${armored}.pipe`;
+  execFileSync("mkfifo", [pipe]);
+  const target = command === "restore" ? ["--data-dir", `${armored}.etcd`] : [];
+  for (const [path, text] of [
+    [armored, "is encrypted in age's ASCII armor; decrypt it with age -d"],
+    [pipe, "is a pipe, which is not supported"],
+  ] as const)
+    expect(await runOwn(util, ["snapshot", command, path, ...target])).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining(`${path} ${text}`),
+    });
 });
 
 test.each(["etcdctl", "etcdx ctl"])("%s has the snapshot commands of etcd 3.5", async (client) => {
