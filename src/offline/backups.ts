@@ -9,7 +9,6 @@ import {
   backupTime,
   isEncrypted,
   positionInName,
-  type RecordedOrigin,
   readRecord,
   snapshotRevision,
   storedHash,
@@ -38,7 +37,9 @@ export interface Listing {
   readonly backups: readonly BackupInfo[];
   /** The paths of all files next to the backups, and in their archive. */
   readonly paths: readonly string[];
-  readonly origins: readonly RecordedOrigin[];
+  /** The paths of the files in `.records`. */
+  readonly records: readonly string[];
+  readText(path: string): Promise<string>;
   /** Reads a few pages of a backup. */
   inspect<T>(backup: BackupInfo, read: (file: ByteSource) => T): Promise<T>;
 }

@@ -71,8 +71,10 @@ export function replayedLines(request: RestoreRequest, replayed: Replayed): stri
 }
 
 function timelineWarnings(catalog: ChosenTimeline): string[] {
-  if (catalog.unused.length === 0) return [];
+  const unread = catalog.warnings.map((text) => `Warning: ignored a timeline's record: ${text}`);
+  if (catalog.unused.length === 0) return unread;
   return [
+    ...unread,
     `Warning: using timeline ${catalog.timeline}; ${catalog.location} also has:`,
     ...catalog.unused.map((text) => `  --history ${text}`),
   ];

@@ -20,6 +20,7 @@ import { migrate } from "./migrate.ts";
 import { recoverCluster } from "./recover.ts";
 import { snapshot } from "./snapshot/index.ts";
 import { list } from "./snapshot/list.ts";
+import { prune } from "./snapshot/prune.ts";
 import { restore } from "./snapshot/restore.ts";
 import { status } from "./snapshot/status.ts";
 import {
@@ -57,6 +58,7 @@ const commands: readonly Command[] = [
   recoverCluster,
   snapshot,
   list,
+  prune,
   restore,
   status,
   db,

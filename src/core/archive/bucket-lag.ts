@@ -46,20 +46,19 @@ export class BucketLag {
     this.#unmarkedMs =
       index > this.#restorableIndex ? sinceMs : Math.min(sinceMs, this.#unmarkedMs);
     this.#restorableIndex = index;
-    this.#marks.splice(
-      0,
-      Math.max(
-        this.#marks.findLastIndex((mark) => mark.index <= index + 1),
-        0,
-      ),
-    );
+    this.#marks.splice(0, Math.max(this.#firstLackingMark, 0));
+  }
+
+  /** The position of the mark for the first entry that the bucket lacks; -1 if that entry has none. */
+  get #firstLackingMark(): number {
+    return this.#marks.findLastIndex((mark) => mark.index <= this.#restorableIndex + 1);
   }
 
   get ms(): number {
     if (this.#restorableIndex >= this.#appliedIndex) return 0;
-    const [first] = this.#marks;
-    const isMarked = first !== undefined && first.index <= this.#restorableIndex + 1;
-    const sinceMs = isMarked ? first.ms : Math.min(this.#unmarkedMs, first?.ms ?? Infinity);
+    const sinceMs =
+      this.#marks[this.#firstLackingMark]?.ms ??
+      Math.min(this.#unmarkedMs, this.#marks[0]?.ms ?? Infinity);
     return Math.max(this.#clock.monotonicMs() - sinceMs, 0);
   }
 }

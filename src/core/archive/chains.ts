@@ -76,19 +76,3 @@ export function expiredSegments<S extends Segment>(
 export function byPosition(a: Pick<Base, "index" | "unixMs">, b: typeof a): number {
   return a.index - b.index || a.unixMs - b.unixMs;
 }
-
-/**
- * The oldest backup that a bucket keeps; undefined if it keeps all. Several members may upload one
- * each per interval, so it keeps them as far back as the last `keep` of one member reach.
- */
-export function oldestKept<B extends Pick<Base, "index" | "unixMs"> & { memberId: bigint }>(
-  backups: readonly B[],
-  keep: number,
-): B | undefined {
-  const counts = new Map<bigint, number>();
-  return backups.toSorted(byPosition).findLast(({ memberId }) => {
-    const count = (counts.get(memberId) ?? 0) + 1;
-    counts.set(memberId, count);
-    return count >= keep;
-  });
-}

@@ -19,9 +19,6 @@ export interface LogEntry {
   readonly fingerprint: number;
 }
 
-/** Whether a file is of a member's own log. Only `own` permits a deletion. */
-export type Verdict = "own" | "foreign" | "unknown";
-
 export function endOf({ lastIndex: index, revision, fingerprint }: Segment) {
   return { index, revision, fingerprint };
 }
@@ -32,14 +29,16 @@ export function isAhead(end: LogEnd, applied: { index: number; revision: number 
 }
 
 /**
- * An equal term proves nothing, because two copies that restart both go on to the next term.
- * @param entry the member's entry at the file's index; undefined if the WAL no longer has it
+ * Whether a file ends with another entry than the member's. Terms alone do not suffice, because two
+ * copies that restart both go on to the next term.
+ * @param entry undefined if the WAL no longer has it; the file then counts as the member's own
  */
-export function verdictOn({ term, fingerprint }: LogEnd, entry: LogEntry | undefined): Verdict {
-  if (entry === undefined) return "unknown";
-  if (term !== undefined && term !== entry.term) return "foreign";
-  if (fingerprint === undefined) return "unknown";
-  return fingerprint === entry.fingerprint ? "own" : "foreign";
+export function contradicts({ term, fingerprint }: LogEnd, entry: LogEntry | undefined): boolean {
+  if (entry === undefined) return false;
+  return (
+    (term !== undefined && term !== entry.term) ||
+    (fingerprint !== undefined && fingerprint !== entry.fingerprint)
+  );
 }
 
 /** The segments that stand for all others: the last of each run, and those that end at one index. */
@@ -54,25 +53,33 @@ export function tipsOf<S extends Segment>(segments: readonly S[]): S[] {
   );
 }
 
-/** Two files that cannot be of one log. A revision of 0 is unknown. */
+/** A rule for one field of two entries of a log, of which the second is `distance` entries later. */
+type LogRule = (first: number, second: number, distance: number) => boolean;
+
+const addsAtMostOnePerEntry: LogRule = (first, second, distance) =>
+  first <= second && second <= first + distance;
+const isSameAtOneIndex: LogRule = (first, second, distance) => distance > 0 || first === second;
+const neverDecreases: LogRule = (first, second) => first <= second;
+
+/** Two files that cannot be of one log. A field that is 0 is unknown. */
 export function conflictAmong<E extends LogEnd & { readonly index: number }>(
   ends: readonly E[],
 ): [E, E] | undefined {
   const byIndex = ends.toSorted((a, b) => a.index - b.index);
-  const conflictIn = (field: keyof LogEnd, growth: (entries: number) => [number, number]) => {
+  const violation = (field: keyof LogEnd, holds: LogRule): [E, E] | undefined => {
     let before: E | undefined;
     for (const end of byIndex.filter((each) => each[field])) {
-      const [least, most] = growth(end.index - (before ?? end).index);
-      const added = (end[field] ?? 0) - ((before ?? end)[field] ?? 0);
-      if (before !== undefined && (added < least || added > most)) return [before, end] as [E, E];
+      if (before && !holds(before[field] ?? 0, end[field] ?? 0, end.index - before.index))
+        return [before, end];
       before = end;
     }
     return undefined;
   };
   return (
-    conflictIn("revision", (entries) => [0, entries]) ??
-    conflictIn("term", (entries) => [0, entries && Infinity]) ??
-    conflictIn("fingerprint", (entries) => (entries === 0 ? [0, 0] : [-Infinity, Infinity]))
+    violation("revision", addsAtMostOnePerEntry) ??
+    violation("term", isSameAtOneIndex) ??
+    violation("term", neverDecreases) ??
+    violation("fingerprint", isSameAtOneIndex)
   );
 }
 

@@ -7,6 +7,7 @@
 // (`offline/archive`).
 
 export { BucketLag, type Restorable } from "./bucket-lag.ts";
+export { type BucketPlan, keepsSegment, planBucket } from "./bucket-plan.ts";
 export {
   type Base,
   byPosition,
@@ -14,21 +15,19 @@ export {
   continues,
   expiredSegments,
   hasNext,
-  oldestKept,
   type Position,
   type Window,
   windowOf,
 } from "./chains.ts";
 export {
   conflictAmong,
+  contradicts,
   endOf,
   isAhead,
   type LogEnd,
   type LogEntry,
   overlapsAmong,
   tipsOf,
-  type Verdict,
-  verdictOn,
 } from "./evidence.ts";
 export {
   decodeSegment,
@@ -53,13 +52,12 @@ export {
   timelineId,
   withSuperseded,
 } from "./timeline-id.ts";
+export { CAUSES, type Origin, type TimelineSpan, TimelineSpans } from "./timeline-spans.ts";
 export {
   bumpAbove,
-  CAUSES,
-  type Origin,
+  latestMeansOthers,
+  prunableFromMs,
   REVISIONS_AHEAD,
   type Target,
-  type TimelineSpan,
-  timelineSpans,
   timelinesFor,
 } from "./timelines.ts";

@@ -4,11 +4,13 @@ import { expect, test } from "vitest";
 import {
   bumpAbove,
   highestTimeline,
+  latestMeansOthers,
   nextTimeline,
   type Origin,
+  prunableFromMs,
   supersededTimeline,
   type Target,
-  timelineSpans,
+  TimelineSpans,
   timelinesFor,
   withSuperseded,
 } from "./index.ts";
@@ -19,12 +21,16 @@ const DAY = 86_400;
 /** A timeline, its first and last second, and its revisions then. */
 type Life = readonly [string, number, number, number, number];
 
+const NOW_MS = 1000 * 1000 * DAY;
+
+/** Each file is a backup without a record. */
 function meant(target: Target, ...lives: readonly Life[]): string[] {
   const files = lives.flatMap(([timeline, first, last, lowest, highest]) => [
     { timeline, unixMs: 1000 * first, index: lowest, revision: lowest },
     { timeline, unixMs: 1000 * last, index: highest, revision: highest },
   ]);
-  return timelinesFor(timelineSpans(files), target).map(({ timeline }) => timeline);
+  const spans = new TimelineSpans(files).list([]);
+  return timelinesFor(spans, target, NOW_MS).map(({ timeline }) => timeline);
 }
 
 const OLD: Life = ["a.1.1", 0, 100, 1, 50];
@@ -80,14 +86,14 @@ test.each<[string, Partial<Origin>, boolean]>([
   ["a fork", { cause: "forked" }, false],
   ["nothing", { cause: "bootstrapped", parent: undefined, index: 0, revision: 1 }, false],
 ])("a timeline that began with %s: %j replaces the old one: %s", (_, change, isReplaced) => {
-  const origins = new Map([["b.2.1", { ...RESTORED, ...change }]]);
-  // Its remaining files may have any time.
-  for (const unixMs of [0, 3 * DAY * 1000]) {
+  const origins = [{ ...RESTORED, ...change, timeline: "b.2.1" }];
+  // Its clock may be behind.
+  for (const unixMs of [0, 3_600_000]) {
     const files = [
       { timeline: OLD[0], unixMs: 100_000, index: 50, revision: 50 },
       { timeline: "b.2.1", unixMs, index: 9, revision: BUMP + 60 },
     ];
-    const spans = timelinesFor(timelineSpans(files, origins), { kind: "latest" });
+    const spans = timelinesFor(new TimelineSpans(files).list(origins), { kind: "latest" }, NOW_MS);
     expect(spans.map(({ timeline }) => timeline).sort()).toEqual([
       ...(isReplaced ? [] : [OLD[0]]),
       "b.2.1",
@@ -95,7 +101,56 @@ test.each<[string, Partial<Origin>, boolean]>([
   }
 });
 
-test("a fork replaces nothing, also without its record", () => {
+/** One member's backups at these seconds, with a revision that is below that of `STOPPED`. */
+function saved(timeline: string, seconds: readonly number[], memberId = 1n, revision = 20) {
+  return seconds.map((at) => ({ timeline, memberId, unixMs: 1000 * at, index: 9, revision }));
+}
+
+const STOPPED = saved("a.1.1", [80, 90, 100], 1n, 50);
+
+test.each<[string, ReturnType<typeof saved>, boolean]>([
+  ["has run alone for three intervals", saved("b.2.1", [120, 130]), true],
+  ["has run alone for two intervals", saved("b.2.1", [110, 120]), false],
+  ["is a fork", saved(nextTimeline("a.1.1"), [120, 130]), true],
+  ["began empty", saved("b.1.1", [120, 130]), false],
+  ["has a shorter interval than the idle other", saved("b.2.1", [114, 115]), false],
+  [
+    "has a backup of each member",
+    [1, 2, 3].flatMap((id) => saved("b.2.1", [150 + id], BigInt(id))),
+    false,
+  ],
+  ["has had a pause", saved("b.2.1", [110, 120, 130, 9000]), true],
+  ["keeps one backup, three hours later", saved("b.2.1", [100 + 3 * 3600]), true],
+  ["has a clock that is ahead", saved("b.2.1", [2000 * DAY, 2000 * DAY + 10]), false],
+])("a timeline that %s replaces one that has stopped: %$", (_, files, isReplaced) => {
+  const timeline = files[0]?.timeline ?? "";
+  const origin = { ...RESTORED, timeline, parent: undefined, revision: 20, unixMs: 95_000 };
+  const spans = new TimelineSpans([...STOPPED, ...files]).list([origin]);
+  expect(timelinesFor(spans, { kind: "latest" }, NOW_MS).map((span) => span.timeline)).toEqual([
+    ...(isReplaced ? [] : ["a.1.1"]),
+    timeline,
+  ]);
+  expect(latestMeansOthers(spans, timeline, NOW_MS)).toBe(!isReplaced);
+  expect(latestMeansOthers(spans, "a.1.1", NOW_MS)).toBe(true);
+});
+
+test("the first cluster replaces a trial that has ended, but not for a time when both ran", () => {
+  const files = [...saved("a.1.1", [10, 120, 130, 140]), ...saved("b.2.1", [90, 100], 1n, BUMP)];
+  const spans = new TimelineSpans(files).list([]);
+  const at = (target: Target) => timelinesFor(spans, target, NOW_MS).map((span) => span.timeline);
+  expect(at({ kind: "latest" })).toEqual(["a.1.1"]);
+  expect(at({ kind: "time", unixMs: 95_000 })).toEqual(["a.1.1", "b.2.1"]);
+});
+
+test("a timeline may be deleted after its retention period, and never while it is the last", () => {
+  const spans = new TimelineSpans([...STOPPED, ...saved("b.2.1", [105])]).list([]);
+  const from = (periodMs: number) => spans.map((span) => prunableFromMs(spans, span, periodMs));
+  expect(from(60_000)).toEqual([160_000, undefined]);
+  // It may be idle until it has missed two backups.
+  expect(from(0)).toEqual([120_000, undefined]);
+});
+
+test("a fork does not replace its parent immediately, also without its record", () => {
   expect(meant({ kind: "latest" }, OLD, [nextTimeline(OLD[0]), 110, 200, 20, 60])).toHaveLength(2);
 });
 

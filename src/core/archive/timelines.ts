@@ -3,11 +3,18 @@
 // Which timeline a restore means, judged by the names of the files and the recorded origins.
 
 import { EMPTY_GENERATION, generationOf, nextTimeline, type TimelineId } from "./timeline-id.ts";
+import { isUnused, type Origin, secondOf, type TimelineSpan } from "./timeline-spans.ts";
 
 /** More than a cluster writes between a backup and its end. */
 export const REVISIONS_AHEAD = 1_000_000_000;
 /** A cluster that began empty and has outlived another one by this long was no accident. */
 const ACCEPTED_AFTER_MS = 24 * 3_600_000;
+/** The default of `--backup-interval`, for a timeline whose files do not show its own. */
+const DEFAULT_INTERVAL_MS = 3_600_000;
+/** A timeline has stopped once it has saved nothing for this many of its intervals. */
+const STOPPED_INTERVALS = 2;
+/** A timeline has carried on once it has run alone for this many of its intervals. */
+const CARRIED_ON_INTERVALS = 3;
 
 /** The point to which an archive is replayed. */
 export type Target =
@@ -16,91 +23,26 @@ export type Target =
   | { readonly kind: "time"; readonly unixMs: number }
   | { readonly kind: "latest" };
 
-export const CAUSES = ["bootstrapped", "restored", "forced", "forked"] as const;
-
-/** How a timeline began, as recorded at that moment. */
-export interface Origin {
-  readonly cause: (typeof CAUSES)[number];
-  /** Undefined for a bootstrap, and for a snapshot that does not name its timeline. */
-  readonly parent: TimelineId | undefined;
-  /** The state that it took over, before any bump. For a fork, the state when that was noticed. */
-  readonly index: number;
-  readonly revision: number;
-  readonly unixMs: number;
-}
-
-/** What the files show of one timeline. */
-export interface TimelineSpan {
-  readonly timeline: TimelineId;
-  readonly firstMs: number;
-  readonly lastMs: number;
-  readonly lastIndex: number;
-  /** The latest time of the files that end at `lastIndex`. */
-  readonly endMs: number;
-  /** Undefined if an earlier release began it, or the files were copied without their records. */
-  readonly origin: Origin | undefined;
-  /** The lowest and the highest revision are 0 if no file has a revision. */
-  readonly lowestRevision: number;
-  readonly highestRevision: number;
-}
-
-/** A backup or a segment. */
-interface TimelineFile {
-  readonly timeline: TimelineId;
-  readonly unixMs: number;
-  readonly index: number;
-  /** 0 if unknown. */
-  readonly revision: number;
-}
-
-/** The names of backups have whole seconds, so a backup may seem older than an earlier segment. */
-function secondOf(unixMs: number): number {
-  return Math.floor(unixMs / 1000);
-}
-
-function isUnused({ highestRevision }: TimelineSpan): boolean {
-  return highestRevision === 1;
-}
-
-/** In the order in which they began. Within a second an unused one is first, so that it is replaced. */
-export function timelineSpans(
-  files: readonly TimelineFile[],
-  origins: ReadonlyMap<TimelineId, Origin> = new Map(),
-): TimelineSpan[] {
-  const spans = new Map<TimelineId, TimelineSpan>();
-  for (const { timeline, unixMs, index, revision } of files) {
-    const known = spans.get(timeline);
-    const lowest = known?.lowestRevision || revision;
-    const origin = origins.get(timeline);
-    const isLast = known === undefined || (index - known.lastIndex || unixMs - known.endMs) > 0;
-    spans.set(timeline, {
-      timeline,
-      origin,
-      lastIndex: isLast ? index : known.lastIndex,
-      endMs: isLast ? unixMs : known.endMs,
-      firstMs: Math.min(known?.firstMs ?? origin?.unixMs ?? unixMs, unixMs),
-      lastMs: Math.max(known?.lastMs ?? unixMs, unixMs),
-      lowestRevision: Math.min(lowest, revision || lowest),
-      highestRevision: Math.max(known?.highestRevision ?? 0, revision),
-    });
-  }
-  return [...spans.values()].sort(
-    (a, b) =>
-      secondOf(a.firstMs) - secondOf(b.firstMs) ||
-      Number(isUnused(b)) - Number(isUnused(a)) ||
-      a.firstMs - b.firstMs,
-  );
-}
-
 /** The timelines that a target could mean. A restore needs exactly one. */
-export function timelinesFor(spans: readonly TimelineSpan[], target: Target): TimelineSpan[] {
+export function timelinesFor(all: readonly TimelineSpan[], target: Target, nowMs: number) {
+  // Segments without backups or a recorded origin matter only if their cluster may have run last.
+  const lastStartMs = all.findLast(({ backupsMs }) => backupsMs.length > 0)?.firstMs ?? 0;
+  const spans = all.filter(
+    (span) => span.backupsMs.length > 0 || span.origin !== undefined || span.lastMs >= lastStartMs,
+  );
   if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
   const isLatest = target.kind === "latest";
-  const begun = spans.filter(({ firstMs }) => isLatest || firstMs <= target.unixMs);
+  const untilMs = isLatest ? Infinity : target.unixMs;
+  const begun = spans.filter(({ firstMs }) => firstMs <= untilMs);
+  // A cluster that has lost all its data begins empty, and carries on too.
+  const original = spans.find((span) => !isUnused(span));
   const isReplaced = (old: TimelineSpan, oldAt: number): boolean =>
     begun.some((next, at) => {
+      if (next === old) return false;
+      const hasData = next === original || beganWithState(next);
+      if (hasData && old.lastMs < untilMs && hasCarriedOn(next, old, nowMs)) return true;
       // A fork means that the log of the old timeline went on elsewhere.
-      if (next === old || next.timeline === nextTimeline(old.timeline)) return false;
+      if (next.timeline === nextTimeline(old.timeline)) return false;
       if (isLatest && next.highestRevision < old.highestRevision) return false;
       if (next.origin !== undefined && continuesEnd(next.origin, old)) return true;
       const mayUseTimes =
@@ -111,9 +53,42 @@ export function timelinesFor(spans: readonly TimelineSpan[], target: Target): Ti
   return remaining.length > 0 ? remaining : begun;
 }
 
+/** Whether a restore of the latest state would be refused, or would use another timeline than `own`. */
+export function latestMeansOthers(spans: readonly TimelineSpan[], own: TimelineId, nowMs: number) {
+  return timelinesFor(spans, { kind: "latest" }, nowMs).some(({ timeline }) => timeline !== own);
+}
+
 /**
- * Whether a timeline began with the last state of another, so that choosing it loses nothing. An idle
- * cluster shows only by the time of a later backup that it still runs; a wrong clock can hide no write.
+ * Whether a timeline has gone on saving backups after another has stopped. A running cluster saves one
+ * in every interval, also while it is idle. A backup in the future is from a wrong clock.
+ */
+function hasCarriedOn(next: TimelineSpan, old: TimelineSpan, nowMs: number): boolean {
+  const savedMs = next.backupsMs.findLast((unixMs) => unixMs <= nowMs) ?? 0;
+  const aloneMs = savedMs - Math.max(old.lastMs, next.origin?.unixMs ?? 0);
+  return (
+    aloneMs >= CARRIED_ON_INTERVALS * (next.intervalMs ?? DEFAULT_INTERVAL_MS) &&
+    savedMs - old.lastMs >= STOPPED_INTERVALS * (old.intervalMs ?? 0)
+  );
+}
+
+/**
+ * From when on the files of a timeline may be deleted: once it has stopped, and its retention period
+ * has passed. Undefined while no other timeline has a later backup.
+ * @param periodMs the retention period
+ */
+export function prunableFromMs(
+  spans: readonly TimelineSpan[],
+  old: TimelineSpan,
+  periodMs: number,
+) {
+  if (!spans.some(({ backupsMs }) => (backupsMs.at(-1) ?? 0) > old.lastMs)) return undefined;
+  const stoppedMs = STOPPED_INTERVALS * (old.intervalMs ?? DEFAULT_INTERVAL_MS);
+  return old.lastMs + Math.max(periodMs, stoppedMs);
+}
+
+/**
+ * Whether a timeline began with the last state of another, so that choosing it loses nothing, and need
+ * not wait. An idle cluster shows only by the time of a later backup that it still runs.
  */
 function continuesEnd({ cause, parent, index, revision, unixMs }: Origin, old: TimelineSpan) {
   if (cause === "forked" || old.endMs > unixMs) return false;
@@ -131,11 +106,13 @@ function had({ lowestRevision, highestRevision }: TimelineSpan, revision: number
 /** For a target time, and for timelines without a recorded origin. */
 function followsInTime(next: TimelineSpan, old: TimelineSpan): boolean {
   const hasEnded = secondOf(old.lastMs) <= secondOf(next.firstMs);
-  const generation = generationOf(next.timeline);
-  const beganWithState =
-    generation === 0 ? next.lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
   const hasOutlived = next.lastMs - old.lastMs > ACCEPTED_AFTER_MS;
-  return hasEnded && (beganWithState || isUnused(old) || hasOutlived);
+  return hasEnded && (beganWithState(next) || isUnused(old) || hasOutlived);
+}
+
+function beganWithState({ timeline, lowestRevision }: TimelineSpan): boolean {
+  const generation = generationOf(timeline);
+  return generation === 0 ? lowestRevision > REVISIONS_AHEAD : generation > EMPTY_GENERATION;
 }
 
 /**

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { basename } from "node:path";
 import { joinBucketUrl } from "../../base/bucket-url.ts";
 import { errorText } from "../../base/error-text.ts";
 import type { ByteSource } from "../../core/bolt/index.ts";
@@ -8,12 +7,8 @@ import {
   ARCHIVE_NAME,
   backupsAmong,
   backupTime,
-  decodeOrigin,
-  isOriginRecord,
-  objectRecordIn,
   positionInName,
   RECORDS_NAME,
-  type RecordedOrigin,
   snapshotRevision,
 } from "../../member/index.ts";
 import type { BackupInfo, Listing } from "../backups.ts";
@@ -23,6 +18,7 @@ const BLOCK_BYTES = 64 * 1024;
 /** A position is in a few pages; a file that needs more is no snapshot. */
 const BLOCKS_MAX = 256;
 const BACKUPS_IN_FLIGHT = 8;
+const DELETES_IN_FLIGHT = 8;
 
 /** In a command, the SDK is an ES module next to CommonJS, which early versions of Node 22 cannot require. */
 const s3 = () => import("../../platform/s3.ts");
@@ -34,13 +30,6 @@ export async function bucketListing(url: string): Promise<Listing> {
   const records = joinBucketUrl(url, RECORDS_NAME);
   const listings = [listObjects(url), listObjects(archive), listObjects(records)] as const;
   const [top, archived, recorded] = await Promise.all(listings).catch(failed);
-  const objectRecords = recorded.flatMap(({ name }) => objectRecordIn(name) ?? []);
-  const recordOf = new Map(objectRecords.map((record) => [record.backup, record]));
-  const origins: RecordedOrigin[] = [];
-  for (const { name } of recorded.filter((each) => isOriginRecord(each.name))) {
-    const { bytes } = await readRange(joinBucketUrl(records, name), 0, BLOCK_BYTES).catch(failed);
-    origins.push(...[decodeOrigin(new TextDecoder().decode(bytes)) ?? []].flat());
-  }
   const sizes = new Map(top.map(({ name, bytes }) => [name, bytes]));
   const names = backupsAmong([...sizes.keys()]);
   const backups: BackupInfo[] = [];
@@ -54,11 +43,13 @@ export async function bucketListing(url: string): Promise<Listing> {
     ...top.map(({ name }) => joinBucketUrl(url, name)),
     ...archived.map(({ name }) => joinBucketUrl(archive, name)),
   ];
-  const described = backups.map((each) => ({
-    ...each,
-    recorded: recordOf.get(basename(each.path)),
-  }));
-  return { backups: described, paths, origins, inspect };
+  return {
+    backups,
+    paths,
+    records: recorded.map(({ name }) => joinBucketUrl(records, name)),
+    readText: async (path) => Buffer.from((await readRange(path, 0, BLOCK_BYTES)).bytes).toString(),
+    inspect,
+  };
 }
 
 export async function* objectBytes(url: string): AsyncGenerator<Uint8Array> {
@@ -67,6 +58,12 @@ export async function* objectBytes(url: string): AsyncGenerator<Uint8Array> {
   } catch (error) {
     failed(error);
   }
+}
+
+export async function deleteObjects(urls: readonly string[]): Promise<void> {
+  const { deleteObject } = await s3();
+  for (let at = 0; at < urls.length; at += DELETES_IN_FLIGHT)
+    await Promise.all(urls.slice(at, at + DELETES_IN_FLIGHT).map(deleteObject)).catch(failed);
 }
 
 function failed(cause: unknown): never {

@@ -5,14 +5,15 @@
 import { basename, resolve } from "node:path";
 import { isBucketUrl } from "../../base/bucket-url.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
+import { errorText } from "../../base/error-text.ts";
+import { readSmallFile } from "../../base/small-file.ts";
 import {
   type Base,
   continues,
-  endOf,
   type Position,
   type TimelineId,
   type TimelineSpan,
-  timelineSpans,
+  TimelineSpans,
   type Window,
   windowOf,
   withSuperseded,
@@ -21,13 +22,16 @@ import { BoltReader, type ByteSource } from "../../core/bolt/index.ts";
 import {
   archiveDirectory,
   databasePosition,
+  decodeOrigin,
   isOriginRecord,
+  objectRecordIn,
   positionInName,
-  readOrigin,
+  type RecordedOrigin,
   recordsDirectory,
   type SegmentFile,
   segmentAt,
 } from "../../member/index.ts";
+import { systemClock } from "../../platform/system-clock.ts";
 import { type BackupInfo, backupsIn, isTruncated, type Listing } from "../backups.ts";
 
 /** The names of backups have whole seconds. */
@@ -38,6 +42,7 @@ export interface ChainBase extends Base {
   readonly term: number;
   /** Of its last entry, if its member has recorded that. */
   readonly fingerprint: number | undefined;
+  readonly memberId: bigint | undefined;
   readonly window: Window;
 }
 
@@ -56,14 +61,33 @@ export interface Catalog {
   readonly highestRevision: number;
   /** Files that look like segments, but have another name. */
   readonly ignored: readonly string[];
+  /** The paths of the files in `.records`. */
+  readonly records: readonly string[];
+  /** The errors for records of origins that could not be read, and count as missing. */
+  readonly warnings: readonly string[];
+  /** When the files were listed. */
+  readonly nowMs: number;
 }
 
 /** Segments may also be next to the backups, as after `--backup-command`. */
-export async function readCatalog(disk: Disk, location: string): Promise<Catalog> {
+export async function readCatalog(
+  disk: Disk,
+  location: string,
+  nowMs = systemClock.unixMs(),
+): Promise<Catalog> {
   const listing = isBucketUrl(location)
     ? await (await import("./bucket-listing.ts")).bucketListing(location)
     : directoryListing(disk, location);
-  const { backups, paths } = listing;
+  const { paths, records } = listing;
+  // A directory has such records too if it is a copy of a bucket.
+  const objectRecords = records.flatMap((path) => objectRecordIn(basename(path)) ?? []);
+  const recordOf = new Map(objectRecords.map((record) => [record.backup, record]));
+  const backups = listing.backups.map(
+    (each): BackupInfo => ({
+      ...each,
+      recorded: each.recorded ?? recordOf.get(basename(each.path)),
+    }),
+  );
   const segments = withSuperseded(
     paths.flatMap((path) => segmentAt(path) ?? []).sort((a, b) => a.firstIndex - b.firstIndex),
     backups.flatMap(({ record }) => record?.timeline ?? []),
@@ -76,24 +100,45 @@ export async function readCatalog(disk: Disk, location: string): Promise<Catalog
     const position =
       known ?? (await listing.inspect(backup, (file) => positionInFile(file, backup, segments)));
     const base = { ...position, timeline: record?.timeline ?? position.timeline, path, unixMs };
-    bases.push({ ...base, fingerprint: recorded?.fingerprint, window: windowOf(base, segments) });
+    const { fingerprint, memberId } = recorded ?? {};
+    bases.push({ ...base, fingerprint, memberId, window: windowOf(base, segments) });
   }
-  const assigned = bases.flatMap(({ timeline, ...rest }) =>
-    timeline ? { ...rest, timeline } : [],
-  );
-  const origins = new Map(listing.origins.map((origin) => [origin.timeline ?? "", origin]));
-  const timelines = timelineSpans([...assigned, ...segments.map(withIndex)], origins);
+  const { origins, warnings } = await readOrigins(listing);
+  const timelines = new TimelineSpans(bases).addSegments(segments).list(origins);
   const ignored = paths.filter((path) => /\.seg\b/.test(basename(path)) && !segmentAt(path));
   const revisions = [
     ...timelines.map((span) => span.highestRevision),
     ...bases.map((base) => base.revision),
   ];
   const highestRevision = revisions.reduce((a, b) => Math.max(a, b), 0);
-  return { location, backups, bases, segments, timelines, highestRevision, ignored };
+  return {
+    location,
+    backups,
+    bases,
+    segments,
+    timelines,
+    highestRevision,
+    ignored,
+    records,
+    warnings,
+    nowMs,
+  };
 }
 
-function withIndex(segment: SegmentFile) {
-  return { ...segment, ...endOf(segment) };
+/** A record is never rewritten, so a lifecycle rule for cold storage reaches it before any backup. */
+async function readOrigins({ records, readText }: Listing) {
+  const origins: RecordedOrigin[] = [];
+  const warnings: string[] = [];
+  for (const path of records.filter((each) => isOriginRecord(basename(each)))) {
+    try {
+      const origin = decodeOrigin(await readText(path));
+      if (origin === undefined) warnings.push(`${path} is invalid`);
+      else origins.push(origin);
+    } catch (error) {
+      warnings.push(errorText(error));
+    }
+  }
+  return { origins, warnings };
 }
 
 /** A restore must know which state it has to reach from an earlier backup. */
@@ -109,10 +154,8 @@ function directoryListing(disk: Disk, directory: string): Listing {
   const records = recordsDirectory(resolve(directory));
   return {
     backups,
-    origins: disk
-      .list(records)
-      .filter(isOriginRecord)
-      .flatMap((name) => readOrigin(disk, resolve(records, name)) ?? []),
+    records: disk.list(records).map((name) => resolve(records, name)),
+    readText: async (path) => readSmallFile(disk, path),
     paths: folders.flatMap((folder) => disk.list(folder).map((name) => resolve(folder, name))),
     inspect: async ({ path }, read) => {
       const file = disk.open(resolve(path), "read");
@@ -148,9 +191,12 @@ function timelineOf(
   const fitting = segments.filter((each) => fits(each) && isMember(each.memberId));
   const candidates = new Set(fitting.map(({ timeline }) => timeline));
   if (candidates.size < 2) return [...candidates][0];
-  const [running, other] = timelineSpans(segments.map(withIndex)).filter(
-    ({ timeline, firstMs, lastMs }) =>
-      candidates.has(timeline) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
-  );
+  const [running, other] = new TimelineSpans([])
+    .addSegments(segments)
+    .list([])
+    .filter(
+      ({ timeline, firstMs, lastMs }) =>
+        candidates.has(timeline) && firstMs < unixMs + NAME_PRECISION_MS && unixMs <= lastMs,
+    );
   return other === undefined ? running?.timeline : undefined;
 }

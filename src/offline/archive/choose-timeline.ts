@@ -41,14 +41,18 @@ export interface ArchiveSource {
 export function chooseTimeline(catalog: Catalog, target: Target, wanted: string): ChosenTimeline {
   const [, name = "", branch] = /^(.*?)(?:\/([0-9a-f]{1,8}))?$/s.exec(wanted) ?? [];
   const [span, ...others] =
-    wanted === "" ? timelinesFor(relevantTimelines(catalog), target) : named(catalog, name);
+    wanted === "" ? timelinesFor(catalog.timelines, target, catalog.nowMs) : named(catalog, name);
   if (span !== undefined && others.length > 0) {
     const what = target.kind === "latest" ? "the latest state" : targetText(target);
     const problem = `${catalog.location} has ${others.length + 1} timelines that ${what} could mean`;
-    throw timelineError(catalog, problem, [span, ...others]);
+    throw timelineError(
+      problem,
+      [span, ...others],
+      target.kind === "latest" ? adviceFor([span, ...others]) : "",
+    );
   }
   if (span === undefined && wanted !== "")
-    throw timelineError(catalog, `${catalog.location} has no timeline ${name}`, catalog.timelines);
+    throw timelineError(`${catalog.location} has no timeline ${name}`, catalog.timelines);
   // Backups of an unknown timeline may be the chosen one's, but must not hide its later segments.
   const mayBelong = ({ revision }: ChainBase): boolean =>
     wanted === "" && (target.kind !== "latest" || revision >= (span?.highestRevision ?? 0));
@@ -60,7 +64,7 @@ export function chooseTimeline(catalog: Catalog, target: Target, wanted: string)
       (base.timeline === undefined && (mayBelong(base) || (wanted === "" && own.length === 0))),
   );
   if (span !== undefined && bases.length === 0 && catalog.bases.length > 0)
-    throw timelineError(catalog, `timeline ${span.timeline} has no backup`, catalog.timelines);
+    throw timelineError(`timeline ${span.timeline} has no backup`, catalog.timelines);
   const isLegacy =
     span === undefined ||
     own.length < bases.length ||
@@ -84,7 +88,7 @@ export function chooseTimeline(catalog: Catalog, target: Target, wanted: string)
     timeline: span?.timeline,
     unused: catalog.timelines
       .filter((each) => wanted === "" && span !== undefined && each !== span)
-      .map((each) => timelineText(catalog, each)),
+      .map((each) => timelineText(each)),
     branch: branch === undefined ? undefined : Number.parseInt(branch, 16),
   };
 }
@@ -103,13 +107,12 @@ export function timelineOfCluster(catalog: Catalog, clusterId: bigint, wanted: s
     const problem =
       `${catalog.location} is of cluster ${clusterOf(last.timeline).toString(16)}, but this is cluster ${cluster}: ` +
       "check --endpoints and --from. After a restore or a recovery, an earlier timeline works too";
-    throw timelineError(catalog, problem, catalog.timelines);
+    throw timelineError(problem, catalog.timelines);
   }
   if (timelines.length < 2) return chooseTimeline(catalog, latest, timelines[0]?.timeline ?? "");
   const problem = `${catalog.location} has ${timelines.length} timelines of cluster ${cluster}`;
-  const [current, other] = timelinesFor(timelines, latest);
-  if (current === undefined || other !== undefined)
-    throw timelineError(catalog, problem, timelines);
+  const [current, other] = timelinesFor(timelines, latest, catalog.nowMs);
+  if (current === undefined || other !== undefined) throw timelineError(problem, timelines);
   return chooseTimeline(catalog, latest, current.timeline);
 }
 
@@ -134,13 +137,13 @@ export function conflictError(
   );
 }
 
-/** Segments without backups or a recorded origin matter only if their cluster may have run last. */
-function relevantTimelines({ timelines, bases }: Catalog): TimelineSpan[] {
-  const hasBackup = (span: TimelineSpan): boolean =>
-    bases.some((base) => base.timeline === span.timeline);
-  const lastStartMs = timelines.findLast(hasBackup)?.firstMs ?? 0;
-  return timelines.filter(
-    (span) => hasBackup(span) || span.origin !== undefined || span.lastMs >= lastStartMs,
+/** The files cannot show which cluster the clients have used, so this names only what they do show. */
+function adviceFor(spans: readonly TimelineSpan[]): string {
+  const last = spans.reduce((a, b) => (b.lastMs > a.lastMs ? b : a));
+  return (
+    "\nRepeat the command with --timeline and the ID of the cluster that your clients used last. " +
+    `That is ${last.timeline}, which saved the newest file, unless it is a trial, a copy, or a ` +
+    "cluster that started empty by accident."
   );
 }
 
@@ -152,16 +155,16 @@ function named({ timelines }: Catalog, name: string): TimelineSpan[] {
 }
 
 /** Scripts read the list, so it keeps the earlier name of `--timeline`. */
-function timelineError(catalog: Catalog, problem: string, spans: readonly TimelineSpan[]) {
-  const lines = spans.map((span) => `\n  --history ${timelineText(catalog, span)}`);
+function timelineError(problem: string, spans: readonly TimelineSpan[], advice = "") {
+  const lines = spans.map((span) => `\n  --history ${timelineText(span)}`);
   return new OfflineError(
-    lines.length === 0 ? problem : `${problem}; select one:${lines.join("")}`,
+    lines.length === 0 ? problem : `${problem}; select one:${lines.join("")}${advice}`,
   );
 }
 
-function timelineText({ bases }: Catalog, span: TimelineSpan): string {
+function timelineText(span: TimelineSpan): string {
   const [first, last] = [span.firstMs, span.lastMs].map((ms) => new Date(ms).toISOString());
-  const count = bases.filter(({ timeline }) => timeline === span.timeline).length;
+  const count = span.backupsMs.length;
   const revisions = `revisions ${span.lowestRevision} to ${span.highestRevision}`;
   const { cause, parent, revision } = span.origin ?? {};
   const origin = parent === undefined ? "" : ` ${cause} from ${parent} at revision ${revision}`;

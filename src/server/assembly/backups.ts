@@ -42,6 +42,7 @@ export class BackupJobs {
     });
     const uploading = {
       timeline: () => this.#timeline,
+      origin: () => parts.timeline.origin,
       otherMemberIds: () => otherMemberIds(parts),
     };
     const { commit } = state.storage.initialState().hardState;

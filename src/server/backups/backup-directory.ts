@@ -1,13 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import type { Digest } from "../../base/contracts/digest.ts";
 import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
-import { endOf, type TimelineId, tipsOf } from "../../core/archive/index.ts";
+import {
+  endOf,
+  latestMeansOthers,
+  type TimelineId,
+  TimelineSpans,
+  tipsOf,
+} from "../../core/archive/index.ts";
 import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
 import {
   backupName,
@@ -15,9 +21,11 @@ import {
   backupTime,
   ENCRYPTED_SUFFIX,
   type Identity,
+  isOriginRecord,
   listBackups,
   originRecordName,
   type RecordedOrigin,
+  readOrigin,
   recordPath,
   recordsDirectory,
   uploadName,
@@ -26,8 +34,7 @@ import {
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
-import type { KnownFiles } from "./known-files.ts";
-import { backupsOf, mayUpload, requireRecipients, segmentsOf } from "./own-files.ts";
+import { allSegments, backupsOf, mayUpload, requireRecipients, segmentsOf } from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
 
@@ -47,8 +54,7 @@ export interface BackupDirectoryOptions {
   readonly config: BackupConfig;
   readonly identity: Identity;
   readonly timeline: () => TimelineId;
-  readonly log: Pick<OwnLog, "unproven" | "entries">;
-  readonly known: KnownFiles;
+  readonly log: Pick<OwnLog, "foreignAmong" | "entries">;
   readonly retention: Retention;
   /** Free space beyond what the store and the WAL need; may be negative. */
   readonly spareBytes: () => number;
@@ -85,17 +91,13 @@ export class BackupDirectory implements BackupStore {
    * without a quorum. A file whose entry the WAL has lost is taken to be the cluster's own.
    */
   async continues(timeline: TimelineId, origin: RecordedOrigin | undefined) {
-    const { disk, log, known, identity } = this.#options;
+    const { disk, log, identity } = this.#options;
     const backups = backupsOf(disk, this.#path, timeline);
     const tips = tipsOf(segmentsOf(disk, this.#path, timeline));
-    const files = [
-      ...backups.map(({ name, record }) => ({ ...record, name: `${name} ${record.sha256}` })),
-      ...tips.map((segment) => ({ ...endOf(segment), name: basename(segment.path) })),
-    ];
-    const unproven = await log.unproven(files, known);
-    if (unproven === undefined || unproven.foreign.length > 0) return unproven && false;
-    known.add(unproven.unknown.map(({ name }) => name));
-    known.forgetUnused();
+    const ends = [...backups.map(({ record }) => record), ...tips.map(endOf)];
+    const foreign = await log.foreignAmong(ends);
+    if (foreign === undefined) return undefined;
+    if (foreign.length > 0) return false;
     const path = join(recordsDirectory(this.#path), originRecordName(timeline));
     if (origin?.timeline !== timeline || disk.stat(path) !== undefined) return true;
     try {
@@ -106,6 +108,18 @@ export class BackupDirectory implements BackupStore {
       if (!(error instanceof DiskError)) throw error;
     }
     return true;
+  }
+
+  async isAmbiguous(nowMs: number): Promise<boolean> {
+    const { disk, timeline } = this.#options;
+    const backups = this.#list().flatMap(({ record, unixMs }) =>
+      record === undefined ? [] : { index: 0, ...record, unixMs },
+    );
+    const spans = new TimelineSpans(backups).addSegments(allSegments(disk, this.#path));
+    const records = recordsDirectory(this.#path);
+    const names = disk.list(records).filter(isOriginRecord);
+    const origins = names.flatMap((name) => readOrigin(disk, join(records, name)) ?? []);
+    return latestMeansOthers(spans.list(origins), timeline(), nowMs);
   }
 
   /** Creates the directory if it is missing. */

@@ -2,7 +2,6 @@
 //
 // The process that owns the backup directory: backups and archive.
 
-import { join } from "node:path";
 import { invariant } from "../../base/invariant.ts";
 import type { TimelineId } from "../../core/archive/index.ts";
 import type { DataPaths, Identity } from "../../member/index.ts";
@@ -16,7 +15,6 @@ import { type ArchiveRequest, ArchiveService } from "./archive-service.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import { backupSpace } from "./backup-space.ts";
 import type { BackupChunk, BackupSource } from "./backup-store.ts";
-import { KnownFiles } from "./known-files.ts";
 import { OwnLog, type OwnLogParent } from "./own-log.ts";
 import { type LoggingParent, parentLogger } from "./parent-logger.ts";
 import { Retention } from "./retention.ts";
@@ -61,8 +59,7 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
     walDirectory: paths.wal,
     applied: () => parent.call("applied"),
   });
-  const known = new KnownFiles(disk, join(paths.member, "known-backups"));
-  const store = new BackupDirectory({ ...common, log, known, progress, timers });
+  const store = new BackupDirectory({ ...common, log, progress, timers });
   const archive = new ArchiveService({ ...common, walDirectory: paths.wal });
   const stopping = new AbortController();
   return {
@@ -70,6 +67,7 @@ function backupCalls({ config, identity, paths }: BackupJob, parent: CallChannel
       [storeBytes, knownTimeline] = [bytes, id];
     },
     continues: store.continues.bind(store),
+    isAmbiguous: store.isAmbiguous.bind(store),
     firstRequestTag: log.firstRequestTag.bind(log),
     scan: store.scan.bind(store),
     makeSpace: store.makeSpace.bind(store),

@@ -25,6 +25,9 @@ export class BackupStatus {
     waitingSinceMs: undefined as number | undefined,
   };
 
+  /** Where a restore of the latest state would be refused, or would use another timeline. */
+  readonly isAmbiguous = { directory: false, bucket: false };
+
   /** Undefined without `--backup-to`. */
   bucketLag: BucketLag | undefined;
 

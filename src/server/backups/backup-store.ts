@@ -37,6 +37,8 @@ export interface BackupStore {
   ): Promise<RecordedBackup | undefined>;
   /** Returns the errors for the files that could not be deleted. */
   removeExpired(): Promise<string[]>;
+  /** Whether a restore of the latest state would be refused, or would use another timeline. */
+  isAmbiguous(nowMs: number): Promise<boolean>;
   /** The newest backup that awaits its upload, except those that the given members have written. */
   pendingUpload(otherMemberIds: readonly bigint[]): Promise<PendingBackup | undefined>;
   markUploaded(backup: RecordedBackup): Promise<void>;

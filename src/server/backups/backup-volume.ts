@@ -92,6 +92,10 @@ export class BackupVolume implements BackupStore {
     return this.#call("continues", timeline, origin);
   }
 
+  isAmbiguous(nowMs: number) {
+    return this.#call("isAmbiguous", nowMs);
+  }
+
   firstRequestTag(appliedIndex: number) {
     return this.#call("firstRequestTag", appliedIndex);
   }

@@ -14,7 +14,6 @@ import { systemTimers } from "../../platform/system-timers.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import type { BackupSource } from "./backup-store.ts";
 import { BackupStatus, Backups, commandUploads, pendingBackup, Uploads } from "./index.ts";
-import { KnownFiles } from "./known-files.ts";
 import { Retention } from "./retention.ts";
 
 /** At revision 35. */
@@ -73,8 +72,7 @@ class Site {
       ...files,
       identity: { clusterId: clusterOf(timeline), memberId },
       retention: new Retention({ ...files, storeBytes: () => SNAPSHOT.length }),
-      log: { unproven: async () => ({ foreign: [], unknown: [] }), entries: async () => new Map() },
-      known: new KnownFiles(this.disk, join(path, "../known")),
+      log: { foreignAmong: async () => [], entries: async () => new Map() },
       progress: () => {},
       digest: createSha256,
       timers: systemTimers,

@@ -67,6 +67,8 @@ export class Backups {
   /** The highest Raft index of the backups that are, or were, in the directory. */
   #savedIndex = 0;
   #newChainAtMs = 0;
+  /** The time of the cluster's latest backup when `isAmbiguous` was last called. */
+  #ambiguityAtMs = 0;
 
   constructor(options: BackupsOptions) {
     this.#options = options;
@@ -117,7 +119,7 @@ export class Backups {
   }
 
   async #checkOnce(): Promise<void> {
-    const { timeline, status, others, clock } = this.#options;
+    const { directory, timeline, status, others, clock } = this.#options;
     const peers = await others();
     const mayRetry = clock.monotonicMs() >= this.#retryAtMs;
     // The archive waits for this too, so it does not pause after a failure.
@@ -131,6 +133,10 @@ export class Backups {
     if (status.isSaveFailing ? mayRetry : this.#isDue(peers)) await this.#save(peers.length === 0);
     // The store and the WAL also grow between backups.
     else if (mayRetry && this.#options.usesReserve()) await this.#makeSpace();
+    if (this.#ambiguityAtMs === status.latestMs) return;
+    this.#ambiguityAtMs = status.latestMs;
+    // A directory that cannot be listed is reported by the next attempt to save a backup.
+    status.isAmbiguous.directory = await directory.isAmbiguous(clock.unixMs()).catch(() => false);
   }
 
   /** False without a quorum, and if the timeline has to change first. */

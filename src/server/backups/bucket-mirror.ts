@@ -8,7 +8,7 @@
 //
 // - `nextSegment` follows the segments after the newest backup, in Raft order.
 // - `nextBackup` uploads the missing backups, newest first. It then *compares* the archives, which
-//   deletes expired objects and finds the older segments that the bucket lacks.
+//   finds the older segments that the bucket lacks, and deletes what `planBucket` calls expired.
 //
 // For example, the directory has backups at entries 100 and 200 and segments up to 250, and the bucket
 // is new. Backup 200 and segments 201 to 250 go first, since they restore the latest state. Backup 100
@@ -23,15 +23,26 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorCode } from "../../base/system-error.ts";
-import { byPosition, oldestKept, type Segment, type TimelineId } from "../../core/archive/index.ts";
+import {
+  type BucketPlan,
+  byPosition,
+  EMPTY_GENERATION,
+  generationOf,
+  keepsSegment,
+  latestMeansOthers,
+  planBucket,
+  type Segment,
+  type TimelineId,
+  type TimelineSpans,
+} from "../../core/archive/index.ts";
 import {
   ARCHIVE_NAME,
   archiveDirectory,
-  backupTime,
   objectRecordName,
   originRecordName,
   positionInName,
   RECORDS_NAME,
+  type RecordedOrigin,
   recordsDirectory,
   type SegmentFile,
   segmentAt,
@@ -42,6 +53,7 @@ import { BucketError } from "../../platform/s3-error.ts";
 import {
   BucketContents,
   type BucketContentsOptions,
+  backupIn,
   ForeignFile,
   NoQuorum,
 } from "./bucket-contents.ts";
@@ -68,6 +80,7 @@ export interface MissingFile {
 /** The files that a member uploads. */
 export interface Responsibility {
   readonly timeline: TimelineId;
+  readonly origin: RecordedOrigin | undefined;
   /** In a shared directory, these members upload their files themselves. */
   readonly otherMemberIds: readonly bigint[];
 }
@@ -80,14 +93,12 @@ export interface BucketMirrorOptions extends BucketContentsOptions {
   readonly position: BucketPosition;
   /** Called instead of any deletion if the timeline has a file of another log. */
   readonly forked: (timeline: TimelineId) => void;
-  /** Like `Disk.list`, but unsorted and without blocking, since it is called for each segment. */
-  readonly listNames: (directory: string) => Promise<string[]>;
+  /** Reports whether a restore of the latest state would be refused, or use another timeline. */
+  readonly ambiguous: (isAmbiguous: boolean) => void;
   readonly disk: Disk;
   readonly clock: Clock;
   readonly logger: Logger;
 }
-
-type Backups = Awaited<ReturnType<BucketMirror["listBackups"]>>;
 
 /** Blocks on the disk. */
 export class BucketMirror {
@@ -114,10 +125,10 @@ export class BucketMirror {
   /** Whether the backups and the recent segments can be of this member's log. Undefined without a quorum. */
   async continues(timeline: TimelineId): Promise<boolean | undefined> {
     try {
-      const { stored } = await this.listBackups(timeline);
-      const newest = stored.toSorted(byPosition).at(-1);
+      const { backups } = await this.#listBackups(timeline);
+      const newest = backups.toSorted(byPosition).at(-1);
       const sinceMs = Math.min(newest?.unixMs ?? 0, this.#options.clock.unixMs());
-      await this.#listSegments(timeline, stored, sinceMs, () => {});
+      for await (const _checked of this.#contents.segments(timeline, sinceMs));
       return true;
     } catch (error) {
       if (error instanceof NoQuorum) return undefined;
@@ -151,41 +162,34 @@ export class BucketMirror {
       const { config, disk } = this.#options;
       const uploaded = this.#lastBackup;
       this.#lastBackup = "";
-      const backups = await this.listBackups(own.timeline);
-      const { local, stored, hasOrigin } = backups;
-      const newest = local.at(-1)?.name ?? "";
-      for (const [name, path] of this.#failed) if (!disk.stat(path)) this.#failed.delete(name);
-      // A full bucket accepts nothing until retention has run.
-      if (this.#failed.size > 0 && this.#freedFor !== newest) {
-        await this.#compare(own, backups);
-        this.#freedFor = newest;
-      }
+      const { local, hasOrigin, spans, ...stored } = await this.#listBackups(own.timeline);
+      const plan = planBucket({
+        ...stored,
+        local: local.filter((each) => this.#isToUpload(own, each, each.name)),
+        keep: config.keep,
+      });
       const name = originRecordName(own.timeline);
       const origin = {
         path: join(recordsDirectory(config.directory), name),
         name: `${RECORDS_NAME}/${name}`,
       };
-      const storedNames = new Set(stored.map((each) => each.name));
-      const missing = local.filter(
-        (each) => this.#isToUpload(own, each, each.name) && !storedNames.has(each.name),
-      );
-      const oldest = oldestKept([...attributed(stored), ...missing], config.keep);
-      const next =
-        !hasOrigin && disk.stat(origin.path) !== undefined
-          ? origin
-          : missing.findLast((each) => oldest === undefined || byPosition(each, oldest) >= 0);
+      const next = !hasOrigin && disk.stat(origin.path) !== undefined ? origin : plan.upload;
       if (next?.name === uploaded)
         throw new Error(`the bucket does not list the uploaded ${uploaded}`);
-      if (next !== undefined) return next;
-      if (uploaded !== "" || this.#backlog.length === 0) await this.#compare(own, backups);
-      return this.#backlog.at(-1);
+      for (const [name, path] of this.#failed) if (!disk.stat(path)) this.#failed.delete(name);
+      const newest = local.at(-1)?.name ?? "";
+      // A full bucket accepts nothing until retention has run.
+      const mayBeFull = this.#failed.size > 0 && this.#freedFor !== newest;
+      if (mayBeFull || (next === undefined && (uploaded !== "" || this.#backlog.length === 0)))
+        await this.#carryOut(hasOrigin ? withOrigin(own) : own, plan, spans);
+      if (mayBeFull) this.#freedFor = newest;
+      return next ?? this.#backlog.at(-1);
     });
   }
 
   async upload({ path, name, record }: MissingFile): Promise<void> {
-    const { config, s3, known, position, logger } = this.#options;
+    const { config, s3, position, logger } = this.#options;
     const url = joinBucketUrl(config.bucket, name);
-    known.add(record === undefined ? [name] : [name, record]);
     // Some buckets forbid replacing an object.
     const create = async (key: string, put: (url: string) => Promise<void>): Promise<void> => {
       const target = joinBucketUrl(config.bucket, key);
@@ -201,19 +205,19 @@ export class BucketMirror {
       throw error;
     }
     this.#forget(name);
-    const [segment, backup] = [segmentAt(name), positionInName(name)];
+    const [segment, backup] = [segmentAt(name), backupIn(name)];
     if (segment !== undefined) {
       this.#meanwhile?.push(segment);
       return position.uploadedSegment(segment);
     }
     this.#lastBackup = name;
     if (backup === undefined) return;
-    position.uploadedBackup({ ...backup, unixMs: backupTime(name) ?? 0 });
+    position.uploadedBackup(backup);
     logger.log("info", CALLER, "uploaded a backup", { url });
   }
 
-  /** The timeline's backups in the directory, oldest first, and this member's complete ones in the bucket. */
-  async listBackups(timeline: TimelineId) {
+  /** The timeline's backups in the directory, oldest first, and in the bucket. */
+  async #listBackups(timeline: TimelineId) {
     const { config, disk } = this.#options;
     const local = backupsOf(disk, config.directory, timeline).map((backup) => {
       const { memberId, fingerprint, bytes } = backup.record;
@@ -225,18 +229,16 @@ export class BucketMirror {
       const [path, index] = [join(config.directory, backup.name), positionInName(name)?.index ?? 0];
       return { path, name, record, timeline, memberId, index, unixMs: backup.unixMs };
     });
-    const writers = new Map(local.map(({ name, memberId }) => [name, memberId]));
-    const names = local.flatMap(({ name, record }) => (record ? [name, record] : [name]));
-    const listed = await this.#contents.backups(timeline, names);
+    const writers = new Map<string, bigint>();
+    for (const { name, record = name, memberId } of local)
+      writers.set(name, memberId).set(record, memberId);
+    const listed = await this.#contents.backups(timeline, writers);
     const records = new Set(listed.records.map(({ name }) => name));
     return {
       ...listed,
       local: local.map((each) =>
         records.has(each.record ?? "") ? { ...each, record: undefined } : each,
       ),
-      stored: listed.backups
-        .filter(({ isTruncated }) => !isTruncated)
-        .map((each) => ({ ...each, memberId: each.memberId ?? writers.get(each.name) })),
     };
   }
 
@@ -246,86 +248,68 @@ export class BucketMirror {
     const local = segmentsOf(disk, config.directory, timeline);
     const pending = local.filter(({ lastIndex }) => lastIndex >= index);
     const missing = new Set(pending.map(({ path }) => basename(path)));
-    await this.#listSegments(timeline, [], earliestMs(pending, clock.unixMs()), ({ path }) =>
-      missing.delete(basename(path)),
-    );
+    for await (const page of this.#contents.segments(timeline, earliestMs(pending, clock.unixMs())))
+      for (const { path } of page) missing.delete(basename(path));
     const names = local.map(({ path }) => basename(path));
     return { timeline, done: new Set(names.filter((name) => !missing.has(name))) };
   }
 
-  /** Deletes expired objects, finds the missing segments, and measures what the bucket can restore. */
-  async #compare(own: Responsibility, { stored, backups, records, unknownCount }: Backups) {
-    const { config, disk, s3, clock, position, known, logger } = this.#options;
-    const newest = stored.toSorted(byPosition).at(-1);
-    const oldest = oldestKept(attributed(stored), config.keep);
-    const mayDelete =
-      oldest !== undefined && (!this.#forbidsDeletion || (await this.#delete([PROBE_NAME])));
-    const local = segmentsOf(disk, config.directory, own.timeline).filter(
-      (segment) => segment.lastIndex >= (oldest?.index ?? 0),
-    );
-    const missing = new Map(local.map((segment) => [basename(segment.path), segment]));
-    const [expired, later]: [string[], SegmentFile[]] = [[], []];
-    this.#meanwhile = later;
-    // Without deletions, a listing need not go further back than the directory does.
-    const sinceMs = mayDelete
-      ? 0
-      : earliestMs(local, Math.min(newest?.unixMs ?? Infinity, clock.unixMs()));
-    await this.#listSegments(own.timeline, stored, sinceMs, (segment) => {
-      missing.delete(basename(segment.path));
-      if (segment.lastIndex > (newest?.index ?? 0) && later.length < DELETES_MAX)
-        later.push(segment);
-      if (segment.lastIndex < (oldest?.index ?? 0) && expired.length < DELETES_MAX)
-        expired.push(segment.path);
-    }).finally(() => {
-      this.#meanwhile = undefined;
-    });
-    position.listed(newest, later);
-    for (const { path } of later) missing.delete(basename(path));
-    this.#backlog = [...missing.values()]
-      .filter((segment) => this.#isToUpload(own, segment, segment.path))
-      .filter(
-        ({ path }) =>
-          this.#followed?.timeline !== own.timeline || this.#followed.done.has(basename(path)),
-      )
-      .map(missingSegment);
-    if (!mayDelete) return;
-    known.forgetUnused();
-    const isExpired = (file: (typeof records)[number] | (typeof backups)[number]) =>
-      byPosition(file, oldest) < 0;
-    const [oldBackups, oldRecords] = [backups.filter(isExpired), records.filter(isExpired)];
-    if (
-      !(await this.#delete([...[...oldBackups, ...oldRecords].map(({ name }) => name), ...expired]))
-    )
-      return;
-    // Some servers list unfinished uploads only by their exact key. A record precedes each upload.
-    for (const { backup } of oldRecords.filter(
-      (each) => !backups.some(({ name }) => name === each.backup),
-    ))
-      await s3.abortUploads(joinBucketUrl(config.bucket, backup), Infinity);
+  /** Deletes the expired objects, once the comparison has shown that no segment is of another log. */
+  async #carryOut(own: Responsibility, plan: BucketPlan, spans: TimelineSpans): Promise<void> {
+    const { config, s3, clock, ambiguous } = this.#options;
+    if (this.#forbidsDeletion) await this.#delete([PROBE_NAME]);
+    const backups = [...plan.expired];
+    let segments: string[];
+    do {
+      segments = await this.#compare(own, plan, spans);
+      const timelines = spans.list(own.origin ? [own.origin] : []);
+      ambiguous(latestMeansOthers(timelines, own.timeline, clock.unixMs()));
+      if (plan.oldest === undefined || this.#forbidsDeletion) return;
+      if (!(await this.#delete([...backups.splice(0), ...segments]))) return;
+    } while (segments.length === DELETES_MAX);
+    // Some servers list unfinished uploads only by their exact key.
+    for (const name of plan.unfinished)
+      await s3.abortUploads(joinBucketUrl(config.bucket, name), Infinity);
     const isOwn = (key: string): boolean => key.includes(`-${own.timeline}-`);
     await s3.abortUploads(joinBucketUrl(config.bucket, ""), clock.unixMs() - ABANDONED_MS, isOwn);
-    if (unknownCount > 0 && oldBackups.length > 0) {
-      const text = "keeping backups in the bucket that this member cannot show to be its cluster's";
-      logger.log("info", CALLER, text, { backups: unknownCount });
-    }
-    if (expired.length === DELETES_MAX)
-      await this.#compare(own, await this.listBackups(own.timeline));
   }
 
-  async #listSegments(
-    timeline: TimelineId,
-    stored: Backups["stored"],
-    sinceMs: number,
-    take: (segment: SegmentFile) => void,
-  ): Promise<void> {
-    const { config, listNames, memberId } = this.#options;
-    const local = new Set(await listNames(archiveDirectory(config.directory)));
-    const ownFrom = stored.reduce(
-      (first, each) => (each.memberId === memberId ? Math.min(first, each.index) : first),
-      Infinity,
+  /** Queues the missing segments, and measures what the bucket can restore. Returns the expired ones. */
+  async #compare(own: Responsibility, plan: BucketPlan, spans: TimelineSpans): Promise<string[]> {
+    const { config, disk, clock, position } = this.#options;
+    const { newest } = plan;
+    const local = segmentsOf(disk, config.directory, own.timeline).filter((segment) =>
+      keepsSegment(plan, segment),
     );
-    for await (const page of this.#contents.segments(timeline, sinceMs, local, ownFrom))
-      for (const segment of page) take(segment);
+    const missing = new Map(local.map((segment) => [basename(segment.path), segment]));
+    const expired: string[] = [];
+    const later: SegmentFile[] = [];
+    // Without deletions the bucket grows, and a listing need not go further back than the directory.
+    const sinceMs = this.#forbidsDeletion
+      ? earliestMs(local, Math.min(newest?.unixMs ?? Infinity, clock.unixMs()))
+      : 0;
+    this.#meanwhile = later;
+    try {
+      for await (const page of this.#contents.segments(own.timeline, sinceMs, spans)) {
+        for (const segment of page) {
+          missing.delete(basename(segment.path));
+          if (segment.lastIndex > (newest?.index ?? 0) && later.length < DELETES_MAX)
+            later.push(segment);
+          if (!keepsSegment(plan, segment) && expired.length < DELETES_MAX)
+            expired.push(segment.path);
+        }
+      }
+    } finally {
+      this.#meanwhile = undefined;
+    }
+    position.listed(newest, later);
+    for (const { path } of later) missing.delete(basename(path));
+    const followed = this.#followed?.timeline === own.timeline ? this.#followed : undefined;
+    this.#backlog = [...missing.values()]
+      .filter((segment) => this.#isToUpload(own, segment, segment.path))
+      .filter(({ path }) => followed?.done.has(basename(path)) ?? true)
+      .map(missingSegment);
+    return expired;
   }
 
   /** False if the bucket forbids it. */
@@ -384,11 +368,15 @@ export class BucketMirror {
   }
 }
 
-/** Backups of earlier releases do not name their member, and so do not count towards `--backup-keep`. */
-function attributed(stored: Backups["stored"]) {
-  return stored.flatMap(({ memberId, ...rest }) =>
-    memberId === undefined ? [] : { ...rest, memberId },
-  );
+/**
+ * A member that has joined lacks the origin, and may not read its record in the bucket. For a cluster that
+ * began empty, it assumes that no other was there before; the founding members report if one was.
+ */
+function withOrigin(own: Responsibility): Responsibility {
+  const { timeline, origin } = own;
+  if (origin !== undefined || generationOf(timeline) !== EMPTY_GENERATION) return own;
+  const start = { index: 0, revision: 1, unixMs: 0 };
+  return { ...own, origin: { cause: "bootstrapped", timeline, parent: undefined, ...start } };
 }
 
 function earliestMs(segments: readonly Segment[], atMostMs: number): number {

@@ -16,7 +16,6 @@ import { serveParentProcess } from "../../platform/worker-process.ts";
 import type { BackupJob } from "./backup-process.ts";
 import { BucketMirror } from "./bucket-mirror.ts";
 import { BucketPosition } from "./bucket-position.ts";
-import { KnownFiles } from "./known-files.ts";
 import { OwnLog, type OwnLogParent } from "./own-log.ts";
 import { type LoggingParent, parentLogger } from "./parent-logger.ts";
 
@@ -24,15 +23,13 @@ const HEAP_GROWTH_PERCENT = 30;
 
 export interface BucketParent extends LoggingParent, OwnLogParent {
   forked(timeline: TimelineId): void;
+  ambiguous(isAmbiguous: boolean): void;
   restorable(position: Restorable): void;
 }
 
 export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "nextBackup" | "upload">;
 
-function bucketCalls(
-  { config, identity, paths }: BackupJob,
-  parent: CallChannel<BucketParent>,
-): BucketCalls {
+function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketParent>): BucketCalls {
   // Listings produce much garbage, for which V8 would size the heap by the machine's memory.
   new HeapSizes(HEAP_GROWTH_PERCENT).fix();
   const disk = new NodeDisk();
@@ -40,7 +37,6 @@ function bucketCalls(
   const path = join(paths.member, "bucket-position");
   const mirror = new BucketMirror({
     config,
-    memberId: identity.memberId,
     s3,
     log: new OwnLog({
       disk,
@@ -48,9 +44,9 @@ function bucketCalls(
       walDirectory: paths.wal,
       applied: () => parent.call("applied"),
     }),
-    known: new KnownFiles(disk, join(paths.member, "known-objects")),
     position: new BucketPosition({ url: config.bucket, path, changed, disk }, clock.unixMs()),
     forked: (timeline) => parent.notify("forked", timeline),
+    ambiguous: (isAmbiguous) => parent.notify("ambiguous", isAmbiguous),
     listNames: (directory) =>
       readdir(directory).catch((error: unknown) =>
         errorCode(error) === "ENOENT" ? [] : Promise.reject(error),

@@ -5,6 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { settlesWithin, type Timers } from "../../base/contracts/timers.ts";
 import { threadUrl } from "../../base/thread-url.ts";
 import type { BucketLag, TimelineId } from "../../core/archive/index.ts";
+import type { RecordedOrigin } from "../../member/index.ts";
 import { WorkerProcess } from "../../platform/worker-process.ts";
 import type { BackupJob } from "./backup-process.ts";
 import type { BackupStatus } from "./backup-status.ts";
@@ -21,6 +22,8 @@ const CALL_MS_MAX = 6 * 3_600_000;
 const STOP_MS_MAX = 5000;
 /** From this lag on, a member looks whether other members have uploaded a backup. */
 const COMPARE_LAG_MS_MIN = 10_000;
+/** A member that saves no backups lists the bucket after this many intervals, to see other timelines. */
+const COMPARE_INTERVALS_MAX = 2;
 /** Without an archive, the process runs only around a backup. */
 const IDLE_MS = 5000;
 
@@ -30,6 +33,7 @@ export interface BucketUploadsOptions extends OwnLogParent {
   /** Starts the bucket process; a simulation runs its code directly. */
   readonly start?: (parent: BucketParent) => Pick<WorkerProcess<BucketCalls>, "call" | "stop">;
   readonly timeline: () => Pick<MemberTimeline, "checked" | "checkBucket" | "leave">;
+  readonly origin: () => RecordedOrigin | undefined;
   readonly otherMemberIds: () => readonly bigint[];
   readonly status: BackupStatus;
   readonly clock: Clock;
@@ -44,6 +48,7 @@ export class BucketUploads {
   readonly #options: BucketUploadsOptions;
   readonly #worker: Pick<WorkerProcess<BucketCalls>, "call" | "stop">;
   #compareAtMs = 0;
+  #comparedMs = 0;
 
   constructor(options: BucketUploadsOptions) {
     this.#options = options;
@@ -53,6 +58,9 @@ export class BucketUploads {
       log: (...line) => logger.log(...line),
       applied,
       forked: (id) => timeline().leave(id),
+      ambiguous: (isAmbiguous) => {
+        status.isAmbiguous.bucket = isAmbiguous;
+      },
       restorable: (position) => lag.restorable(position),
     };
     this.#worker =
@@ -72,17 +80,22 @@ export class BucketUploads {
   /** For the schedule of backups. */
   get backups(): Pick<Uploads, "added" | "check" | "stop"> {
     const uploads = this.#backups;
+    const { job, lag, clock } = this.#options;
+    const { intervalMs, archiveIntervalMs = intervalMs } = job.config;
+    const added = (): void => {
+      this.#comparedMs = clock.monotonicMs();
+      uploads.added();
+    };
     const check = (): Promise<void> => {
-      const { job, lag, clock } = this.#options;
-      const { intervalMs, archiveIntervalMs = intervalMs } = job.config;
+      const nowMs = clock.monotonicMs();
       const isLate = lag.ms > archiveIntervalMs + COMPARE_LAG_MS_MIN;
-      if (isLate && clock.monotonicMs() >= this.#compareAtMs) {
-        this.#compareAtMs = clock.monotonicMs() + Math.min(lag.ms, intervalMs / 2);
-        uploads.added();
-      }
+      if (isLate && nowMs >= this.#compareAtMs) {
+        this.#compareAtMs = nowMs + Math.min(lag.ms, intervalMs / 2);
+        added();
+      } else if (nowMs - this.#comparedMs >= COMPARE_INTERVALS_MAX * intervalMs) added();
       return uploads.check();
     };
-    return { added: () => uploads.added(), check, stop: () => uploads.stop() };
+    return { added, check, stop: () => uploads.stop() };
   }
 
   continues(timeline: TimelineId): Promise<boolean | undefined> {
@@ -115,7 +128,7 @@ export class BucketUploads {
     status: BackupStatus["bucket"]["backups"],
     intervalMs: number,
   ) {
-    const { timeline, otherMemberIds, clock, logger } = this.#options;
+    const { timeline, origin, otherMemberIds, clock, logger } = this.#options;
     return new Uploads({
       pending: async () => {
         await timeline().checkBucket();
@@ -123,6 +136,7 @@ export class BucketUploads {
         if (checked === undefined) return undefined;
         const file = await this.#worker.call(next, {
           timeline: checked,
+          origin: origin(),
           otherMemberIds: otherMemberIds(),
         });
         return file && { ...file, done: () => {} };

@@ -22,9 +22,13 @@ export function backupsOf(disk: Disk, directory: string, timeline: TimelineId): 
 
 /** By their first index. */
 export function segmentsOf(disk: Disk, directory: string, timeline: TimelineId): SegmentFile[] {
+  return allSegments(disk, directory).filter((segment) => segment.timeline === timeline);
+}
+
+/** The segments of all timelines, by their first index. */
+export function allSegments(disk: Disk, directory: string): readonly SegmentFile[] {
   const timelines = listBackups(disk, directory).flatMap(({ record }) => record?.timeline ?? []);
-  const segments = withSuperseded(listArchive(disk, archiveDirectory(directory)), timelines);
-  return segments.filter((segment) => segment.timeline === timeline);
+  return withSuperseded(listArchive(disk, archiveDirectory(directory)), timelines);
 }
 
 /** Has an empty file for each segment that awaits `--backup-command`. */

@@ -3,20 +3,20 @@
 import type { Disk } from "../../base/contracts/disk.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import {
+  contradicts,
   fingerprintOf,
   isAhead,
   type LogEnd,
   type LogEntry,
   type Position,
   requestIdOf,
-  type Verdict,
-  verdictOn,
 } from "../../core/archive/index.ts";
 import { WalTail } from "../../core/wal/index.ts";
-import type { KnownFiles } from "./known-files.ts";
 
 /** The first request is in the first read: each member publishes its name when it starts. */
 const READ_BYTES = 1024 * 1024;
+/** Beyond this many, the entries that were read are dropped, and read again when they are needed. */
+const CACHED_ENTRIES_MAX = 50_000;
 
 export interface OwnLogParent {
   /** The member's state after a linearizable read; undefined without a quorum. */
@@ -32,6 +32,7 @@ export interface OwnLogOptions extends OwnLogParent {
 /** Compares files with the member's WAL, which is all the evidence that it has. Blocks on the disk. */
 export class OwnLog {
   readonly #options: OwnLogOptions;
+  readonly #cached = new Map<number, LogEntry>();
   #applied: Position = { index: 0, revision: 0 };
 
   constructor(options: OwnLogOptions) {
@@ -39,34 +40,26 @@ export class OwnLog {
   }
 
   /**
-   * The files that cannot be shown to be of this log; the others are added to `known`. They must have
-   * been listed before this call. Undefined without a quorum.
+   * The files that end after this log, or with another entry. They must have been listed before this
+   * call. Undefined without a quorum.
    */
-  async unproven<F extends LogEnd & { readonly name: string }>(
-    files: readonly F[],
-    known: KnownFiles,
-  ) {
-    const unseen = files.filter(({ name }) => !known.has(name));
-    const verdicts = await this.#verdicts(unseen);
-    if (verdicts === undefined) return undefined;
-    const those = (verdict: Verdict): F[] => unseen.filter((_, at) => verdicts[at] === verdict);
-    known.add(those("own").map(({ name }) => name));
-    return { foreign: those("foreign"), unknown: those("unknown") };
-  }
-
-  async #verdicts(ends: readonly LogEnd[]): Promise<Verdict[] | undefined> {
-    if (ends.some((end) => isAhead(end, this.#applied))) {
+  async foreignAmong<F extends LogEnd>(files: readonly F[]): Promise<F[] | undefined> {
+    if (files.some((file) => isAhead(file, this.#applied))) {
       const applied = await this.#options.applied();
       if (applied === undefined) return undefined;
       this.#applied = applied;
     }
-    const applied = this.#applied;
-    const entries = await this.entries(
-      ends.flatMap((end) => (isAhead(end, applied) ? [] : (end.index ?? []))),
-    );
-    return ends.map((end) =>
-      isAhead(end, applied) ? "foreign" : verdictOn(end, entries.get(end.index ?? 0)),
-    );
+    const ahead = files.filter((file) => isAhead(file, this.#applied));
+    if (ahead.length > 0) return ahead;
+    const cached = this.#cached;
+    const entries = new Map(files.map(({ index = 0 }) => [index, cached.get(index)]));
+    const unread = [...entries.keys()].filter((index) => !cached.has(index));
+    if (cached.size > CACHED_ENTRIES_MAX) cached.clear();
+    for (const [index, entry] of await this.entries(unread)) {
+      entries.set(index, entry);
+      cached.set(index, entry);
+    }
+    return files.filter((file) => contradicts(file, entries.get(file.index ?? 0)));
   }
 
   /** Reads the applied entries with these indexes, as far as the WAL still has them. */

@@ -1,10 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { randomBytes } from "node:crypto";
-import { cpSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  globSync,
+  mkdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { basename, join } from "node:path";
 import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
+import {
+  archiveSegmentName,
+  backupNameWith,
+  objectRecordName,
+  originRecordName,
+} from "../../../src/member/index.ts";
+import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import {
   ACCESS_KEY,
@@ -18,6 +33,7 @@ import { runOther } from "../golden/run-ctl.ts";
 import { archivedMember, connected, PATIENCE } from "./archived-member.ts";
 
 const URL = "s3://bucket/my cluster";
+const ETCDX = [process.execPath, join(import.meta.dirname, "../../../bin/etcdx")];
 const TO_BUCKET = `--backup-to=${URL}`;
 
 /** Of the current test's server. */
@@ -25,7 +41,7 @@ let environment: Record<string, string> = {};
 
 /** A process of its own, since the SDK reads its endpoint once. */
 const etcdx = (...words: readonly string[]) =>
-  runOther([process.execPath, join(import.meta.dirname, "../../../bin/etcdx")], words, {
+  runOther(ETCDX, words, {
     environment,
   });
 
@@ -57,6 +73,31 @@ async function restored(...words: readonly string[]) {
     dataDir,
   );
   expect(code, stderr).toBe(0);
+  return (await connected(`--data-dir=${dataDir}`)).values("k");
+}
+
+/** As the chart's init container restores the first pod. */
+async function restoredByChart(...words: readonly string[]) {
+  const dataDir = join(tempDir(), "data");
+  const state: { created?: string } = {};
+  const release = {
+    settings: async () => state,
+    volumes: async () => 1,
+    write: async (_record: unknown, data: object) => Object.assign(state, data),
+  };
+  await prepareVolume({
+    release: release as never,
+    ordinal: 0,
+    name: "default",
+    peerUrl: "http://localhost:2380",
+    dataDir,
+    backupDir: "",
+    bucket: URL,
+    snapshot: "",
+    passwordFile: "",
+    restoreCommand: [...ETCDX, "util", "snapshot", "restore", ...words],
+    log: () => {},
+  });
   return (await connected(`--data-dir=${dataDir}`)).values("k");
 }
 
@@ -218,6 +259,98 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     );
     const next = [...stderr.matchAll(/--history (\S+)/g)][1]?.[1];
     expect(await restored(...to, `--history=${next}`), s3.keys(URL).join("\n")).toBe("k=current");
+  });
+
+  test("after a recovery, latest is refused and reported until the new timeline has carried on", async () => {
+    const { s3, backups, uploaded } = await bucket();
+    const old = await archivedMember(TO_BUCKET);
+    await uploaded(await old.etcd.put("k", "uploaded"));
+    await old.stop();
+    const unarchived = await connected(`--data-dir=${old.dataDir}`);
+    await unarchived.etcd.put("k", "recovered");
+    await unarchived.stop();
+    const timeline = readFileSync(join(old.dataDir, "member/history"), "utf8").trim();
+    const dataDir = join(tempDir(), "recovered");
+    expect((await etcdx("util", "recover", old.dataDir, "--data-dir", dataDir)).code).toBe(0);
+    const flags = [`--data-dir=${dataDir}`, ...old.archiving, TO_BUCKET, "--backup-keep=2"];
+    const reports = (clientUrl: string, value: string) =>
+      vi.waitFor(
+        async () =>
+          expect(await metricOf(clientUrl, "etcdx_backup_timeline_ambiguous")).toBe(value),
+        PATIENCE,
+      );
+
+    const first = await connected(...flags);
+    await reports(first.clientUrl, "1");
+    await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
+    const doctor = await etcdx("doctor", `--endpoints=${first.clientUrl}`);
+    expect(doctor.stdout).toContain("has backups of another timeline");
+    await first.stop();
+    const trial = ["util", "snapshot", "restore", "--from", URL, "--to=latest", "--data-dir"];
+    expect((await etcdx(...trial, join(tempDir(), "refused"))).stderr).toMatch(
+      /has 2 timelines.*Repeat the command with --timeline .* That is \w+\.2\./s,
+    );
+    const prune = (...words: readonly string[]) => etcdx("util", "snapshot", "prune", ...words);
+    expect((await prune(URL, "--timeline", timeline, "--retention=0s")).stderr).toContain(
+      "is kept until",
+    );
+
+    const second = await connected(...flags, "--backup-interval=1s");
+    const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
+    await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
+    await reports(second.clientUrl, "0");
+    await second.stop();
+    expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
+
+    s3.fault = ({ url = "" }) => (url.includes("/timeline-") ? "deny" : undefined);
+    expect(await etcdx(...trial, join(tempDir(), "unread"))).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining("Warning: ignored a timeline's record: cannot read"),
+    });
+  });
+
+  test("snapshot prune deletes a timeline after its retention period, and nothing else", async () => {
+    const { s3 } = await bucket();
+    const filesOf = (timeline: string, hoursAgo: number): string[] => {
+      const unixMs = Date.now() - hoursAgo * 3_600_000;
+      const backup = backupNameWith({ timeline, term: 2, index: 9, revision: 5 }, unixMs);
+      const ids = { memberId: 1n, fingerprint: 7 };
+      const range = { firstIndex: 1, lastIndex: 9, revision: 5 };
+      return [
+        backup,
+        `archive/${archiveSegmentName({ timeline, unixMs, ...ids, ...range })}`,
+        `.records/${objectRecordName({ backup, ...ids, bytes: 0 })}`,
+        `.records/${originRecordName(timeline)}`,
+      ];
+    };
+    const [expired, recent, last] = [
+      filesOf("a.1.1", 50),
+      filesOf("a.1.11", 40),
+      filesOf("a.2.1", 30),
+    ];
+    const directory = tempDir();
+    for (const [location, root] of [
+      [URL, s3.pathOf(URL)],
+      [directory, directory],
+    ] as const) {
+      for (const folder of ["archive", ".records"])
+        mkdirSync(join(root, folder), { recursive: true });
+      const all = [...expired, ...recent, ...last];
+      for (const name of all) writeFileSync(join(root, name), "");
+      const left = () => all.filter((name) => existsSync(join(root, name)));
+      const prune = (...words: readonly string[]) =>
+        etcdx("util", "snapshot", "prune", location, "--timeline", ...words);
+      expect((await prune("a.2.1", "--retention=0s")).stderr).toContain(
+        "no other timeline has a later",
+      );
+      expect((await prune("a.1.11")).stderr).toContain("is kept until");
+      expect((await prune("a.1.1", "--dry-run")).stdout).toContain(expired[0]);
+      expect(left()).toEqual(all);
+      expect((await prune("a.1.1")).stdout).toBe("Deleted 4 files of timeline a.1.1\n");
+      expect(left()).toEqual([...recent, ...last]);
+      await prune("a.1.11", "--retention=24h");
+      expect(left()).toEqual(last);
+    }
   });
 
   test("restores what a backup command has uploaded, and reports a wrong key without it", async () => {

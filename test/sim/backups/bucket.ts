@@ -10,7 +10,14 @@ export const BUCKET_URL = "s3://bucket";
 export const BUCKET_PATH = "/bucket";
 const PAGE_LENGTH = 7;
 
-export const CONDITIONS = ["healthy", "slow", "full", "undeletable", "unreachable"] as const;
+export const CONDITIONS = [
+  "healthy",
+  "slow",
+  "full",
+  "undeletable",
+  "unreachable",
+  "failing uploads",
+] as const;
 
 /** A bucket whose objects are files, so that a restore reads it like a downloaded copy. */
 export class SimBucket {
@@ -19,6 +26,9 @@ export class SimBucket {
   #capacity = Infinity;
   /** The uploads that a slow bucket has not accepted yet. */
   readonly #waiting: (() => void)[] = [];
+
+  /** The objects that the first pass of a move to another bucket has copied. */
+  #copied = new Map<string, Uint8Array>();
 
   get waitingCount(): number {
     return this.#waiting.length;
@@ -31,6 +41,15 @@ export class SimBucket {
 
   get paths(): string[] {
     return ["", "/archive", "/.records"].flatMap((folder) => this.#objects(BUCKET_PATH + folder));
+  }
+
+  /** A pass of a copy that deletes nothing. The second brings back what has expired since the first. */
+  copy(): void {
+    const earlier = this.#copied;
+    for (const [path, bytes] of earlier)
+      if (!this.disk.stat(path)) this.disk.placeFile(path, bytes);
+    const paths = earlier.size === 0 ? this.paths : [];
+    this.#copied = new Map(paths.map((path) => [path, this.disk.readFile(path)]));
   }
 
   /** A slow bucket accepts one upload. */
@@ -51,6 +70,7 @@ export class SimBucket {
         await new Promise<void>((resume) => this.#waiting.push(resume));
       const path = pathOf(url);
       if (this.paths.length >= this.#capacity) throw new BucketError("quota exceeded", true);
+      if (this.#condition === "failing uploads") throw new BucketError("slow down");
       accept(path);
       this.disk.placeFile(path, bytes);
     };

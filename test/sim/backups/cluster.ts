@@ -1,9 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { fingerprintOf } from "../../../src/core/archive/index.ts";
-import { type Entry, EntryType, encodeConfChange, encoded } from "../../../src/core/raft/index.ts";
+import {
+  EMPTY_CONF_STATE,
+  type Entry,
+  EntryType,
+  encodeConfChange,
+  encoded,
+} from "../../../src/core/raft/index.ts";
 import { confChangeOf } from "../../../src/core/replica/index.ts";
-import { listSegments, Wal } from "../../../src/core/wal/index.ts";
+import { listSegments, Wal, WalTail } from "../../../src/core/wal/index.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import type { SimClock } from "../../support/harness/sim-clock.ts";
 import { SimDisk } from "../../support/harness/sim-disk.ts";
@@ -32,6 +38,9 @@ export interface Machine {
   readonly memberId: bigint;
   readonly disk: SimDisk;
   readonly wal: Wal;
+  /** The last entry of the Raft snapshot with which it has joined; 0 for a founding member. */
+  readonly joinedAt: number;
+  hasStarted: boolean;
 }
 
 /** A Raft log, and the disks of its members. */
@@ -48,7 +57,7 @@ export class SimCluster {
 
   constructor(
     id: bigint,
-    disks: readonly SimDisk[],
+    disks: ReadonlyMap<bigint, SimDisk>,
     clock: SimClock,
     settings: Settings,
     log: readonly Committed[] = [],
@@ -57,12 +66,8 @@ export class SimCluster {
     this.clock = clock;
     this.settings = settings;
     this.log = [...log];
-    this.machines = disks.map((disk, at) => {
-      disk.makeDirectory(PATHS.member);
-      const wal = Wal.create(disk, PATHS.wal, new Uint8Array(), { segmentBytes: WAL_FILE_BYTES });
-      for (const entry of log) append(wal, entry);
-      return { memberId: BigInt(at + 1), disk, wal };
-    });
+    this.machines = [...disks].map(([memberId, disk]) => newMachine(memberId, disk));
+    for (const { wal } of this.machines) for (const entry of log) append(wal, entry);
   }
 
   get position() {
@@ -88,6 +93,14 @@ export class SimCluster {
     return this.last;
   }
 
+  /** A new host with a new member ID takes the place of one, and receives a Raft snapshot. */
+  replace(old: Machine): void {
+    const memberId = this.machines.reduce((id, each) => id + each.memberId, 1n);
+    const machine = { ...newMachine(memberId, new SimDisk()), joinedAt: this.log.length };
+    machine.wal.saveSnapshot(this.log.length, this.term, EMPTY_CONF_STATE);
+    this.machines[this.machines.indexOf(old)] = machine;
+  }
+
   /** Deletes all WAL files but the last two. */
   purge(): void {
     for (const { disk } of this.machines)
@@ -95,20 +108,34 @@ export class SimCluster {
         disk.removeFile(`${PATHS.wal}/${name}`);
   }
 
+  /** Whether the WAL of some member lacks this entry. */
+  hasPurged(index: number): boolean {
+    return this.machines.some(({ disk }) => {
+      const [oldest] = new WalTail(disk, PATHS.wal, 1).read(this.log.length, 1);
+      return index < (oldest?.index ?? Infinity);
+    });
+  }
+
   /** Copies all disks, with or without the backup directories. */
   copy(clock: SimClock, hasBackups: boolean): SimCluster {
-    const disks = this.machines.map(({ disk }) => {
+    const disks = this.machines.map(({ memberId, disk }) => {
       const copy = new SimDisk();
       for (const path of hasBackups ? ["/data", "/backups"] : ["/data"]) copyTree(disk, copy, path);
-      return copy;
+      return [memberId, copy] as const;
     });
     const { term, last, revision } = this;
-    return Object.assign(new SimCluster(this.id, disks, clock, this.settings, this.log), {
+    return Object.assign(new SimCluster(this.id, new Map(disks), clock, this.settings, this.log), {
       term,
       last,
       revision,
     });
   }
+}
+
+function newMachine(memberId: bigint, disk: SimDisk): Machine {
+  disk.makeDirectory(PATHS.member);
+  const wal = Wal.create(disk, PATHS.wal, new Uint8Array(), { segmentBytes: WAL_FILE_BYTES });
+  return { memberId, disk, wal, joinedAt: 0, hasStarted: false };
 }
 
 function append(wal: Wal, entry: Entry): void {

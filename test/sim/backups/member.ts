@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { basename } from "node:path";
 import { silentLogger as logger } from "../../../src/base/contracts/logger.ts";
-import { BucketLag } from "../../../src/core/archive/index.ts";
+import { BucketLag, type LogEnd } from "../../../src/core/archive/index.ts";
+import { positionInName, segmentAt } from "../../../src/member/index.ts";
 import { createSha256 as digest } from "../../../src/platform/sha256.ts";
 import { systemTimers as timers } from "../../../src/platform/system-timers.ts";
 import { ArchiveWriter } from "../../../src/server/backups/archive-writer.ts";
@@ -17,7 +19,6 @@ import {
   MemberTimeline,
   TimelineFile,
 } from "../../../src/server/backups/index.ts";
-import { KnownFiles } from "../../../src/server/backups/known-files.ts";
 import { OwnLog } from "../../../src/server/backups/own-log.ts";
 import { Retention } from "../../../src/server/backups/retention.ts";
 import { BUCKET_URL, type SimBucket } from "./bucket.ts";
@@ -27,18 +28,22 @@ export const TICK_MS = 10_000;
 export const INTERVAL_MS = 4 * TICK_MS;
 const BACKUP_BYTES = 512;
 
-/** A fault of 0.3.0, to show that the model finds it. */
+/** A fault of an earlier release, to show that the model finds it. */
 export type Defect =
   | "uploads plaintext"
   | "checks only at its start"
   | "infers the origin"
   | "schedules by wall time"
-  | "measures attempts";
+  | "measures attempts"
+  | "forgets its files after a failed upload"
+  | "keeps the files of replaced members"
+  | "demands the last state";
 
 export interface Surroundings {
   readonly bucket: SimBucket;
   readonly defect: Defect | undefined;
   readonly peers: () => readonly SimMember[];
+  readonly uploaded: () => void;
   readonly violated: (text: string) => void;
   /** Counts the calls that bucket processes are serving. */
   readonly calls: { count: number };
@@ -58,7 +63,8 @@ export class SimMember {
   savedCount = 0;
   isStopped = false;
 
-  constructor(cluster: SimCluster, { disk, memberId }: Machine, around: Surroundings) {
+  constructor(cluster: SimCluster, machine: Machine, around: Surroundings) {
+    const { disk, memberId, joinedAt } = machine;
     const { clock, term, settings } = cluster;
     const { status } = this;
     const { defect, peers } = around;
@@ -68,12 +74,13 @@ export class SimMember {
     const start = {
       ...identity,
       ...cluster.position,
-      term,
+      term: joinedAt > 0 && !machine.hasStarted ? 0 : term,
       unixMs: clock.unixMs(),
       forcedTag: undefined,
     };
     const file = new TimelineFile(disk, PATHS, start);
     this.file = file;
+    machine.hasStarted = true;
     this.lag = new BucketLag(clock, start.index);
     const config = {
       directory: "/backups",
@@ -103,8 +110,7 @@ export class SimMember {
       ...base,
       retention: new Retention({ ...base, storeBytes: () => BACKUP_BYTES }),
     };
-    const known = new KnownFiles(disk, `${PATHS.member}/known-backups`);
-    const directory = new BackupDirectory({ ...files, known, progress: () => {} });
+    const directory = new BackupDirectory({ ...files, progress: () => {} });
     // Only the name of a file shows that it is encrypted.
     const encrypt = async function* (bytes: Uint8Array) {
       yield bytes;
@@ -116,6 +122,7 @@ export class SimMember {
     const startProcess = (parent: BucketParent) => {
       const accept = (upload = ""): void => {
         if (this.isStopped) throw new Error("the process was killed");
+        if (/\.(db|seg)(\.age)?$/.test(upload)) around.uploaded();
         if (settings.isEncrypted && /\.(db|seg)$/.test(upload))
           around.violated(`plaintext: ${upload}`);
         if (defect === "measures attempts" && upload)
@@ -123,19 +130,28 @@ export class SimMember {
       };
       const changed = defect === "measures attempts" ? () => {} : parent.restorable;
       const position = { url: BUCKET_URL, path: `${PATHS.member}/bucket-position`, changed, disk };
-      const trustsAll = { unproven: async () => ({ foreign: [], unknown: [] }) };
+      const foreignAmong = async <F extends LogEnd>(ends: readonly F[]) => {
+        if (defect === "checks only at its start" && this.#timeline.checked) return [];
+        const hasForgotten =
+          defect === "forgets its files after a failed upload" && status.allFailures > 0;
+        if (!hasForgotten) return log.foreignAmong(ends);
+        const entries = await log.entries(ends.map(({ index = 0 }) => index));
+        return ends.filter(
+          (end) => "memberId" in end && end.memberId === memberId && !entries.has(end.index ?? 0),
+        );
+      };
+      const s3 = around.bucket.client(disk, accept);
+      const deleteObject = async (url: string): Promise<void> => {
+        const index = segmentAt(url)?.lastIndex ?? positionInName(basename(url))?.index ?? Infinity;
+        if (defect !== "keeps the files of replaced members" || index > joinedAt)
+          await s3.deleteObject(url);
+      };
       const mirror = new BucketMirror({
         ...base,
         config: defect === "uploads plaintext" ? { ...config, recipients: [] } : config,
-        log: {
-          unproven: (...args) =>
-            defect === "checks only at its start" && this.#timeline.checked
-              ? trustsAll.unproven()
-              : log.unproven(...args),
-        },
-        memberId,
-        s3: around.bucket.client(disk, accept),
-        known: new KnownFiles(disk, `${PATHS.member}/known-objects`),
+        log: { foreignAmong },
+        s3: { ...s3, deleteObject },
+        ambiguous: parent.ambiguous,
         position: new BucketPosition(position, clock.unixMs()),
         forked: parent.forked,
         listNames: async (path) => disk.list(path),
@@ -154,6 +170,7 @@ export class SimMember {
           applied,
           start: startProcess,
           timeline: () => this.#timeline,
+          origin: () => file.origin,
           otherMemberIds: () => peers().map((peer) => peer.memberId),
         })
       : undefined;

@@ -19,6 +19,8 @@ import { type Committed, PATHS, type Settings, SimCluster } from "./cluster.ts";
 import { type Defect, INTERVAL_MS, SimMember, TICK_MS } from "./member.ts";
 
 const EVENTS = 40;
+/** Enough for three intervals alone, and for the listings of members that save no backups. */
+const STEADY_INTERVALS = 8;
 const CLUSTERS_MAX = 3;
 const HOUR_MS = 3_600_000;
 
@@ -30,13 +32,17 @@ interface Life {
   /** The lag of earlier entries is unknown: they precede the bucket, or a clock step. */
   lagFromMs: number;
   hasStepped: boolean;
+  uploadedMs: number;
+  /** The timelines that its members have had. */
+  readonly timelines: Set<string>;
 }
 
 export class World {
   readonly trace: string[] = [];
-  readonly outcomes = { exact: 0, refused: 0 };
+  readonly outcomes = { exact: 0, refused: 0, steady: 0 };
   readonly #random: SeededRandom;
   readonly #defect: Defect | undefined;
+  readonly #hasClockSteps: boolean;
   readonly #bucket = new SimBucket();
   readonly #lives: Life[] = [];
   readonly #entries = new Map<number, Committed>();
@@ -47,6 +53,7 @@ export class World {
   constructor(seed: number, defect?: Defect) {
     this.#random = new SeededRandom(seed);
     this.#defect = defect;
+    this.#hasClockSteps = seed % 2 === 0;
   }
 
   /** @throws {Error} with the violated invariant and the events */
@@ -59,6 +66,7 @@ export class World {
       if (count % 2 === 1) await this.#checkRestore();
     }
     await this.#checkResumption();
+    await this.#checkSteadyState();
   }
 
   get #running(): Life[] {
@@ -82,7 +90,7 @@ export class World {
         () => this.#start(life, () => random.pick(cluster.machines).disk.removeTree("/backups")),
       ],
       "clock step": [
-        2,
+        this.#hasClockSteps ? 2 : 0,
         () => {
           cluster.clock.jumpTo(this.#time.unixMs() + random.pick([-30, -2, 0, 0, 2, 30]) * HOUR_MS);
           life.hasStepped = true;
@@ -106,6 +114,17 @@ export class World {
       ],
       clone: [Number(mayAdd), () => this.#add(cluster.copy(this.#newClock(), random.chance(50)))],
       restore: [Number(mayAdd), () => this.#restoreCluster(life)],
+      // A recovery of a copy would replace the other too, if they happen to have the same revision.
+      recovery: [Number(mayAdd && !this.#hasCopy(life)), () => this.#recover(life)],
+      "replaced member": [
+        // The only member of a cluster has no peer that could tell its successor the timeline.
+        2 * Number(cluster.machines.length > 1 && life.members.every(({ file }) => file.id)),
+        () => {
+          life.lagFromMs = Math.max(life.lagFromMs, this.#time.monotonicMs());
+          this.#start(life, () => cluster.replace(random.pick(cluster.machines)));
+        },
+      ],
+      "copied bucket": [2, () => this.#bucket.copy()],
       loss: [2 * Number(this.#running.length > 1), () => this.#stop(life)],
     };
     const name = random.pick(
@@ -127,8 +146,8 @@ export class World {
     return settings;
   }
 
-  #newDisks(): SimDisk[] {
-    return Array.from({ length: 1 + this.#random.intBelow(2) }, () => new SimDisk());
+  #newDisks(): Map<bigint, SimDisk> {
+    return new Map([1n, 2n].slice(this.#random.intBelow(2)).map((id) => [id, new SimDisk()]));
   }
 
   #newClock(): SimClock {
@@ -144,6 +163,8 @@ export class World {
       safeIndex: 0,
       lagFromMs: this.#time.monotonicMs(),
       hasStepped: false,
+      uploadedMs: 0,
+      timelines: new Set<string>(),
     };
     this.#lives.push(life);
     this.#start(life);
@@ -164,6 +185,9 @@ export class World {
           defect: this.#defect,
           calls: this.#calls,
           peers: () => life.members.filter(({ memberId }) => memberId !== machine.memberId),
+          uploaded: () => {
+            life.uploadedMs = this.#time.monotonicMs();
+          },
           violated: (text) => this.#violations.push(text),
         }),
     );
@@ -186,7 +210,16 @@ export class World {
   async #restoreCluster({ cluster: source, members }: Life): Promise<void> {
     const parent = members[0]?.file.id;
     const last = parent && (await this.#restore(parent));
-    if (!last) return;
+    if (last) this.#addRestored(source, last, parent);
+  }
+
+  /** `util recover` has all writes, also those that the bucket lacks, and records no parent. */
+  #recover(life: Life): void {
+    this.#stop(life);
+    if (life.cluster.last) this.#addRestored(life.cluster, life.cluster.last, undefined);
+  }
+
+  #addRestored(source: SimCluster, last: Committed, parent: string | undefined): void {
     const id = BigInt(this.#lives.length + 1);
     const cluster = new SimCluster(id, this.#newDisks(), this.#newClock(), source.settings);
     Object.assign(cluster, { last, revision: last.revision + REVISIONS_AHEAD });
@@ -215,7 +248,17 @@ export class World {
     for (const clock of [this.#time, ...this.#lives.map(({ cluster }) => cluster.clock)])
       clock.advance(TICK_MS);
     for (const life of this.#lives) this.#checkBucket(life);
+    for (const life of this.#lives) this.#checkTimeline(life);
     this.#require(this.#violations.length === 0, this.#violations.join());
+  }
+
+  #hasCopy(life: Life): boolean {
+    return this.#lives.some((other) => other !== life && other.cluster.id === life.cluster.id);
+  }
+
+  #checkTimeline(life: Life): void {
+    for (const { file } of life.members) if (file.id !== undefined) life.timelines.add(file.id);
+    this.#require(life.timelines.size < 2 || this.#hasCopy(life), "timeline: one cluster has two");
   }
 
   #checkBucket(life: Life): void {
@@ -225,8 +268,13 @@ export class World {
     // A copy may expire a state that is its own past too.
     const safe = cluster.log[life.safeIndex - 1];
     const isShared = others.some((other) => other.cluster.log[life.safeIndex - 1] === safe);
+    // A copy takes files that are older than its WAL for its own.
+    const isOverrun = () =>
+      others.some(
+        (other) => other.cluster.id === cluster.id && other.cluster.hasPurged(life.safeIndex),
+      );
     this.#require(
-      index >= life.safeIndex || isShared,
+      index >= life.safeIndex || isShared || isOverrun(),
       `deleted: the newest restorable point of ${this.#lives.indexOf(life)}`,
     );
     life.safeIndex = index;
@@ -238,7 +286,7 @@ export class World {
     )
       return;
     // Until its next comparison, a member does not know what a copy of it has deleted.
-    if (others.some((other) => other.cluster.id === cluster.id)) return;
+    if (this.#hasCopy(life)) return;
     const realMs = cluster.clock.monotonicMs() - lacking.monotonicMs;
     for (const { lag } of members)
       this.#require(lag.ms >= realMs, `lag: ${lag.ms} ms is below ${realMs} ms`);
@@ -268,11 +316,17 @@ export class World {
     return this.#entries.get(Buffer.from(this.#bucket.disk.readFile(backup)).readUInt32BE());
   }
 
+  #catalog() {
+    // For a restore at time 0, no timeline has carried on.
+    const nowMs = this.#defect === "demands the last state" ? 0 : this.#time.unixMs();
+    return readCatalog(this.#bucket.disk, BUCKET_PATH, nowMs);
+  }
+
   /** The last entry of `--to latest`; undefined if that is refused. */
   async #restore(timeline: string): Promise<Committed | undefined> {
     const [{ disk }, target] = [this.#bucket, { kind: "latest" } as const];
     try {
-      const catalog = chooseTimeline(await readCatalog(disk, BUCKET_PATH), target, timeline);
+      const catalog = chooseTimeline(await this.#catalog(), target, timeline);
       const { value: chain } = await chainsTo(disk, { catalog, target, identities: [] }).next();
       let [at, state] = [chain.start, this.#stateOf(chain.base.path)];
       for (;;) {
@@ -291,7 +345,7 @@ export class World {
     }
   }
 
-  /** Without `--timeline`, a restore has every write that the bucket can restore of any cluster. */
+  /** Without `--timeline`, a restore has every write that the bucket can restore of any cluster that is uploading. */
   async #checkRestore(): Promise<void> {
     const restored = await this.#restore("");
     this.outcomes[restored === undefined ? "refused" : "exact"]++;
@@ -304,7 +358,9 @@ export class World {
     const included = new Set<Committed>();
     for (let at: Committed | undefined = restored; at !== undefined; at = at.previous)
       included.add(at);
-    for (const { cluster, safeIndex } of this.#lives) {
+    for (const { cluster, safeIndex, uploadedMs, hasStepped } of this.#lives) {
+      // A cluster whose clock is behind seems to have stopped.
+      if (hasStepped || this.#time.monotonicMs() - uploadedMs > 2 * INTERVAL_MS) continue;
       const write = cluster.log.slice(0, safeIndex).findLast(({ isWrite }) => isWrite);
       this.#require(
         write === undefined || included.has(write),
@@ -321,7 +377,10 @@ export class World {
     const before = this.#running.map(savedBy);
     for (const life of this.#running) {
       const { clock } = life.cluster;
-      if (this.#random.chance(30)) clock.jumpTo(clock.unixMs() - 5 * HOUR_MS);
+      if (this.#hasClockSteps && this.#random.chance(30)) {
+        clock.jumpTo(clock.unixMs() - 5 * HOUR_MS);
+        life.hasStepped = true;
+      }
       this.#commit(life, true);
     }
     for (let ms = 0; ms < 3 * INTERVAL_MS; ms += TICK_MS) await this.#tick();
@@ -339,6 +398,32 @@ export class World {
         "resumption: the lag stays",
       );
     }
+  }
+
+  /** One cluster runs on alone, until retention has replaced all its files. */
+  async #checkSteadyState(): Promise<void> {
+    const life = this.#random.pick(this.#running);
+    const { cluster } = life;
+    for (const other of this.#running) if (other !== life) this.#stop(other);
+    this.trace.push(`alone ${this.#lives.indexOf(life)}`);
+    cluster.settings = { ...cluster.settings, hasBucket: true, keep: 2 };
+    life.lagFromMs = Infinity;
+    this.#start(life);
+    const earlier = this.#bucket.paths.filter((path) => basename(path).startsWith("etcd-"));
+    for (let ms = 0; ms < STEADY_INTERVALS * INTERVAL_MS; ms += TICK_MS) {
+      if (ms < 2 * INTERVAL_MS) this.#commit(life, true);
+      await this.#tick();
+    }
+    const timeline = life.members[0]?.file.id ?? "";
+    const left = earlier.filter(
+      (path) => /\dZ-([^-]+)-/.exec(path)?.[1] === timeline && this.#bucket.disk.stat(path),
+    );
+    this.#require(left.length === 0, `growth: ${left.join()} never expires`);
+    if (this.#lives.some(({ hasStepped }) => hasStepped)) return;
+    this.outcomes.steady++;
+    this.#require((await this.#restore("")) === cluster.last, "latest: it is not the only cluster");
+    const isPublished = life.members.some(({ status }) => status.isAmbiguous.bucket);
+    this.#require(!isPublished, "latest: a member reports a refusal");
   }
 
   #require(holds: boolean, text: string): void {

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { planBucket } from "./index.ts";
+
+/** A letter is a member, in lower case if its backup is truncated; `?` has no record. Names are indexes. */
+function files(members: string, firstIndex = 1) {
+  return [...members].map((member, at) => ({
+    name: String(firstIndex + at),
+    index: firstIndex + at,
+    unixMs: 0,
+    memberId: member === "?" ? undefined : BigInt(member.toUpperCase().charCodeAt(0)),
+    isTruncated: /[a-z]/.test(member),
+  }));
+}
+
+test.each([
+  ["one member", "AAAA", 2, "1 2"],
+  ["fewer than are kept", "AA", 3, ""],
+  ["no limit", "AAAA", Infinity, ""],
+  ["two members in each interval", "ABABAB", 2, "1 2 3"],
+  ["members that are replaced before they have enough", "AABBCCDD", 3, "1 2 3 4"],
+  ["a truncated backup, which does not count", "AAAa", 2, "1"],
+  ["backups without a record, which do not count", "?AA??", 2, "1"],
+  ["only backups without a record", "????", 1, ""],
+])("retention with %s: %s, keeping %d", (_, members, keep, expired) => {
+  const plan = planBucket({ local: [], backups: files(members), records: [], keep });
+  expect(plan.expired.join(" ")).toBe(expired);
+});
+
+test("backups that are not uploaded yet let nothing expire, and the newest goes first", () => {
+  const plan = planBucket({ local: files("AAA", 3), backups: files("AA"), records: [], keep: 2 });
+  expect(plan).toMatchObject({ upload: { name: "5" }, expired: [] });
+});
+
+test("a truncated backup is uploaded again, but not one that would expire immediately", () => {
+  const upload = (backups: ReturnType<typeof files>) =>
+    planBucket({ local: files("AAA"), backups, records: [], keep: 2 }).upload?.name;
+  expect([upload(files("aA", 2)), upload(files("AA", 2))]).toEqual(["2", undefined]);
+});
+
+test("a record expires with its backup, or shows an unfinished upload", () => {
+  const records = files("AAA").map((each) => ({
+    ...each,
+    name: `r${each.name}`,
+    backup: each.name,
+  }));
+  expect(planBucket({ local: [], backups: files("AA", 2), records, keep: 1 })).toMatchObject({
+    expired: ["2", "r1", "r2"],
+    unfinished: ["1"],
+  });
+});

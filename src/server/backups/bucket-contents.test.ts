@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import type { BackupConfig } from "../config/index.ts";
+import { BucketContents } from "./bucket-contents.ts";
+
+const STEM = "etcd-2027-01-31T235959Z";
+const OBJECTS = {
+  "a backup without a record": ["", `${STEM}-a.1.1-2-90-5.db`],
+  "a record without its backup": ["/.records", `${STEM}-a.1.1-2-90-5_1-ff-512.plain`],
+  "a segment": ["/archive", "etcd-2027-01-31T235959.000Z-a.1.1-1-80-90-5-ff.seg"],
+} as const;
+
+/** Lists a bucket with one object as a member whose log ends at `lastIndex`. */
+async function list(folder: string, name: string, timeline: string, lastIndex: number) {
+  const contents = new BucketContents({
+    config: { bucket: "s3://b", directory: "/backups" } as BackupConfig,
+    s3: {
+      async *listPages(url) {
+        yield url === `s3://b${folder}` ? [{ name, bytes: 512 }] : [];
+      },
+    },
+    log: { foreignAmong: async (files) => files.filter(({ index = 0 }) => index > lastIndex) },
+    listNames: async () => [],
+  });
+  const { backups, records } = await contents.backups(timeline, new Map());
+  const files: object[] = [...backups, ...records];
+  for await (const page of contents.segments(timeline, 0)) files.push(...page);
+  return files;
+}
+
+test.each(Object.entries(OBJECTS))("%s is checked against the log", async (_, [folder, name]) => {
+  expect(await list(folder, name, "a.1.1", 90)).toHaveLength(1);
+  await expect(list(folder, name, "a.1.1", 89)).rejects.toThrow(name);
+  expect(await list(folder, name, "a.2.7", 89)).toEqual([]);
+});
