@@ -150,6 +150,13 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} fails to save or upload backups"
           runbook_url: docs/alerts.md#etcdbackupfailing
+      - alert: EtcdBackupTimelineAmbiguous
+        expr: max by (job) (etcdx_backup_timeline_ambiguous) == 1
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A restore of the latest state of {{ $labels.job }} would be refused, or use another timeline"
+          runbook_url: docs/alerts.md#etcdbackuptimelineambiguous
       - alert: EtcdArchiveFailing
         expr: etcdx_archive_failing == 1
         for: 5m

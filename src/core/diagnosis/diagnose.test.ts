@@ -99,6 +99,10 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     "warning n1 fails to save or upload backups",
     factsWith([{ metrics: { bucketIntervalMs: 1000, bucketLagMs: HOUR_MS } }]),
   ],
+  [
+    "warning n1 has backups of another timeline next to its own",
+    factsWith([{ metrics: { isTimelineAmbiguous: true } }]),
+  ],
   ["warning n1 has an overdue scrub", factsWith([{ metrics: { scrubOverdueMs: 1000 } }])],
   [
     "critical n1 has a certificate that expires in 1 h",

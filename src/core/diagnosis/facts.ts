@@ -49,6 +49,7 @@ const metrics = object({
   isBackupFailing: bool,
   lastBackupMs: maybe,
   backupIntervalMs: maybe,
+  isTimelineAmbiguous: optional(bool),
   bucketLagMs: maybe,
   bucketIntervalMs: maybe,
   scrubOverdueMs: maybe,

@@ -178,6 +178,18 @@ export const backups: Check = function* (facts) {
       page,
     };
   });
+  for (const member of ours.filter(({ metrics }) => metrics?.isTimelineAmbiguous))
+    yield {
+      severity: "warning",
+      member,
+      summary: "has backups of another timeline next to its own",
+      evidence: "a restore of the latest state would be refused, or would use the other timeline",
+      advice:
+        "After a restore or a recovery, this ends within four backup intervals. Otherwise another " +
+        "cluster has used its --backup-dir or --backup-to. List the timelines of both:",
+      command: "etcdx util snapshot list BACKUP_DIR -w table",
+      page: "alerts.md#etcdbackuptimelineambiguous",
+    };
   if (known.length === 0) return;
   const intervalMs = Math.max(...known.map(({ backupIntervalMs = 0 }) => backupIntervalMs));
   if (intervalMs === 0) return yield { skipped: "no member has --backup-dir" };

@@ -23,6 +23,9 @@ export const runtimeMetrics = {
   etcdx_backup_failing: gauge("1 while this member fails to save or upload backups, else 0."),
   etcdx_backup_failures_total: counter("Failed attempts to save, upload or delete a backup."),
   etcdx_backup_interval_seconds: gauge("Time between scheduled backups; 0 without them."),
+  etcdx_backup_timeline_ambiguous: gauge(
+    "1 if a restore of the latest state would be refused, or would use another timeline, else 0.",
+  ),
   etcdx_bucket_interval_seconds: gauge("Time between uploads to --backup-to; 0 without a bucket."),
   etcdx_bucket_lag_seconds: gauge(
     "Age of the oldest applied entry that the bucket cannot restore.",

@@ -131,6 +131,7 @@ function factsIn(
       return limitBytes === undefined ? [] : { prefix: label("prefix"), usedBytes, limitBytes };
     }),
     backupIntervalMs: inMs(value("etcdx_backup_interval_seconds")),
+    isTimelineAmbiguous: value("etcdx_backup_timeline_ambiguous") === 1,
     bucketLagMs: inMs(value("etcdx_bucket_lag_seconds")),
     bucketIntervalMs: inMs(value("etcdx_bucket_interval_seconds")),
     scrubOverdueMs: inMs(value("etcdx_scrub_overdue_seconds")),

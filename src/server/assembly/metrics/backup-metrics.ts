@@ -7,6 +7,9 @@ export function collectBackups({ metrics, config, clock, backupStatus }: MemberB
   metrics.collect("etcdx_backup_interval_seconds", () => (config.backups?.intervalMs ?? 0) / 1000);
   metrics.collect("etcdx_backup_failing", () => Number(backupStatus.isFailing));
   metrics.collect("etcdx_backup_failures_total", () => backupStatus.allFailures);
+  metrics.collect("etcdx_backup_timeline_ambiguous", () =>
+    Number(backupStatus.isAmbiguous.directory || backupStatus.isAmbiguous.bucket),
+  );
   metrics.collect("etcdx_bucket_lag_seconds", () => (backupStatus.bucketLag?.ms ?? 0) / 1000);
   metrics.collect("etcdx_bucket_interval_seconds", () => {
     const { bucket = "", intervalMs = 0, archiveIntervalMs = intervalMs } = config.backups ?? {};
