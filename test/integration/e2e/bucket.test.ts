@@ -29,6 +29,7 @@ import {
   SECRET_KEY,
 } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { isThorough } from "../../support/harness/thorough.ts";
 import { runOther } from "../golden/run-ctl.ts";
 import { archivedMember, connected, PATIENCE } from "./archived-member.ts";
 
@@ -261,53 +262,57 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     expect(await restored(...to, `--history=${next}`), s3.keys(URL).join("\n")).toBe("k=current");
   });
 
-  test("after a recovery, latest is refused and reported until the new timeline has carried on", async () => {
-    const { s3, backups, uploaded } = await bucket();
-    const old = await archivedMember(TO_BUCKET);
-    await uploaded(await old.etcd.put("k", "uploaded"));
-    await old.stop();
-    const unarchived = await connected(`--data-dir=${old.dataDir}`);
-    await unarchived.etcd.put("k", "recovered");
-    await unarchived.stop();
-    const timeline = readFileSync(join(old.dataDir, "member/history"), "utf8").trim();
-    const dataDir = join(tempDir(), "recovered");
-    expect((await etcdx("util", "recover", old.dataDir, "--data-dir", dataDir)).code).toBe(0);
-    const flags = [`--data-dir=${dataDir}`, ...old.archiving, TO_BUCKET, "--backup-keep=2"];
-    const reports = (clientUrl: string, value: string) =>
-      vi.waitFor(
-        async () =>
-          expect(await metricOf(clientUrl, "etcdx_backup_timeline_ambiguous")).toBe(value),
-        PATIENCE,
+  const slow = test.runIf(orLeftOut(isThorough, "THOROUGH=1 restores a recovered cluster"));
+  slow(
+    "after a recovery, latest is refused and reported until the new timeline has carried on",
+    async () => {
+      const { s3, backups, uploaded } = await bucket();
+      const old = await archivedMember(TO_BUCKET);
+      await uploaded(await old.etcd.put("k", "uploaded"));
+      await old.stop();
+      const unarchived = await connected(`--data-dir=${old.dataDir}`);
+      await unarchived.etcd.put("k", "recovered");
+      await unarchived.stop();
+      const timeline = readFileSync(join(old.dataDir, "member/history"), "utf8").trim();
+      const dataDir = join(tempDir(), "recovered");
+      expect((await etcdx("util", "recover", old.dataDir, "--data-dir", dataDir)).code).toBe(0);
+      const flags = [`--data-dir=${dataDir}`, ...old.archiving, TO_BUCKET, "--backup-keep=2"];
+      const reports = (clientUrl: string, value: string) =>
+        vi.waitFor(
+          async () =>
+            expect(await metricOf(clientUrl, "etcdx_backup_timeline_ambiguous")).toBe(value),
+          PATIENCE,
+        );
+
+      const first = await connected(...flags);
+      await reports(first.clientUrl, "1");
+      await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
+      const doctor = await etcdx("doctor", `--endpoints=${first.clientUrl}`);
+      expect(doctor.stdout).toContain("has backups of another timeline");
+      await first.stop();
+      const trial = ["util", "snapshot", "restore", "--from", URL, "--to=latest", "--data-dir"];
+      expect((await etcdx(...trial, join(tempDir(), "refused"))).stderr).toMatch(
+        /has 2 timelines.*Repeat the command with --timeline .* That is \w+\.2\./s,
+      );
+      const prune = (...words: readonly string[]) => etcdx("util", "snapshot", "prune", ...words);
+      expect((await prune(URL, "--timeline", timeline, "--retention=0s")).stderr).toContain(
+        "is kept until",
       );
 
-    const first = await connected(...flags);
-    await reports(first.clientUrl, "1");
-    await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
-    const doctor = await etcdx("doctor", `--endpoints=${first.clientUrl}`);
-    expect(doctor.stdout).toContain("has backups of another timeline");
-    await first.stop();
-    const trial = ["util", "snapshot", "restore", "--from", URL, "--to=latest", "--data-dir"];
-    expect((await etcdx(...trial, join(tempDir(), "refused"))).stderr).toMatch(
-      /has 2 timelines.*Repeat the command with --timeline .* That is \w+\.2\./s,
-    );
-    const prune = (...words: readonly string[]) => etcdx("util", "snapshot", "prune", ...words);
-    expect((await prune(URL, "--timeline", timeline, "--retention=0s")).stderr).toContain(
-      "is kept until",
-    );
+      const second = await connected(...flags, "--backup-interval=1s");
+      const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
+      await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
+      await reports(second.clientUrl, "0");
+      await second.stop();
+      expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
 
-    const second = await connected(...flags, "--backup-interval=1s");
-    const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
-    await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
-    await reports(second.clientUrl, "0");
-    await second.stop();
-    expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
-
-    s3.fault = ({ url = "" }) => (url.includes("/timeline-") ? "deny" : undefined);
-    expect(await etcdx(...trial, join(tempDir(), "unread"))).toMatchObject({
-      code: 0,
-      stderr: expect.stringContaining("Warning: ignored a timeline's record: cannot read"),
-    });
-  });
+      s3.fault = ({ url = "" }) => (url.includes("/timeline-") ? "deny" : undefined);
+      expect(await etcdx(...trial, join(tempDir(), "unread"))).toMatchObject({
+        code: 0,
+        stderr: expect.stringContaining("Warning: ignored a timeline's record: cannot read"),
+      });
+    },
+  );
 
   test("snapshot prune deletes a timeline after its retention period, and nothing else", async () => {
     const { s3 } = await bucket();
