@@ -50,6 +50,7 @@ const KILLED_PERCENT = 5;
 /** Members limit their rejoins by the wall clock, so each case is this much later. */
 const CASE_CLOCK_MS = 9 * 3600 * 1000;
 const REPAIR_MS_MAX = 90_000;
+const REJOIN_LIMIT = /the store stays corrupt.*it rejoins when/;
 const RESTARTS_MAX = 4;
 const PAUSE_MS = 200;
 /** Writes continue during a repair, but cost CPU time that the repair needs. */
@@ -191,6 +192,8 @@ export class DamagedCluster {
     const deadline = Date.now() + REPAIR_MS_MAX;
     let starts = 0;
     for (let round = 0; Date.now() < deadline; round++) {
+      // The member waits for its limit of rejoins, and only a start sets its clock ahead.
+      if (starts === 0 && REJOIN_LIMIT.test(member.log)) await member.stop("SIGTERM");
       if (member.isDown) {
         if (starts++ > RESTARTS_MAX) throw new Violation("the member keeps exiting");
         await member.start(this.#cases * CASE_CLOCK_MS);
