@@ -11,12 +11,6 @@ export function diskSpace(path: string): Space {
   return { usedBytes: used * bsize, limitBytes: (used + bavail) * bsize };
 }
 
-/** Infinite if the file system reports no size, like ramfs. */
-export function diskFreeBytes(path: string): number {
-  const { usedBytes, limitBytes } = diskSpace(path);
-  return limitBytes === 0 ? Number.POSITIVE_INFINITY : limitBytes - usedBytes;
-}
-
 /** Whether writing below one path takes space from the other. */
 export function isSameVolume(one: string, other: string): boolean {
   if (statSync(one).dev === statSync(other).dev) return true;

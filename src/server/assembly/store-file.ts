@@ -3,8 +3,7 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Timers } from "../../base/contracts/timers.ts";
-import type { Backend } from "../../core/backend/index.ts";
-import { diskFreeBytes } from "../../platform/disk-space.ts";
+import { type Backend, spaceLeft } from "../../core/backend/index.ts";
 import type { MemberState } from "../bootstrap/index.ts";
 import { FileWatch } from "../jobs/index.ts";
 import type { MetricRegistry } from "../observe/index.ts";
@@ -36,7 +35,7 @@ export function buildFileWatch(parts: Parts): FileWatch {
   const watch = new FileWatch({
     backend,
     quotaBytes: () => engines.quota.bytes,
-    diskFreeBytes: () => diskFreeBytes(paths.member),
+    diskFreeBytes: () => spaceLeft(paths.member),
     defragment: () => storage.defragment(),
     askPeers: () =>
       Promise.all(others().map(({ peerUrls }) => fetchDefragmentation(client, peerUrls))),

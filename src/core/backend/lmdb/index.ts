@@ -14,4 +14,5 @@
 
 export { compactingDirectory, placeCopy } from "./compaction.ts";
 export { createLmdbStore, openLmdbBackend } from "./lmdb-backend.ts";
+export { spaceLeft } from "./space.ts";
 export { type CommittedView, readOnlyBackend, sharedView } from "./view.ts";

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ExportForm, StoreExport } from "../../../convert/index.ts";
-import type { Backend } from "../../../core/backend/index.ts";
-import { diskFreeBytes } from "../../../platform/disk-space.ts";
+import { type Backend, spaceLeft } from "../../../core/backend/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import type { Member } from "../../replica/index.ts";
 import type { StateStream } from "./snapshot-post.ts";
@@ -29,7 +28,7 @@ export function storeExporter(
     const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
     const job = { form, chunkBytes, recipients };
     const started = await StoreExport.start(backend, job, {
-      diskFreeBytes: () => diskFreeBytes(paths.member),
+      diskFreeBytes: () => spaceLeft(paths.member),
       isForMember,
     });
     return {
