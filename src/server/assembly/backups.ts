@@ -31,13 +31,13 @@ export class BackupJobs {
   constructor(parts: Parts, config: BackupConfig) {
     this.#parts = parts;
     this.#config = config;
-    const { state, paths, storage, backend, backupStatus: status, clock, timers, logger } = parts;
+    const { state, paths, backend, backupStatus: status, clock, timers, logger } = parts;
     const applied = () => readLinearizably(parts);
     const job = { config, identity: state.identity, paths };
     const common = { job, applied, status, clock, timers, logger };
     const volume = new BackupVolume({
       ...common,
-      storeBytes: () => storage.sizeInUseBytes(),
+      storeBytes: () => backend.usedBytes,
       timeline: () => parts.timeline.id,
     });
     const uploading = {
