@@ -58,8 +58,11 @@ export function writeStoreDatabase(
   try {
     const rows = readStore(source);
     const view = {
-      scan: (table: string, _from: Uint8Array, _to: Uint8Array | undefined, visit: VisitRow) =>
-        rows.each(table, (key, row) => visit(key, 0, key.length, row, 0, row.length)),
+      // The file cannot seek. The first scan of a table visits all its rows, so none remain for the next.
+      scan: (table: string, from: Uint8Array, _to: Uint8Array | undefined, visit: VisitRow) => {
+        if (from.length > 0) return;
+        rows.each(table, (key, row) => void visit(key, 0, key.length, row, 0, row.length));
+      },
     };
     const edits = versionEdits(
       {
