@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // In what the subject fared worse than the reference under one schedule.
 
-import { metricDifferences } from "./metric-differences.ts";
-import type { Values } from "./metrics.ts";
+import { type MetricsView, metricDifferences } from "./metric-differences.ts";
 
 /** What one client saw. */
 export interface ClientView {
@@ -13,7 +12,7 @@ export interface ClientView {
   readonly isLeaseLost: boolean;
 }
 
-export interface ScheduleView {
+export interface ScheduleView extends MetricsView {
   /** By names such as "go 1": the library, then the endpoints. */
   readonly clients: Readonly<Record<string, ClientView>>;
   /** The locks and elections that still have a key when all clients have finished. */
@@ -27,10 +26,6 @@ export interface ScheduleView {
   readonly violations: readonly string[];
   /** How many lists were checked. */
   readonly lists: number;
-  /** By how much the seed's requests have changed each series, before the faults. */
-  readonly seededMetrics: Values;
-  /** Counters and histograms of all members, after the faults. */
-  readonly totalMetrics: Values;
   /** Of the quota, before the faults. */
   readonly quotaShare: number;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // Which metrics must have etcd's values, and why the others do not.
 
-import type { Difference, ScheduleView } from "./differences.ts";
+import type { Values } from "./metrics.ts";
 
 type Exceptions = readonly (readonly [reason: string, names: RegExp])[];
 
@@ -34,10 +34,15 @@ const NOT_DETERMINED: Exceptions = [
 const isIn = (exceptions: Exceptions, name: string): boolean =>
   exceptions.some(([, names]) => names.test(name));
 
-type Metrics = Pick<ScheduleView, "seededMetrics" | "totalMetrics">;
+export interface MetricsView {
+  /** By how much the seed's requests have changed each series, before the faults. */
+  readonly seededMetrics: Values;
+  /** Counters and histograms of all members, after the faults. */
+  readonly totalMetrics: Values;
+}
 
-export function metricDifferences(subject: Metrics, reference: Metrics): Difference[] {
-  const found: Difference[] = [];
+export function metricDifferences(subject: MetricsView, reference: MetricsView) {
+  const found: { what: string; figures: string }[] = [];
   for (const [name, value] of Object.entries(reference.totalMetrics)) {
     if (value > 0 && !subject.totalMetrics[name] && !isIn(NEED_NOT_MOVE, name))
       found.push({ what: `${name} does not move`, figures: `0 / ${value}` });
