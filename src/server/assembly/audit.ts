@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { unlessUnreadable } from "../../core/backend/index.ts";
 import { AuditLog, Auditor } from "../audit/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Logins } from "./logins.ts";
@@ -21,7 +22,7 @@ export function buildAuditor(base: MemberBase, { access }: Logins): Auditor | un
   });
   cleanup.add(() => log.close());
   const isUser = (name: string): boolean =>
-    engines.auth.passwordOf(name) !== "authFailed" && engines.auth.isEnabled;
+    engines.auth.isEnabled && unlessUnreadable(() => engines.auth.users.get(name)) !== undefined;
   const auditor = new Auditor({ config, log, access, store, isUser });
   metrics.collect("etcdx_audit_records_total", () => log.recorded);
   metrics.collect("etcdx_audit_dropped_records_total", () => log.dropped);

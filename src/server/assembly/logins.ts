@@ -27,7 +27,8 @@ export function buildLogins(base: MemberBase): Logins {
   const passwords = new Passwords(base.config.bcryptCost);
   base.cleanup.add(() => passwords.stop());
   const tokens = buildTokens(base);
-  return { auth, passwords, tokens, access: new Access(auth, permissions, tokens) };
+  const access = new Access(auth, permissions, tokens, base.member.loop.failedReads.report);
+  return { auth, passwords, tokens, access };
 }
 
 function buildTokens({ config, engines, member, clock, random, logger }: MemberBase): Tokens {

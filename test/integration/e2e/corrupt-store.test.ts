@@ -4,6 +4,7 @@ import { closeSync, cpSync, existsSync, openSync, readFileSync, rmSync, writeSyn
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import {
+  AuthService,
   KVService,
   MaintenanceService,
   type WatchResponse,
@@ -139,6 +140,10 @@ const UNREADABLE = "this member cannot read the data: its store is corrupt";
 /** Commits the store, and zeroes a sector of `LARGE` in it. */
 async function damageLarge(client: GrpcClient, dataDir: string): Promise<void> {
   await client.unary(MaintenanceService.hash, {});
+  zeroSector(dataDir);
+}
+
+function zeroSector(dataDir: string): void {
   const descriptor = openSync(storeFile(dataDir), "r+");
   const at = readFileSync(descriptor).indexOf(LARGE);
   writeSync(descriptor, Buffer.alloc(512), 0, 512, at + 5000);
@@ -198,6 +203,62 @@ test("each kind of read fails at a corrupt value, and a compaction removes it", 
   expect(await metricsOf(server)).toContain("\netcdx_store_corrupt 0");
   expect(existsSync(join(dataDir, "member/corrupt"))).toBe(false);
   await client.serverStream(MaintenanceService.snapshot, {}).toArray();
+});
+
+test("a delete over a rate limit is rejected if its value is corrupt", async () => {
+  const dataDir = freshDataDir();
+  const limit = "--rate-limits=address=127.0.0.0/8 bytes=100";
+  const client = clientOf(await startIn(dataDir, { args: [limit] }));
+  await put(client, "large", LARGE);
+  await damageLarge(client, dataDir);
+  await expect(
+    client.unary(KVService.deleteRange, { key: Buffer.from("large") }),
+  ).rejects.toMatchObject({ code: 8 });
+});
+
+test("a stream fails if the permissions of its user are corrupt", async () => {
+  const dataDir = freshDataDir();
+  const server = await startIn(dataDir, { args: ["--bcrypt-cost=4"] });
+  const client = clientOf(server);
+  const password = "secret";
+  const logIn = async (name: string) => {
+    const { token } = await client.unary(AuthService.authenticate, { name, password });
+    return { metadata: { token } };
+  };
+  for (const name of ["root", "app"]) {
+    await client.unary(AuthService.userAdd, { name, password });
+    await client.unary(AuthService.roleAdd, { name });
+    await client.unary(AuthService.userGrantRole, { user: name, role: name });
+  }
+  await client.unary(AuthService.roleGrantPermission, {
+    name: "app",
+    perm: { key: Buffer.from("a"), rangeEnd: Buffer.from(`b${LARGE}`) },
+  });
+  await client.unary(MaintenanceService.hash, {});
+  await client.unary(AuthService.authEnable, {});
+  const [root, app] = [await logIn("root"), await logIn("app")];
+  const watch = client.bidi(WatchService.watch, app);
+  const responses = watch[Symbol.asyncIterator]();
+  const createRequest = { key: Buffer.from("a") };
+  watch.write({ createRequest });
+  await responses.next();
+  zeroSector(dataDir);
+  // This empties the cache of permissions.
+  await client.unary(AuthService.userAdd, { name: "other", password }, root);
+
+  const canceled = { canceled: true, cancelReason: expect.stringContaining(UNREADABLE) };
+  await client.unary(KVService.put, createRequest, root);
+  expect((await responses.next()).value).toMatchObject(canceled);
+  watch.write({ createRequest });
+  expect((await responses.next()).value).toMatchObject(canceled);
+  await responses.return?.();
+  const range = { ...createRequest, serializable: true };
+  await expect(client.serverStream(KVService.rangeStream, range, app).toArray()).rejects.toThrow(
+    UNREADABLE,
+  );
+  await expect(client.serverStream(MaintenanceService.snapshot, {}, app).toArray()).rejects.toThrow(
+    UNREADABLE,
+  );
 });
 
 test("a member whose requests fail is unhealthy only while the others can serve", async () => {

@@ -6,7 +6,7 @@ import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { type Caller, NOBODY, type Permissions, type Request } from "../../../core/apply/index.ts";
 import type { AuthRefusal, AuthStore } from "../../../core/auth/index.ts";
 import type { Tokens } from "../../auth/index.ts";
-import { applyErrorStatus } from "../error-status.ts";
+import { applyErrorStatus, refusalStatus } from "../error-status.ts";
 
 /** The parts of a call that identify its caller. */
 export interface CallIdentity {
@@ -41,8 +41,16 @@ export class Access {
   readonly #auth: AuthStore;
   readonly #permissions: Permissions;
   readonly #tokens: Tokens;
+  readonly #readFailed: (error: unknown) => void;
 
-  constructor(auth: AuthStore, permissions: Permissions, tokens: Tokens) {
+  /** `readFailed` gets the error of a check, and rethrows it unless a page is unreadable. */
+  constructor(
+    auth: AuthStore,
+    permissions: Permissions,
+    tokens: Tokens,
+    readFailed: (error: unknown) => void,
+  ) {
+    this.#readFailed = readFailed;
     this.#auth = auth;
     this.#permissions = permissions;
     this.#tokens = tokens;
@@ -104,9 +112,9 @@ export class Access {
     return this.#check(call, (caller) => this.#read(caller, this.#permissions.txn(txn, caller)));
   }
 
-  /** Why a write would be rejected if it were applied now. */
+  /** Why a write would be rejected if it were applied now. Throws if a page is unreadable. */
   write(call: CallIdentity, request: Request): RpcError | undefined {
-    return this.#check(call, (caller) => this.#permissions.refusalOf(request, caller));
+    return this.#decide(call, (caller) => this.#permissions.refusalOf(request, caller));
   }
 
   /** Why a call may not see these keys, if so. */
@@ -143,7 +151,20 @@ export class Access {
     return refusal ?? (authRevision === this.revision ? undefined : "authOldRevision");
   }
 
+  /** Users, roles and the keys of a lease are read from the store. */
   #check(
+    call: CallIdentity,
+    refusalOf: (caller: Caller) => AuthRefusal | undefined,
+  ): RpcError | undefined {
+    try {
+      return this.#decide(call, refusalOf);
+    } catch (error) {
+      this.#readFailed(error);
+      return refusalStatus.unreadable;
+    }
+  }
+
+  #decide(
     call: CallIdentity,
     refusalOf: (caller: Caller) => AuthRefusal | undefined,
   ): RpcError | undefined {

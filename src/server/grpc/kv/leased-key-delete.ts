@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DeleteRangeRequest, KVService, TxnRequest } from "../../../api/gen/etcdserverpb.ts";
+import { unlessUnreadable } from "../../../core/backend/index.ts";
 import type { MvccStore } from "../../../core/mvcc/index.ts";
 
 /**
@@ -15,7 +16,7 @@ export function deletesLeasedKey(
   const request = onlyDelete(path, message);
   if (request === undefined || request.key.length === 0 || request.rangeEnd.length > 0)
     return false;
-  return (store.head(request.key)?.lease ?? 0n) !== 0n;
+  return (unlessUnreadable(() => store.head(request.key))?.lease ?? 0n) !== 0n;
 }
 
 function onlyDelete(path: string, message: Uint8Array): DeleteRangeRequest | undefined {

@@ -3,11 +3,9 @@
 import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../../api/gen/etcdserverpb.ts";
 import { type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import type { Logger } from "../../../base/contracts/logger.ts";
-import { unlessUnreadable } from "../../../core/backend/index.ts";
 import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import type { ReplicaHandle } from "../../replica/index.ts";
 import type { Access } from "../auth/access.ts";
-import { refusalStatus } from "../error-status.ts";
 import { failing } from "../failed-work.ts";
 import { wantsLeader } from "../gate.ts";
 import { malformedMessage } from "../malformed.ts";
@@ -71,11 +69,7 @@ export class LeaseKeepAliveService {
     const renewed = (ttlSeconds: number): void => {
       session.answer(this.#response(id, revision, ttlSeconds));
     };
-    const refusal = (): RpcError | undefined => {
-      // With authentication, this reads the keys of the lease.
-      const checked = unlessUnreadable(() => ({ error: access.renewal(session.call, id) }));
-      return checked === undefined ? refusalStatus.unreadable : checked.error;
-    };
+    const refusal = (): RpcError | undefined => access.renewal(session.call, id);
     const forward = (to: LeaderLeases): void => {
       const refused = refusal();
       if (refused !== undefined) return session.fail(refused);

@@ -15,7 +15,10 @@ const ALL_APPLIED: AppliedLog = {
 export function accessOf(auth: AuthStore, log = ALL_APPLIED): Access {
   const clock = { monotonicMs: () => 0, unixMs: () => 0 };
   const tokens = new SimpleTokenProvider(auth, log, clock, { intBelow: () => 0 });
-  return new Access(auth, new Permissions(auth, { nextKeyOfLease: () => undefined }), tokens);
+  const permissions = new Permissions(auth, { nextKeyOfLease: () => undefined });
+  return new Access(auth, permissions, tokens, (error) => {
+    throw error;
+  });
 }
 
 /** Permissions while authentication is disabled: everything. */

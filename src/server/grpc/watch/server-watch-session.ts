@@ -9,6 +9,7 @@ import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { POSITION_WATCH_ID, WANTS_POSITION } from "../../../api/watch-position.ts";
 import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
+import { unlessUnreadable } from "../../../core/backend/index.ts";
 import type {
   HubStream,
   WatchDelivery,
@@ -250,8 +251,10 @@ export class ServerWatchSession implements WatchSink {
         observer.revisionTooLarge(compactRevision - 1, bytesMax, this.call.peerAddress);
       return this.#write(encoder.compacted(watchId, revision, compactRevision, reason));
     }
-    if (events.length > 0 && !this.#mayRead(watchId)) {
-      this.#cancel(watchId, rpcErrors.permissionDenied.message);
+    const mayRead = events.length === 0 || unlessUnreadable(() => this.#mayRead(watchId));
+    if (mayRead !== true) {
+      const { message } = mayRead === false ? rpcErrors.permissionDenied : refusalStatus.unreadable;
+      this.#cancel(watchId, message);
       return true;
     }
     if (!delivery.fragment || events.length < 2) {
