@@ -49,7 +49,6 @@ export interface Participant {
   /** At which the key was created. */
   readonly revision: number;
   readonly version: number;
-  readonly value: Uint8Array;
   /** Whether nobody came before. */
   readonly isFirst: boolean;
   readonly header: ResponseHeader | undefined;
@@ -101,7 +100,7 @@ export async function joinQueue(
   const [own, first] = responses.slice(-2).map(({ responseRange }) => responseRange?.kvs[0]);
   const revision = own?.createRevision ?? 0;
   const isFirst = first?.createRevision === revision;
-  return { key, revision, version: own?.version ?? 0, value: own?.value ?? value, isFirst, header };
+  return { key, revision, version: own?.version ?? 0, isFirst, header };
 }
 
 /** Resolves when all participants from before this revision have left. */

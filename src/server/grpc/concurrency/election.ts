@@ -28,7 +28,7 @@ type Header = ResponseHeader | undefined;
 export function electionMethods(needs: Coordination): UnaryMethods {
   return new Map([
     forCaller(needs, ElectionService.campaign, campaign),
-    forCaller(needs, ElectionService.proclaim, (keys, request) => proclaim(keys, request)),
+    forCaller(needs, ElectionService.proclaim, proclaim),
     forCaller(needs, ElectionService.leader, async (keys, { name }) => {
       const { header, kvs } = await keys.ask(KVService.range, firstIn(name));
       const [kv] = kvs;
@@ -53,8 +53,6 @@ async function campaign(
   return inQueue(keys, cleanup, { name, lease, value }, async (joined) => {
     const { key, revision: rev, header, isFirst } = joined;
     const leader = { name, key, rev, lease };
-    // The lease has a key from an earlier call.
-    if (Buffer.compare(joined.value, value) !== 0) await proclaim(keys, { leader, value });
     if (isFirst) return { header, leader };
     await untilFirst(keys, name, rev);
     // A candidate whose key was deleted while it waited would lead beside the next one.

@@ -23,6 +23,7 @@ import type { CallerKeys } from "./caller-keys.ts";
 export interface Place {
   readonly name: Uint8Array;
   readonly lease: bigint;
+  /** Without it, a key that exists keeps its value. */
   readonly value?: Uint8Array;
 }
 
@@ -36,7 +37,8 @@ export async function inQueue<T>(
   const key = queueKey(name, lease);
   // A member that lags fails this linearizable read, and so puts no key that it could not wait with.
   await keys.ask(KVService.range, { key, countOnly: true });
-  const rewrite = { requestPut: { key, ignoreValue: true, ignoreLease: true } };
+  const content = value === undefined ? { ignoreValue: true, ignoreLease: true } : { value, lease };
+  const rewrite = { requestPut: { key, ...content } };
   const joined = await joinQueue(keys.uninterrupted(), name, lease, value, [rewrite]);
   const { revision, version } = joined;
   // A caller that left during the put may have turned to an etcd member, which does not write the key.

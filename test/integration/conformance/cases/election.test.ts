@@ -121,6 +121,15 @@ describeCases("elections", () => {
     observer.close();
   });
 
+  test("S-444 an observer hears only the new value of a repeated campaign", async () => {
+    await campaign(2n, "1");
+    const observer = observe(store());
+    expect(await observer.next()).toBe("1");
+    await campaign(2n, "2");
+    expect(await observer.next()).toBe("2");
+    observer.close();
+  });
+
   test("S-445 an observer first hears who leads", async () => {
     await campaign(2n, "1");
     const observer = observe(store());
