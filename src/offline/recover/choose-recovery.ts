@@ -118,16 +118,20 @@ function usedBy({ store, steps }: Plan, all: readonly Remains[]): Remains[] {
 /** What the directories of one Raft log agree on, if they know it. A restore can repeat a cluster ID. */
 const TRAITS: readonly (readonly [of: string, read: (remains: Remains) => string | undefined])[] = [
   ["clusters", ({ identity }) => identity && formatId(identity.cluster)],
-  ["timelines", ({ history }) => (isTimelineId(history) ? history : undefined)],
-  ["timelines", ({ history }) => beginningOf(history)],
+  ["timelines", ({ history }) => knownTimeline(history)],
+  ["timelines", ({ history, isForked }) => (isForked ? undefined : beginningOf(history))],
   ["timelines", ({ origin }) => origin && `began with state ${origin}`],
 ];
 
+/** A member that has joined takes the bare cluster ID if no peer tells it the timeline. */
+function knownTimeline(history: string | undefined): string | undefined {
+  return isTimelineId(history) && generationOf(history) > 0 ? history : undefined;
+}
+
 function beginningOf(history: string | undefined): string | undefined {
   if (history === "bootstrapped" || history === "restored") return history;
-  const generation = isTimelineId(history) ? generationOf(history) : 0;
-  if (generation === 0) return undefined;
-  return generation === EMPTY_GENERATION ? "bootstrapped" : "restored";
+  const timeline = knownTimeline(history);
+  return timeline && (generationOf(timeline) === EMPTY_GENERATION ? "bootstrapped" : "restored");
 }
 
 function refuseStrangers(all: readonly Remains[]): void {

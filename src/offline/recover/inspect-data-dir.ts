@@ -14,7 +14,7 @@ import {
 } from "../../core/backend/index.ts";
 import { compareEnds, type EntryId, endOf } from "../../core/recovery/index.ts";
 import { type LogRun, readRuns } from "../../core/wal/index.ts";
-import { dataPaths } from "../../member/index.ts";
+import { dataPaths, originPath, readOrigin } from "../../member/index.ts";
 import { bigEndian } from "../check/check-position.ts";
 import {
   isOwnStore,
@@ -61,6 +61,8 @@ export interface Remains {
   readonly origin: string | undefined;
   /** The ID of its timeline, or how its log began; see `member/history` in ADR 48. */
   readonly history: string | undefined;
+  /** Whether its timeline began with a fork, of which only members with backups learn. */
+  readonly isForked: boolean;
   /** What is corrupt or missing. */
   readonly problems: readonly string[];
 }
@@ -95,6 +97,7 @@ export async function inspectDataDir({ disk, dataDir, walDir }: WalLocation): Pr
     identity: survey?.log.metadata,
     origin: matchIn(disk, join(paths.member, "origin"), /^\S+ \S+ ([0-9a-f.]+)$/),
     history: matchIn(disk, join(paths.member, "history"), /^([\w.]+)$/),
+    isForked: unlessUnreadable(() => readOrigin(disk, originPath(paths)))?.cause === "forked",
     problems: findings.list
       .filter(({ severity }) => severity === "error")
       .map(({ file, problem }) => `${file}: ${problem}`),

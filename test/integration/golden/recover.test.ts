@@ -14,6 +14,7 @@ import { utilProgram } from "../../../src/commands/util/index.ts";
 import { writeRequest } from "../../../src/core/apply/index.ts";
 import { EntryType } from "../../../src/core/raft/index.ts";
 import { lastValidSnapshot, Wal } from "../../../src/core/wal/index.ts";
+import { writeOrigin } from "../../../src/member/index.ts";
 import { buildRestored } from "../../../src/offline/build/restore-build.ts";
 import { type RestoreRequest, restoreSnapshot } from "../../../src/offline/restore.ts";
 import { FileLock } from "../../../src/platform/file-lock.ts";
@@ -195,6 +196,7 @@ test.each([
   ["origin", `${MEMBER} 5.1.a`, `${MEMBER} 9.1.b`, "began with state 5.1.a"],
   ["history", "a.1.5", "bootstrapped", undefined],
   ["history", "joined", "restored", undefined],
+  ["history", "a.2.5", "a", undefined],
   ["origin", `${MEMBER} -`, `${MEMBER} 9.1.b`, undefined],
 ])("member/%s is %s and %s", async (file, first, second, named) => {
   for (const [at, line] of [first, second].entries()) {
@@ -204,6 +206,17 @@ test.each([
   const { stderr } = await run("recover D/n0 D/n1 --data-dir D/made");
   const refusal = /n0 \((.+)\) and \S+n1 \(.+\) are of different timelines; name those of one/;
   expect(refusal.exec(stderr)?.[1]).toBe(named);
+});
+
+test("a member without backups is not refused because another has seen a fork", async () => {
+  for (const [at, line] of ["a.2.5", "bootstrapped"].entries()) {
+    await makeMember(at, 3, []);
+    writeFileSync(join(folder, `n${at}/member/history`), `${line}\n`);
+  }
+  const fork = { cause: "forked", timeline: "a.2.5", parent: "a.1.5" } as const;
+  const path = join(folder, "n0/member/timeline-origin");
+  writeOrigin(disk, path, { ...fork, index: 1, revision: 1, unixMs: 0 });
+  await succeed("recover D/n0 D/n1 --data-dir D/made");
 });
 
 function damage(path: string, offset: number): void {
