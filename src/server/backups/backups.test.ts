@@ -7,7 +7,7 @@ import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { clusterOf } from "../../core/archive/index.ts";
-import { backupName } from "../../member/index.ts";
+import { backupName, originRecordName, writeOrigin } from "../../member/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
@@ -164,6 +164,30 @@ test("a timeline that runs again after another one saves a backup without waitin
   await site.member().pass(3, 1000);
   await site.member().pass(3, 1000);
   expect(site.files).toHaveLength(3);
+});
+
+test("a member that leaves backups to a peer saves its own until they replace the old timeline", async () => {
+  const site = new Site();
+  await site.member({ timeline: "1.1.a" }).pass(2);
+  // A recovery with a write that the last backup lacks.
+  const origin = { cause: "restored", parent: undefined, index: 60, revision: 36 } as const;
+  const timeline = "2.2.b";
+  const path = join(site.path, ".records", originRecordName(timeline));
+  writeOrigin(site.disk, path, { ...origin, timeline, unixMs: site.clock.unixMs() });
+  const member = site.member({ timeline, memberId: 2n });
+  const passHours = async (hours: number): Promise<void> => {
+    for (let step = 0; step < 4 * hours; step++) {
+      member.peers = [{ id: 1n, lastMs: site.clock.unixMs(), isFailing: false }];
+      await member.pass(1, HOUR_MS / 4);
+    }
+  };
+  await passHours(2);
+  expect(member.status.isAmbiguous.directory).toBe(true);
+  await passHours(4);
+  expect(member.status.isAmbiguous.directory).toBe(false);
+  const saved = site.files;
+  await passHours(3);
+  expect(site.files).toEqual(saved);
 });
 
 test("files without a record, or that differ from theirs, are never deleted", async () => {

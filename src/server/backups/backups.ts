@@ -181,11 +181,15 @@ export class Backups {
     return isNeeded && clock.monotonicMs() >= this.#newChainAtMs;
   }
 
-  /** An archive is useless without backups in its own directory, whatever other members save. */
+  /**
+   * The backups of other members do not help an archive, which needs one in its own directory. Nor do
+   * they replace an old timeline in this directory.
+   */
   get #isNeeded(): boolean {
     const { status, intervalMs } = this.#options;
     const { own, peers } = this.#ages;
-    const ageMs = status.archive.chainStart > 0 ? own.ms : Math.min(own.ms, peers.ms);
+    const needsOwn = status.archive.chainStart > 0 || status.isAmbiguous.directory;
+    const ageMs = needsOwn ? own.ms : Math.min(own.ms, peers.ms);
     return ageMs >= intervalMs || this.#needsNewChain;
   }
 
