@@ -101,6 +101,12 @@ test.each<[string, Partial<Origin>, boolean]>([
   }
 });
 
+test("a timeline in which no key was written is replaced immediately", () => {
+  const files = [...saved("a.1.1", [100], 1n, 1), ...saved("b.2.1", [200])];
+  const origin = { ...RESTORED, timeline: "b.2.1", parent: undefined, unixMs: 200_000 };
+  expect(latestMeansOthers(new TimelineSpans(files).list([origin]), "b.2.1", NOW_MS)).toBe(false);
+});
+
 /** One member's backups at these seconds, with a revision that is below that of `STOPPED`. */
 function saved(timeline: string, seconds: readonly number[], memberId = 1n, revision = 20) {
   return seconds.map((at) => ({ timeline, memberId, unixMs: 1000 * at, index: 9, revision }));

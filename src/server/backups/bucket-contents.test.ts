@@ -1,8 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
+import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
+import { systemTimers } from "../../platform/system-timers.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { BucketContents } from "./bucket-contents.ts";
+import { OwnLog } from "./own-log.ts";
 
 const STEM = "etcd-2027-01-31T235959Z";
 const OBJECTS = {
@@ -11,7 +14,7 @@ const OBJECTS = {
   "a segment": ["/archive", "etcd-2027-01-31T235959.000Z-a.1.1-1-80-90-5-ff.seg"],
 } as const;
 
-/** Lists a bucket with one object as a member whose log ends at `lastIndex`. */
+/** Lists a bucket with one object as a member whose log ends at `lastIndex`, and whose WAL is empty. */
 async function list(folder: string, name: string, timeline: string, lastIndex: number) {
   const contents = new BucketContents({
     config: { bucket: "s3://b", directory: "/backups" } as BackupConfig,
@@ -20,7 +23,12 @@ async function list(folder: string, name: string, timeline: string, lastIndex: n
         yield url === `s3://b${folder}` ? [{ name, bytes: 512 }] : [];
       },
     },
-    log: { foreignAmong: async (files) => files.filter(({ index = 0 }) => index > lastIndex) },
+    log: new OwnLog({
+      disk: new SimDisk(),
+      timers: systemTimers,
+      walDirectory: "/wal",
+      applied: async () => ({ index: lastIndex, revision: 5 }),
+    }),
     listNames: async () => [],
   });
   const { backups, records } = await contents.backups(timeline, new Map());
