@@ -185,7 +185,7 @@ export const backups: Check = function* (facts) {
       summary: "has backups of another timeline next to its own",
       evidence: "a restore of the latest state would be refused, or would use the other timeline",
       advice:
-        "After a restore or a recovery, this ends within four backup intervals. Otherwise another " +
+        "After a restore or a recovery, this ends within six backup intervals. Otherwise another " +
         "cluster has used its --backup-dir or --backup-to. List the timelines of both:",
       command: "etcdx util snapshot list BACKUP_DIR -w table",
       page: "alerts.md#etcdbackuptimelineambiguous",
