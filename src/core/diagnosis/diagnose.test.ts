@@ -167,6 +167,13 @@ test("etcd 3.4 is not ready for a rolling migration, and 3.5 is", () => {
   expect(summaryOf("3.5.21")).toContain("is ready");
 });
 
+test("the migration check names the disk that a full quota needs, if etcd reports its quota", () => {
+  const evidenceOf = (quotaBytes: number) =>
+    diagnose(factsWith(all({ metrics: ETCD, status: { quotaBytes } }))).findings.at(-1)?.evidence;
+  expect(evidenceOf(2 * 2 ** 30)).toMatch(/; a full quota can need a disk of 12 GB$/);
+  expect(evidenceOf(0)).toMatch(/of free disk space$/);
+});
+
 test("a member that has not started does not make etcd pass the checks of etcdx", () => {
   const facts = factsWith([{ metrics: ETCD }, { metrics: ETCD }, { state: "unstarted" }]);
   const skipped = diagnose(facts).checks.filter(({ status }) => status === "skipped");
