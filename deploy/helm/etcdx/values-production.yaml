@@ -1,5 +1,6 @@
 # The recommended values; see docs/kubernetes.md. Needs cert-manager and the Prometheus Operator.
 # Also set image.repository, backups.to and backups.recipients.
+# For a new cluster whose small values may fill the default quota of 2 GiB, set storage.size to 11Gi.
 
 updateStrategy: OnDelete
 
