@@ -39,11 +39,7 @@ async function filledStore() {
 }
 
 function start(backend: Backend, form: ExportForm, diskFreeBytes = () => 1e12) {
-  return StoreExport.start(
-    backend,
-    { form, chunkBytes: 32_768 },
-    { diskFreeBytes, isForMember: false },
-  );
+  return StoreExport.start(backend, { form, chunkBytes: 32_768 }, diskFreeBytes);
 }
 
 async function readAll({ export: started, sizeBytes }: StartedExport): Promise<Buffer> {

@@ -9,7 +9,6 @@ import {
   type PinnedView,
   TRANSFER_CHECK_MS,
   TransferCost,
-  type TransferRoom,
 } from "../core/backend/index.ts";
 import type { Snapshot } from "../core/raft/index.ts";
 import { transferring } from "../platform/call-channel.ts";
@@ -48,25 +47,25 @@ export class StoreExport {
   /** The last returned chunk: it is free when another one is requested. */
   #given: Uint8Array<ArrayBuffer> | undefined;
 
-  private constructor(store: ExportedStore, view: PinnedView, room: TransferRoom) {
+  private constructor(store: ExportedStore, view: PinnedView, diskFreeBytes: () => number) {
     this.#store = store;
     this.#view = view;
-    const cost = new TransferCost(store.fileUsage, room);
+    const cost = new TransferCost(store.fileUsage.fileBytes, diskFreeBytes);
     this.#checks = setInterval(() => this.#check(cost), TRANSFER_CHECK_MS).unref();
   }
 
   /**
    * Starts exporting the committed state, and resolves once its size is known. If the open view costs
-   * more than `room` allows, this or a later `next` rejects.
+   * too much of a nearly full disk, this or a later `next` rejects.
    */
   static async start(
     store: ExportedStore,
     job: ExportJob,
-    room: TransferRoom,
+    diskFreeBytes: () => number,
   ): Promise<StartedExport> {
     const view = store.pin();
     invariant(view.shared !== undefined, "only a store in a file is exported");
-    const started = new StoreExport(store, view, room);
+    const started = new StoreExport(store, view, diskFreeBytes);
     try {
       return { export: started, ...(await started.#thread.call("start", job, view.shared)) };
     } catch (error) {
@@ -102,7 +101,7 @@ export class StoreExport {
 
   #check(cost: TransferCost): void {
     try {
-      const problem = cost.problem(this.#store.fileUsage);
+      const problem = cost.problem(this.#store.fileUsage.fileBytes);
       if (problem !== undefined) this.close(new Error(problem));
     } catch (error) {
       this.close(asError(error));

@@ -96,5 +96,5 @@ export {
   TABLES,
   type Table,
 } from "./tables.ts";
-export { TransferCost, type TransferRoom } from "./transfer-cost.ts";
+export { TransferCost } from "./transfer-cost.ts";
 export { HASHED_BYTES_PER_STEP, WholeHash } from "./whole-hash.ts";

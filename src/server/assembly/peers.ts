@@ -56,7 +56,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     timers,
     logger,
     observer: observer.snapshotsSent,
-    exportStore: (form) => base.exportStore(form, [], true),
+    exportStore: base.exportStore,
     sent: (to, isDone) => loop.snapshotSent(to, isDone),
   });
   const received = new SnapshotReceiver({

@@ -19,18 +19,14 @@ export function storeExporter(
 ): (
   form?: ExportForm,
   recipients?: readonly string[],
-  isForMember?: boolean,
 ) => Promise<StateStream & { readonly revision: number }> {
-  return async (wanted = "database", recipients = [], isForMember = false) => {
+  return async (wanted = "database", recipients = []) => {
     await member.commitStore();
     // The receiver of a database builds its own index; this one may not have been checked yet.
     const form = backend.hasAllChecksums ? wanted : "database";
     const chunkBytes = form === "pages" ? PAGES_CHUNK_BYTES : CHUNK_BYTES;
     const job = { form, chunkBytes, recipients };
-    const started = await StoreExport.start(backend, job, {
-      diskFreeBytes: () => spaceLeft(paths.member),
-      isForMember,
-    });
+    const started = await StoreExport.start(backend, job, () => spaceLeft(paths.member));
     return {
       isPageSnapshot: form === "pages",
       sizeBytes: started.sizeBytes,
