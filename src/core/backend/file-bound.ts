@@ -10,6 +10,7 @@ import {
   FILE_BOUND,
   FILE_DEFRAGMENT,
   FILE_INHERITED_FACTOR,
+  INDEX_DISK_FACTOR,
 } from "./limits.ts";
 
 /** Sizes in bytes. */
@@ -55,8 +56,10 @@ export function isDefragmentUrgent(fileBytes: number, room: FileRoom): boolean {
  * Whether writes must stop although the file may be within its bound. A disk that was sized for etcd,
  * whose file ends at the quota, can be too small for that bound.
  */
-export function fillsDisk(fileBytes: number, room: FileRoom): boolean {
+export function fillsDisk(fileBytes: number, indexBacklogBytes: number, room: FileRoom): boolean {
   const quotaBytes = room.quotaBytes();
   if (quotaBytes < 0 || fileBytes <= quotaBytes) return false;
-  return room.diskFreeBytes() < DISK_FULL_BYTES;
+  // The buffered part of the index is still written after the alarm.
+  const dueBytes = INDEX_DISK_FACTOR * indexBacklogBytes;
+  return room.diskFreeBytes() - dueBytes < DISK_FULL_BYTES;
 }

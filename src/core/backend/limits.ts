@@ -148,6 +148,8 @@ export const DEFRAGMENT_RETRY_MS = 10_000;
 export const DISK_RESERVE_BYTES = 256 * MIB;
 /** With less free disk space, a file beyond the quota raises NOSPACE: room for a segment of the WAL. */
 export const DISK_FULL_BYTES = 80 * MIB;
+/** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
+export const INDEX_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
 export const DEFRAGMENT_SPARE = { bytes: 8 * MIB, commits: 8 } as const;
 /** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */

@@ -14,6 +14,7 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
   const state = {
     fileMib,
     freeMib: 10_000,
+    backlogMib: 0,
     nowMs: 0,
     peers: [] as PeerDefragmentation[],
     fails: false,
@@ -24,6 +25,9 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
     backend: {
       get fileUsage() {
         return { fileBytes: state.fileMib * MIB, highestUsedBytes: 100 * MIB };
+      },
+      get indexBacklogBytes() {
+        return state.backlogMib * MIB;
       },
     },
     quotaBytes: () => 500 * MIB,
@@ -108,6 +112,15 @@ test.each([
   expect([state.attempts, state.alarms, watch.isFull]).toEqual([0, n, n > 0]);
   await check({ freeMib: 1000 });
   expect(watch.isFull).toBe(false);
+});
+
+test.each([
+  [200, 0],
+  [199, 1],
+])("with 60 MiB of the index to write, %d MiB free raise %d alarms", async (freeMib, alarms) => {
+  const { state, check } = member({ quotaBytes: () => 150 * MIB });
+  await check({ fileMib: 151, backlogMib: 60, freeMib });
+  expect(state.alarms).toBe(alarms);
 });
 
 test.each([1, 2, 3, 4, 5])("five members defragment one at a time (seed %d)", async (seed) => {

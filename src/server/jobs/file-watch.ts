@@ -30,7 +30,7 @@ interface Pause {
 type State = { readonly kind: "idle" | "asking" | "defragmenting" } | Pause;
 
 export interface FileWatchOptions extends FileRoom {
-  readonly backend: Pick<Backend, "fileUsage">;
+  readonly backend: Pick<Backend, "fileUsage" | "indexBacklogBytes">;
   /** Rejects if it fails, after logging the reason. */
   readonly defragment: () => Promise<void>;
   readonly askPeers: () => Promise<readonly PeerDefragmentation[]>;
@@ -90,7 +90,8 @@ export class FileWatch {
     const state = this.#state;
     const isDue = needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes });
     const isUrgent = isDue && isDefragmentUrgent(fileBytes, options);
-    this.#setFull((isUrgent && state.kind === "failed") || fillsDisk(fileBytes, options));
+    const isFilling = fillsDisk(fileBytes, options.backend.indexBacklogBytes, options);
+    this.#setFull((isUrgent && state.kind === "failed") || isFilling);
     if (isDue && "untilMs" in state && options.clock.monotonicMs() < state.untilMs) return;
     try {
       this.#state = isDue ? await this.#attempt(fileBytes, isUrgent) : { kind: "idle" };
