@@ -26,6 +26,7 @@ const NOT_DETERMINED: Exceptions = [
   ],
   ["entries contain IDs that depend on the time", /^etcd_disk_wal_write_bytes_/],
   ["etcd reads a key to answer a compaction", /^etcd_mvcc_range_total .* a compaction$/],
+  ["the shipped settings save backups", /^etcd_disk_backend_snapshot_duration_/],
   ["responses contain IDs and the store's size", /^etcd_network_client_grpc_sent_bytes_total/],
   ["the machine's load decides", /^etcd_server_(heartbeat_send_failures|slow_\w+)_total/],
   ["etcd also counts a failed response, and the end of a stream", /^grpc_server_msg_/],
