@@ -81,6 +81,8 @@ export class EntryApplier<P extends Proposal> {
   /** The members of the group after that entry. */
   confState: ConfState;
   slowApplies = 0;
+  /** Proposals that were applied after their caller had given up. */
+  abandonedProposals = 0;
   readonly #options: EntryApplierOptions;
   readonly #host: EntryApplierHost<P>;
   readonly #batches = new Fifo<Batch>();
@@ -266,8 +268,9 @@ export class EntryApplier<P extends Proposal> {
 
   #run(entry: Entry, request: Request, caller = NOBODY, proposal: P | undefined): void {
     const { applier, responseBytesMax = Number.POSITIVE_INFINITY } = this.#options;
-    const isAwaited =
-      proposal !== undefined && !proposal.answered && proposal.waiter?.isGone !== true;
+    const isOpen = proposal !== undefined && !proposal.answered;
+    const isAwaited = isOpen && proposal.waiter?.isGone !== true;
+    if (isOpen && !isAwaited) this.abandonedProposals++;
     const beganMs = this.#nowMs;
     const origin = { caller, index: entry.index };
     const progress = applier.begin(request, beganMs, origin, isAwaited ? responseBytesMax : 0);

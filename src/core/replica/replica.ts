@@ -129,6 +129,7 @@ export class Replica<P extends Proposal, R> {
   counters(): ReplicaCounters {
     return {
       ...this.#counters,
+      proposalsFailed: this.#counters.proposalsFailed + this.#entries.abandonedProposals,
       slowApplies: this.#entries.slowApplies,
       slowReadIndexes: this.#reads.slowRequests,
       failedReadIndexes: this.#reads.failedRequests,

@@ -185,9 +185,9 @@ function buildWatchService(
 }
 
 function buildSlowRequests(base: MemberBase): SlowRequests {
-  const { config, member, metrics, requestTimes, clock, logger } = base;
+  const { config, engines, member, metrics, requestTimes, clock, logger } = base;
   const { loop } = member;
-  return new SlowRequests({
+  const slow = new SlowRequests({
     clock,
     logger,
     requestMs: config.warningUnaryRequestDurationMs,
@@ -197,6 +197,10 @@ function buildSlowRequests(base: MemberBase): SlowRequests {
     observeRead: requestTimes.read,
     observeRange: rangeTimes(metrics),
   });
+  // As in etcd, a slow read counts as a slow apply.
+  const slowApplies = (): number => engines.replica.counters().slowApplies + slow.slowReads;
+  metrics.collect("etcd_server_slow_apply_total", slowApplies);
+  return slow;
 }
 
 interface Services extends Pick<ClientEndpoint, "watch" | "keepAlive" | "activity"> {

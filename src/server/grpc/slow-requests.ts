@@ -61,6 +61,8 @@ export class SlowRequests {
   readonly turns: TurnTimes;
   /** Newest last. */
   readonly recent: SlowRequest[] = [];
+  /** Reads that took longer than `applyMs`. */
+  slowReads = 0;
   readonly #options: SlowRequestOptions;
   readonly #thresholdMs: number;
 
@@ -98,6 +100,7 @@ export class SlowRequests {
     const isRead = isLocalRead(finished);
     const isSlowRead = spentMs > applyMs && isRead;
     const isSlow = spentMs > requestMs && finished.result.kind !== "error";
+    if (isSlowRead) this.slowReads++;
     if (!isSlowRead && !isSlow) return;
     const spent = this.#timeSpent(times, isRead ? "read" : "write");
     this.#keep(finished, spentMs, describeRequest(finished.request), spent);

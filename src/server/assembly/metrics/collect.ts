@@ -61,7 +61,6 @@ function collectRaft(registry: MetricRegistry, { engines, loop, state }: Counted
   registry.collect("etcd_server_proposals_applied_total", () => replica.appliedIndex);
   registry.collect("etcd_server_proposals_pending", () => replica.pendingProposals);
   registry.collect("etcd_server_proposals_failed_total", () => replica.counters().proposalsFailed);
-  registry.collect("etcd_server_slow_apply_total", () => replica.counters().slowApplies);
   registry.collect("etcd_server_slow_read_indexes_total", () => replica.counters().slowReadIndexes);
   registry.collect(
     "etcd_server_read_indexes_failed_total",

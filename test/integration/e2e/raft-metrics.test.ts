@@ -1,0 +1,42 @@
+// SPDX-License-Identifier: Apache-2.0
+// The counters of trouble move when the trouble happens.
+
+import { expect, onTestFinished, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { TestCluster } from "../../support/harness/cluster.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+const key = Buffer.from("k");
+
+test("leader changes, slow applies, abandoned writes and reads without a quorum are counted", async () => {
+  const args = ["--warning-apply-duration=1ns"];
+  const cluster = await TestCluster.start([etcdxCommand(), etcdxCommand()], tempDir(), { args });
+  onTestFinished(() => cluster.dispose());
+  const value = async (name: string): Promise<number> => {
+    const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
+    return Number(new RegExp(`^etcd_server_${name}_total (\\d+)$`, "m").exec(text)?.[1]);
+  };
+  const expectRise = async (name: string, cause: () => Promise<unknown>): Promise<void> => {
+    const before = await value(name);
+    await cause();
+    await expect.poll(() => value(name), { message: name }).toBeGreaterThan(before);
+  };
+  const get = () => cluster.ask(0, (client) => client.unary(KVService.range, { key }));
+  const put = (deadlineMs = 10_000) =>
+    cluster.ask(0, (client) => client.unary(KVService.put, { key }, { deadlineMs }));
+
+  await cluster.lead(1);
+  await expectRise("leader_changes_seen", () => cluster.lead(0));
+  await expectRise("slow_apply", put);
+  await expectRise("slow_apply", get);
+  const signal = (name: NodeJS.Signals) =>
+    process.kill(cluster.processes[1]?.pid ?? Number.NaN, name);
+  await expectRise("proposals_failed", async () => {
+    signal("SIGSTOP");
+    await expect(put(500)).rejects.toThrow(/deadline/i);
+    signal("SIGCONT");
+  });
+  await cluster.kill(1);
+  await expectRise("slow_read_indexes", () => expect(get()).rejects.toThrow("timed out"));
+});
