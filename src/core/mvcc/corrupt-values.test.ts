@@ -85,7 +85,9 @@ test.each([0, PAGE + 512])(
     const { backend, write, corrupt, compact, revisions } = await opened();
     for (const mark of ["oldest", "FIRST", "SECOND", "current"]) write("a", mark, LONG);
     for (const mark of ["FIRST", "SECOND"]) await corrupt(mark, offset);
+    const { dataBytes } = backend;
     await compact();
+    expect((dataBytes - backend.dataBytes) / LONG).toBeCloseTo(3, 1);
     expect([revisions(), backend.finding]).toEqual([[5], undefined]);
   },
 );
