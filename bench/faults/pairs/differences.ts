@@ -99,5 +99,7 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     const figures = [subject, reference].map(({ quotaShare }) => quotaShare.toPrecision(3));
     found.push({ what: "share of the quota", figures: figures.join(" / ") });
   }
-  return [...found, ...metricDifferences(subject, reference)];
+  const errors = Object.values(subject.clients).flatMap((client) => client.errors);
+  const hasTimeouts = errors.some((error) => error.includes("timeout"));
+  return [...found, ...metricDifferences(subject, reference, hasTimeouts)];
 }

@@ -42,9 +42,17 @@ export interface MetricsView {
   readonly totalMetrics: Values;
 }
 
-export function metricDifferences(subject: MetricsView, reference: MetricsView) {
+/** Without a request that has timed out, these are rightly 0. */
+const OF_TIMEOUTS = /^etcd_server_(proposals_failed|slow_read_indexes)_total$/;
+
+export function metricDifferences(
+  subject: MetricsView,
+  reference: MetricsView,
+  hasTimeouts: boolean,
+) {
   const found: { what: string; figures: string }[] = [];
   for (const [name, value] of Object.entries(reference.totalMetrics)) {
+    if (!hasTimeouts && OF_TIMEOUTS.test(name)) continue;
     if (value > 0 && !subject.totalMetrics[name] && !isIn(NEED_NOT_MOVE, name))
       found.push({ what: `${name} does not move`, figures: `0 / ${value}` });
   }

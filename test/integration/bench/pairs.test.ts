@@ -31,6 +31,13 @@ test.each<[string, Partial<ScheduleView>]>([
   expect(differences(view({}, metrics), view())).toMatchObject([{ what }]);
 });
 
+test("failed proposals must be counted only if a request has timed out", () => {
+  const errors = [`request: ${errorKind("request timed out")}`];
+  const reference = view({ errors }, { totalMetrics: { etcd_server_proposals_failed_total: 3 } });
+  expect(differences(view(), reference)).toEqual([]);
+  expect(differences(view({ errors }), reference)).toHaveLength(1);
+});
+
 test("a counter may move by another amount under faults, and a listed metric may differ", () => {
   const size = "etcd_mvcc_db_total_size_in_bytes of member 0";
   const metrics = { totalMetrics: { [CHANGES]: 7 }, seededMetrics: { [PUTS]: 5, [size]: 4096 } };
