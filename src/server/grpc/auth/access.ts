@@ -146,9 +146,11 @@ export class Access {
 
   /**
    * Reads use current permissions; a signed token from another member may have a newer revision.
+   * An anonymous caller has none, and is permitted only a transaction without keys, as in etcd.
    */
   #read({ authRevision }: Caller, refusal: AuthRefusal | undefined): AuthRefusal | undefined {
-    return refusal ?? (authRevision === this.revision ? undefined : "authOldRevision");
+    const isCurrent = authRevision === this.revision || authRevision === NOBODY.authRevision;
+    return refusal ?? (isCurrent ? undefined : "authOldRevision");
   }
 
   /** Users, roles and the keys of a lease are read from the store. */
