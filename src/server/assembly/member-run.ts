@@ -191,7 +191,6 @@ export class MemberRun {
     return tracing;
   }
 
-  /** Locks the data directory and opens it, after converting its files if necessary. */
   /** As `etcd`, it waits for the previous process, as when two pods share a volume for a moment. */
   #lock({ member, wal }: DataPaths): Promise<FileLock> {
     let hasLogged = false;
@@ -204,6 +203,7 @@ export class MemberRun {
     });
   }
 
+  /** Locks the data directory and opens it, after converting its files if necessary. */
   async #openData(paths: DataPaths): Promise<OpenedMember> {
     const { disk, clock, wal } = this.#platform;
     const logger = this.#logger;
