@@ -68,6 +68,10 @@ export class AuditedCall implements ProposingCall {
     return this.#call.reserveResponseBytes(bytes, consequence);
   }
 
+  releaseResponseBytes(): void {
+    this.#call.releaseResponseBytes();
+  }
+
   onCancel(listener: (reason: CancelReason) => void): void {
     this.#call.onCancel(listener);
   }

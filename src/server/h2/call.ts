@@ -57,6 +57,8 @@ export interface UnaryCall extends CallInfo {
    * slow clients, and the call has failed; its error begins with `consequence`, if given.
    */
   reserveResponseBytes(bytes: number, consequence?: string): boolean;
+  /** To be called when the response is discarded, and built again. */
+  releaseResponseBytes(): void;
   /** Ends the call with a status other than OK. */
   fail(code: number, message: string, trailers?: Trailers): void;
   /**

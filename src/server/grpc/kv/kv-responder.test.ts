@@ -111,6 +111,14 @@ test.each<Partial<RangeRequest>>([{}, { countOnly: true }, { limit: 5 }])(
   },
 );
 
+test("a list that begins again keeps no memory of its first attempt", async () => {
+  const request = RangeRequest.create({ ...all, minModRevision: 1 });
+  const calls = await allInterrupted((kv, each) => kv.range(each, request, kv.atOnce(), 0));
+  const repeated = calls.filter(({ answer }) => RangeResponse.decode(answer).count > KEYS);
+  expect(repeated.length).toBeGreaterThan(1);
+  expect(new Set(repeated.map(({ reservedBytes }) => reservedBytes)).size).toBe(1);
+});
+
 test("a read-only transaction compares and lists one revision", async () => {
   const message = TxnRequest.encode({
     compare: [{ ...all, target: CompareTarget.VERSION, result: CompareResult.GREATER, version: 0 }],

@@ -205,6 +205,7 @@ export class KvResponder {
       const isDone = work.step(readStore);
       if (!isLost) return isDone;
       work.close();
+      call.releaseResponseBytes();
       repeat();
       return true;
     };

@@ -10,6 +10,7 @@ export class FakeCall implements UnaryCall {
   readonly certificateName = undefined;
   readonly deadlineMs = undefined;
   ended = false;
+  reservedBytes = 0;
   readonly answers: Buffer[] = [];
   readonly failures: [code: number, message: string][] = [];
 
@@ -32,8 +33,13 @@ export class FakeCall implements UnaryCall {
     this.ended = true;
   }
 
-  reserveResponseBytes(): boolean {
+  reserveResponseBytes(bytes: number): boolean {
+    this.reservedBytes += bytes;
     return true;
+  }
+
+  releaseResponseBytes(): void {
+    this.reservedBytes = 0;
   }
 
   release(): void {}
