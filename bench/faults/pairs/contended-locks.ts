@@ -22,6 +22,7 @@ export class ContendedLocks implements Check {
   readonly #clients: readonly GrpcClient[];
   readonly #violations: string[] = [];
   readonly #stop = new AbortController();
+  #hadHolder = false;
 
   constructor(clients: readonly GrpcClient[]) {
     this.#clients = clients;
@@ -42,7 +43,7 @@ export class ContendedLocks implements Check {
 
   async finish(): Promise<string[]> {
     this.#stop.abort();
-    return this.#violations;
+    return this.#hadHolder ? this.#violations : ["no contended lock was acquired"];
   }
 
   #round(round: number): void {
@@ -53,6 +54,7 @@ export class ContendedLocks implements Check {
       await delay(startMs);
       await this.#acquire(round, name, contender);
       if (this.#stop.signal.aborted) return;
+      this.#hadHolder = true;
       if (holders.add(contender).size > 1)
         this.#violations.push(`clients ${[...holders].join(" and ")} both hold ${name}`);
       if (!releases) return;

@@ -46,7 +46,7 @@ export class LastWrites implements Check {
       try {
         const { prevKv } = await client.unary(KVService.put, request, { deadlineMs: REQUEST_MS });
         const previous = Number(Buffer.from(prevKv?.value ?? []).toString());
-        if (previous < acknowledged && !mayComeLate.has(previous)) {
+        if (previous === number || (previous < acknowledged && !mayComeLate.has(previous))) {
           const found = `${previous} after ${acknowledged} was acknowledged`;
           this.#violations.push(`the client of member ${member} found its write ${found}`);
         }
@@ -56,5 +56,6 @@ export class LastWrites implements Check {
         if (isLate || errorKind(errorText(error)) === "lost connection") mayComeLate.add(number);
       }
     }
+    if (acknowledged === 0) this.#violations.push(`no write at member ${member} has succeeded`);
   }
 }

@@ -95,6 +95,7 @@ export class Lists implements Check {
   async finish(): Promise<string[]> {
     this.#isStopped = true;
     await this.#running;
+    if (this.#listed.length === 0) this.#violations.push("no list has succeeded");
     for (const { member, options, revision, found } of this.#listed) {
       const expected = this.#expected(revision, options);
       if (found === expected) continue;
@@ -154,6 +155,7 @@ export class Lists implements Check {
     ]);
     const range = { ...RANGE, ...options, serializable: this.#random.chance(70) };
     const call = { deadlineMs: REQUEST_MS };
+    const oldest = range.serializable ? 0 : (this.#steps.at(-1)?.revision ?? 0);
     try {
       let response: RangeResponse | undefined;
       if (this.#random.chance(25)) {
@@ -162,6 +164,8 @@ export class Lists implements Check {
       } else response = await client.unary(KVService.range, range, call);
       const { count = -1, more = false, kvs = [], header } = response ?? {};
       const revision = options.revision ?? header?.revision ?? 0;
+      if ((header?.revision ?? 0) < oldest)
+        this.#violations.push(`a linearizable list of member ${member} lacks revision ${oldest}`);
       this.#listed.push({ member, options, revision, found: summary(count, more, kvs) });
     } catch (error) {
       if (options.revision === undefined && String(error).includes("compacted"))

@@ -39,13 +39,25 @@ function variantsOf(subject: ServerCommand): ServerCommand[] {
 
 type Measured = Extract<ScheduleOutcome, { kind: "measured" }>;
 
-/** Repeats a run in which a trial has no result. Returns why the last one had none. */
-async function measure(name: string, servers: readonly ServerCommand[], options: Options) {
+/**
+ * Repeats a run in which a trial has no result, and returns why the last one had none. The violations
+ * of all servers but the first are added to `failures`, also those of a run that is repeated.
+ */
+async function measure(
+  name: string,
+  servers: readonly ServerCommand[],
+  options: Options,
+  failures: string[],
+) {
   const trials = servers.map((server) => ({ name, server }));
   for (let attempt = 1; ; attempt++) {
     const views = await runTogether<ScheduleOutcome>(trials, options);
     const record = { name, servers: servers.map((each) => each.name), views };
     appendFileSync(join(OUT_DIR, "pairs.jsonl"), `${JSON.stringify(record)}\n`);
+    for (const [at, view] of views.entries()) {
+      if (at > 0 && view.kind === "measured")
+        failures.push(...view.violations.map((text) => `${servers[at]?.name}: ${text}`));
+    }
     const unmeasured = views.find((view) => view.kind !== "measured");
     if (unmeasured === undefined) return views as Measured[];
     if (unmeasured.kind === "skipped" || attempt === ATTEMPTS_MAX) return unmeasured;
@@ -69,7 +81,7 @@ async function runSeed(name: string, options: Options): Promise<SeedResult | str
   const failures: string[] = [];
   let covered = "";
   for (let run = 1; run <= RUNS && left.size > 0; run++) {
-    const views = await measure(name, [reference, ...left.keys()], options);
+    const views = await measure(name, [reference, ...left.keys()], options, failures);
     if (!Array.isArray(views)) {
       if (views.kind === "skipped") return views.reason;
       const reason = `no result in ${ATTEMPTS_MAX} attempts: ${views.reason.slice(0, 300)}`;
@@ -78,7 +90,6 @@ async function runSeed(name: string, options: Options): Promise<SeedResult | str
     const [theirs, ...ours] = views as [Measured, ...Measured[]];
     for (const [at, [server, earlier]] of [...left].entries()) {
       const view = ours[at] as Measured;
-      failures.push(...view.violations.map((violation) => `${server.name}: ${violation}`));
       const snapshots = view.totalMetrics["etcd_network_snapshot_receive_success"] ?? 0;
       covered = `, ${view.lists} lists, ${snapshots} Raft snapshots`;
       const found = differences(view, theirs).filter(
