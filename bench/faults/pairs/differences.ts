@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // In what the subject fared worse than the reference under one schedule.
 
+import { RENEWED_TTL } from "./driver.ts";
 import { type MetricsView, metricDifferences } from "./metric-differences.ts";
 
 /** What one client saw. */
@@ -33,6 +34,8 @@ export interface ScheduleView extends MetricsView {
 export const ABANDONED_TTL = 10;
 /** An election takes one to two timeouts, at random, and a split vote as much again. */
 const GAP_TOLERANCE_MS = 4000;
+/** Clients renew three times per TTL. Whether a lease outlasts a longer outage depends on its last renewal. */
+const SAFE_OUTAGE_MS = (2 / 3) * RENEWED_TTL * 1000;
 const PEER_BYTES_FACTOR = 10;
 /** With less of etcd's share, its alert on size against quota would come too late. */
 const QUOTA_FACTOR_MIN = 0.5;
@@ -70,7 +73,8 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     const theirs = reference.clients[name];
     for (const error of ours.errors)
       if (!known.has(error)) found.push({ what: `${name}: ${error}` });
-    if (ours.isLeaseLost && !theirs?.isLeaseLost) found.push({ what: `${name}: lost its lease` });
+    const couldKeepLease = !theirs?.isLeaseLost && (theirs?.gapsMs["get"] ?? 0) < SAFE_OUTAGE_MS;
+    if (ours.isLeaseLost && couldKeepLease) found.push({ what: `${name}: lost its lease` });
     for (const [operation, gapMs] of Object.entries(ours.gapsMs)) {
       const referenceMs = theirs?.gapsMs[operation] ?? 0;
       if (gapMs <= referenceMs + GAP_TOLERANCE_MS) continue;

@@ -31,6 +31,11 @@ test.each<[string, Partial<ScheduleView>]>([
   expect(differences(view({}, metrics), view())).toMatchObject([{ what }]);
 });
 
+test("a lost lease is no difference if the reference's outage could have ended it too", () => {
+  const gapsMs = { get: 8000 };
+  expect(differences(view({ gapsMs, isLeaseLost: true }), view({ gapsMs }))).toEqual([]);
+});
+
 test("failed proposals must be counted only if a request has timed out", () => {
   const errors = [`request: ${errorKind("request timed out")}`];
   const reference = view({ errors }, { totalMetrics: { etcd_server_proposals_failed_total: 3 } });
