@@ -44,6 +44,8 @@ export interface MetricsView {
 
 /** Without a request that has timed out, these are rightly 0. */
 const OF_TIMEOUTS = /^etcd_server_(proposals_failed|slow_read_indexes)_total$/;
+/** With fewer changes of the leader, this may rightly be 0. */
+const OF_LEADER_CHANGES = "etcd_server_read_indexes_failed_total";
 
 export function metricDifferences(
   subject: MetricsView,
@@ -51,7 +53,10 @@ export function metricDifferences(
   hasTimeouts: boolean,
 ) {
   const found: { what: string; figures: string }[] = [];
+  const changes = ({ totalMetrics }: MetricsView): number =>
+    totalMetrics["etcd_server_leader_changes_seen_total"] ?? 0;
   for (const [name, value] of Object.entries(reference.totalMetrics)) {
+    if (name === OF_LEADER_CHANGES && changes(subject) < changes(reference)) continue;
     if (!hasTimeouts && OF_TIMEOUTS.test(name)) continue;
     if (value > 0 && !subject.totalMetrics[name] && !isIn(NEED_NOT_MOVE, name))
       found.push({ what: `${name} does not move`, figures: `0 / ${value}` });
