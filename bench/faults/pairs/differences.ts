@@ -23,6 +23,7 @@ export interface ScheduleView extends MetricsView {
   readonly peerBytes: number;
   /** Members that have exited without being killed. */
   readonly exits: number;
+  readonly hadDiskFault: boolean;
   /** Of the guarantees that `Check`s test. */
   readonly violations: readonly string[];
   /** How many lists were checked. */
@@ -104,6 +105,7 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     found.push({ what: "share of the quota", figures: figures.join(" / ") });
   }
   const errors = Object.values(subject.clients).flatMap((client) => client.errors);
-  const hasTimeouts = errors.some((error) => error.includes("timeout"));
-  return [...found, ...metricDifferences(subject, reference, hasTimeouts)];
+  // Beside a stalled disk, etcdx continues where etcd fails requests and loses connections.
+  const mustFail = !subject.hadDiskFault && errors.some((error) => error.includes("timeout"));
+  return [...found, ...metricDifferences(subject, reference, mustFail)];
 }

@@ -42,22 +42,15 @@ export interface MetricsView {
   readonly totalMetrics: Values;
 }
 
-/** Without a request that has timed out, these are rightly 0. */
-const OF_TIMEOUTS = /^etcd_server_(proposals_failed|slow_read_indexes)_total$/;
-/** With fewer changes of the leader, this may rightly be 0. */
-const OF_LEADER_CHANGES = "etcd_server_read_indexes_failed_total";
+/** Failures that a server can rightly avoid. */
+const OF_FAILURES =
+  /^etcd_(server_(proposals_failed|slow_read_indexes|read_indexes_failed)|network_disconnected_peers)_total$/;
 
-export function metricDifferences(
-  subject: MetricsView,
-  reference: MetricsView,
-  hasTimeouts: boolean,
-) {
+/** `mustFail`: the faults have left the subject no way to avoid failures. */
+export function metricDifferences(subject: MetricsView, reference: MetricsView, mustFail: boolean) {
   const found: { what: string; figures: string }[] = [];
-  const changes = ({ totalMetrics }: MetricsView): number =>
-    totalMetrics["etcd_server_leader_changes_seen_total"] ?? 0;
   for (const [name, value] of Object.entries(reference.totalMetrics)) {
-    if (name === OF_LEADER_CHANGES && changes(subject) < changes(reference)) continue;
-    if (!hasTimeouts && OF_TIMEOUTS.test(name)) continue;
+    if (!mustFail && OF_FAILURES.test(name)) continue;
     if (value > 0 && !subject.totalMetrics[name] && !isIn(NEED_NOT_MOVE, name))
       found.push({ what: `${name} does not move`, figures: `0 / ${value}` });
   }

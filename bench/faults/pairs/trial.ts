@@ -18,7 +18,7 @@ import { LastWrites } from "./last-writes.ts";
 import { libraryDriver } from "./library-driver.ts";
 import { Lists } from "./lists.ts";
 import { scrape, seededChanges, totals } from "./metrics.ts";
-import { MEMBERS, scheduleOf } from "./schedule.ts";
+import { isDiskFault, MEMBERS, scheduleOf } from "./schedule.ts";
 import { QUEUE_PREFIX, QUEUES, QUIET_KEY, Workload } from "./workload.ts";
 
 export type ScheduleOutcome = ({ readonly kind: "measured" } & ScheduleView) | Unmeasured;
@@ -184,7 +184,10 @@ export async function scheduleTrial(
   const abandonedLeaseMs = await abandonLease(cluster, cleanup);
   const bytesBefore = injector.peerBytes();
   await injector.apply(cluster, cleanup.use(new AsyncDisposableStack()));
-  const measured = { abandonedLeaseMs: abandonedLeaseMs() };
+  const measured = {
+    abandonedLeaseMs: abandonedLeaseMs(),
+    hadDiskFault: schedule.faults.some(isDiskFault),
+  };
   const views = await finish(cluster, clients);
   // By now a member that was slow to return has received its entries too.
   const peerBytes = injector.peerBytes() - bytesBefore;

@@ -16,7 +16,16 @@ function view(client: Partial<ClientView> = {}, rest: Partial<ScheduleView> = {}
   const clients = { go: { errors: [], gapsMs: { put: 1000 }, isLeaseLost: false, ...client } };
   const measured = { abandonedLeaseMs: 10_000, peerBytes: 1e6, exits: 0, quotaShare: 0.1 };
   const metrics = { seededMetrics: { [PUTS]: 5 }, totalMetrics: { [CHANGES]: 2 } };
-  return { clients, stuckQueues: [], violations: [], lists: 1, ...measured, ...metrics, ...rest };
+  return {
+    clients,
+    hadDiskFault: false,
+    stuckQueues: [],
+    violations: [],
+    lists: 1,
+    ...measured,
+    ...metrics,
+    ...rest,
+  };
 }
 
 test.each<[string, Partial<ScheduleView>]>([
@@ -36,11 +45,12 @@ test("a lost lease is no difference if the reference's outage could have ended i
   expect(differences(view({ gapsMs, isLeaseLost: true }), view({ gapsMs }))).toEqual([]);
 });
 
-test("failed proposals must be counted only if a request has timed out", () => {
+test("failed proposals must be counted only if a request has timed out, without a stalled disk", () => {
   const errors = [`request: ${errorKind("request timed out")}`];
   const reference = view({ errors }, { totalMetrics: { etcd_server_proposals_failed_total: 3 } });
   expect(differences(view(), reference)).toEqual([]);
   expect(differences(view({ errors }), reference)).toHaveLength(1);
+  expect(differences(view({ errors }, { hadDiskFault: true }), reference)).toEqual([]);
 });
 
 test("a counter may move by another amount under faults, and a listed metric may differ", () => {
