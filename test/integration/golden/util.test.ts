@@ -111,7 +111,7 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
       const words = ["__completeNoDesc", ...line.slice(0, -1).split(" ")];
       const [mine, other] = [await ours(words), await genuine(words)];
       const ofBoth = (text: string) =>
-        text.replace(/^(?:audit|check|db|export|list|recover|statefulset|wal)\n/gm, "");
+        text.replace(/^(?:audit|check|db|export|list|prune|recover|statefulset|wal)\n/gm, "");
       expect(ofBoth(mine.stdout)).toBe(ofBoth(other.stdout));
       expect([mine.code, mine.stderr]).toEqual([other.code, other.stderr]);
     },
