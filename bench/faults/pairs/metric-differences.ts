@@ -44,7 +44,7 @@ export interface MetricsView {
 
 /** Failures that a server can rightly avoid. */
 const OF_FAILURES =
-  /^etcd_(server_(proposals_failed|slow_read_indexes|read_indexes_failed)|network_disconnected_peers)_total$/;
+  /^etcd_(server_(proposals_failed|slow_read_indexes|read_indexes_failed)|network_disconnected_peers|debugging_server_lease_expired)_total$/;
 
 /** `mustFail`: the faults have left the subject no way to avoid failures. */
 export function metricDifferences(subject: MetricsView, reference: MetricsView, mustFail: boolean) {
