@@ -36,7 +36,9 @@ async function runHook(
       const { ready, hasLeader = true, committed = 0, voters = 3 } = worldAt(seconds);
       const { learners = 0, connectedPeers } = worldAt(seconds);
       if (connectedPeers !== undefined && ordinal !== 2) return void response.destroy();
-      if (url === "/readyz") return void response.writeHead(ready[ordinal] ? 200 : 503).end();
+      // The cluster has a CORRUPT alarm, which must make no difference.
+      const isReady = ready[ordinal] && url === "/readyz?exclude=data_corruption";
+      if (url !== "/metrics") return void response.writeHead(isReady ? 200 : 503).end();
       const members = 'etcd_network_known_peers{Remote="a"} 1\n'.repeat(voters + learners);
       response.end(`${members}etcdx_voters ${voters}\netcdx_connected_peers ${connectedPeers ?? 0}
 etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${committed}\n`);
@@ -49,7 +51,7 @@ etcd_server_has_leader ${+hasLeader}\netcd_server_proposals_committed_total ${co
   const options = {
     ordinal: 2,
     metricsUrls: await Promise.all([0, 1, 2].map(member)),
-    statusUrl: new URL(`http://127.0.0.1:${statusPort}`),
+    statusUrl: new URL(`http://127.0.0.2:${statusPort}`),
     fate: async () => worldAt(seconds).fate ?? "unknown",
   };
   const pause = async () => {
@@ -80,7 +82,8 @@ test("with blocked ports, a connected learner does not count towards the quorum"
 });
 
 test("a second hook, as after a restart of the kubelet, waits like the first", async () => {
-  const first = await serveStatus(new URL("http://127.0.0.1:0"), () => ({
+  // On this address only, since the other pods are not terminating.
+  const first = await serveStatus(new URL("http://127.0.0.2:0"), () => ({
     kind: "done",
     text: "",
   }));

@@ -8,8 +8,8 @@
 // and ends when the members that stay are a quorum. It has no time limit.
 //
 // Each hook also listens on a port, by which the others see that its pod is terminating. For example,
-// all three pods are terminating. Pod 2 counts on the lower pods, and stops. Pod 1 can count only on
-// pod 0, so it waits until the new pod 2 is ready. Pod 0 waits for both. If the release was
+// all three pods are terminating. Pod 0 counts on the higher pods, and stops. Pod 1 can count only on
+// pod 2, so it waits until the new pod 0 is ready. Pod 2 waits for both. If the release was
 // uninstalled, no new pod will come. The pods look the same in both cases, so a waiting hook asks the
 // Kubernetes API (`pod-fate.ts`).
 //

@@ -37,9 +37,10 @@ export async function readinessProblem(url: string): Promise<string | undefined>
 /** `silent` is a timeout or a failed lookup, which proves nothing. */
 export type ProbeResult = "ok" | "failing" | "refused" | "silent";
 
+/** A CORRUPT alarm makes every member unready, although they still vote. */
 export async function probe(url: string): Promise<ProbeResult> {
   try {
-    return (await get(url, "/readyz")).status === 200 ? "ok" : "failing";
+    return (await get(url, "/readyz?exclude=data_corruption")).status === 200 ? "ok" : "failing";
   } catch (error) {
     return errorText(error).includes("ECONNREFUSED") ? "refused" : "silent";
   }

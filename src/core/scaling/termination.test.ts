@@ -47,7 +47,7 @@ const ALONE = { ready: [1], notTerminating: [] };
 test.each<[string, Finding, Partial<TerminationView>]>([
   ["all respond", "replaceable", {}],
   ["it is the only voter", "replaceable", { ...ALONE, voters: 1 }],
-  ["it is one of two voters", "replaceable", { voters: 2, ready: [0, 1] }],
+  ["it is one of two voters", "needed", { voters: 2, ready: [0, 1] }],
   ["only its own server does not respond", "replaceable", { ready: [0, 2] }],
   ["a member is down", "needed", { ready: [0, 1], connectedVoters: 1 }],
   ["a connected member does not respond", "needed", { ready: [0, 1] }],
@@ -59,7 +59,7 @@ test.each<[string, Finding, Partial<TerminationView>]>([
   ["its account was re-created", "needed", { ready: [0, 1], fate: "revoked" }],
   ["all terminate with rejected tokens", "needed", { ...ALL_TERMINATING, fate: "revoked" }],
   ["its account and the pods' names are gone", "shutdown", { ...ALONE, fate: "revoked" }],
-  ["a higher pod does not say whether it stays", "ports blocked", { notTerminating: [0] }],
+  ["a lower pod does not say whether it stays", "ports blocked", { notTerminating: [2] }],
   ["the others are only seen as peers", "ports blocked", ALONE],
   ["its server is slow and one other is ready", "needed", { ready: [0] }],
   ["all servers are slow, but commit", "needed", { ready: [], isCommitting: true }],

@@ -60,10 +60,10 @@ function findingOf(view: TerminationView): Finding {
   const { own, voters, ready, notTerminating, fate } = view;
   const quorum = majorityOf(voters);
   const peers = ready.filter((ordinal) => ordinal !== own);
-  // A lower pod that is terminating too waits for this one to return.
-  const staying = peers.filter((ordinal) => ordinal < own || notTerminating.includes(ordinal));
-  // One or two voters have no quorum without this one, however long it waits.
-  if (staying.length >= quorum || voters === quorum) return "replaceable";
+  // The lowest terminating pod goes first, because a new StatefulSet creates no pod before the lower ones.
+  const staying = peers.filter((ordinal) => ordinal > own || notTerminating.includes(ordinal));
+  // The only voter has nobody to wait for. Two voters wait for the third, which is joining.
+  if (staying.length >= quorum || voters === 1) return "replaceable";
   // Pods that outlive their StatefulSet were orphaned on purpose, and still need their quorum.
   const isOrphaned = peers.some((ordinal) => notTerminating.includes(ordinal));
   if (fate === "deleted" && !isOrphaned) return "shutdown";
