@@ -40,7 +40,8 @@ jobs:
 
   # Too long for every change, or different in every run. A failure prints its seed.
   nightly:
-    if: github.event_name == 'schedule' || github.event_name == 'workflow_dispatch'
+    # A manual run of the release workflow calls this one with the same event.
+    if: github.event_name == 'schedule' || (github.event_name == 'workflow_dispatch' && github.workflow == 'CI')
     runs-on: ubuntu-24.04
     timeout-minutes: 180
     strategy:

@@ -3,6 +3,8 @@ name: Release
 on:
   push:
     tags: ["v[0-9]+.[0-9]+.[0-9]+"]
+  # A trial with the version in package.json, which publishes nothing.
+  workflow_dispatch:
 
 permissions:
   contents: read
@@ -25,8 +27,10 @@ jobs:
       - run: npm ci
       - name: Name the release after this repository
         run: |
+          version=${GITHUB_REF_NAME#v}
+          [ "$GITHUB_EVENT_NAME" = push ] || version=$(node --print 'require("./package.json").version')
           {
-            echo "VERSION=${GITHUB_REF_NAME#v}"
+            echo "VERSION=$version"
             echo "RELEASE_REPOSITORY=$GITHUB_SERVER_URL/$GITHUB_REPOSITORY"
             echo "RELEASE_IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}"
           } >>"$GITHUB_ENV"
@@ -47,6 +51,7 @@ jobs:
 
   # The only job that may write. It runs no code from npm.
   publish:
+    if: github.event_name == 'push'
     needs: [gate, build]
     runs-on: ubuntu-24.04
     timeout-minutes: 20

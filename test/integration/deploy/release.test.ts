@@ -95,6 +95,16 @@ test.each([
   expect(spawnSync("bash", ["-ec", script], { cwd, env }).status).toBe(status);
 });
 
+test("the workflow can be started by hand, and then runs no job that may write", () => {
+  const { on, permissions, jobs } = parse(read(root, ".github/workflows/release.yml"));
+  expect([Object.keys(on), permissions]).toEqual([
+    ["push", "workflow_dispatch"],
+    { contents: "read" },
+  ]);
+  const writing = Object.values<object>(jobs).filter((job) => "permissions" in job);
+  expect(writing).toMatchObject([{ if: "github.event_name == 'push'" }]);
+});
+
 test.each([
   [[], "give one version"],
   [["x", "--arch=riscv"], "choose from amd64, arm64"],
