@@ -36,6 +36,26 @@ spec:
   selector:
     matchLabels: { app: etcd }
 ---
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: etcd-member
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: etcd-member
+rules:
+  - { apiGroups: [apps], resources: [statefulsets], resourceNames: [etcd], verbs: [get] }
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: etcd-member
+roleRef: { apiGroup: rbac.authorization.k8s.io, kind: Role, name: etcd-member }
+subjects:
+  - { kind: ServiceAccount, name: etcd-member }
+---
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -56,10 +76,10 @@ spec:
     spec:
       # Variables for the service "etcd" would begin like those of etcd's flags.
       enableServiceLinks: false
-      serviceAccountName: etcd-controller
+      serviceAccountName: etcd-member
       automountServiceAccountToken: false
-      # The preStop hook waits for as long as the quorum needs this member.
-      terminationGracePeriodSeconds: 31536000
+      # For how long the preStop hook may wait. The server is then killed, even if that costs the quorum.
+      terminationGracePeriodSeconds: 600
       securityContext:
         runAsNonRoot: true
         runAsUser: 2379
@@ -90,19 +110,6 @@ spec:
               valueFrom:
                 fieldRef: { fieldPath: metadata.namespace }
           command:
-            # Kills a server that still runs 30 s after SIGTERM. The kubelet would wait for a year.
-            # A clean stop ends with SIGTERM (143), which Kubernetes would show as an error.
-            # SIGHUP is passed on, and is ignored until the server handles it.
-            - sh
-            - -c
-            - |
-              trap '' HUP
-              "$@" & child=$!
-              trap 'again=1; kill -HUP $child' HUP
-              trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-              while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
-              [ "$2 $status" = "server 143" ] || exit $status
-            - sh
             - etcdx
             - server
             - --name=$(POD_NAME)
@@ -157,12 +164,11 @@ spec:
             - { name: data, mountPath: /var/lib/etcd }
             - { name: account, mountPath: /etc/etcd/account, readOnly: true }
       volumes:
-        # For the hook, which asks whether the StatefulSet or the namespace is being deleted.
+        # For the hook, which asks whether the StatefulSet is being deleted.
         - name: account
           projected:
             sources:
-              # The kubelet does not renew the token of a terminating pod.
-              - serviceAccountToken: { path: token, expirationSeconds: 31536000 }
+              - serviceAccountToken: { path: token, expirationSeconds: 3600 }
               - configMap: { name: kube-root-ca.crt }
               - downwardAPI:
                   items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]

@@ -30,15 +30,12 @@ export interface Metadata {
   readonly ownerReferences?: readonly { readonly uid: string }[];
 }
 
-export class ApiError extends Error {
+class ApiError extends Error {
   readonly status: number;
-  /** Machine-readable reasons, such as `NamespaceTerminating`. */
-  readonly causes: readonly string[];
 
-  constructor(message: string, status: number, causes: readonly string[]) {
+  constructor(message: string, status: number) {
     super(message);
     this.status = status;
-    this.causes = causes;
   }
 }
 
@@ -96,8 +93,8 @@ export class KubernetesApi {
   }
 
   /** Fails if a disruption budget is used up, or if another pod has taken the name. */
-  evict(name: string, uid: string, isDryRun = false): Promise<unknown> {
-    return this.#call("POST", `pods/${name}/eviction${isDryRun ? "?dryRun=All" : ""}`, {
+  evict(name: string, uid: string): Promise<unknown> {
+    return this.#call("POST", `pods/${name}/eviction`, {
       apiVersion: "policy/v1",
       kind: "Eviction",
       metadata: { name },
@@ -138,19 +135,16 @@ export class KubernetesApi {
       throw new Error(`cannot reach ${where}: ${errorText(cause)}`, { cause });
     });
     if (status < 300) return JSON.parse(text);
-    const { message, causes } = parseFailure(text);
-    const reason = status === CONFLICT ? "it has changed since it was read" : message;
-    throw new ApiError(`${method} ${object}: ${reason} (${status})`, status, causes);
+    const reason = status === CONFLICT ? "it has changed since it was read" : failureMessage(text);
+    throw new ApiError(`${method} ${object}: ${reason} (${status})`, status);
   }
 }
 
 /** A proxy in front of the API server may respond with something other than a `Status`. */
-function parseFailure(text: string): { message: string; causes: string[] } {
+function failureMessage(text: string): string {
   try {
-    const { message = text, details } = JSON.parse(text);
-    const causes: { reason: string }[] = details?.causes ?? [];
-    return { message: `${message}`, causes: causes.map(({ reason }) => reason) };
+    return `${JSON.parse(text).message ?? text}`;
   } catch {
-    return { message: text.trim(), causes: [] };
+    return text.trim();
   }
 }

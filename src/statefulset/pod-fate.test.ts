@@ -14,22 +14,17 @@ import { podFate } from "./pod-fate.ts";
 const LIVE = { metadata: {}, spec: { replicas: 1 } };
 const DELETING = { metadata: { deletionTimestamp: "2027-01-31T23:59:00Z" } };
 
-/** A response is an object, the status of an error, or the cause of a 403. */
-type Response = object | number | string;
-
-test.each<[string, Response, Response, number, string]>([
-  ["a StatefulSet with one replica", LIVE, 409, 3600, "unknown"],
-  ["no StatefulSet", 404, 403, 3600, "deleted"],
-  ["a StatefulSet that is being deleted", DELETING, 409, 3600, "deleted"],
-  ["no replicas", { ...LIVE, spec: { replicas: 0 } }, 409, 3600, "deleted"],
-  ["a namespace that is being deleted", LIVE, "NamespaceTerminating", 3600, "deleted"],
-  ["an eviction that is forbidden otherwise", LIVE, "DisruptionBudget", 3600, "unknown"],
-  ["a pod whose object is gone", LIVE, 404, 3600, "unknown"],
-  ["a rejected token", 401, 401, 3600, "revoked"],
-  ["an expired token", 401, 401, -1, "unknown"],
-  ["no permissions", 403, 403, 3600, "unknown"],
-  ["a failing API", 500, 503, 3600, "unknown"],
-])("a pod's fate with %s", async (_, set, eviction, validSeconds, fate) => {
+// A number is the status of an error.
+test.each<[string, object | number, number, string]>([
+  ["a StatefulSet with one replica", LIVE, 3600, "unknown"],
+  ["no StatefulSet", 404, 3600, "deleted"],
+  ["a StatefulSet that is being deleted", DELETING, 3600, "deleted"],
+  ["no replicas", { ...LIVE, spec: { replicas: 0 } }, 3600, "deleted"],
+  ["a rejected token", 401, 3600, "revoked"],
+  ["an expired token", 401, -1, "unknown"],
+  ["no permissions", 403, 3600, "unknown"],
+  ["a failing API", 500, 3600, "unknown"],
+])("a pod's fate with %s", async (_, set, validSeconds, fate) => {
   const accountDir = tempDir();
   const ca = await TestAuthority.create("api", accountDir);
   const { certFile, keyFile } = await ca.issue("server", { hosts: ["127.0.0.1"] });
@@ -37,16 +32,10 @@ test.each<[string, Response, Response, number, string]>([
   writeFileSync(join(accountDir, "token"), `a.${Buffer.from(claims).toString("base64url")}.b`);
   writeFileSync(join(accountDir, "namespace"), "ns");
   copyFileSync(ca.caFile, join(accountDir, "ca.crt"));
-  const responses: Record<string, Response> = {
-    "/apis/apps/v1/namespaces/ns/statefulsets/etcd": set,
-    "/api/v1/namespaces/ns/pods/etcd-1/eviction?dryRun=All": eviction,
-  };
   const tls = { cert: readFileSync(certFile), key: readFileSync(keyFile) };
-  const server = createServer(tls, ({ url = "" }, response) => {
-    const body = responses[url] ?? 400;
-    if (typeof body === "string") {
-      response.writeHead(403).end(JSON.stringify({ details: { causes: [{ reason: body }] } }));
-    } else response.writeHead(typeof body === "number" ? body : 200).end(JSON.stringify(body));
+  const server = createServer(tls, ({ url }, response) => {
+    const body = url === "/apis/apps/v1/namespaces/ns/statefulsets/etcd" ? set : 400;
+    response.writeHead(typeof body === "number" ? body : 200).end(JSON.stringify(body));
   });
   onTestFinished(() => server.close().closeAllConnections());
   await once(server.listen(0, "127.0.0.1"), "listening");

@@ -5,7 +5,7 @@
 // Kubernetes terminates pods without regard to the quorum: a rolling update takes pod 2 while pod 1
 // is down, and a replaced StatefulSet takes all three together. A termination cannot be refused, but
 // the server gets SIGTERM only after this hook has ended. So the hook polls every pod's metrics port,
-// and ends when the members that stay are a quorum. It has no time limit.
+// and ends when the members that stay are a quorum. The pod's grace period is its time limit.
 //
 // Each hook also listens on a port, by which the others see that its pod is terminating. For example,
 // all three pods are terminating. Pod 0 counts on the higher pods, and stops. Pod 1 can count only on
@@ -41,21 +41,18 @@ export async function awaitStop(
   options: PreStopOptions,
   time: PreStopTime = { nowMs: () => performance.now(), pause: delay },
 ): Promise<string> {
+  // Pods of 0.3.0 and 0.4.0 respond with 200 here, and this one with 503, which tells them apart.
+  const terminating = { kind: "wait", text: "terminating" } as const;
   // A restarted kubelet runs the hook again, while the first may still have the port.
   // If the hook failed for that, the server would stop.
-  const terminating = { kind: "done", text: "terminating" } as const;
   const server = await serveStatus(options.statusUrl, () => terminating).catch(() => undefined);
   try {
     let steady = { finding: "", sinceMs: 0 };
-    let committed = Number.POSITIVE_INFINITY;
     for (; ; await time.pause(PAUSE_MS)) {
       // Before the probes, whose results must be fresh. An ordinary restart does not need the API.
       const fate = ["", "replaceable"].includes(steady.finding) ? "unknown" : await options.fate();
       const startMs = time.nowMs();
-      const { metrics, ...pods } = await observe(options);
-      const isCommitting = metrics !== undefined && metrics.committed > committed;
-      committed = metrics?.committed ?? committed;
-      const { finding, steadyMs } = terminationStep({ ...pods, isCommitting, fate });
+      const { finding, steadyMs } = terminationStep({ ...(await observe(options)), fate });
       if (finding !== steady.finding) steady = { finding, sinceMs: startMs };
       if (startMs - steady.sinceMs >= steadyMs) return finding;
     }
@@ -64,37 +61,28 @@ export async function awaitStop(
   }
 }
 
-type Observation = Omit<TerminationView, "isCommitting" | "fate"> & {
-  /** Of this pod's server. */
-  readonly metrics: MemberMetrics | undefined;
-};
-
-async function observe({ ordinal, metricsUrls, statusUrl }: PreStopOptions): Promise<Observation> {
-  const readinessOf = (url: string, at: number) => (at === ordinal ? undefined : probe(url));
-  const terminationOf = (url: string, at: number) =>
-    at === ordinal ? "ok" : probe(`http://${new URL(url).hostname}:${statusUrl.port}`);
-  const [others, termination] = await Promise.all([
-    Promise.all(metricsUrls.map(readinessOf)),
-    Promise.all(metricsUrls.map(terminationOf)),
+async function observe(options: PreStopOptions): Promise<Omit<TerminationView, "fate">> {
+  const { ordinal, metricsUrls, statusUrl } = options;
+  const statusOf = (url: string) => probe(`http://${new URL(url).hostname}:${statusUrl.port}`);
+  const [{ result, metrics }, readiness, termination] = await Promise.all([
+    observeOwn(metricsUrls[ordinal]),
+    Promise.all(metricsUrls.map(probe)),
+    Promise.all(metricsUrls.map(statusOf)),
   ]);
-  // Last, because probes of blocked ports take seconds, in which a connected peer may stop.
-  const { result, metrics } = await observeOwn(metricsUrls[ordinal]);
-  const readiness = others.map((each, at) => (at === ordinal ? result : each));
-  const ready = ordinalsWith(readiness, "ok");
+  const ready = ordinalsWith(
+    readiness.map((each, at) => (at === ordinal ? result : each)),
+    "ok",
+  );
   const readyUrl = metricsUrls[ready[0] ?? -1];
   const known = metrics ?? (readyUrl === undefined ? undefined : await memberMetrics(readyUrl));
-  const learners = metrics ? metrics.members - metrics.voters : 0;
   return {
     own: ordinal,
     voters: known?.voters ?? metricsUrls.length,
     ready,
-    unready: ordinalsWith(readiness, "failing"),
-    terminating: ordinalsWith(termination, "ok"),
+    terminating: ordinalsWith(termination, "failing"),
     notTerminating: ordinalsWith(termination, "refused"),
     // A member that has not started has no metrics.
     isOutsideQuorum: metrics ? metrics.isLearner || !metrics.hasLeader : result !== "silent",
-    connectedVoters: (metrics?.connectedPeers ?? 0) - learners,
-    metrics,
   };
 }
 
@@ -112,6 +100,6 @@ async function observeOwn(
   return local.result === "refused" ? at(url) : local;
 }
 
-function ordinalsWith(results: readonly (string | undefined)[], wanted: ProbeResult): number[] {
+function ordinalsWith(results: readonly ProbeResult[], wanted: ProbeResult): number[] {
   return results.flatMap((result, at) => (result === wanted ? at : []));
 }

@@ -12,8 +12,6 @@ export interface MemberMetrics {
   readonly members: number;
   /** Includes learners if the member is older than 0.4.0. */
   readonly voters: number;
-  /** The commit index. */
-  readonly committed: number;
   readonly hasLeader: boolean;
   readonly isLeader: boolean;
   readonly isLearner: boolean;
@@ -58,7 +56,6 @@ export async function memberMetrics(url: string): Promise<MemberMetrics | undefi
   return {
     members,
     voters: sample("etcdx_voters") ?? members,
-    committed: sample("etcd_server_proposals_committed_total") ?? 0,
     hasLeader: sample("etcd_server_has_leader") === 1,
     isLeader: sample("etcd_server_is_leader") === 1,
     isLearner: sample("etcd_server_is_learner") === 1,

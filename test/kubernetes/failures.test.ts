@@ -2,19 +2,17 @@
 //
 // Bad templates, members that are down, and stops that must not hang. The release has the default values.
 
-import { setTimeout as delay } from "node:timers/promises";
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
 import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
 import { servers } from "./servers.ts";
 
-const DOWN_MS = 300_000;
 const ONLY_THE_FIRST = { fewest: 2, stopped: ["etcd-2"] };
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
-  const [upgrade, rollback] = procedure("Upgrade");
-  const uid = (pod: string) => release.run(`kubectl get pod ${pod} -o jsonpath={.metadata.uid}`);
+  const [, rollback] = procedure("Upgrade");
+  const uid = (pod: string) => release.uid(pod);
 
   beforeAll(async () => {
     release = await Namespace.create("failures");
@@ -22,21 +20,6 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   });
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());
-
-  test("is upgraded beside a member that is down for five minutes", async () => {
-    const repair = await release.detachVolume("etcd-1");
-    const outcome = await release.underWrites(async () => {
-      const upgraded = release.complete(upgrade, { TAG: "latest" }).then(() => "upgraded");
-      expect(await Promise.race([upgraded, delay(DOWN_MS, "waiting")])).toBe("waiting");
-      expect(await release.run("kubectl get pod etcd-2")).toContain("Terminating");
-      await release.controllerSays("pod 1 is not ready");
-      await repair();
-      // The kubelet would retry the mount only after up to two minutes.
-      await release.run("kubectl delete pod etcd-1");
-      await upgraded;
-    });
-    expect([outcome.fewest, await release.images()]).toEqual([2, ["etcdx:latest"]]);
-  });
 
   test("stops a bad flag at the first pod, and is rolled back", async () => {
     const REVISION = await release.revision();
@@ -63,10 +46,10 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     expect(outcome).toEqual(ONLY_THE_FIRST);
   });
 
-  test("replaces a pod whose server hangs", async () => {
+  test("replaces a pod whose server hangs, after the grace period", async () => {
     const [pid] = [...servers(release.name)].find(([, host]) => host.startsWith("etcd-1.")) ?? [];
     process.kill(Number(pid), "SIGSTOP");
-    await release.run("kubectl delete pod etcd-1 --timeout 200s");
+    await release.run("kubectl delete pod etcd-1 --grace-period 10 --timeout 200s");
     await release.settled();
   });
 
@@ -103,7 +86,8 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     await release.settled();
   });
 
-  test("stops when its namespace is deleted", async () => {
+  test("stops when its namespace is deleted, after the grace period", async () => {
+    await release.complete(`${UPGRADE} --set terminationGracePeriodSeconds=15 --wait`);
     await release.stopAll(`kubectl delete namespace ${release.name} --wait=false`);
     await release.run(`kubectl wait namespace/${release.name} --for delete --timeout 400s`);
   });

@@ -97,6 +97,10 @@ export class Namespace {
     return [...new Set(all.split(" "))];
   }
 
+  uid(pod: string): Promise<string> {
+    return this.run(`kubectl get pod ${pod} -o jsonpath={.metadata.uid}`);
+  }
+
   /** The revision of the Helm release that is deployed. */
   async revision(): Promise<number> {
     return JSON.parse(await this.run("helm status etcd -o json")).version;

@@ -18,9 +18,10 @@ import {
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-const COMMITS = { "0.2.0": "e7590667", "0.3.0": "fc5fc8e7" };
+const COMMITS = { "0.2.0": "e7590667", "0.3.0": "fc5fc8e7", "0.4.0": "8d534ed7" };
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
+const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
 /** A user who may change the chart's objects, and grant only what the installed Roles have. */
 const CREATE_INSTALLER = `kubectl create role installer --verb get,list,watch,create,update,patch,delete \\
   --resource secrets,configmaps,services,sa,sts,deploy,rs,pdb,networkpolicies,roles,rolebindings
@@ -82,18 +83,35 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
     expect(await release.images()).toEqual([`etcdx:${commit}`]);
   });
 
-  test("of 0.3.0 is upgraded with its values and permissions by Helm 3, and rolled back", async () => {
-    const commit = COMMITS["0.3.0"];
-    const release = await withRelease("released-3", commit, 3);
-    await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
-    await release.run(CREATE_INSTALLER);
+  test.each(["0.3.0", "0.4.0"] as const)(
+    "of %s is upgraded with its values and permissions by Helm 3, and rolled back",
+    async (version) => {
+      const commit = COMMITS[version];
+      const release = await withRelease(`released-${commit}`, commit, 3);
+      await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
+      await release.run(CREATE_INSTALLER);
+      await release.useDeploy(ROOT);
+      const script = `HELM_KUBEASUSER=installer ${upgrade}`;
+      const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
+      expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
+      expect(await release.run(GRACE_PERIOD)).toBe("600");
+      const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
+      expect(await release.underWrites(back)).toEqual(EACH_ONCE);
+      expect(await release.images()).toEqual([`etcdx:${commit}`]);
+    },
+  );
+
+  test("of the plain manifest of 0.4.0 is upgraded, and rolled back", async () => {
+    const commit = COMMITS["0.4.0"];
+    const release = await withRelease("released-plain-4", commit, 3);
+    await release.run(`sed 's/image: etcdx/&:${commit}/' deploy/kubernetes.yaml >old.yaml
+      kubectl apply -f old.yaml`);
+    await release.settled();
     await release.useDeploy(ROOT);
-    const script = `HELM_KUBEASUSER=installer ${upgrade}`;
-    const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
-    expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
-    const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
-    expect(await release.underWrites(back)).toEqual(EACH_ONCE);
-    expect(await release.images()).toEqual([`etcdx:${commit}`]);
+    for (const file of ["deploy/kubernetes.yaml", "old.yaml"]) {
+      const apply = () => release.complete(`kubectl apply -f ${file} && ${status}`);
+      expect(await release.underWrites(apply)).toEqual(EACH_ONCE);
+    }
   });
 
   test("of the plain manifest of 0.2.0 is upgraded, and deleted", async () => {

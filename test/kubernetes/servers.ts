@@ -17,7 +17,7 @@ export function servers(namespace: string): Map<string, string> {
     try {
       const host = flag.exec(readFileSync(`/proc/${pid}/cmdline`, "utf8"))?.[1];
       if (host === undefined) return [];
-      // The container's shells have the same flags, and so has a child of the server until it has started.
+      // The shell in a pod of 0.4.0 has the same flags, and so has a child of the server until it has started.
       const parent = /^PPid:\t(\d+)$/m.exec(readFileSync(`/proc/${pid}/status`, "utf8"))?.[1];
       const isServer = programOf(pid) !== "sh" && /^(sh$|containerd-shim)/.test(programOf(parent));
       return isServer ? [[pid, host] as const] : [];

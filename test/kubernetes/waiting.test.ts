@@ -8,9 +8,8 @@ import { orLeftOut } from "../support/harness/left-out.ts";
 import { INSTALL, isOnNode, Namespace, NO_NODE } from "./namespace.ts";
 import { servers } from "./servers.ts";
 
-/** Longer than pod 2 waits with blocked ports, and than the API server caches a token. */
-const OBSERVED_MS = 35_000;
-const DAY_SECONDS = 86_400;
+/** Longer than a hook takes to end when its probes time out. */
+const OBSERVED_MS = 20_000;
 
 describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   let release: Namespace;
@@ -33,17 +32,11 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
   beforeEach(() => release.explainFailure());
   afterAll(() => release.delete());
 
-  test("with blocked ports restarts one pod at a time, although all are deleted", async () => {
-    for (const pod of ["etcd-0", "etcd-1", "etcd-2"]) await blockPorts(pod);
-    const outcome = await release.underWrites(() => release.run("kubectl delete pod etcd-{0..2}"));
-    expect(outcome).toEqual({ fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] });
-  });
-
   test("keeps needed members with blocked ports or a rejected token, until it is uninstalled", async () => {
     const read = `console.log(fs.readFileSync("/etc/etcd/account/token", "utf8"))`;
     const token = await release.run(`kubectl exec etcd-0 -c etcd -- node -e '${read}'`);
     const claims = JSON.parse(Buffer.from(token.split(".")[1] ?? "", "base64url").toString());
-    expect((claims.exp - claims.iat) / DAY_SECONDS).toBe(365);
+    expect(claims.exp - claims.iat).toBe(3600);
     const review = { apiVersion: "authentication.k8s.io/v1", kind: "TokenReview", spec: { token } };
     const isAccepted = () =>
       release.run(`echo '${JSON.stringify(review)}' |

@@ -2,6 +2,7 @@
 # Also set image.repository, backups.to and backups.recipients.
 # For a new cluster whose small values may fill the default quota of 2 GiB, set storage.size to 11Gi.
 
+# An upgrade then terminates no ready pod while a member is down, however long that takes.
 updateStrategy: OnDelete
 
 tls:

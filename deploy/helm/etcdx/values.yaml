@@ -3,14 +3,13 @@
 # 1, 3 or 5. Change it with helm upgrade; the controller adds and removes members one at a time.
 members: 3
 
-# Who restarts ready pods: Kubernetes with RollingUpdate, the controller with OnDelete. Both keep the
-# quorum. Only RollingUpdate supports kubectl rollout status; only OnDelete terminates no pod while a
-# member is down.
+# Who restarts ready pods: Kubernetes with RollingUpdate, the controller with OnDelete. Only RollingUpdate
+# supports kubectl rollout status; only OnDelete terminates no pod while a member is down.
 updateStrategy: RollingUpdate
 
 # For how long a terminating pod may wait until the other members are a quorum. Its server is killed after
-# this time, even if that costs the quorum. 0 means a year (31536000), or 180 with sidecars, which may ignore SIGTERM.
-terminationGracePeriodSeconds: 0
+# this time, even if that costs the quorum. 0 means 600, and a value above 3600 means 3600.
+terminationGracePeriodSeconds: 600
 
 image:
   # Built from deploy/Dockerfile.
@@ -137,6 +136,7 @@ prometheusRule:
   # The address of your copy of the repository, for each rule's runbook_url.
   runbookPrefix: ""
 
+# On OpenShift, set runAsUser, runAsGroup and fsGroup to null.
 podSecurityContext:
   runAsNonRoot: true
   runAsUser: 2379

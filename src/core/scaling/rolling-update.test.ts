@@ -61,12 +61,9 @@ const hooks = ORDINALS.map((own) => (world: World): World => {
     own,
     voters: 3,
     ready: ready(world),
-    unready: running(world).filter((at) => !ready(world).includes(at)),
     terminating: running(world).filter((at) => isTerminating(world, at)),
     notTerminating: running(world).filter((at) => !isTerminating(world, at)),
     isOutsideQuorum: !ready(world).includes(own),
-    isCommitting: false,
-    connectedVoters: running(world).length - 1,
     fate: "unknown",
   });
   if (!Number.isFinite(steadyMs)) return world;

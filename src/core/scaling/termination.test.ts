@@ -8,12 +8,9 @@ const HEALTHY: TerminationView = {
   own: 1,
   voters: 3,
   ready: [0, 1, 2],
-  unready: [],
   terminating: [1],
   notTerminating: [0, 2],
   isOutsideQuorum: false,
-  isCommitting: false,
-  connectedVoters: 2,
   fate: "unknown",
 };
 
@@ -49,28 +46,20 @@ test.each<[string, Finding, Partial<TerminationView>]>([
   ["it is the only voter", "replaceable", { ...ALONE, voters: 1 }],
   ["it is one of two voters", "needed", { voters: 2, ready: [0, 1] }],
   ["only its own server does not respond", "replaceable", { ready: [0, 2] }],
-  ["a member is down", "needed", { ready: [0, 1], connectedVoters: 1 }],
-  ["a connected member does not respond", "needed", { ready: [0, 1] }],
-  ["a member is down and no name resolves", "needed", { ...ALONE, connectedVoters: 1 }],
-  ["a member is catching up and the other is silent", "needed", { ...ALONE, unready: [2] }],
+  ["a member is down", "needed", { ready: [0, 1] }],
+  ["the other pods cannot be reached", "needed", ALONE],
   ["all pods are terminating", "needed", ALL_TERMINATING],
   ["all pods of a deleted StatefulSet are", "shutdown", { ...ALL_TERMINATING, fate: "deleted" }],
   ["the other pods were orphaned", "needed", { ready: [0, 1], fate: "deleted" }],
   ["its account was re-created", "needed", { ready: [0, 1], fate: "revoked" }],
   ["all terminate with rejected tokens", "needed", { ...ALL_TERMINATING, fate: "revoked" }],
   ["its account and the pods' names are gone", "shutdown", { ...ALONE, fate: "revoked" }],
-  ["a lower pod does not say whether it stays", "ports blocked", { notTerminating: [2] }],
-  ["the others are only seen as peers", "ports blocked", ALONE],
+  ["a higher pod is terminating too", "replaceable", { terminating: [1, 2], notTerminating: [0] }],
+  ["a lower pod is terminating too", "needed", { terminating: [0, 1], notTerminating: [2] }],
+  ["a higher pod does not say whether it stays", "needed", { notTerminating: [0] }],
   ["its server is slow and one other is ready", "needed", { ready: [0] }],
-  ["all servers are slow, but commit", "needed", { ready: [], isCommitting: true }],
-  ["no server responds", "outage", { ready: [] }],
+  ["no server responds", "needed", { ready: [] }],
   ["its server has no leader", "outside the quorum", { ready: [], isOutsideQuorum: true }],
 ])("if %s, the finding is %s", (_, finding, change) => {
   expect(terminationStep({ ...HEALTHY, ...change }).finding).toBe(finding);
-});
-
-test("pods that cannot see each other stop from the highest down", () => {
-  const steadyMs = (own: number) =>
-    terminationStep({ ...HEALTHY, own, ready: [own], terminating: [own] }).steadyMs;
-  expect([2, 1, 0].map(steadyMs)).toEqual([20_000, 40_000, 60_000]);
 });

@@ -45,7 +45,7 @@ async function makePod(_: unknown, at: number): Promise<Pod> {
 
 /** The container's command as the pod would run it, with local addresses and folders. */
 function commandOf(pod: Pod, pods: readonly Pod[]): string[] {
-  const [program, ...flags]: string[] = container.command.slice(container.command.indexOf("etcdx"));
+  const [program, ...flags]: string[] = container.command;
   const [mount] = container.volumeMounts;
   const here = (of: Pod | undefined, port: string) => `127.0.0.1:${of?.ports.get(port)}`;
   const names = `([\\w-]+)\\.${set?.spec.serviceName}\\.${NAMESPACE}\\.svc:(\\d+)`;
@@ -81,6 +81,15 @@ test("the parts of the manifests fit together", () => {
   const volumes = volumeClaimTemplates.map((claim: Manifest) => claim.metadata.name);
   const names = (list: { name: string }[]) => list.map(({ name }) => name);
   expect(names(container.volumeMounts)).toEqual([...volumes, ...names(template.spec.volumes)]);
+});
+
+test("the members may only read their StatefulSet", () => {
+  const name = set?.spec.template.spec.serviceAccountName;
+  const bindings = manifests.filter(({ kind }) => kind === "RoleBinding");
+  const bound = bindings.filter((binding) => JSON.stringify(binding).includes(`"${name}"`));
+  expect(bound).toMatchObject([{ roleRef: { name }, subjects: [{ name }] }]);
+  const roles = manifests.filter(({ kind, metadata }) => kind === "Role" && metadata.name === name);
+  expect(roles).toMatchObject([{ rules: [{ resources: ["statefulsets"], verbs: ["get"] }] }]);
 });
 
 test("the StatefulSet differs from the released one only in its pod template", () => {

@@ -72,10 +72,12 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
   });
 
   test.each([
-    [{}, 31_536_000],
-    [{ image: { tag: "0.3.0" }, terminationGracePeriodSeconds: null }, 31_536_000],
-    [{ sidecars: [{ name: "logs" }] }, 180],
-    [{ sidecars: [{ name: "logs" }], terminationGracePeriodSeconds: 600 }, 600],
+    [{}, 600],
+    [{ sidecars: [{ name: "logs" }] }, 600],
+    [{ terminationGracePeriodSeconds: null }, 600],
+    [{ terminationGracePeriodSeconds: 0 }, 600],
+    [{ terminationGracePeriodSeconds: 45 }, 45],
+    [{ terminationGracePeriodSeconds: 31_536_000 }, 3600],
   ])("with %j, give a pod %i s to stop, and a failed probe 30 s", async (values, seconds) => {
     const { spec } = (await render(values))("StatefulSet")[0].spec.template;
     const { startupProbe, livenessProbe } = spec.containers[0];
@@ -98,6 +100,21 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
       "statefulsets/scale: get,patch",
       "statefulsets: get",
     ]);
+  });
+
+  test("let only the controller touch pods", async () => {
+    const roles = (await render({}))("Role");
+    const touching = roles.filter(({ rules }) => JSON.stringify(rules).includes('"pods'));
+    expect(touching.map(({ metadata }) => metadata.name)).toEqual(["db-etcd-controller"]);
+  });
+
+  test("name no user or group with the values for OpenShift", async () => {
+    const of = await render({
+      podSecurityContext: { runAsUser: null, runAsGroup: null, fsGroup: null },
+    });
+    for (const workload of [...of("StatefulSet"), ...of("Deployment")]) {
+      expect(JSON.stringify(workload)).not.toMatch(/"(runAsUser|runAsGroup|fsGroup)"/);
+    }
   });
 
   test("add labels and annotations to the controller's pod", async () => {

@@ -78,23 +78,22 @@ priorityClassName: {{ quote . }}
 {{- end }}
 {{- end }}
 
-{{/* Takes the root and the token's lifetime in seconds. The token is a volume, so that sidecars do not get it. */}}
+{{/* The token is a volume, so that sidecars do not get it. */}}
 {{- define "etcdx.volumes" -}}
-{{- $root := first . -}}
 - name: account
   projected:
     sources:
-      - serviceAccountToken: { path: token, expirationSeconds: {{ last . }} }
+      - serviceAccountToken: { path: token, expirationSeconds: 3600 }
       - configMap: { name: kube-root-ca.crt }
       - downwardAPI:
           items: [{ path: namespace, fieldRef: { fieldPath: metadata.namespace } }]
-{{- with $root.Values.auth.rootPasswordSecret }}
+{{- with .Values.auth.rootPasswordSecret }}
 - name: root
   secret: { secretName: {{ quote . }}, items: [{ key: password, path: password }] }
 {{- end }}
-{{- if eq (include "etcdx.scheme" $root) "https" }}
+{{- if eq (include "etcdx.scheme" .) "https" }}
 - name: server-tls
-  secret: { secretName: {{ $root.Values.tls.serverSecret | default (printf "%s-server-tls" (include "etcdx.name" $root)) | quote }} }
+  secret: { secretName: {{ .Values.tls.serverSecret | default (printf "%s-server-tls" (include "etcdx.name" .)) | quote }} }
 {{- end }}
 {{- end }}
 
@@ -102,26 +101,6 @@ priorityClassName: {{ quote . }}
 {{- define "etcdx.updateStrategy" -}}
 {{- $isPinned := eq (toString .Values.image.tag | trimPrefix "v") "0.2.0" }}
 {{- if and (eq (toString .Values.updateStrategy) "OnDelete") (not $isPinned) }}OnDelete{{ else }}RollingUpdate{{ end }}
-{{- end }}
-
-{{/*
-The start of a command that is killed 30 s after SIGTERM. The kubelet would wait for the end of the grace
-period, and cannot shorten it. The shell is process 1, since that process ignores SIGKILL from its container.
-A server ends itself with SIGTERM after a clean stop, which Kubernetes would show as an error. An init
-container that ends so has to fail, or its server would start. SIGHUP is ignored at first, as under nohup, so
-that it does not end a program that has no handler for it.
-*/}}
-{{- define "etcdx.killDeadline" -}}
-- sh
-- -c
-- |
-  trap '' HUP
-  "$@" & child=$!
-  trap 'again=1; kill -HUP $child' HUP
-  trap 'again=1; kill $child; (sleep 30 && kill -KILL $child) &' TERM INT
-  while again=; wait $child 2>/dev/null; status=$?; [ $again ]; do :; done
-  [ "$2 $status" = "server 143" ] || exit $status
-- sh
 {{- end }}
 
 {{- define "etcdx.templateHash" -}}

@@ -5,7 +5,6 @@
 {{- $domain := include "etcdx.domain" . }}
 {{- $backups := .Values.backups }}
 {{- $restore := .Values.restore }}
-{{- $yearSeconds := 31536000 }}
 {{- $isRestored := or $restore.snapshot $restore.from -}}
 metadata:
   labels: {{- include "etcdx.memberLabels" . | nindent 4 }}
@@ -16,8 +15,8 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  {{- /* Only the end of this period stops a sidecar that ignores SIGTERM. */}}
-  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default (empty .Values.sidecars | ternary $yearSeconds 180) | int64 }}
+  {{- /* Nothing else ends the wait of a pod that hangs. Values for 0.4.0 may have 0, or a year. */}}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 600 | min 3600 }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}
   affinity: {{ toJson .Values.affinity }}
@@ -44,7 +43,6 @@ spec:
       envFrom: {{ .Values.envFrom | default list | toJson }}
         {{- end }}
       command:
-        {{- include "etcdx.killDeadline" . | nindent 8 }}
         - etcdx
         - util
         - statefulset
@@ -105,7 +103,6 @@ spec:
         {{- end }}
       envFrom: {{ .Values.envFrom | default list | toJson }}
       command:
-        {{- include "etcdx.killDeadline" . | nindent 8 }}
         - etcdx
         - server
         - --name=$(POD_NAME)
@@ -203,8 +200,7 @@ spec:
     - {{ toJson . }}
     {{- end }}
   volumes:
-    {{- /* The kubelet does not renew the token of a terminating pod. */}}
-    {{- include "etcdx.volumes" (list . $yearSeconds) | nindent 4 }}
+    {{- include "etcdx.volumes" . | nindent 4 }}
     - { name: tmp, emptyDir: {} }
     {{- if eq $scheme "https" }}
     - name: peer-tls

@@ -60,4 +60,4 @@ spec:
             {{- if eq $scheme "https" }}
             - { name: server-tls, mountPath: /etc/etcd/server, readOnly: true }
             {{- end }}
-      volumes: {{- include "etcdx.volumes" (list . 3600) | nindent 8 }}
+      volumes: {{- include "etcdx.volumes" . | nindent 8 }}

@@ -20,12 +20,11 @@ rules:
     resources: [persistentvolumeclaims]
     resourceNames: [{{ include "etcdx.perPod" (list $ "data-POD") }}]
     verbs: [get]
-  {{- $pods := include "etcdx.perPod" (list $ "POD") }}
-  {{- /* A member only sends dry runs, whose error shows that the namespace is being deleted. */}}
-  - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
   {{- if $suffix }}
+  {{- $pods := include "etcdx.perPod" (list $ "POD") }}
   - { apiGroups: [apps], resources: [statefulsets/scale], resourceNames: [{{ $name }}], verbs: [get, patch] }
   - { apiGroups: [""], resources: [pods], resourceNames: [{{ $pods }}], verbs: [get, delete] }
+  - { apiGroups: [""], resources: [pods/eviction], resourceNames: [{{ $pods }}], verbs: [create] }
   {{- end }}
 ---
 apiVersion: rbac.authorization.k8s.io/v1
