@@ -152,7 +152,11 @@ function buildKeepAlive(
 
 function buildHub({ member, random, memory }: MemberBase): WatchHub {
   const revisionBytesMax = Math.min(memory.revisionBytesMax, DEFAULT_WATCH_LIMITS.revisionBytesMax);
-  const limits = { ...DEFAULT_WATCH_LIMITS, revisionBytesMax };
+  const limits = {
+    ...DEFAULT_WATCH_LIMITS,
+    revisionBytesMax,
+    watcherBytesMax: memory.watcherBytesMax,
+  };
   return new WatchHub({ history: member.loop.store, hashSeed: random.intBelow(2 ** 32), limits });
 }
 

@@ -63,3 +63,9 @@ test("child processes raise the minimum, and reduce the buffers", () => {
   const budget = memoryBudget({ ...checked, ...config, clientThreads: 0 }, 1024 * MIB);
   expect([budget.minimumBytes / MIB, budget.heldBytesMax / MIB]).toEqual([360, 404]);
 });
+
+test("watchers have a quarter of a limit, and without one all usable memory", () => {
+  const share = (systemMib: number): number =>
+    memoryBudget(config, systemMib * MIB, 1, 65_648 * MIB).watcherBytesMax / MIB;
+  expect([256, 1024, 32_768, 65_648].map(share)).toEqual([64, 256, 2048, 65_536]);
+});

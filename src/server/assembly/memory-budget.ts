@@ -23,6 +23,8 @@ const BYTES_PER_GROWTH_PERCENT = 8 * MIB;
 const SMALL_LIMIT_BYTES = 2048 * MIB;
 const USABLE_BYTES_MIN = 64 * MIB;
 const HELD_BYTES_MAX = 4096 * MIB;
+/** Watchers are on the heap, which V8 limits to about half of the memory, and to 4 GiB. */
+const WATCHERS = { divisor: 4, bytesMax: 2048 * MIB };
 
 /** How a member divides its memory limit; ADR 30 explains the shares. */
 export interface MemoryBudget {
@@ -38,6 +40,7 @@ export interface MemoryBudget {
   readonly revisionBytesMax: number;
   /** The changes of one request, which stay in memory until it is applied completely. */
   readonly entryBytesMax: number;
+  readonly watcherBytesMax: number;
   readonly writeBufferBytesMax: number;
   /** The numbers of rows below pages of the key index, which make counts fast. */
   readonly rowCountsBytes: number;
@@ -94,6 +97,9 @@ export function memoryBudget(
     revisionBytesMax: Math.floor(heldBytesMax / (clientThreads === 0 ? 2 : 4)),
     // Without a limit, only what the machine cannot hold is rejected.
     entryBytesMax: isLimited ? Math.floor(usable / 2) : usable,
+    watcherBytesMax: isLimited
+      ? Math.min(Math.floor(limitBytes / WATCHERS.divisor), WATCHERS.bytesMax)
+      : usable,
     writeBufferBytesMax: share(8, BUFFER_BYTES_MAX),
     rowCountsBytes: Math.min(Math.floor(usable / 128), ROW_COUNTS_BYTES_MAX),
     catchupBytes: Math.min(Math.floor(usable / 16), CATCHUP_BYTES_MAX),

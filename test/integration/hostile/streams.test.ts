@@ -25,8 +25,9 @@ import { isThorough } from "../../support/harness/thorough.ts";
 import { MessageReader } from "./message-reader.ts";
 import { hostileServer } from "./rig.ts";
 
-const hostile = hostileServer();
-const WATCHERS_MAX = 200_000;
+const hostile = hostileServer("--memory-limit=768MiB");
+/** A quarter of the limit, at 1,000 bytes and the key for each. */
+const WATCHERS_MAX = Math.floor((192 * 2 ** 20) / 1001);
 const CREATES = isThorough ? 1_000_000 : 220_000;
 const RENEWALS = 20_000;
 const EVENTS = 10_000;

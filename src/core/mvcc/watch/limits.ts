@@ -2,10 +2,8 @@
 
 /** Limits of the watch engine. Each comment says what happens when the limit is reached. */
 export interface WatchLimits {
-  /** Ids in use on one stream. Further creates are refused with "too-many-watchers". */
-  readonly streamWatchersMax: number;
-  /** Bytes of keys and range ends that one stream's watchers may hold; refused likewise. */
-  readonly streamRangeBytesMax: number;
+  /** The memory of all watchers of all streams. Further creates are refused with "too-many-watchers". */
+  readonly watcherBytesMax: number;
   /**
    * Responses that one call of `notify` sends. Watchers that would get more are left to the sliced
    * catch-up, so that a big batch with many watchers cannot block the loop.
@@ -43,8 +41,7 @@ export interface WatchLimits {
 }
 
 export const DEFAULT_WATCH_LIMITS: WatchLimits = {
-  streamWatchersMax: 200_000,
-  streamRangeBytesMax: 64 * 1024 * 1024,
+  watcherBytesMax: 256 * 1024 * 1024,
   notifyResponsesMax: 20_000,
   notifyBytesMax: 16 * 1024 * 1024,
   notifyEventsMax: 10_000,

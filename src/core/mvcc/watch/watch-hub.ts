@@ -8,7 +8,7 @@ import { LiveFanOut } from "./synced.ts";
 import { CatchUp } from "./unsynced.ts";
 import { watchRange } from "./watch-range.ts";
 import { HubStream, Watcher, type WatcherOptions, type WatchSink } from "./watcher.ts";
-import { WatcherStates } from "./watcher-states.ts";
+import { WatcherStates, watcherBytes } from "./watcher-states.ts";
 
 /** A watcher as requested by a client. */
 export interface WatchCreate extends Omit<WatcherOptions, "range"> {
@@ -79,8 +79,7 @@ export class WatchHub {
     stream.closed = true;
     stream.ready = false;
     for (const watcher of stream.watchers.values()) this.#states.close(watcher);
-    stream.watchers.clear();
-    stream.compactedIds.clear();
+    for (const id of stream.compactedIds) this.#states.releaseId(stream, id);
     this.#streams.delete(stream);
   }
 
@@ -94,9 +93,7 @@ export class WatchHub {
     if (request.id !== 0n && stream.hasId(request.id)) {
       return { ok: false, refusal: "duplicate-id" };
     }
-    const { streamWatchersMax, streamRangeBytesMax } = this.#limits;
-    const rangeBytes = stream.rangeBytes + request.key.length + request.rangeEnd.length;
-    if (stream.idCount >= streamWatchersMax || rangeBytes > streamRangeBytesMax) {
+    if (this.#states.bytes + watcherBytes(range) > this.#limits.watcherBytesMax) {
       return { ok: false, refusal: "too-many-watchers" };
     }
     const id = request.id === 0n ? stream.takeId() : request.id;
@@ -105,7 +102,6 @@ export class WatchHub {
       ? request.startRevision
       : Math.max(request.startRevision, this.#revision + 1);
     const watcher = new Watcher(id, stream, { ...optionsOf(request), range }, next);
-    stream.remember(watcher);
     this.#states.open(watcher, fromHistory ? "unsynced" : "synced");
     return { ok: true, id };
   }
@@ -116,9 +112,8 @@ export class WatchHub {
    */
   cancel(stream: HubStream, id: bigint): boolean {
     const watcher = stream.watchers.get(id);
-    if (watcher === undefined) return stream.compactedIds.delete(id);
+    if (watcher === undefined) return this.#states.releaseId(stream, id);
     this.#states.close(watcher);
-    stream.forget(watcher);
     return true;
   }
 

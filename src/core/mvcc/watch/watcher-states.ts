@@ -1,8 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { invariant } from "../../../base/invariant.ts";
-import type { HubStream, WatchDelivery, Watcher } from "./watcher.ts";
+import type { HubStream, WatchDelivery, Watcher, WatchRange } from "./watcher.ts";
 import { WatcherGroup } from "./watcher-group.ts";
+
+/** The heap that a watcher takes besides its range; measured on Node 26. */
+const WATCHER_BYTES = 1000;
+/** The same for the ID of a cancelled watcher. */
+const ID_BYTES = 64;
+
+export function watcherBytes({ start, end }: WatchRange): number {
+  return WATCHER_BYTES + start.length + (end?.length ?? 0);
+}
 
 /**
  * All changes of a watcher's state are made here, so that the state field, the group, the queue,
@@ -18,6 +27,7 @@ export class WatcherStates {
   joined: Set<Watcher> | undefined;
   #watcherCount = 0;
   #laggingCount = 0;
+  #bytes = 0;
 
   constructor(hashSeed: number) {
     this.hashSeed = hashSeed;
@@ -34,10 +44,17 @@ export class WatcherStates {
     return this.#laggingCount;
   }
 
+  /** The memory of all watchers, and of the IDs that cancelled ones still use. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
   /** Adds a new watcher. */
   open(watcher: Watcher, state: "synced" | "unsynced"): void {
     invariant(watcher.state === "closed", "a watcher is opened once");
     this.#watcherCount++;
+    this.#bytes += watcherBytes(watcher.options.range);
+    watcher.stream.watchers.set(watcher.id, watcher);
     this.#enter(watcher, state);
   }
 
@@ -60,6 +77,8 @@ export class WatcherStates {
   close(watcher: Watcher): void {
     this.#leave(watcher);
     this.#watcherCount--;
+    this.#bytes -= watcherBytes(watcher.options.range);
+    watcher.stream.watchers.delete(watcher.id);
     watcher.state = "closed";
     watcher.pending = undefined;
   }
@@ -71,9 +90,16 @@ export class WatcherStates {
   ): void {
     const { id, stream } = watcher;
     this.close(watcher);
-    stream.forget(watcher);
     stream.compactedIds.add(id);
+    this.#bytes += ID_BYTES;
     stream.deliver({ watchId: id, revision: 0, fragment: false, events: [], ...cause });
+  }
+
+  /** Frees the ID of a cancelled watcher; false if it is not one. */
+  releaseId(stream: HubStream, id: bigint): boolean {
+    const wasUsed = stream.compactedIds.delete(id);
+    if (wasUsed) this.#bytes -= ID_BYTES;
+    return wasUsed;
   }
 
   /** The stream has room again: its victims join the queue. */

@@ -107,8 +107,6 @@ export class HubStream {
   closed = false;
   /** Watchers that are not synced. */
   laggingCount = 0;
-  /** Bytes of keys and range ends held by the watchers. */
-  rangeBytes = 0;
   /** The next automatic id to try. */
   nextId = 0n;
   /** A progress request came while there was no room; one answer is owed for any number. */
@@ -116,11 +114,6 @@ export class HubStream {
 
   constructor(sink: WatchSink) {
     this.sink = sink;
-  }
-
-  /** Ids in use. */
-  get idCount(): number {
-    return this.watchers.size + this.compactedIds.size;
   }
 
   hasId(id: bigint): boolean {
@@ -131,16 +124,6 @@ export class HubStream {
   takeId(): bigint {
     while (this.hasId(this.nextId)) this.nextId++;
     return this.nextId++;
-  }
-
-  remember(watcher: Watcher): void {
-    this.watchers.set(watcher.id, watcher);
-    this.rangeBytes += rangeBytes(watcher);
-  }
-
-  forget(watcher: Watcher): void {
-    this.watchers.delete(watcher.id);
-    this.rangeBytes -= rangeBytes(watcher);
   }
 
   /** Passes a response to the sink. The stream must have room. */
@@ -165,9 +148,4 @@ export class HubStream {
     const { fragment } = watcher.options;
     this.deliver({ watchId: watcher.id, revision, compactRevision: 0, fragment, events });
   }
-}
-
-function rangeBytes(watcher: Watcher): number {
-  const { start, end } = watcher.options.range;
-  return start.length + (end?.length ?? 0);
 }

@@ -105,30 +105,22 @@ describe("creating and cancelling watchers", () => {
     expect(asked).toEqual(["6b-00", "00-"]);
   });
 
-  it("refuses more watchers than a stream may have", () => {
-    const limits = { ...DEFAULT_WATCH_LIMITS, streamWatchersMax: 2 };
-    const client = new WatchRig({ limits }).connect();
-    for (let count = 0; count < 3; count++) client.create("foo");
+  it("refuses watchers beyond the memory of all streams, which cancels and closed streams free", () => {
+    const rig = new WatchRig({ limits: { ...DEFAULT_WATCH_LIMITS, watcherBytesMax: 2500 } });
+    const [one, other] = [rig.connect(), rig.connect()];
+    const accepts = (key: string): boolean => {
+      other.create(key);
+      return other.take().at(-1)?.canceled === false;
+    };
+    one.create("a");
+    one.create("b");
+    other.create("c");
     const cancelReason = "etcdserver: too many watchers on the stream";
-    expect(client.take()[2]).toMatchObject({ ...refused, cancelReason });
-    client.cancel(0n);
-    client.create("foo");
-    expect(client.take()[1]).toMatchObject({ created: true, canceled: false });
-  });
-
-  it("bounds the memory of a stream's ranges, and gives it back on cancel", () => {
-    const limits = { ...DEFAULT_WATCH_LIMITS, streamRangeBytesMax: 10 };
-    const client = new WatchRig({ limits }).connect();
-    client.create("12345678");
-    client.create("123");
-    client.cancel(0n);
-    client.create("123");
-    expect(client.take().map(({ created, canceled }) => created && !canceled)).toEqual([
-      true,
-      false,
-      false,
-      true,
-    ]);
+    expect(other.take()).toMatchObject([{ ...refused, cancelReason }]);
+    one.cancel(0n);
+    expect([accepts("c".repeat(600)), accepts("c"), accepts("d")]).toEqual([false, true, false]);
+    one.handler.onCancel();
+    expect(accepts("d")).toBe(true);
   });
 
   it("keeps no reference to the request's memory", () => {
