@@ -4,6 +4,7 @@ import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import { expect, test } from "vitest";
 import { orLeftOut } from "../../test/support/harness/left-out.ts";
+import { cgroupLimitBytes } from "./memory.ts";
 
 /** In a process of its own: flags apply to all of its threads, and V8 reports unknown ones on stderr. */
 async function run(program: string): Promise<unknown> {
@@ -24,7 +25,7 @@ test("V8 knows the flags that limit and collect heaps", async () => {
     memory.limitNurseries(1);
     const garbage = new WeakRef({});
     const isLimited = (await heapLimit()) < before;
-    memory.collectGarbage(true);
+    memory.collectGarbage();
     console.log(JSON.stringify({ isLimited, isCollected: garbage.deref() === undefined }));
   `);
   expect(result).toEqual({ isLimited: true, isCollected: true });
@@ -58,7 +59,7 @@ test.runIf(process.platform === "linux")(
     await write(1);
     const before = memory.anonymousBytes();
     for (let job = 0; job < 1600; job++) await write(job % 100 === 0 ? large.length : 1);
-    for (const shrinks of [true, false]) memory.collectGarbage(shrinks);
+    for (let pass = 0; pass < 2; pass++) memory.collectGarbage();
     memory.trimAllocator();
     console.log((memory.anonymousBytes() - before) / 2 ** 20);
   `);
@@ -87,4 +88,20 @@ test("no flag is set on a version of Node that is not tested", async () => {
   const program = `const isSet = memory.setV8Flag("--no-such-flag", "28.0.0");
     console.log(JSON.stringify([isSet, memory.setV8Flag("--expose-gc")]));`;
   expect(await run(program)).toEqual([false, true]);
+});
+
+const V1 = "hierarchical_memsw_limit 9\nhierarchical_memory_limit 400\n";
+
+test.each<[string, string, Record<string, string>, number]>([
+  ["v2, a slice", "0::/a/b\n", { "a/memory.max": "400\n", "a/b/memory.max": "max\n" }, 400],
+  ["v2, two limits", "0::/a/b\n", { "a/memory.max": "400\n", "a/b/memory.max": "300\n" }, 300],
+  ["v2, a container", "0::/\n", { "memory.max": "400\n" }, 400],
+  ["v2, no limit", "0::/a\n", { "a/memory.max": "max\n" }, Infinity],
+  ["v1 beside v2", "5:cpu:/\n4:memory:/a/b:c\n0::/\n", { "memory/a/b:c/memory.stat": V1 }, 400],
+  ["v1, a container", "4:cpu,memory:/docker/id\n", { "memory/memory.stat": V1 }, 400],
+  ["no cgroups", "", {}, Infinity],
+])("the memory limit of cgroups: %s", (_, groups, files, bytes) => {
+  const read = (path: string): string =>
+    path === "/proc/self/cgroup" ? groups : (files[path.replace("/sys/fs/cgroup/", "")] ?? "");
+  expect(cgroupLimitBytes(read)).toBe(bytes);
 });

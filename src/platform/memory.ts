@@ -6,10 +6,26 @@ import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "n
 import { runInNewContext } from "node:vm";
 import { foreignFunctions } from "./c-library.ts";
 
-/** The limit of the process's cgroup, or the machine's memory if that is less. */
+const CGROUPS = "/sys/fs/cgroup";
+
+/** The lowest limit of the process's cgroup and those above it, or the machine's memory if that is less. */
 export function systemMemoryBytes(): number {
-  const constrained = process.constrainedMemory();
-  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+  return Math.min(process.constrainedMemory() || Infinity, cgroupLimitBytes(), totalmem());
+}
+
+/** Node reads only the process's own cgroup, but a systemd slice or a pod has its limit on a parent. */
+export function cgroupLimitBytes(read: (path: string) => string = textOf): number {
+  const groups = read("/proc/self/cgroup");
+  const v1 = /^\d+:(?:.*,)?memory(?:,.*?)?:(\/.*)/m.exec(groups)?.[1];
+  const names = (v1 ?? /^0::(.*)/m.exec(groups)?.[1] ?? "").split("/");
+  // In a container, the root of the mount is a deeper cgroup, and other paths may not exist.
+  const limits = names.map((_, depth) => {
+    const path = names.slice(0, depth + 1).join("/");
+    if (v1 === undefined) return Number.parseInt(read(`${CGROUPS}${path}/memory.max`), 10);
+    const stat = read(`${CGROUPS}/memory${path}/memory.stat`);
+    return Number(/^hierarchical_memory_limit (\d+)/m.exec(stat)?.[1]);
+  });
+  return Math.min(...limits.filter((bytes) => bytes > 0));
 }
 
 /**
@@ -17,14 +33,14 @@ export function systemMemoryBytes(): number {
  * system does not report it.
  */
 export function anonymousBytes(pid = "self"): number | undefined {
-  const [, kilobytes] = /RssAnon:\s+(\d+)/.exec(procText(`${pid}/status`)) ?? [];
+  const [, kilobytes] = /RssAnon:\s+(\d+)/.exec(textOf(`/proc/${pid}/status`)) ?? [];
   return kilobytes === undefined ? undefined : Number(kilobytes) * 1024;
 }
 
 /** The anonymous memory of all processes that descend from one, which its cgroup counts too. */
 export function descendantBytes(pid = String(process.pid)): number {
   return tasksOf(pid)
-    .flatMap((thread) => procText(`${pid}/task/${thread}/children`).match(/\d+/g) ?? [])
+    .flatMap((thread) => textOf(`/proc/${pid}/task/${thread}/children`).match(/\d+/g) ?? [])
     .reduce((sum, child) => sum + (anonymousBytes(child) ?? 0) + descendantBytes(child), 0);
 }
 
@@ -37,9 +53,9 @@ function tasksOf(pid: string): string[] {
 }
 
 /** Empty if the process has exited, or the system has no such file. */
-function procText(path: string): string {
+function textOf(path: string): string {
   try {
-    return readFileSync(`/proc/${path}`, "latin1");
+    return readFileSync(path, "utf8");
   } catch {
     return "";
   }
@@ -77,7 +93,7 @@ export class HeapSizes {
     this.#heavyGrowthPercent = heavyGrowthPercent;
   }
 
-  /** Call this often. It limits growth; only `collectGarbage` shrinks a heap. */
+  /** Call this often. It limits growth, and shrinks nothing. */
   adapt(isLoadHeavy: boolean): void {
     const lightPercent = Math.min(LIGHT_GROWTH_PERCENT, this.#heavyGrowthPercent);
     this.#set("heap-growing-percent", isLoadHeavy ? this.#heavyGrowthPercent : lightPercent);
@@ -129,17 +145,13 @@ let collect: ((options: object) => void) | undefined;
 /** A larger heap is left to V8, which collects in steps: one pause could cause an election. */
 const COLLECTED_HEAP_BYTES_MAX = 128 * 1024 * 1024;
 
-/**
- * Collects all garbage of this thread now; false if that would take too long, or on an untested Node. `shrinks`: also gives
- * the heap's free pages back, which takes several passes.
- */
-export function collectGarbage(shrinks: boolean): boolean {
-  const bytesMax = shrinks ? COLLECTED_HEAP_BYTES_MAX / 2 : COLLECTED_HEAP_BYTES_MAX;
-  if (getHeapStatistics().used_heap_size > bytesMax) return false;
+/** Collects all garbage of this thread now; false if that would take too long, or on an untested Node. */
+export function collectGarbage(): boolean {
+  if (getHeapStatistics().used_heap_size > COLLECTED_HEAP_BYTES_MAX) return false;
   if (collect === undefined) {
     if (!setV8Flag("--expose-gc")) return false;
     collect = runInNewContext("gc") as (options: object) => void;
   }
-  collect({ type: "major", execution: "sync", flavor: shrinks ? "last-resort" : "regular" });
+  collect({ type: "major", execution: "sync" });
   return true;
 }

@@ -81,5 +81,5 @@ for (let before = Atomics.load(words, Word.done); ; ) {
   if (Atomics.compareExchange(words, Word.awaited, job, 0) === job) port.postMessage(0);
   before = job;
   // V8 does not count shared memory, so the old area would stay.
-  if (hasNewArea) collectGarbage(false);
+  if (hasNewArea) collectGarbage();
 }

@@ -100,7 +100,7 @@ export function startMember(
 }
 
 function memoryRelease(
-  { memory, member, backend, engines, heaps, clock, timers }: Assembly,
+  { memory, engines, heaps, clock, timers }: Assembly,
   ports: Ports,
 ): MemoryRelease {
   return new MemoryRelease({
@@ -109,16 +109,12 @@ function memoryRelease(
     requests: () => engines.replica.appliedIndex + engines.store.counters.ranges,
     writtenBytes: () => engines.store.counters.putBytes,
     adapt: (isLoadHeavy) => heaps?.adapt(isLoadHeavy),
-    collect: (shrinks) => {
-      if (!collectGarbage(shrinks)) return false;
-      ports.collectGarbage(shrinks);
+    collect: () => {
+      if (!collectGarbage()) return false;
+      ports.collectGarbage();
       return true;
     },
     trim: trimAllocator,
-    flush: () => {
-      backend.wantIndex();
-      return member.commitStore();
-    },
     clock,
     timers,
   });

@@ -147,8 +147,8 @@ export class Ports {
     this.#threads?.limitStreams(streamsMax);
   }
 
-  collectGarbage(shrinks: boolean): void {
-    this.#threads?.collectGarbage(shrinks);
+  collectGarbage(): void {
+    this.#threads?.collectGarbage();
   }
 
   /** Accepts nothing more; resolves when every connection is closed. */

@@ -88,7 +88,7 @@ function take(message: ToThread): void {
     case "limitStreams":
       return front?.grpc.limitStreams(message.streamsMax);
     case "collect":
-      return void collectGarbage(message.shrinks);
+      return void collectGarbage();
     case "alive":
       return;
     case "stop":

@@ -109,8 +109,8 @@ export class ClientThreads {
   }
 
   /** See `collectGarbage`; does not wait for the threads. */
-  collectGarbage(shrinks: boolean): void {
-    this.#tell({ kind: "collect", shrinks });
+  collectGarbage(): void {
+    this.#tell({ kind: "collect" });
   }
 
   #tell(message: ToThread): void {

@@ -36,7 +36,7 @@ export type ToThread =
   | { readonly kind: "http"; readonly answer: HttpAnswer }
   | { readonly kind: "waiting"; readonly reason: string }
   | { readonly kind: "limitStreams"; readonly streamsMax: number }
-  | { readonly kind: "collect"; readonly shrinks: boolean }
+  | { readonly kind: "collect" }
   /** Sent while the main thread works: it is silent if none comes. */
   | { readonly kind: "alive" }
   | { readonly kind: "stop" }

@@ -8,7 +8,7 @@ const MIB = 2 ** 20;
 function member() {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
   const load = { writtenBytes: 0, isHeavy: false, trims: 0 };
-  const faults = { isHeapLarge: false, flushed: Promise.resolve() };
+  const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
     timer = { dueMs: state.nowMs + ms, run };
@@ -21,15 +21,11 @@ function member() {
     writtenBytes: () => load.writtenBytes,
     adapt: (isHeavy) => Object.assign(load, { isHeavy }),
     trim: () => load.trims++,
-    collect: (shrinks) => {
+    collect: () => {
       if (faults.isHeapLarge) return false;
-      state.steps.push(shrinks ? "shrink" : "collect");
+      state.steps.push("collect");
       state.usedMib = state.liveMib;
       return true;
-    },
-    flush: () => {
-      state.steps.push("flush");
-      return faults.flushed;
     },
     clock: { monotonicMs: () => state.nowMs, unixMs: () => 0 },
     timers: { after, every: after, soon: (run) => after(0, run) },
@@ -57,14 +53,10 @@ test("near the limit garbage is collected, but not again while it does not grow"
   expect(await run(1, 2000)).toEqual(["collect"]);
 });
 
-test("when heavy load has ended, the write buffer is flushed and the heap shrinks, once", async () => {
+test("far from the limit nothing is collected, also when heavy load has ended", async () => {
   const { state, run } = member();
-  Object.assign(state, { usedMib: 250, liveMib: 150 });
-  expect(await run(60, 2000)).toEqual([]);
-  expect(await run(25, 300)).toEqual([]);
-  expect(await run(60, 300)).toEqual(["flush", "shrink"]);
-  state.usedMib = 220;
-  expect(await run(60, 300)).toEqual([]);
+  state.usedMib = 250;
+  expect([await run(60, 2000), await run(600, 300)]).toEqual([[], []]);
 });
 
 test("heaps may grow under many requests or large writes, and not at a control plane's rate", async () => {
@@ -97,27 +89,12 @@ test("without growth, the allocator is trimmed once a minute", async () => {
   expect(load.trims).toBe(4);
 });
 
-test.each([200, 400])("at %i MiB, a large heap delays only the shrinking", async (usedMib) => {
+test("a heap that is too large to be collected does not prevent trims", async () => {
   const { state, load, faults, run } = member();
-  state.usedMib = usedMib;
+  state.usedMib = 400;
   faults.isHeapLarge = true;
-  await run(10, 2000);
-  expect(await run(300, 300)).toEqual(["flush"]);
+  expect(await run(60, 300)).toEqual([]);
   expect(load.trims).toBeGreaterThan(0);
   faults.isHeapLarge = false;
-  expect(await run(5, 300)).toContain("shrink");
-});
-
-test.each([
-  [300, ["shrink"]],
-  [2000, []],
-])("after a stalled flush, %i requests per second lead to %j", async (perSecond, steps) => {
-  const { state, faults, run } = member();
-  const { promise, resolve } = Promise.withResolvers<void>();
-  faults.flushed = promise;
-  state.usedMib = 250;
-  expect(await run(600, 300)).toEqual(["flush"]);
-  await run(2, perSecond);
-  resolve();
-  expect(await run(10, perSecond)).toEqual(steps);
+  expect(await run(5, 300)).toEqual(["collect"]);
 });

@@ -17,12 +17,6 @@ const HEAVY_RATE_MIN = 1000;
 const BYTES_PER_REQUEST = 4096;
 /** Heavy load has ended after this time below that rate. */
 const HEAVY_MS = 5000;
-/** Memory is returned after this time without heavy load, since that pauses the member. */
-const QUIET_MS = 30_000;
-/** Less growth than this is not worth a collection when heavy load has ended. */
-const RELEASE_BYTES_MIN = 32 * 1024 * 1024;
-/** The same under steady light load, whose ordinary garbage must not cause regular pauses. */
-const STEADY_RELEASE_BYTES_MIN = 128 * 1024 * 1024;
 /** Under light load, the allocator is trimmed after this growth, but not more often than this. */
 const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
 /** And after this time in any case: memory that is freed, as by closed connections, shows no growth. */
@@ -38,33 +32,27 @@ export interface MemoryReleaseOptions {
   /** Told at each look. */
   readonly adapt: (isLoadHeavy: boolean) => void;
   /** False if the heap is too large to be collected now. */
-  readonly collect: (shrinks: boolean) => boolean;
+  readonly collect: () => boolean;
   /** Returns free memory to the system. */
   readonly trim: () => void;
-  /** Writes everything in the write buffer to the store. */
-  readonly flush: () => Promise<void>;
   readonly clock: Clock;
   readonly timers: Timers;
 }
 
 /**
- * Collects garbage when memory nears its limit, and gives memory back when heavy load has ended. V8
- * knows neither the limit nor what other threads use, and does not shrink a heap that is in use.
+ * Collects garbage when memory nears its limit, since V8 knows neither the limit nor what other threads
+ * use. Under light load, returns the allocator's free memory.
  */
 export class MemoryRelease {
   readonly #options: MemoryReleaseOptions;
   #cancel: Cancel | undefined;
   #requests: number;
   #lookedMs: number;
-  #loadedMs: number;
-  #wasLoaded = false;
-  /** A release flushes, and then shrinks the heap as soon as that is small enough. */
-  #releaseStep: "none" | "flush" | "shrink" = "none";
+  #loadedMs = Number.NEGATIVE_INFINITY;
   #pausedUntilMs = 0;
-  /** The least memory since the last collection of each kind. */
+  /** The least memory since the last collection. */
   #afterPressure: number;
-  #afterRelease: number;
-  /** The same since the last trim; 0 if one is due. */
+  /** The same since the last trim. */
   #afterTrim = 0;
   #trimmedMs: number;
 
@@ -72,11 +60,9 @@ export class MemoryRelease {
     this.#options = options;
     this.#requests = this.#requestsSoFar();
     this.#lookedMs = options.clock.monotonicMs();
-    this.#loadedMs = this.#lookedMs;
     this.#trimmedMs = this.#lookedMs;
     const used = options.usedBytes();
     this.#afterPressure = used ?? 0;
-    this.#afterRelease = used ?? 0;
     if (used !== undefined) this.#cancel = options.timers.after(LOOK_GAP_MS, this.#look);
   }
 
@@ -91,9 +77,8 @@ export class MemoryRelease {
     const used = usedBytes() ?? 0;
     this.#measureLoad(nowMs);
     this.#afterPressure = Math.min(this.#afterPressure, used);
-    this.#afterRelease = Math.min(this.#afterRelease, used);
     this.#afterTrim = Math.min(this.#afterTrim, used);
-    const isHeavy = this.#wasLoaded && nowMs - this.#loadedMs < HEAVY_MS;
+    const isHeavy = nowMs - this.#loadedMs < HEAVY_MS;
     this.#options.adapt(isHeavy);
     const isNearLimit = used >= PRESSURE_SHARE * limitBytes;
     const hasGrown = used - this.#afterPressure >= GROWTH_SHARE * limitBytes;
@@ -102,8 +87,8 @@ export class MemoryRelease {
       this.#look,
     );
     if (nowMs < this.#pausedUntilMs) return;
-    if (isNearLimit && hasGrown && this.#collect(false)) return;
-    if (!this.#release(nowMs, used) && !isHeavy) this.#trim(nowMs, used);
+    if (isNearLimit && hasGrown && this.#collect()) return;
+    if (!isHeavy) this.#trim(nowMs, used);
   };
 
   #trim(nowMs: number, used: number): void {
@@ -123,50 +108,18 @@ export class MemoryRelease {
     const requests = this.#requestsSoFar();
     const seconds = (nowMs - this.#lookedMs) / 1000;
     const isHeavy = requests - this.#requests >= HEAVY_RATE_MIN * Math.max(seconds, 1);
-    if (isHeavy) {
-      this.#loadedMs = nowMs;
-      this.#wasLoaded = true;
-    }
+    if (isHeavy) this.#loadedMs = nowMs;
     if (!isHeavy && seconds < 1) return;
     this.#requests = requests;
     this.#lookedMs = nowMs;
   }
 
-  #collect(shrinks: boolean): boolean {
+  #collect(): boolean {
     const { clock, collect, usedBytes } = this.#options;
     const beganMs = clock.monotonicMs();
-    if (!collect(shrinks)) return false;
+    if (!collect()) return false;
     this.#pausedUntilMs = beganMs + TIME_PARTS * (clock.monotonicMs() - beganMs);
     this.#afterPressure = usedBytes() ?? 0;
-    return true;
-  }
-
-  /** Takes the next step of a release, if one is due. True if it has shrunk the heap. */
-  #release(nowMs: number, used: number): boolean {
-    if (this.#releaseStep === "shrink") return this.#shrink();
-    const bytesMin = this.#wasLoaded ? RELEASE_BYTES_MIN : STEADY_RELEASE_BYTES_MIN;
-    const isDue = nowMs - this.#loadedMs >= QUIET_MS && used - this.#afterRelease >= bytesMin;
-    if (!isDue || this.#releaseStep === "flush") return false;
-    // Few but large requests can cause this growth again: repeat at most once per quiet period.
-    this.#loadedMs = nowMs;
-    this.#wasLoaded = false;
-    this.#releaseStep = "flush";
-    const flushed = (): void => {
-      this.#releaseStep = "shrink";
-    };
-    // A failed commit is handled elsewhere, and stops the member.
-    this.#options.flush().then(flushed, () => {});
-    return false;
-  }
-
-  #shrink(): boolean {
-    // After new heavy load, the release begins again.
-    if (this.#wasLoaded) this.#releaseStep = "none";
-    if (this.#wasLoaded || !this.#collect(true)) return false;
-    this.#releaseStep = "none";
-    this.#afterRelease = this.#afterPressure;
-    // Buffers are freed in the background, so the trim follows later.
-    this.#afterTrim = 0;
     return true;
   }
 }
