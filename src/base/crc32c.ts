@@ -3,16 +3,8 @@
 // CRC-32C (Castagnoli), as the WAL, the .snap files and the HashKV use it.
 //
 // The work is done by a WebAssembly function of about 400 bytes that is assembled below: slicing by
-// 16 with one 4-byte load per word. Measured on Node 26, Xeon at 2.5 GHz, nanoseconds per call,
-// best of 25 rounds, copying into the WebAssembly memory included:
-//
-//   bytes                          16    64   300   1024   4096   65536
-//   JavaScript, slicing by 8       38   107   427   1421   5556   89385
-//   JavaScript, slicing by 16      58    93   371   1165   4608   73652
-//   this                           70    71   207    522   1978   31627
-//   native add-on with SSE 4.2    208   227   288    432   1076   13463
-//
-// So it is fastest up to about 700 bytes, the size of log records, and needs no external binary.
+// 16 with one 4-byte load per word. Up to about 700 bytes, the size of log records, that is faster than
+// a native add-on with SSE 4.2, whose calls cost more.
 // Inputs under 24 bytes are summed in JavaScript. The scratch memory is overwritten by every call
 // and holds no state between calls.
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /** How many items are below a point, by binary search. `isBelow` must be true for a prefix of them. */
-export function partitionPoint<T>(items: readonly T[], isBelow: (item: T) => boolean): number {
+export function partitionPoint<T>(items: ArrayLike<T>, isBelow: (item: T) => boolean): number {
   let [low, high] = [0, items.length];
   while (low < high) {
     const middle = (low + high) >>> 1;

@@ -10,7 +10,7 @@
  *
  * A `Transport` opens single HTTP/2 connections: the built-in one, or grpc-js. Everything else
  * exists once, above it. A member that is silent or cannot serve is taken out of rotation, and
- * repeatable calls and streams leave it; if no other endpoint is healthy, `MemberSearch` looks for
+ * repeatable calls and streams leave it; if no other endpoint is healthy, the client looks for
  * another member behind the same one. A write is never withdrawn or sent twice.
  *
  * Requests and responses are the generated messages of `api/gen`; a method descriptor such as

@@ -3,6 +3,7 @@
 import { ByteCopier } from "../base/byte-copier.ts";
 import type { DiskFile } from "../base/contracts/disk.ts";
 import { invariant } from "../base/invariant.ts";
+import { partitionPoint } from "../base/partition-point.ts";
 import { BackendError } from "../core/backend/index.ts";
 import { type IsRowOf, RowTable } from "./row-table.ts";
 import { DELETED, HEADER_BYTES, Records } from "./run-records.ts";
@@ -90,14 +91,8 @@ export class StagedRows {
 
   /** The position of a row in the file. */
   #position(row: number): number {
-    let low = 0;
-    let high = this.#written.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if ((this.#written[middle] as Written).firstRow <= row) low = middle;
-      else high = middle - 1;
-    }
-    const { firstRow, words } = this.#written[low] as Written;
+    const after = partitionPoint(this.#written, ({ firstRow }) => firstRow <= row);
+    const { firstRow, words } = this.#written[after - 1] as Written;
     const word = words[row - firstRow];
     invariant(word !== undefined && word !== NOWHERE, "a key's newest row is in the file");
     return word * FILE_WORD_BYTES;

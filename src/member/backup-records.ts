@@ -7,10 +7,10 @@ import type { Disk } from "../base/contracts/disk.ts";
 import { makeDurableDirectory } from "../base/durable-directory.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
 import { readSmallFile, writeSmallFile } from "../base/small-file.ts";
+import type { BackupFile, BackupRecord, RecordedBackup } from "../core/archive/index.ts";
 import { isTimelineId, supersededTimeline } from "../core/archive/index.ts";
 import { BoltReader, type ByteSource } from "../core/bolt/index.ts";
 import { readAppliedEntry, readRevisions, readTrailer } from "../core/etcd-db/index.ts";
-import type { BackupFile, BackupRecord, RecordedBackup } from "../core/recovery/index.ts";
 import {
   backupNameWith,
   backupsAmong,

@@ -2,8 +2,8 @@
 
 import { basename, dirname, join, resolve } from "node:path";
 import type { Disk } from "../base/contracts/disk.ts";
+import type { BackupRecord } from "../core/archive/index.ts";
 import type { ByteSource } from "../core/bolt/index.ts";
-import type { BackupRecord } from "../core/recovery/index.ts";
 import {
   backupsAmong,
   backupTime,

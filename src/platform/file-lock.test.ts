@@ -1,18 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
-import {
-  closeSync,
-  cpSync,
-  existsSync,
-  mkdirSync,
-  openSync,
-  readdirSync,
-  renameSync,
-  statSync,
-  writeFileSync,
-} from "node:fs";
-import { createServer } from "node:net";
+import { cpSync, existsSync, mkdirSync, readdirSync, statSync, writeFileSync } from "node:fs";
 import { describe, expect, onTestFinished, test } from "vitest";
 import { orLeftOut } from "../../test/support/harness/left-out.ts";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
@@ -144,23 +133,6 @@ describe("the lock on a directory", () => {
       await expect(FileLock.acquire(directory)).rejects.toThrow("in use by process 1;");
     },
   );
-
-  test("is not taken from a member of an earlier release, which listens on a socket", async () => {
-    const directory = `${tempDir()}/${"long-name/".repeat(12)}`;
-    mkdirSync(directory, { recursive: true });
-    const name = "lock.0123456789abcdef.sock";
-    const server = createServer();
-    const descriptor = openSync(directory, "r");
-    const path = `/proc/self/fd/${descriptor}/${name}`;
-    await new Promise<void>((resolve) => server.listen({ path }, resolve));
-    await expect(FileLock.acquire(directory)).rejects.toThrow("by a member of an earlier release");
-    renameSync(`${directory}/${name}`, `${directory}/kept`);
-    await new Promise((resolve) => server.close(resolve));
-    closeSync(descriptor);
-    renameSync(`${directory}/kept`, `${directory}/${name}`);
-    await (await FileLock.acquire(directory)).release();
-    expect(readdirSync(directory)).toEqual([]);
-  });
 
   test("holds against a process that is stopped and cannot answer", async () => {
     const directory = tempDir();

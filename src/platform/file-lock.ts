@@ -18,7 +18,6 @@ import { errorText } from "../base/error-text.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
 import { errorCode } from "../base/system-error.ts";
 import { findForeignLock } from "./foreign-lock.ts";
-import { findSocketHolder, removeSockets } from "./socket-lock.ts";
 
 const FOLDER = "lock";
 /** A released lock, until it is removed. */
@@ -118,21 +117,13 @@ export class FileLock {
    * system without locks the result has a `warning` and excludes nobody.
    */
   static async acquire(directory: string): Promise<FileLock> {
-    let close: Close;
     try {
-      close = await take(directory);
+      return new FileLock(directory, await take(directory));
     } catch (error) {
       if (!UNSUPPORTED.has(errorCode(error) ?? "")) throw error;
       const reason = `its file system does not support locks (${errorCode(error)})`;
       return new FileLock(directory, async () => {}, `no lock on ${directory}: ${reason}`);
     }
-    const older = await findSocketHolder(directory);
-    if (older === undefined) {
-      removeSockets(directory);
-      return new FileLock(directory, close);
-    }
-    await close(false);
-    throw new LockHeldError(directory, older);
   }
 
   /** Leaves the directory as it was. */
@@ -245,7 +236,7 @@ export async function findLockHolder(directory: string): Promise<string | undefi
   if (key === undefined) return undefined;
   if (held.has(key)) return `process ${process.pid}`;
   const path = `${directory}/${FOLDER}`;
-  return (fs.existsSync(path) ? await findReader(path) : undefined) ?? findSocketHolder(directory);
+  return fs.existsSync(path) ? findReader(path) : undefined;
 }
 
 async function findReader(path: string): Promise<string | undefined> {

@@ -5,8 +5,9 @@
 import { readFileSync } from "node:fs";
 import http from "node:http";
 import https from "node:https";
-import { BlockList, isIP } from "node:net";
+import { isIP } from "node:net";
 import tls from "node:tls";
+import { eitherCase, needsNoProxy } from "./no-proxy.ts";
 import { systemAuthorities } from "./tls/system-authorities.ts";
 
 /** The SDK's own settings. */
@@ -54,38 +55,27 @@ export function proxyVariables(
   environment: NodeJS.ProcessEnv,
   endpoint: string | undefined,
 ): NodeJS.ProcessEnv {
-  const value = (name: string): string =>
-    environment[name] || environment[name.toLowerCase()] || "";
   const proxy = (name: string): string => {
-    const url = value(name).replace(/^(?!\w+:\/\/|$)/, "http://");
+    const url = eitherCase(environment, name).replace(/^(?!\w+:\/\/|$)/, "http://");
     // Go ignores an invalid URL. Node would throw an error that quotes its password.
     return URL.canParse(url) ? url : "";
   };
   const exceptions = [
     ...LOOPBACK,
-    ...value("NO_PROXY")
+    ...eitherCase(environment, "NO_PROXY")
       .split(",")
       .map((item) => item.trim()),
   ].filter(Boolean);
   const host = URL.canParse(endpoint ?? "")
     ? new URL(endpoint ?? "").hostname.replace(/^\[|\]$/g, "")
     : "";
-  if (exceptions.some((item) => item === "*" || item === host || isInNetwork(host, item)))
-    return {};
+  // Node knows no networks, so the decision for an IP address is made here.
+  const isExcepted = isIP(host) !== 0 && needsNoProxy(environment, host, "");
+  if (isExcepted || exceptions.includes("*") || exceptions.includes(host)) return {};
   const names = exceptions.flatMap((item) => (/^\w/.test(item) ? [item, `.${item}`] : [item]));
   return {
     HTTP_PROXY: proxy("HTTP_PROXY"),
     HTTPS_PROXY: proxy("HTTPS_PROXY"),
     NO_PROXY: names.join(","),
   };
-}
-
-function isInNetwork(host: string, network: string): boolean {
-  const [address = "", bits = ""] = network.split("/");
-  const version = isIP(host);
-  if (version === 0 || version !== isIP(address) || !/^\d+$/.test(bits)) return false;
-  if (Number(bits) > (version === 4 ? 32 : 128)) return false;
-  const [list, family] = [new BlockList(), version === 4 ? "ipv4" : "ipv6"] as const;
-  list.addSubnet(address, Number(bits), family);
-  return list.check(host, family);
 }

@@ -1,11 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The archive of committed entries: the format of its segments, which of them continue a backup,
-// which are no longer needed, and which timeline a restore means. ADR 39, 48 and 55 have the invariants.
+// which are no longer needed, and which timeline a restore means. Also who saves a backup, and which
+// backups are deleted. ADR 28, 39, 48 and 55 have the invariants.
 //
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).
 
+export {
+  BackupAge,
+  type BackupFile,
+  type BackupMember,
+  type BackupRecord,
+  backupDelayMs,
+  evictionOrder,
+  expiredBackups,
+  ownBackups,
+  type RecordedBackup,
+  reserveBytes,
+} from "./backups.ts";
 export { BucketLag, type Restorable } from "./bucket-lag.ts";
 export { type BucketPlan, keepsSegment, planBucket } from "./bucket-plan.ts";
 export {

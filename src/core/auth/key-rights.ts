@@ -2,6 +2,7 @@
 
 import { type Permission, Permission_Type as Type } from "../../api/gen/authpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import { type Span, SpanTree } from "./span-tree.ts";
 
 export type Access = "read" | "write";
@@ -91,13 +92,5 @@ function joined(given: readonly Span[]): readonly Span[] {
 
 /** The last span that starts at or before a key. */
 function lastUpTo(spans: readonly Span[], key: Uint8Array): Span | undefined {
-  let low = 0;
-  let high = spans.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const span = spans[middle];
-    if (span !== undefined && compareBytes(span.start, key) <= 0) low = middle + 1;
-    else high = middle;
-  }
-  return spans[low - 1];
+  return spans[partitionPoint(spans, ({ start }) => compareBytes(start, key) <= 0) - 1];
 }

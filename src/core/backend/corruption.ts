@@ -33,7 +33,7 @@ export class CorruptionError extends Error {
   constructor(message: string, table?: string) {
     super(message);
     this.table = table;
-    // Only the message passes between threads, and from one start to the next.
+    // Only the message passes between threads.
     const [, page] = /\bpage (\d+): /.exec(message) ?? [];
     this.page = page === undefined ? undefined : Number(page);
   }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { partitionPoint } from "../../base/partition-point.ts";
 /**
  * A sorted map from strings to values, for the small tables of the memory backend: an insertion moves
  * all later keys. Strings of one-byte characters compare like their bytes.
@@ -40,13 +41,6 @@ export class OrderedMap<V> {
   }
 
   #lowerBound(key: string): number {
-    let low = 0;
-    let high = this.#keys.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#keys[middle] as string) < key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(this.#keys, (each) => each < key);
   }
 }

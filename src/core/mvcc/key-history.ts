@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { compareSlices } from "../../base/binary-string.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import { Head, RevisionRef, readTrailer } from "./head.ts";
 import type { HistoryQuery, HistorySlice, SliceBuilder } from "./history.ts";
 import type { KeyIndex } from "./key-index.ts";
@@ -116,12 +117,5 @@ const compareRevisions = (a: RevisionRef, b: RevisionRef): number =>
 
 /** Where a key belongs among keys whose oldest changes descend. */
 function placeOf(mark: RevisionRef, keys: readonly Changes[]): number {
-  let low = 0;
-  let high = keys.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (compareRevisions(oldest(keys[middle] as Changes), mark) > 0) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(keys, (changes) => compareRevisions(oldest(changes), mark) > 0);
 }

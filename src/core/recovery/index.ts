@@ -1,25 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 /**
- * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, which
- * restored members belong together, who saves a backup, and which backups are deleted.
+ * The decisions of automatic recovery: whether a member resumes, bootstraps, rejoins or waits, and which
+ * restored members belong together.
  *
- * Invariants: ADR 27, 28 and 47. `test/sim/recovery` explores these functions exhaustively.
+ * Invariants: ADR 27 and 47. `test/sim/recovery` explores these functions exhaustively.
  *
  * Not here: collecting the evidence (`server/peers/rejoining`, `server/bootstrap/local-data`), moving
- * files (`server/bootstrap/rejoin`, `server/backups`), promotion (`core/membership/future-voter`).
+ * files (`server/bootstrap/rejoin`), promotion (`core/membership/future-voter`).
  */
-export {
-  BackupAge,
-  type BackupFile,
-  type BackupMember,
-  type BackupRecord,
-  backupDelayMs,
-  evictionOrder,
-  expiredBackups,
-  ownBackups,
-  type RecordedBackup,
-  reserveBytes,
-} from "./backups.ts";
 export {
   compareEnds,
   type EntryId,

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import type { BoltReader } from "../../core/bolt/index.ts";
 import { FingerprintTable, KeyRows, readRevisions } from "../../core/etcd-db/index.ts";
 import { OfflineError } from "../errors.ts";
@@ -82,21 +83,11 @@ export class SnapshotKeys {
 
   /** The index of the first key that is not below this one. */
   place(key: Uint8Array): number {
-    let [low, high] = [0, this.#order.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const index = this.#order[middle] as number;
-      const order = this.#bytes.compare(
-        key,
-        0,
-        key.length,
-        this.#startOf(index),
-        this.#ends[index],
-      );
-      if (order < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(
+      this.#order,
+      (index) =>
+        this.#bytes.compare(key, 0, key.length, this.#startOf(index), this.#ends[index]) < 0,
+    );
   }
 
   /**

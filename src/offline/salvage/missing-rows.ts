@@ -10,6 +10,7 @@
 
 import { KeyValue } from "../../api/gen/mvccpb.ts";
 import { compareBytes } from "../../base/bytes.ts";
+import { partitionPoint } from "../../base/partition-point.ts";
 import { encodeRevision, mainOf, subOf, TOMBSTONE_BYTES } from "../../base/revision-key.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import {
@@ -61,12 +62,13 @@ export class MissingRows {
   #hasDoubtfulRows = false;
   readonly #remnants = new Map<string, Remnant>();
   readonly #found = new Map<string, MissingRow>();
-  #count: number;
+  /** The rows that the table `key` says it has, minus those that could be read. */
+  #unreadRows: number;
 
   /** Reads the table `key`, and the index if that has gaps. */
   constructor(reader: SalvageReader) {
     this.#reader = reader;
-    this.#count = reader.rows("key");
+    this.#unreadRows = reader.rows("key");
     this.indexRevision = indexRevisionOf(reader);
     this.#hasIndexRevision = this.indexRevision > 0 || reader.rows("indexState") === 0;
     this.#readRows();
@@ -114,8 +116,9 @@ export class MissingRows {
     const later = [...settled].filter(
       (name) => mainOf(Buffer.from(name, "latin1"), 0) > this.indexRevision,
     );
-    const isSettled = this.#hasIndexRevision && later.length === this.#count;
-    const open = isSettled ? [] : this.gaps.filter(isOpen);
+    // If two rows are unread and two such revisions are known, the gaps can hide nothing else.
+    const areAllUnreadRowsKnown = this.#hasIndexRevision && later.length === this.#unreadRows;
+    const open = areAllUnreadRowsKnown ? [] : this.gaps.filter(isOpen);
     if (open.length > 0 || this.#hasDoubtfulRows)
       losses.doubtful.push(...[...this.#indexGaps.values()].flat());
     for (const gap of open) {
@@ -129,7 +132,7 @@ export class MissingRows {
   #lastRevisionIn({ kind, to }: Gap): number | undefined {
     if (to !== undefined) return mainOf(to, 0) - (kind !== "value" && subOf(to, 0) === 0 ? 1 : 0);
     // The page's own header counts if it agrees with the table's number of rows, and with the index.
-    const last = [...this.#remnants.values()].find(({ lastOf }) => lastOf === this.#count);
+    const last = [...this.#remnants.values()].find(({ lastOf }) => lastOf === this.#unreadRows);
     const isIndexed = last && this.#found.get(nameOf(last.revision))?.isIndexed;
     return isIndexed && this.gaps.length === 1 ? mainOf(last.revision, 0) : undefined;
   }
@@ -139,7 +142,7 @@ export class MissingRows {
     this.#reader.each("key", {
       gap: (gap) => this.gaps.push(gap),
       row: (_revision, row) => {
-        this.#count--;
+        this.#unreadRows--;
         if (this.gaps.length === 0) return;
         readTrailer(row, row.length, previous, jump);
         if (!previous.isSet) return;
@@ -223,15 +226,9 @@ export class MissingRows {
 
 /** The spans ascend. */
 function isIn(spans: readonly KeySpan[], key: Uint8Array): boolean {
-  let [low, high] = [0, spans.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    const { from, to } = spans[middle] as KeySpan;
-    if (from && compareBytes(key, from) < 0) high = middle;
-    else if (to && compareBytes(key, to) >= 0) low = middle + 1;
-    else return true;
-  }
-  return false;
+  const span =
+    spans[partitionPoint(spans, ({ to }) => to !== undefined && compareBytes(to, key) <= 0)];
+  return span !== undefined && (span.from === undefined || compareBytes(span.from, key) <= 0);
 }
 
 /** A corrupt leaf may still lead to intact pages of this very pair. */

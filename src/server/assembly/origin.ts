@@ -2,7 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import { crc32c } from "../../base/crc32c.ts";
-import { readOrigin, writeOrigin } from "../bootstrap/index.ts";
+import { readClusterOrigin, writeClusterOrigin } from "../bootstrap/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Engines } from "./engines.ts";
 
@@ -22,13 +22,13 @@ export function memberOrigin({
   engines,
 }: MemberBase): string | undefined {
   const { identity, storage } = state;
-  const recorded = readOrigin(disk, paths);
+  const recorded = readClusterOrigin(disk, paths);
   if (recorded !== undefined && isDeepStrictEqual(recorded.identity, identity))
     return recorded.origin;
   const isInitial = storage.term(storage.lastIndex()) === INITIAL_TERM;
   const origin = isInitial ? fingerprint(engines) : undefined;
   // Without an origin, only a rejoin needs the file.
-  if (isInitial || config.rejoin) writeOrigin(disk, paths, { identity, origin });
+  if (isInitial || config.rejoin) writeClusterOrigin(disk, paths, { identity, origin });
   return origin;
 }
 

@@ -7,6 +7,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
+import type { BackupFile, RecordedBackup } from "../../core/archive/index.ts";
 import {
   endOf,
   latestMeansOthers,
@@ -14,7 +15,6 @@ import {
   TimelineSpans,
   tipsOf,
 } from "../../core/archive/index.ts";
-import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
 import {
   backupName,
   backupNameWith,

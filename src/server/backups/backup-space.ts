@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { reserveBytes } from "../../core/recovery/index.ts";
+import { reserveBytes } from "../../core/archive/index.ts";
 import type { DataPaths } from "../../member/index.ts";
 import { diskSpace, isSameVolume } from "../../platform/disk-space.ts";
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { BackupFile, RecordedBackup } from "../../core/recovery/index.ts";
+import type { BackupFile, RecordedBackup } from "../../core/archive/index.ts";
 
 export type BackupChunk =
   | { readonly kind: "chunk"; readonly bytes: Uint8Array }

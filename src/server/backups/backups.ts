@@ -10,7 +10,7 @@ import {
   type BackupMember,
   backupDelayMs,
   ownBackups,
-} from "../../core/recovery/index.ts";
+} from "../../core/archive/index.ts";
 import type { BackupStatus } from "./backup-status.ts";
 import type { BackupSource, BackupStore } from "./backup-store.ts";
 import type { MemberTimeline } from "./member-timeline.ts";

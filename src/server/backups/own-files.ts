@@ -4,8 +4,12 @@
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
-import { type TimelineId, withSuperseded } from "../../core/archive/index.ts";
-import { ownBackups, type RecordedBackup } from "../../core/recovery/index.ts";
+import {
+  ownBackups,
+  type RecordedBackup,
+  type TimelineId,
+  withSuperseded,
+} from "../../core/archive/index.ts";
 import {
   archiveDirectory,
   isEncrypted,

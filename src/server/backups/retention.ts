@@ -4,8 +4,13 @@ import { basename, join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import { expiredSegments, type TimelineId } from "../../core/archive/index.ts";
-import { evictionOrder, expiredBackups, type RecordedBackup } from "../../core/recovery/index.ts";
+import {
+  evictionOrder,
+  expiredBackups,
+  expiredSegments,
+  type RecordedBackup,
+  type TimelineId,
+} from "../../core/archive/index.ts";
 import { archiveDirectory, recordPath, type SegmentFile } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import { backupsOf, mayUpload, pendingDirectory, segmentsOf } from "./own-files.ts";

@@ -34,7 +34,7 @@ export {
   openMember,
   openReceivedStore,
 } from "./open-member.ts";
-export { readOrigin, writeOrigin } from "./origin-file.ts";
+export { readClusterOrigin, writeClusterOrigin } from "./origin-file.ts";
 export { type ArrivingState, installReceivedStore, receiveStore } from "./received-store.ts";
 export type { LocalDisk, Rejoining, StartPlan } from "./rejoin.ts";
 export { rejoinedIds } from "./rejoined-ids.ts";

@@ -7,7 +7,7 @@ import { decodeMetadata } from "../../member/index.ts";
 import { checkStore, isCorruptStore, memberIdsIn, type StoredState } from "./check-store.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { hasMarker, rejoinMarker } from "./marker-files.ts";
-import { readOrigin } from "./origin-file.ts";
+import { readClusterOrigin } from "./origin-file.ts";
 import { rejoinedIds } from "./rejoined-ids.ts";
 
 /** What a start has learned of the data: nothing, that the last run reported corruption, or that it is corrupt. */
@@ -38,7 +38,7 @@ export function localData(
     identity: metadata
       ? decodeMetadata(metadata)
       : hasStore || hasWal
-        ? readOrigin(disk, paths)?.identity
+        ? readClusterOrigin(disk, paths)?.identity
         : undefined,
     storedMemberIds: isReadable ? memberIdsIn(stored) : [],
     marker: rejoinMarker(disk, paths),

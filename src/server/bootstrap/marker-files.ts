@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Marker files in a member's directory. Each has the text of an error for the next start.
+// Marker files in a member's directory.
 
 import { join } from "node:path";
 import type { Disk } from "../../base/contracts/disk.ts";
@@ -35,29 +35,38 @@ export function markerText(disk: Disk, paths: DataPaths, name: MarkerFile): stri
   return disk.stat(path) && readSmallFile(disk, path).trim();
 }
 
-export function rejectIfMarked(
-  disk: Disk,
-  paths: DataPaths,
-  names: readonly MarkerFile[] = ["lost-entries", "rejoining"],
-): void {
-  for (const name of names) {
-    const text = markerText(disk, paths, name);
-    if (text !== undefined) throw new DataDirError(text);
-  }
+export function rejectIfLostEntries(disk: Disk, paths: DataPaths): void {
+  const text = markerText(disk, paths, "lost-entries");
+  if (text !== undefined) throw new DataDirError(text);
 }
+
+export function rejectIfRejoining(disk: Disk, paths: DataPaths): void {
+  const marker = rejoinMarker(disk, paths);
+  if (marker === undefined) return;
+  const cluster =
+    marker.clusterId === undefined ? "its cluster" : `cluster ${marker.clusterId.toString(16)}`;
+  throw new DataDirError(
+    `this member was about to rejoin ${cluster} under a new ID: start it with --rejoin, or empty ` +
+      `${paths.member} and add the member`,
+  );
+}
+
+/** A stored format, which is a sentence because releases up to 0.4.0 print the file. Never change it. */
+const REJOIN_MARKER = {
+  format: (clusterId: bigint): string =>
+    `this member was about to rejoin cluster ${clusterId.toString(16)} under a new ID: start it with --rejoin\n`,
+  pattern: /^this member was about to rejoin cluster ([0-9a-f]+) /,
+};
 
 export function writeRejoinMarker(disk: Disk, paths: DataPaths, clusterId: bigint): void {
   if (rejoinMarker(disk, paths)?.clusterId === clusterId) return;
-  const text =
-    `this member was about to rejoin cluster ${clusterId.toString(16)} under a new ID: start it with ` +
-    `--rejoin, or empty ${paths.member} and add the member`;
-  writeSmallFile(disk, pathOf(paths, "rejoining"), `${text}\n`);
+  writeSmallFile(disk, pathOf(paths, "rejoining"), REJOIN_MARKER.format(clusterId));
 }
 
 export function rejoinMarker(disk: Disk, paths: DataPaths): LocalData["marker"] {
   const text = markerText(disk, paths, "rejoining");
   if (text === undefined) return undefined;
-  const id = /^this member was about to rejoin cluster ([0-9a-f]+) /.exec(text)?.[1];
+  const id = REJOIN_MARKER.pattern.exec(text)?.[1];
   return { clusterId: id === undefined ? undefined : BigInt(`0x${id}`) };
 }
 

@@ -17,7 +17,13 @@ import type { Entry } from "../../core/raft/index.ts";
 import { Wal } from "../../core/wal/index.ts";
 import { bootstrapCluster, encodeMetadata } from "../../member/index.ts";
 import { type DataPaths, dataPaths, prepareDataDir } from "./data-dir.ts";
-import { rejoinMarker, removeMarker, writeMarker, writeRejoinMarker } from "./marker-files.ts";
+import {
+  markerText,
+  rejoinMarker,
+  removeMarker,
+  writeMarker,
+  writeRejoinMarker,
+} from "./marker-files.ts";
 import { type OpenedMember, type OpenMemberOptions, openMember } from "./open-member.ts";
 import { type LocalDisk, localDisk, type Rejoining, type StartPlan } from "./rejoin.ts";
 
@@ -296,6 +302,10 @@ test("the marker of an earlier release has no cluster ID", async () => {
   expect(rejoinMarker(disk, paths)).toEqual({ clusterId: undefined });
   writeRejoinMarker(disk, paths, 0xc1n);
   expect(rejoinMarker(disk, paths)).toEqual({ clusterId: 0xc1n });
+  // Releases since 0.2.0 parse these words.
+  expect(markerText(disk, paths, "rejoining")).toMatch(
+    /^this member was about to rejoin cluster c1 /,
+  );
 });
 
 test("other files in the WAL directory stop a rejoin before it changes the cluster", async () => {

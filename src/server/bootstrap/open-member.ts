@@ -25,7 +25,7 @@ import { markRunning, resetCrashCount } from "./crash-count.ts";
 import { CorruptDataDirError, type DataPaths, prepareStore, storeError } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import type { KnownCorruption } from "./local-data.ts";
-import { hasMarker, rejectIfMarked, removeMarker } from "./marker-files.ts";
+import { hasMarker, rejectIfLostEntries, rejectIfRejoining, removeMarker } from "./marker-files.ts";
 import {
   type FoundingOptions,
   foundMember,
@@ -36,7 +36,7 @@ import {
   type StateOptions,
   stateOf,
 } from "./member-state.ts";
-import { removeOrigin } from "./origin-file.ts";
+import { removeClusterOrigin } from "./origin-file.ts";
 import { rebuildIfDerived } from "./rebuild-derived.ts";
 import { rebuildFromWal } from "./rebuild-from-wal.ts";
 import { placeReceivedStore } from "./received-store.ts";
@@ -75,7 +75,10 @@ export async function openMember(
 ): Promise<OpenedMember> {
   const { rejoining, forceNewCluster = false, logger } = options;
   if (forceNewCluster || rejoining === undefined) {
-    if (!forceNewCluster) rejectIfMarked(disk, paths);
+    if (!forceNewCluster) {
+      rejectIfLostEntries(disk, paths);
+      rejectIfRejoining(disk, paths);
+    }
     return resume(disk, paths, options, { mayRejoin: false });
   }
   const start = async (corruption: KnownCorruption): Promise<OpenedMember> => {
@@ -86,7 +89,7 @@ export async function openMember(
       .finally(() => backups?.stop());
     if (plan.kind !== "resume") return beginPlanned(disk, paths, options, plan);
     // The rejoin marker stays until the member serves: the removal of its ID may be in flight.
-    rejectIfMarked(disk, paths, ["lost-entries"]);
+    rejectIfLostEntries(disk, paths);
     // Corrupt data is resumed only if no peers can replace it.
     const peers = { mayRejoin: corruption === "none", mayHavePeers: corruption !== "proven" };
     return resume(disk, paths, options, peers);
@@ -169,7 +172,7 @@ async function begin(
   const applied = checkStore(disk, paths)?.boundary.consistentIndex ?? 0;
   if (applied > 0) throw withoutLog(paths);
   const first = await firstState(disk, paths, options);
-  removeOrigin(disk, paths);
+  removeClusterOrigin(disk, paths);
   forgetFailures(disk, paths);
   const opened = await withStore(disk, paths, logger, first);
   const { memberId, clusterId } = opened.state.identity;

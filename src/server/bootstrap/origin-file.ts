@@ -11,12 +11,12 @@ import type { DataPaths } from "./data-dir.ts";
 
 const LINE = /^([0-9a-f]+) ([0-9a-f]+) (?:([0-9a-f.]+)|-)\n$/;
 
-export interface RecordedOrigin {
+export interface ClusterOrigin {
   readonly identity: Identity;
   readonly origin: string | undefined;
 }
 
-export function readOrigin(disk: Disk, paths: DataPaths): RecordedOrigin | undefined {
+export function readClusterOrigin(disk: Disk, paths: DataPaths): ClusterOrigin | undefined {
   const path = join(paths.member, "origin");
   const parts = disk.stat(path) && LINE.exec(readSmallFile(disk, path));
   if (!parts) return undefined;
@@ -27,17 +27,17 @@ export function readOrigin(disk: Disk, paths: DataPaths): RecordedOrigin | undef
   };
 }
 
-export function writeOrigin(
+export function writeClusterOrigin(
   disk: Disk,
   paths: DataPaths,
-  { identity, origin = "-" }: RecordedOrigin,
+  { identity, origin = "-" }: ClusterOrigin,
 ): void {
   const line = `${identity.clusterId.toString(16)} ${identity.memberId.toString(16)} ${origin}\n`;
   writeSmallFile(disk, join(paths.member, "origin"), line);
 }
 
 /** Before a new WAL is created: the file describes the old one. */
-export function removeOrigin(disk: Disk, paths: DataPaths): void {
+export function removeClusterOrigin(disk: Disk, paths: DataPaths): void {
   const path = join(paths.member, "origin");
   if (disk.stat(path) === undefined) return;
   disk.removeFile(path);

@@ -20,123 +20,45 @@ export type Sample =
 export const METRICS_CONTENT_TYPE =
   "text/plain; version=0.0.4; charset=utf-8; escaping=underscores";
 
-/** The parts of a series' lines that stay the same between scrapes. */
-interface SeriesText {
-  /** Name and labels, for the line of a plain number. */
-  readonly plain: string;
-  readonly labels: string;
-  /** For a histogram, once it was scraped: the buckets, the sum and the count. */
-  buckets: readonly string[] | undefined;
-}
-
-/** The series of a family in the last scrape. */
-interface Layout {
-  /** Label values, in the source's order. */
-  readonly labels: readonly (readonly string[])[];
-  /** Indexes in output order. */
-  readonly order: readonly number[];
-  readonly texts: readonly SeriesText[];
-}
-
 /**
  * Writes one metric like Prometheus' Go client: labels sorted by name, series by their values.
- * Sources usually return the same series for each scrape, so order and texts are cached, and a
- * scrape only writes numbers.
+ * Without samples the metric is left out.
  */
-export class FamilyWriter {
-  readonly #name: string;
-  readonly #head: string;
-  readonly #labels: readonly string[];
-  /** Positions of the labels in the order of their names. */
-  readonly #order: readonly number[];
-  #layout: Layout = { labels: [], order: [], texts: [] };
-
-  constructor(name: string, spec: MetricSpec) {
-    this.#name = name;
-    const type = (spec.type === "gauge" ? spec.exposedAs : undefined) ?? spec.type;
-    this.#head = `# HELP ${name} ${escapeHelp(spec.help)}\n# TYPE ${name} ${type}\n`;
-    this.#labels = spec.labels;
-    const positions = spec.labels.map((_, index) => index);
-    this.#order = positions.sort((a, b) => compare(spec.labels[a] ?? "", spec.labels[b] ?? ""));
+export function formatFamily(name: string, spec: MetricSpec, samples: readonly Sample[]): string {
+  if (samples.length === 0) return "";
+  const type = (spec.type === "gauge" ? spec.exposedAs : undefined) ?? spec.type;
+  const order = [...spec.labels.entries()].sort(([, a], [, b]) => compare(a, b));
+  const series = samples
+    .map((sample) => ({ sample, key: order.map(([at]) => sample.labels[at]).join("\u0000") }))
+    .sort((a, b) => compare(a.key, b.key));
+  let out = `# HELP ${name} ${escapeHelp(spec.help)}\n# TYPE ${name} ${type}\n`;
+  for (const { sample } of series) {
+    const labels = order.map(([at, label]) => formatPair(label, sample.labels[at])).join(",");
+    out +=
+      "histogram" in sample
+        ? formatHistogram(name, labels, sample.histogram)
+        : `${name}${braces(labels)} ${formatGoFloat(sample.value)}\n`;
   }
-
-  /** Without samples the metric is left out. */
-  format(samples: readonly Sample[]): string {
-    if (samples.length === 0) return "";
-    if (!isLaidOut(this.#layout, samples)) this.#layout = this.#layOut(samples);
-    const { order, texts } = this.#layout;
-    let out = this.#head;
-    for (const place of order) {
-      const sample = samples[place];
-      const text = texts[place];
-      if (sample === undefined || text === undefined) continue;
-      out +=
-        "histogram" in sample
-          ? this.#histogram(text, sample.histogram)
-          : `${text.plain}${formatGoFloat(sample.value)}\n`;
-    }
-    return out;
-  }
-
-  #layOut(samples: readonly Sample[]): Layout {
-    const keys = samples.map(({ labels }) => this.#keyOf(labels));
-    const order = samples.map((_, place) => place);
-    order.sort((a, b) => compare(keys[a] ?? "", keys[b] ?? ""));
-    const texts = samples.map(({ labels }): SeriesText => {
-      const text = this.#labelText(labels);
-      return { plain: `${this.#name}${braces(text)} `, labels: text, buckets: undefined };
-    });
-    return { labels: samples.map(({ labels }) => [...labels]), order, texts };
-  }
-
-  /** The values in the order of the label names; comparing keys compares series. */
-  #keyOf(values: readonly string[]): string {
-    return this.#order.map((index) => values[index] ?? "").join("\u0000");
-  }
-
-  #labelText(values: readonly string[]): string {
-    const pairs = this.#order.map((index) => formatPair(this.#labels[index], values[index]));
-    return pairs.join(",");
-  }
-
-  #histogram(text: SeriesText, { bounds, counts, sum }: HistogramState): string {
-    text.buckets ??= this.#bucketTexts(text.labels, bounds);
-    const { buckets } = text;
-    let out = "";
-    let total = 0;
-    for (let index = 0; index <= bounds.length; index++) {
-      total += counts[index] ?? 0;
-      out += `${buckets[index]}${formatGoFloat(total)}\n`;
-    }
-    const labels = braces(text.labels);
-    out += `${this.#name}_sum${labels} ${formatGoFloat(sum)}\n`;
-    return `${out}${this.#name}_count${labels} ${formatGoFloat(total)}\n`;
-  }
-
-  #bucketTexts(labels: string, bounds: readonly number[]): readonly string[] {
-    const prefix = labels === "" ? "" : `${labels},`;
-    return [...bounds, Number.POSITIVE_INFINITY].map(
-      (bound) => `${this.#name}_bucket{${prefix}le="${formatGoFloat(bound)}"} `,
-    );
-  }
+  return out;
 }
 
-function isLaidOut({ labels }: Layout, samples: readonly Sample[]): boolean {
-  if (labels.length !== samples.length) return false;
-  for (let place = 0; place < samples.length; place++) {
-    const known = labels[place];
-    const values = samples[place]?.labels;
-    if (known === undefined || values === undefined || known.length !== values.length) return false;
-    for (let at = 0; at < known.length; at++) if (known[at] !== values[at]) return false;
+function formatHistogram(name: string, labels: string, state: HistogramState): string {
+  const prefix = `${name}_bucket{${labels === "" ? "" : `${labels},`}`;
+  let out = "";
+  let total = 0;
+  for (const [at, bound] of [...state.bounds, Number.POSITIVE_INFINITY].entries()) {
+    total += state.counts[at] ?? 0;
+    out += `${prefix}le="${formatGoFloat(bound)}"} ${formatGoFloat(total)}\n`;
   }
-  return true;
+  out += `${name}_sum${braces(labels)} ${formatGoFloat(state.sum)}\n`;
+  return `${out}${name}_count${braces(labels)} ${formatGoFloat(total)}\n`;
 }
 
 function braces(labels: string): string {
   return labels === "" ? "" : `{${labels}}`;
 }
 
-function formatPair(name = "", value = ""): string {
+function formatPair(name: string, value = ""): string {
   return `${name}="${escapeLabel(value)}"`;
 }
 

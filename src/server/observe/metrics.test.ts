@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { formatGoFloat } from "./go-float.ts";
 import { counter } from "./metric-spec.ts";
 import { metricTable } from "./metric-table.ts";
-import { FamilyWriter } from "./metric-text.ts";
+import { formatFamily } from "./metric-text.ts";
 import { LABEL_COMBINATIONS_MAX, MetricRegistry } from "./metrics.ts";
 import { collectProcessMetrics, parseLimit, sumNetwork } from "./process-metrics.ts";
 
@@ -104,26 +104,13 @@ test("collected metrics are read when they are scraped", () => {
   expect(registry.format()).toContain("\netcd_mvcc_put_total 7\n");
 });
 
-test("series that come, go and change places between scrapes keep their own labels", () => {
-  const writer = new FamilyWriter("x_total", counter("Help.", ["b", "a"]));
-  const scrapes = [
-    [["1", "2", 5]],
-    [["1", "2", 6]],
-    [
-      ["1", "3", 7],
-      ["1", "2", 8],
-    ],
-    [
-      ["1", "2", 9],
-      ["1", "3", 10],
-    ],
-    [["0", "3", 11]],
-  ] as const;
-  for (const scrape of scrapes) {
-    const samples = scrape.map(([b, a, value]) => ({ labels: [b, a], value }));
-    const lines = scrape.map(([b, a, value]) => `x_total{a="${a}",b="${b}"} ${value}`).sort();
-    expect(writer.format(samples).split("\n").slice(2, -1)).toEqual(lines);
-  }
+test("labels are sorted by name, and series by their values", () => {
+  const samples = [
+    ["0", "3"],
+    ["1", "2"],
+  ].map((labels, value) => ({ labels, value }));
+  const lines = formatFamily("x_total", counter("Help.", ["b", "a"]), samples).split("\n");
+  expect(lines.slice(2, -1)).toEqual(['x_total{a="2",b="1"} 1', 'x_total{a="3",b="0"} 0']);
 });
 
 test("a scrape reads each table of the kernel once, and the next one reads it anew", () => {
@@ -143,9 +130,7 @@ test("a scrape reads each table of the kernel once, and the next one reads it an
 });
 
 test("help and label values are escaped", () => {
-  const text = new FamilyWriter("m", counter("a\\b\nc", ["l"])).format([
-    { labels: ['x"y\\\n'], value: 1 },
-  ]);
+  const text = formatFamily("m", counter("a\\b\nc", ["l"]), [{ labels: ['x"y\\\n'], value: 1 }]);
   expect(text).toBe('# HELP m a\\\\b\\nc\n# TYPE m counter\nm{l="x\\"y\\\\\\n"} 1\n');
 });
 

@@ -3,7 +3,7 @@
 import { invariant } from "../../base/invariant.ts";
 import type { MetricSpec } from "./metric-spec.ts";
 import { type LabelValues, type MetricName, metricTable, type NamesOf } from "./metric-table.ts";
-import { FamilyWriter, type Sample } from "./metric-text.ts";
+import { formatFamily, type Sample } from "./metric-text.ts";
 
 /** A number that only increases. Hot paths may write the field directly. */
 export class Counter {
@@ -73,7 +73,7 @@ export const LABEL_COMBINATIONS_MAX = 10_000;
 export class MetricRegistry {
   /** Fetches the values that `format` cannot read at once. It must end soon, and never fail. */
   beforeScrape: (() => Promise<void>) | undefined;
-  readonly #families = new Map<MetricName, { writer: FamilyWriter; source: Source }>();
+  readonly #families = new Map<MetricName, { spec: MetricSpec; source: Source }>();
 
   counter(name: NamesOf<"counter", "plain">): Counter {
     return this.#own(name, new Counter());
@@ -121,7 +121,7 @@ export class MetricRegistry {
       if (family === undefined) continue;
       const samples: Sample[] = [];
       family.source((sample) => samples.push(sample));
-      out += family.writer.format(samples);
+      out += formatFamily(name, family.spec, samples);
     }
     return out;
   }
@@ -152,7 +152,7 @@ export class MetricRegistry {
   #register(name: MetricName, source: Source): void {
     invariant(!this.#families.has(name), `metric ${name} has two owners`);
     const spec: MetricSpec = metricTable[name];
-    this.#families.set(name, { writer: new FamilyWriter(name, spec), source });
+    this.#families.set(name, { spec, source });
   }
 }
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Clock } from "../../../base/contracts/clock.ts";
+import { partitionPoint } from "../../../base/partition-point.ts";
 
 /** Seconds with changes that are kept: a day of them without pause. */
 const SECONDS_MAX = 24 * 60 * 60;
@@ -70,14 +71,7 @@ export class RevisionTimes {
 
   /** The index of the first second for which something holds that also holds for all later ones. */
   #firstWhere(holds: (second: Second) => boolean): number {
-    let low = 0;
-    let high = this.#seconds.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (holds(this.#seconds[middle] as Second)) high = middle;
-      else low = middle + 1;
-    }
-    return low;
+    return partitionPoint(this.#seconds, (second) => !holds(second));
   }
 }
 
