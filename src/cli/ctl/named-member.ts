@@ -94,5 +94,8 @@ function unclear(name: string, count: number, members: readonly Member[]): strin
     (one) => `${escapeForTerminal(one.name) || "not started"} (${one.ID.toString(16)})`,
   );
   const what = count > 1 ? "several members are" : "no member is";
-  return `${what} called ${escapeForTerminal(name)}; the members: ${list.join(", ")}`;
+  const hint = members.some((one) => one.name === "")
+    ? ". A member has no name until it has started, so use its ID"
+    : "";
+  return `${what} called ${escapeForTerminal(name)}; the members: ${list.join(", ")}${hint}`;
 }

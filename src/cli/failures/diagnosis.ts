@@ -72,5 +72,5 @@ async function peerPortAdvice(
 function silence(endpoints: readonly string[]): string {
   const names = escapeForTerminal(endpoints.join(", "));
   const checks = "check that a quorum of the members is running and that no firewall blocks them";
-  return `no response from ${names}: ${checks}`;
+  return `no response from ${names}: if this lasts, ${checks}`;
 }

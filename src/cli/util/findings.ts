@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { parseExactJson } from "../../base/exact-json.ts";
 import { type Findings, findingPosition } from "../../offline/index.ts";
 import type { Call } from "../command.ts";
 import { counted } from "../counted.ts";
@@ -8,11 +9,26 @@ import { CommandFailure, ExitCode } from "../failures/exit-code.ts";
 /** Exit codes of checks; 1 is for checks that could not run. */
 export const FindingsExit = { clean: 0, warnings: 2, errors: 3 } as const;
 
-/** Text or JSON; other formats end the command. */
-export function findingsFormat({ values }: Call): "simple" | "json" {
+/**
+ * Returns what converts one JSON text to the requested format, or undefined for plain text. Other formats
+ * end the command. In YAML, the records of a `list` are items of one list.
+ */
+export async function structuredFormat(
+  { values }: Call,
+  shape: "document" | "list" = "document",
+): Promise<((json: string) => string) | undefined> {
   const name = values.text("write-out");
-  if (name === "simple" || name === "json") return name;
-  throw new CommandFailure(ExitCode.badFeature, "unsupported output format; use simple or json");
+  if (name === "simple") return undefined;
+  if (name === "json") return (json) => json;
+  if (name !== "yaml") {
+    const text = "unsupported output format; use simple, json or yaml";
+    throw new CommandFailure(ExitCode.badFeature, text);
+  }
+  const { yamlText } = await import("../print/yaml-text.ts");
+  return (json) =>
+    shape === "list"
+      ? yamlText([parseExactJson(json)]).slice(0, -1)
+      : yamlText(parseExactJson(json));
 }
 
 export function findingsExit({ errors, warnings }: Findings): number {

@@ -8,8 +8,8 @@ import {
   findingCount,
   findingLines,
   findingsExit,
-  findingsFormat,
   findingsJson,
+  structuredFormat,
 } from "../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../cli/util/wal-location.ts";
 import { surveyFields, surveyText } from "../../cli/util/wal-verify.ts";
@@ -38,16 +38,16 @@ Exit codes:
 
 async function run(call: Call): Promise<number> {
   inCompatMode(call, 0);
-  const format = findingsFormat(call);
+  const format = await structuredFormat(call);
   // One pass each for pages, rows and index.
   const { findings, survey, store } = await walReading(
     call,
     { storeTimes: 3, printsRows: false },
     checkDirectory,
   );
-  if (format === "json") {
+  if (format !== undefined) {
     const wal = survey === undefined ? null : surveyFields(survey);
-    call.terminal.out(findingsJson(findings, { wal, store: storeFields(store) }));
+    call.terminal.out(format(findingsJson(findings, { wal, store: storeFields(store) })));
   } else {
     const lines = [
       ...(survey === undefined ? [] : [`${surveyText(survey)}\n`]),

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { join } from "node:path";
 import { type Call, command } from "../../cli/command.ts";
 import { ExitCode } from "../../cli/failures/exit-code.ts";
-import { int64Flag } from "../../cli/flags/flag.ts";
+import { int64Flag, textFlag } from "../../cli/flags/flag.ts";
 import { UtilGroup } from "../../cli/help/command-groups.ts";
 import { databaseOptions, inCompatMode } from "../../cli/util/database.ts";
 import { reading } from "../../cli/util/reading.ts";
@@ -19,18 +20,21 @@ export const hashKv = command({
   args: {
     filename: {
       name: "filename",
-      required: true,
       description: "snapshot, or database of a member",
     },
   },
   flags: {
     rev: int64Flag("hash up to this revision, 0 for the latest"),
   },
+  ownFlags: {
+    "data-dir": textFlag("data directory of a stopped member, in place of a file"),
+  },
   run,
 });
 
 async function run(call: Call): Promise<number> {
-  const [path = ""] = inCompatMode(call, 1);
+  const dataDir = call.values.ownText("data-dir");
+  const [path = join(dataDir, "member/snap/db")] = inCompatMode(call, dataDir === "" ? 1 : 0);
   const format = reportFormat(call);
   const revision = call.values.bigint("rev");
   const file = findOwnStore(databaseOptions(call, path, new NodeDisk())) ?? path;

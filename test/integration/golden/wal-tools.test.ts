@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { beforeEach, describe, expect, test } from "vitest";
+import { parse } from "yaml";
 import { utilProgram } from "../../../src/commands/util/index.ts";
 import { lockMemberDirectory } from "../../../src/platform/data-directory-lock.ts";
 import { goDirectory } from "./member-directory.ts";
@@ -76,6 +77,20 @@ describe("wal dump", () => {
       expect(text).toContain(format === "json" ? '"simpleToken":"***"' : "simpleToken=***");
       expect(text).not.toMatch(/\$2a|JDJh|password=[^*]|Token=[^*]/);
     }
+  });
+
+  test.each(["wal dump --from 26", "wal verify", "wal repair", "check"])(
+    "%s has the same data in YAML as in JSON",
+    async (words) => {
+      const json = (await lines(`${words} -w json`)).map((line) => JSON.parse(line));
+      const yaml = parse((await lines(`${words} -w yaml`)).join("\n"));
+      expect([yaml].flat()).toEqual(json);
+    },
+  );
+
+  test("hashkv takes the directory, as the other tools do", async () => {
+    const ofFile = await runOwn(utilProgram, ["hashkv", join(data, "member/snap/db")]);
+    expect([ofFile.code, await run("hashkv")]).toEqual([0, ofFile]);
   });
 
   test("has bytes whole in JSON, one record per line", async () => {

@@ -6,7 +6,7 @@ import { badArguments, CommandFailure, ExitCode } from "../../../cli/failures/ex
 import { int64Flag, listFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { endInTime, pointInTime } from "../../../cli/flags/point-in-time.ts";
 import { prefixRange } from "../../../cli/key-range.ts";
-import { findingsFormat } from "../../../cli/util/findings.ts";
+import { structuredFormat } from "../../../cli/util/findings.ts";
 import {
   AuditFileError,
   type AuditFilter,
@@ -51,14 +51,14 @@ gzip. If several filters are set, a record must match all of them.`,
 async function run(call: Call): Promise<number> {
   const { positional, terminal } = call;
   if (positional.length === 0) throw badArguments("audit search requires at least one file");
-  const format = findingsFormat(call) === "json" ? auditJson : auditText;
+  const format = await structuredFormat(call, "list");
   const warn = (text: string): void => terminal.error(`Warning: ${text}\n`);
   let lines = "";
   let isFound = false;
   try {
     for await (const record of searchAudit(positional, filterOf(call), warn)) {
       isFound = true;
-      lines += `${format(record)}\n`;
+      lines += `${format ? format(auditJson(record)) : auditText(record)}\n`;
       if (lines.length < OUTPUT_BYTES) continue;
       terminal.out(lines);
       lines = "";

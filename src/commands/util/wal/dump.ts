@@ -6,7 +6,7 @@ import { ExitCode } from "../../../cli/failures/exit-code.ts";
 import { UsageFailure } from "../../../cli/failures/usage-failure.ts";
 import { int64Flag, listFlag, textFlag } from "../../../cli/flags/flag.ts";
 import { inCompatMode } from "../../../cli/util/database.ts";
-import { findingsFormat } from "../../../cli/util/findings.ts";
+import { structuredFormat } from "../../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../../cli/util/wal-location.ts";
 import {
   dumpWal,
@@ -46,7 +46,7 @@ const OUTPUT_BYTES = 64 * 1024;
 
 async function run(call: Call): Promise<number> {
   inCompatMode(call, 0);
-  const isJson = findingsFormat(call) === "json";
+  const format = await structuredFormat(call, "list");
   const filter = filterOf(call);
   const { terminal } = call;
   let lines = "";
@@ -60,9 +60,9 @@ async function run(call: Call): Promise<number> {
   };
   const output: WalDumpOutput = {
     record: (place, record) => {
-      if (!isJson && place.file !== file) add(`${place.file}:`);
+      if (!format && place.file !== file) add(`${place.file}:`);
       ({ file } = place);
-      add(isJson ? recordJson(place, record) : recordText(place, record));
+      add(format ? format(recordJson(place, record)) : recordText(place, record));
     },
     torn: (place, problem, remedy) => {
       const at = `${place.file} at offset ${place.offset} (record ${place.number})`;

@@ -7,8 +7,8 @@ import {
   FindingsExit,
   findingCount,
   findingLines,
-  findingsFormat,
   findingsJson,
+  structuredFormat,
 } from "../../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../../cli/util/wal-location.ts";
 import { repairWal, type WalRepairOutcome } from "../../../offline/index.ts";
@@ -38,12 +38,12 @@ Exit codes:
 
 async function run(call: Call): Promise<number> {
   inCompatMode(call, 0);
-  const format = findingsFormat(call);
+  const format = await structuredFormat(call);
   const outcome = await walReading(call, { storeTimes: 0, printsRows: false }, (place) =>
     repairWal(place, call.values.bool("apply")),
   );
   const { terminal } = call;
-  if (format === "json") terminal.out(outcomeJson(outcome));
+  if (format !== undefined) terminal.out(format(outcomeJson(outcome)));
   else if (outcome.kind !== "refused") terminal.out(outcomeText(outcome));
   else {
     terminal.out(findingLines(outcome.findings));

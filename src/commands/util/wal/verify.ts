@@ -6,8 +6,8 @@ import {
   findingCount,
   findingLines,
   findingsExit,
-  findingsFormat,
   findingsJson,
+  structuredFormat,
 } from "../../../cli/util/findings.ts";
 import { walLocationFlags, walReading } from "../../../cli/util/wal-location.ts";
 import { surveyFields, surveyText } from "../../../cli/util/wal-verify.ts";
@@ -34,15 +34,15 @@ Exit codes:
 
 async function run(call: Call): Promise<number> {
   inCompatMode(call, 0);
-  const format = findingsFormat(call);
+  const format = await structuredFormat(call);
   const { findings, survey } = await walReading(
     call,
     { storeTimes: 0, printsRows: false },
     verifyWal,
   );
   const text =
-    format === "json"
-      ? findingsJson(findings, surveyFields(survey))
+    format !== undefined
+      ? format(findingsJson(findings, surveyFields(survey)))
       : `${findingLines(findings)}${surveyText(survey)}: ${findingCount(findings)}\n`;
   call.terminal.out(text);
   return findingsExit(findings);
