@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// `npm run bench -- faults`. See docs/fault-comparison.md.
+// `npm run bench -- faults`. See bench/fault-comparison.md.
 
 import { availableParallelism } from "node:os";
 import manifest from "../../package.json" with { type: "json" };
@@ -36,7 +36,7 @@ function publishRows(results: readonly CaseResult[], { commands }: Options): voi
   const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
-  updatePage("docs/fault-comparison.md", (page) =>
+  updatePage("bench/fault-comparison.md", (page) =>
     replacePart(mergeResults(page, results, order, run), "faults", () =>
       table(["fault", "what happens"], faults, "---"),
     ),

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// The tables of docs/fault-comparison.md. Each pair has the subject first, then the reference.
+// The tables of bench/fault-comparison.md. Each pair has the subject first, then the reference.
 
 import { type Cells, partOf, replacePart, rowsOf, table } from "../pages.ts";
 import type { Unmeasured } from "./fault.ts";

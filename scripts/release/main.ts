@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-/** Sets the version and builds all files of a release. docs/releasing.md describes them. It publishes nothing. */
+/** Sets the version and builds all files of a release. docs/dev/releasing.md describes them. It publishes nothing. */
 import { createHash } from "node:crypto";
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";

@@ -58,7 +58,7 @@ class Terminal {
   /** Types a line, and waits until it has ended with the exit code 0. */
   async run(line: string): Promise<void> {
     const mark = `command ${++this.#commands} exited with `;
-    this.type(`${line}${line.endsWith("&") ? "" : ";"} echo "${mark}$?"`);
+    this.type(`${line}; echo "${mark}$?"`);
     await this.shows(new RegExp(`${mark}\\d`));
     expect(this.text(), line).toContain(`${mark}0`);
   }
@@ -90,7 +90,12 @@ export async function followTutorial(programs: string): Promise<void> {
       if (mark !== "text") current = mark === "sh terminal=1" ? first : second;
       if (mark === "text") await current.shows(lines.replace(/…$/, ""));
       else if (current === first) first.type(lines);
-      else for (const line of lines.split("\n")) await second.run(line);
+      else {
+        for (const line of lines.split("\n")) {
+          if (line.includes(" watch ")) second.type(line);
+          else await second.run(line);
+        }
+      }
     }
   };
   const section = (heading: string): Block[] => blocksOf("tutorial.md", heading);
@@ -101,6 +106,8 @@ export async function followTutorial(programs: string): Promise<void> {
   };
 
   await follow([...section("Start three members"), ...section("Write and watch")]);
+  second.press("C-c");
+  await second.shows(PROMPT);
   await first.shows(/^ [ >] n\d +leader/m);
   const leader = Number(/^ [ >] n(\d) +leader/m.exec(first.text())?.[1]);
   for (let row = 1; row < leader; row++) first.press("Down");

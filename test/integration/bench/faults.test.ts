@@ -93,7 +93,7 @@ test("the page names the run of each row", () => {
 });
 
 test("the summary and marks of the manual follow from its tables", () => {
-  const page = readPage("docs/fault-comparison.md");
+  const page = readPage("bench/fault-comparison.md");
   const order = CASES.map(({ name }) => name);
   expect(mergeResults(page, [], order, "")).toBe(page);
 });
