@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Socket } from "node:net";
+import { connect } from "node:net";
+import { asError } from "../base/error-text.ts";
 import { timerDelay } from "../base/timer-delay.ts";
 import { encodeField } from "../http2/encode.ts";
 import { Call } from "./call.ts";
-import { dial } from "./dial.ts";
 import { dialProblem, prefaceProblem } from "./dial-error.ts";
 import { Session } from "./session.ts";
-import type { Route } from "./socket.ts";
+import { type Dialling, dialAddress, established, type Route, reader } from "./socket.ts";
 import type {
   CallRequest,
   Link,
@@ -96,5 +97,21 @@ class BuiltinLink implements Link {
       clearInterval(pings);
       clearTimeout(late);
     });
+  }
+}
+
+/** Connects to an endpoint, through a proxy and with TLS where the route says so. */
+async function dial(route: Route, to: Dialling, signal: AbortSignal): Promise<void> {
+  try {
+    // Most commands need neither, and loading TLS takes time.
+    if (route.proxy !== undefined || route.tls !== undefined) {
+      const { dialSecured } = await import("./dial-secured.ts");
+      await dialSecured(route, to, signal);
+      return;
+    }
+    const socket = connect({ ...dialAddress(route.endpoint, route.lookUp), onread: reader(to) });
+    await established(socket, "connect", signal, () => to.opened(socket));
+  } catch (error) {
+    to.failed(asError(error));
   }
 }

@@ -1,5 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { AsyncLocalStorage } from "node:async_hooks";
+import { subscribe, unsubscribe } from "node:diagnostics_channel";
 import type { Socket } from "node:net";
 import type * as Grpc from "@grpc/grpc-js";
 import { asError } from "../base/error-text.ts";
@@ -11,7 +13,6 @@ import { routeCredentials } from "./grpc-credentials.ts";
 import { LOOK_UP_OPTION, RESOLVER_SCHEME, registerResolver } from "./grpc-resolver.ts";
 import { loadGrpc } from "./load-grpc.ts";
 import { dialAddress, type Route } from "./socket.ts";
-import { captureSockets } from "./socket-capture.ts";
 import {
   type CallRequest,
   type Link,
@@ -22,6 +23,30 @@ import {
   STREAM_WINDOW_BYTES,
   type Transport,
 } from "./transport.ts";
+
+const NEW_SOCKETS = "net.client.socket";
+/** One for all captures: a dial that starts within another one belongs only to the inner one. */
+const scope = new AsyncLocalStorage<object>();
+const captures = new Set<object>();
+
+/**
+ * Runs `work`, and reports the client sockets that it opens, also asynchronously, until the
+ * returned function is called.
+ */
+function captureSockets(work: () => void, onSocket: (socket: Socket) => void): () => void {
+  const listener = (message: unknown): void => {
+    if (scope.getStore() === listener) onSocket((message as { socket: Socket }).socket);
+  };
+  subscribe(NEW_SOCKETS, listener);
+  captures.add(listener);
+  scope.run(listener, work);
+  return () => {
+    unsubscribe(NEW_SOCKETS, listener);
+    captures.delete(listener);
+    // Before Node 24, an enabled storage slows down every promise of the process.
+    if (captures.size === 0) scope.disable();
+  };
+}
 
 /** Settings of `@grpc/grpc-js`. They apply to the channel of each endpoint. */
 export interface GrpcOptions {

@@ -3,10 +3,12 @@
 // oclif renders all help under the name `etcdx`, from `oclif.manifest.json` and the settings in
 // `package.json`. Commands do not come here to run: loading oclif takes longer than most of them.
 
+import { existsSync, realpathSync } from "node:fs";
+import { dirname, join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { type Command, Config, Errors, Help, run } from "@oclif/core";
 import { ETCDX_COMMIT } from "../../api/versions.ts";
 import { errorText } from "../../base/error-text.ts";
-import { manualPath, packageRoot } from "./package-root.ts";
 
 /** The width of help that does not go to a terminal. */
 const COLUMNS_DEFAULT = 100;
@@ -84,4 +86,17 @@ class GroupedHelp extends Help {
       this.log(`${this.formatCommands(commands).replace("COMMANDS", group)}\n`);
     }
   }
+}
+
+/** The directory with package.json, relative to the sources or to the bundle. */
+function packageRoot(): string {
+  let directory = dirname(fileURLToPath(import.meta.url));
+  while (!existsSync(join(directory, "package.json"))) directory = dirname(directory);
+  return directory;
+}
+
+/** The file of a page of the manual in this installation. In the release tarball, `docs` is a link. */
+function manualPath(page: string): string {
+  const path = join(packageRoot(), "docs", page);
+  return existsSync(path) ? realpathSync(path) : path;
 }

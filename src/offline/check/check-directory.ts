@@ -1,19 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
-import type { Disk } from "../../base/contracts/disk.ts";
+import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { goQuoteBytes } from "../../base/go-quote.ts";
+import { checkDerivedTables } from "../../convert/index.ts";
+import { CorruptionError, type LmdbFile } from "../../core/backend/index.ts";
 import { parseDatabaseFileName } from "../../core/snap/index.ts";
 import { completeLog } from "../../core/wal/index.ts";
 import { attempt } from "../disk-problem.ts";
 import { OfflineError } from "../errors.ts";
-import { Findings, REMEDY_RESTORE } from "../finding.ts";
+import { Findings, REMEDY_RESTORE, remedyFor } from "../finding.ts";
 import { MissingRows } from "../salvage/missing-rows.ts";
 import { memberPaths, refuseRunning, segmentsIn } from "../wal/member-paths.ts";
 import { checkSnapFiles } from "../wal/snapshots.ts";
 import { surveyWal, type WalSurvey } from "../wal/survey.ts";
 import type { WalLocation } from "../wal/verify.ts";
-import { checkIndex } from "./check-index.ts";
 import { checkKeys, type KeysCheck } from "./check-keys.ts";
 import { checkMembers } from "./check-members.ts";
 import { checkPosition, type LogSide, type StorePosition } from "./check-position.ts";
@@ -157,4 +158,29 @@ function tellBoth(disk: Disk, snap: string, findings: Findings): void {
   if (!has(join(snap, "store.lmdb", "data.mdb")) || !has(database)) return;
   const remedy = "when it starts, etcdx uses the one that matches the WAL, or refuses to start";
   findings.warning(database, "there is a database of Go etcd next to the store of etcdx", remedy);
+}
+
+/** Compares our store's derived tables with its rows, up to the first difference, and with its leases. */
+function checkIndex(
+  { file, rows }: { readonly file: DiskFile; readonly rows: LmdbFile },
+  leases: ReadonlySet<bigint>,
+  findings: Findings,
+): void {
+  try {
+    checkDerivedTables(file);
+  } catch (error) {
+    if (!(error instanceof CorruptionError)) throw error;
+    findings.error(file.path, error.message, remedyFor(error));
+    return;
+  }
+  let previous: bigint | undefined;
+  rows.each("leaseKeys", (key) => {
+    const lease = Buffer.from(key).readBigInt64BE();
+    if (lease !== previous && !leases.has(lease)) {
+      const problem = `keys refer to lease ${BigInt.asUintN(64, lease).toString(16)}, which is missing`;
+      findings.error(file.path, problem, REMEDY_RESTORE);
+    }
+    previous = lease;
+    return undefined;
+  });
 }

@@ -1,13 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { unlessUnreadable } from "../../core/backend/index.ts";
 import { diskSpace } from "../../platform/disk-space.ts";
-import type { Auditor } from "../audit/index.ts";
+import { AuditLog, Auditor } from "../audit/index.ts";
 import { memberEndpoints } from "../http/index.ts";
 import { EventLoopDelay } from "../observe/index.ts";
-import { buildAuditor } from "./audit.ts";
 import { BackupJobs } from "./backups.ts";
 import { buildBase, type MemberBase, type Opened } from "./base.ts";
 import { buildEndpoint, type ClientEndpoint } from "./endpoint.ts";
+import type { Logins } from "./logins.ts";
 import { buildLogins } from "./logins.ts";
 import { MemberHealth } from "./member-health.ts";
 import { collectBackups } from "./metrics/backup-metrics.ts";
@@ -81,4 +82,30 @@ export function assemble(
   cleanup.add(() => loopDelay.stop());
   const backups = config.backups && new BackupJobs({ ...base, peers }, config.backups);
   return { ...base, peers, endpoint, auditor, backups };
+}
+
+/** Starts the audit log, if there is one. It closes after the member has failed its last requests. */
+function buildAuditor(base: MemberBase, { access }: Logins): Auditor | undefined {
+  const { member, engines, metrics, clock, timers, logger, cleanup } = base;
+  const config = base.config.audit;
+  const file = base.auditWriter;
+  if (config === undefined || file === undefined) return undefined;
+  const { memberId, store } = member.loop;
+  const log = new AuditLog({
+    file,
+    memberId,
+    readPrefixes: config.readPrefixes,
+    clock,
+    timers,
+    logger,
+  });
+  cleanup.add(() => log.close());
+  const isUser = (name: string): boolean =>
+    engines.auth.isEnabled && unlessUnreadable(() => engines.auth.users.get(name)) !== undefined;
+  const auditor = new Auditor({ config, log, access, store, isUser });
+  metrics.collect("etcdx_audit_records_total", () => log.recorded);
+  metrics.collect("etcdx_audit_dropped_records_total", () => log.dropped);
+  metrics.collect("etcdx_audit_rejected_requests_total", () => auditor.rejected);
+  metrics.collect("etcdx_audit_failing", () => Number(log.isFailing));
+  return auditor;
 }

@@ -16,7 +16,6 @@ import { Member, Slices, snapshotFiles } from "../replica/index.ts";
 import { BackendStorage } from "./backend-storage.ts";
 import type { Cleanup } from "./cleanup.ts";
 import { buildEngines, type Engines } from "./engines.ts";
-import type { LiveConfig } from "./live-config.ts";
 import { alarmLog } from "./logs/alarm-log.ts";
 import { authLog } from "./logs/auth-log.ts";
 import { logMemory } from "./logs/memory-log.ts";
@@ -144,4 +143,9 @@ function openTimeline({ config, state, disk, paths, random, clock }: Opened, { s
     revision: store.currentRevision,
     forcedTag: removed !== 0 ? random.intBelow(2 ** 32) : undefined,
   });
+}
+
+/** The current configuration, for settings that a reload can change. */
+interface LiveConfig {
+  current: ServerConfig;
 }

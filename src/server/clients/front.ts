@@ -1,15 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { LeaseService } from "../../api/gen/etcdserverpb.ts";
+import {
+  KVService,
+  LeaseService,
+  MaintenanceService,
+  RangeRequest,
+} from "../../api/gen/etcdserverpb.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { ServerConfig } from "../config/index.ts";
+import type { IsExempt } from "../h2/index.ts";
 import { GrpcEndpoint, type GrpcEndpointOptions } from "../h2/index.ts";
 import { createHttpHandler, type Endpoints, Protocols } from "../http/index.ts";
 import { JsonGateway } from "../json-gateway/index.ts";
 import { certificateNameOf } from "../tls/index.ts";
 import type { Acceptor } from "./client-ports.ts";
-import { isExemptRequest } from "./exempt-requests.ts";
 import type { SharedLoad } from "./shared-load.ts";
+
+/** The routes of the JSON gateway, except for those that only keep something alive. */
+const WAITING_ROUTE = /^\/v3\w*\/(?!watch|(?:kv\/)?lease\/keepalive|maintenance\/status)/;
+
+/** Requests that do not wait while the member is busy: probes and serializable reads need no Raft. */
+const isExemptRequest: IsExempt = (path, message) => {
+  if (message === undefined) return !WAITING_ROUTE.test(path);
+  if (path === KVService.range.path) return isSerializable(message);
+  return path === MaintenanceService.status.path || path.startsWith("/grpc.health.");
+};
+
+function isSerializable(message: Uint8Array): boolean {
+  try {
+    return RangeRequest.decode(message).serializable;
+  } catch {
+    // The handler reports the error.
+    return false;
+  }
+}
 
 const CALLER = "clients/front.ts";
 /** gRPC takes this much more than `--max-request-bytes`, as etcd does. */

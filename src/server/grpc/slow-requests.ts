@@ -1,15 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { LeaseService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
+import { AuthService, LeaseService, MaintenanceService } from "../../api/gen/etcdserverpb.ts";
 import type { SlowRequest } from "../../api/gen/etcdx.ts";
+import { ElectionService } from "../../api/gen/v3electionpb.ts";
+import { LockService } from "../../api/gen/v3lockpb.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
 import { type ApplyResult, isReadOnly, type Request } from "../../core/apply/index.ts";
 import type { Role, TurnTimes } from "../replica/index.ts";
 import { describeRequest } from "../replica/index.ts";
-import { causeOfWork } from "./slow-work.ts";
 import { type RequestKind, type RequestTimes, type TimeSpent, timeSpent } from "./time-spent.ts";
+
+const PASSWORD =
+  "hashing a password takes CPU time, and passwords are hashed one after another: log in once and " +
+  "reuse the token, or lower --bcrypt-cost";
+const WHOLE_STORE = "it reads the whole store: the larger the store, the longer it takes";
+
+const causes: ReadonlyMap<string, string> = new Map([
+  ...[AuthService.authenticate, AuthService.userAdd, AuthService.userChangePassword].map(
+    ({ path }) => [path, PASSWORD] as const,
+  ),
+  ...[MaintenanceService.defragment, MaintenanceService.hash, MaintenanceService.hashKV].map(
+    ({ path }) => [path, WHOLE_STORE] as const,
+  ),
+  [LockService.lock.path, "another client held the lock"],
+  [ElectionService.campaign.path, "another client was the leader of the election"],
+]);
+
+/** Why a call that neither reads nor writes keys was slow. */
+function causeOfWork(path: string): string {
+  return (
+    causes.get(path) ??
+    "a member was slow to respond: check the members' CPU, and the network between them"
+  );
+}
 
 const CALLER = "grpc/slow-requests.ts";
 /** Log texts for the messages of services other than KV. */

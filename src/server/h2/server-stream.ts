@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { gunzipSync } from "node:zlib";
+import { errorText } from "../../base/error-text.ts";
 import { GrpcCode } from "../../base/grpc-code.ts";
 import type { ErrorCode } from "../../http2/frames.ts";
+import type { GrpcFailure } from "../../http2/message-assembly.ts";
 import { MessageAssembly, type MessageSink } from "../../http2/message-assembly.ts";
 import type { CancelReason, Trailers } from "./call.ts";
 import type { Deadlined } from "./deadline-wheel.ts";
-import { inflate } from "./gzip.ts";
 import type { Metadata } from "./metadata.ts";
 import type { MethodCounters } from "./method-table.ts";
 import type { RequestHead } from "./request-head.ts";
@@ -182,5 +184,20 @@ export abstract class ServerStream extends ServerCall implements OpenStream, Mes
     if (Buffer.isBuffer(result)) return result;
     this.unreadable(result.code, result.message);
     return undefined;
+  }
+}
+
+/** Decompresses a message up to the limit, or returns the call's error. */
+function inflate(message: Buffer, bytesMax: number): Buffer | GrpcFailure {
+  try {
+    return gunzipSync(message, { maxOutputLength: Math.max(1, bytesMax) });
+  } catch (error) {
+    if (error instanceof Error && "code" in error && error.code === "ERR_BUFFER_TOO_LARGE") {
+      const text = `grpc: received message after decompression larger than max ${bytesMax}`;
+      return { code: GrpcCode.resourceExhausted, message: text };
+    }
+    const reason = errorText(error);
+    const text = `grpc: failed to decompress the received message: ${reason}`;
+    return { code: GrpcCode.internal, message: text };
   }
 }

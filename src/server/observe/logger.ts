@@ -3,8 +3,69 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { LogFields, Logger, LogLevel } from "../../base/contracts/logger.ts";
 import { encoders, type LogEncoder, type LogFormat } from "./log-encoding.ts";
-import { createSampler, type LogSampler } from "./log-sampling.ts";
-import { createTimeFormat, localUtcOffset, type UtcOffset } from "./log-time.ts";
+
+/** The UTC offset in minutes at a time given in milliseconds since the Unix epoch. */
+type UtcOffset = (unixMs: number) => number;
+
+/** The offset of the machine's time zone. */
+const localUtcOffset: UtcOffset = (unixMs) => -new Date(unixMs).getTimezoneOffset();
+
+/**
+ * Formats times like etcd: `2026-11-20T23:30:08.123456Z`, or with `+0200` at the end. The part that
+ * changes once a second is cached.
+ */
+function createTimeFormat(utcOffset: UtcOffset): (unixMs: number) => string {
+  let cachedSecond = Number.NaN;
+  let head = "";
+  let zone = "";
+  return (unixMs) => {
+    const microseconds = Math.floor(unixMs * 1000);
+    const second = Math.floor(microseconds / 1_000_000);
+    if (second !== cachedSecond) {
+      const offset = utcOffset(unixMs);
+      head = new Date(second * 1000 + offset * 60_000).toISOString().slice(0, 19);
+      zone = formatZone(offset);
+      cachedSecond = second;
+    }
+    const fraction = String(microseconds - second * 1_000_000).padStart(6, "0");
+    return `${head}.${fraction}${zone}`;
+  };
+}
+
+function formatZone(offset: number): string {
+  if (offset === 0) return "Z";
+  const minutes = Math.abs(offset);
+  const hours = String(Math.floor(minutes / 60)).padStart(2, "0");
+  return `${offset < 0 ? "-" : "+"}${hours}${String(minutes % 60).padStart(2, "0")}`;
+}
+
+/** Decides whether a line is written; called once for each line that passes the level. */
+type LogSampler = (level: string, message: string, monotonicMs: number) => boolean;
+
+const WINDOW_MS = 1000;
+const FIRST_LINES = 100;
+const EVERY_NTH_LINE = 100;
+/** Different messages counted in one window; further ones are always written. */
+const MESSAGES_MAX = 4096;
+
+/**
+ * zap's sampling with etcd's settings: of equal messages within a second the first hundred are
+ * written, then every hundredth. So a warning that repeats per request cannot flood the log.
+ */
+function createSampler(): LogSampler {
+  let windowEndsMs = Number.NEGATIVE_INFINITY;
+  const counts = new Map<string, number>();
+  return (level, message, monotonicMs) => {
+    if (monotonicMs >= windowEndsMs) {
+      counts.clear();
+      windowEndsMs = monotonicMs + WINDOW_MS;
+    }
+    const key = `${level}\n${message}`;
+    const count = (counts.get(key) ?? 0) + 1;
+    if (count > 1 || counts.size < MESSAGES_MAX) counts.set(key, count);
+    return count <= FIRST_LINES || (count - FIRST_LINES) % EVERY_NTH_LINE === 0;
+  };
+}
 
 /** Writes one complete line; if it throws, the line counts as dropped. */
 export type LogSink = (line: string, level: LogLevel) => void;

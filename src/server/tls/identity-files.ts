@@ -13,7 +13,37 @@ import { cipherList, KEY_EXCHANGE_GROUPS } from "../../platform/tls/secure-optio
 import { authoritiesIn, systemAuthorities } from "../../platform/tls/system-authorities.ts";
 import type { TlsConfig } from "../config/index.ts";
 import { RevocationList } from "./revocation-list.ts";
-import { SessionDeadline } from "./session-deadline.ts";
+
+/**
+ * When the first CA expires on which a context's sessions may depend. OpenSSL does not verify a
+ * resumed session again, and its ticket has no CAs, so all tickets must be discarded then.
+ */
+class SessionDeadline {
+  readonly #trusted: readonly X509Certificate[];
+  #untilMs = Number.POSITIVE_INFINITY;
+
+  constructor(trusted: readonly X509Certificate[]) {
+    this.#trusted = trusted;
+    this.#reset();
+  }
+
+  dependOn(authorities: readonly X509Certificate[]): void {
+    for (const { validTo } of authorities)
+      this.#untilMs = Math.min(this.#untilMs, Date.parse(validTo) || this.#untilMs);
+  }
+
+  /** Calls `discard` once after the deadline, and then begins anew. */
+  check(discard: () => void): void {
+    if (Date.now() <= this.#untilMs) return;
+    discard();
+    this.#reset();
+  }
+
+  #reset(): void {
+    this.#untilMs = Number.POSITIVE_INFINITY;
+    this.dependOn(this.#trusted.filter(({ validTo }) => Date.parse(validTo) >= Date.now()));
+  }
+}
 
 const SESSIONS = "etcdx";
 
