@@ -14,8 +14,10 @@ import type { LoggingConfig, ServerConfig } from "./server-config.ts";
 import { Settings } from "./settings.ts";
 import { checkLogging, lacksAdvertised, settingsProblems } from "./validate.ts";
 
-// A template or an unset shell variable can leave an option blank, which must not remove a protection unnoticed.
-/** Blank, these would leave backups on the machine. */
+/**
+ * A template or an unset shell variable can leave an option blank, which must not remove a protection
+ * unnoticed. Blank, these options would leave backups on the machine.
+ */
 const REJECTED: readonly string[] = ["backup-to"];
 /** For these, a blank value has always been a way to say "off". */
 const WARNED: readonly string[] = [

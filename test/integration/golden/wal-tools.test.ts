@@ -126,7 +126,7 @@ describe("wal dump", () => {
     expect(await run("wal dump -w table")).toEqual({
       code: 4,
       stdout: "",
-      stderr: "Error: unsupported output format; use simple or json\n",
+      stderr: "Error: unsupported output format; use simple, json or yaml\n",
     });
   });
 
