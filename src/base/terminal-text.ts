@@ -43,6 +43,12 @@ export function printable(told: ByteText): string {
   return PRINTABLE.test(told) ? told : escapeForTerminal(told);
 }
 
+/** Like {@link printable}, but also escapes characters whose width terminals disagree about. */
+export function escapeForScreen(told: string | Uint8Array): string {
+  const text = printable(typeof told === "string" ? told : decodeBytes(told));
+  return WIDTH_CHANGERS.test(text) ? escapeForTerminal(told) : text;
+}
+
 /** The same for a text of several lines. */
 export function printableLines(told: Uint8Array): string {
   const parts = decodeBytes(told).split(/([\n\t])/);

@@ -107,11 +107,11 @@ async function misused(
     terminal.error(
       `${error}${flagHint(allFlags(program, command), text)}Run '${path} --help' for usage.\n`,
     );
-    return ExitCode.error;
+    return command?.usageExitCode ?? ExitCode.error;
   }
   const again = program.repeatsErrors === true ? error : "";
   terminal.error(`${error}${await helpOf(program, command, usageText)}\n${again}`);
-  return ExitCode.error;
+  return command?.usageExitCode ?? ExitCode.error;
 }
 
 function unknownCommand(

@@ -3,7 +3,8 @@
 import { writeFile } from "node:fs/promises";
 import { type Call, command } from "../cli/command.ts";
 import { openSession, type Session } from "../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../cli/failures/exit-code.ts";
+import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
+import { badArguments, CommandFailure } from "../cli/failures/exit-code.ts";
 import { failureText } from "../cli/failures/failure-text.ts";
 import { boolFlag, textFlag } from "../cli/flags/flag.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
@@ -31,10 +32,12 @@ export const doctor = command({
     "doctor --from facts.json -w json",
   ],
   synopsis: "doctor [options]",
+  usageExitCode: EXIT_CODES.unknown,
   flags: {
     bundle: textFlag("save the collected facts in this file"),
     from: textFlag("diagnose the facts in this file of --bundle, without a cluster"),
     html: textFlag("save the report as one web page in this file"),
+    ...pollingFlags,
     scan: boolFlag(
       "also read all keys: find the largest prefixes, and compare the members' hashes",
     ),
@@ -49,19 +52,19 @@ async function run(call: Call): Promise<number> {
   const [from, scans] = [values.text("from"), values.bool("scan")];
   if (from !== "" && scans) throw badArguments("--scan needs a cluster, so it excludes --from");
   const session = await orUnknown(openSession(call));
-  const { format } = session;
-  if (format !== "simple" && format !== "json")
-    throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
+  const dataText = await dataTextOf(session.format);
 
   const tools = await import("../doctor/index.ts");
   // The report itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...options } = session.options;
   let facts = await orUnknown(
-    from === "" ? tools.collectFacts(options, scans) : tools.readBundle(from),
+    from === ""
+      ? tools.collectFacts(options, values.list("metrics-endpoints"), scans)
+      : tools.readBundle(from),
   );
   if (scans) facts = { ...facts, scan: await scan(call, { ...session, options }) };
   const diagnosis = tools.diagnose(facts);
-  terminal.out(format === "json" ? tools.reportJson(diagnosis) : tools.reportText(diagnosis));
+  terminal.out(dataText ? dataText(tools.reportData(diagnosis)) : tools.reportText(diagnosis));
 
   const files = {
     bundle: () => tools.bundleText(facts),

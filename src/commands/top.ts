@@ -2,7 +2,8 @@
 
 import { type Call, command } from "../cli/command.ts";
 import { openSession } from "../cli/connect.ts";
-import { badArguments, CommandFailure, ExitCode } from "../cli/failures/exit-code.ts";
+import { dataTextOf, pollingFlags } from "../cli/ctl/polling.ts";
+import { badArguments } from "../cli/failures/exit-code.ts";
 import { boolFlag } from "../cli/flags/flag.ts";
 import { CtlGroup } from "../cli/help/command-groups.ts";
 import { isInteractive } from "../cli/terminal/interactive.ts";
@@ -16,13 +17,14 @@ export const top = command({
   description:
     "Shows a live view of the cluster. The last lines of the screen name its keys, ? explains them.\n\n" +
     "Without a terminal, or with --once, prints the status once as text. The exit code is 0 if\n" +
-    "the cluster is healthy. With -w json, prints it once as JSON.",
+    "the cluster is healthy. With -w json or -w yaml, prints it once in that format.",
   examples: ["top --endpoints=10.0.0.1:2379", "top --once", "top --once -w json"],
   synopsis: "top [options]",
   flags: {
     "allow-changes": boolFlag(
       "enable keys that change the cluster, with a prompt before each change",
     ),
+    ...pollingFlags,
     mouse: boolFlag("click rows and keys; with Shift, the terminal selects text as before", {
       value: true,
     }),
@@ -37,17 +39,24 @@ async function run(call: Call): Promise<number> {
     throw badArguments(text);
   }
   const { format, options } = await openSession(call);
-  if (format !== "simple" && format !== "json") {
-    throw new CommandFailure(ExitCode.badFeature, `${format} not supported as output format`);
-  }
+  const dataText = await dataTextOf(format);
   // The screen itself shows calls that fail or wait.
   const { onAttemptFailure: _, onWait: __, ...client } = options;
-  const isJson = format === "json";
-  const isLive = !isJson && !call.values.bool("once") && isInteractive(call);
+  const metricsEndpoints = call.values.list("metrics-endpoints");
+  const isLive = !dataText && !call.values.bool("once") && isInteractive(call);
   const { runTop } = await import("../top/run.ts");
   const allowsChanges = call.values.bool("allow-changes");
   const hasMouse = call.values.bool("mouse");
   const out = (text: string): void => call.terminal.out(text);
   const error = (text: string): void => call.terminal.error(text);
-  return runTop({ client, isInteractive: isLive, isJson, allowsChanges, hasMouse, out, error });
+  return runTop({
+    client,
+    isInteractive: isLive,
+    dataText,
+    metricsEndpoints,
+    allowsChanges,
+    hasMouse,
+    out,
+    error,
+  });
 }

@@ -8,21 +8,28 @@ import { ClusterService } from "../api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { type Client, type ClientOptions, RpcError } from "../client/index.ts";
+import { type ClusterLoad, ClusterState, Poll, readClusterLoad } from "../collector/index.ts";
 import type { CertificateFacts, Facts, MemberFacts } from "../core/diagnosis/index.ts";
-import { ClusterState } from "../top/cluster/cluster-state.ts";
-import { factsOf } from "../top/cluster/facts.ts";
-import { Poll } from "../top/cluster/poll.ts";
 import { ownCertificates, presentedCertificate } from "./certificates.ts";
 
 /** The time between the two polls. */
 const SAMPLE_MS = 3000;
 const READ_MS = 2500;
 const READ_PAUSE_MS = 100;
+/** For `--scan`, under which each member reads its whole store. */
+const HASH_LIMITS = { bytesMax: Number.POSITIVE_INFINITY, waitMs: 600_000 };
+const CLIENTS_MAX = 5;
 
-/** `compares`: whether to compare the members' hashes, for which each reads its whole store. */
-export async function collectFacts(options: ClientOptions, compares: boolean): Promise<Facts> {
+export async function collectFacts(
+  options: ClientOptions,
+  metricsEndpoints: readonly string[],
+  compares: boolean,
+): Promise<Facts> {
   const state = new ClusterState(Date.now());
-  const poll = new Poll(state, options, { compares });
+  const poll = new Poll(state, options, {
+    metricsEndpoints,
+    hashLimits: compares ? HASH_LIMITS : undefined,
+  });
   try {
     await poll.round({ isPatient: true });
     const isSampled = state.problem === "" && state.members.length > 0;
@@ -35,15 +42,31 @@ export async function collectFacts(options: ClientOptions, compares: boolean): P
       ),
       readCertificates(state, options),
       isSampled && delay(SAMPLE_MS),
+      // Members count from the first request on.
+      readClusterLoad(poll.members()),
     ]);
-    if (isSampled) await poll.round({ isPatient: true });
-    const facts = factsOf(state, Date.now());
+    const [load] = await Promise.all([
+      readClusterLoad(poll.members()),
+      isSampled && poll.round({ isPatient: true }),
+    ]);
+    const facts = state.facts(Date.now());
     const readsOf = new Map(reads);
     const members = facts.members.map((member) => ({ ...member, reads: readsOf.get(member.id) }));
-    return { ...facts, members, certificates, diverged: compares ? facts.diverged : undefined };
+    return { ...facts, members, certificates, load: loadFacts(load) };
   } finally {
     poll.close();
   }
+}
+
+function loadFacts({ clients, cost: total, problems }: ClusterLoad): Facts["load"] {
+  return {
+    problem: problems.join("; "),
+    clients: clients
+      .slice(0, CLIENTS_MAX)
+      .map(({ name, reads, writes, cost, isOverLimit = false }) => {
+        return { name, reads, writes, share: total && cost / total, isOverLimit };
+      }),
+  };
 }
 
 /** A member list needs no permission for any key. Undefined if the caller may not read it either. */
@@ -78,7 +101,7 @@ async function readCertificates(
   { endpoints, tls }: ClientOptions,
 ): Promise<CertificateFacts[]> {
   const ports = members.flatMap(({ name, urls, peerUrls, measured, presence }) => {
-    if (measured?.metrics.isEtcdx || presence === "new") return [];
+    if (measured?.metrics.isEtcdx || presence === "unstarted") return [];
     const sources = { client: urls, peer: peerUrls };
     return Object.entries(sources).flatMap(([port, all]) =>
       all

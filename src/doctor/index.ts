@@ -4,5 +4,5 @@
 export { diagnose, type Facts, type Status } from "../core/diagnosis/index.ts";
 export { bundleText, readBundle } from "./bundle.ts";
 export { collectFacts } from "./collect.ts";
-export { reportJson, reportText } from "./report.ts";
+export { reportData, reportText } from "./report.ts";
 export { reportHtml } from "./report-html.ts";

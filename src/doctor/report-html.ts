@@ -9,7 +9,7 @@ import {
   type MemberFacts,
   programOf,
 } from "../core/diagnosis/index.ts";
-import { gapLines, headline, titleOf } from "./report.ts";
+import { gapLines, headline, sectionsOf } from "./report.ts";
 
 const STYLE = `
 :root { color-scheme: light dark; --critical: #d1242f; --warning: #bf8700; --info: #0969da;
@@ -113,20 +113,31 @@ function memberRow(member: MemberFacts, { leader }: Facts): Html {
 }
 
 export function reportHtml(facts: Facts, diagnosis: Diagnosis): string {
-  const findings = diagnosis.findings.map(
-    (finding) => html`<article class="${finding.severity}">
-<h3>${finding.severity.toUpperCase()}: ${titleOf(finding)}</h3>
-<p>Evidence: ${finding.evidence}</p><p>${finding.advice}</p><pre>${finding.command}</pre>
-<p>Manual: <code>docs/${finding.page}</code></p></article>\n`,
+  const findings = sectionsOf(diagnosis).map(
+    ({
+      severity,
+      title,
+      evidence,
+      advice,
+      command,
+      remedy,
+      page,
+    }) => html`<article class="${severity}">
+<h3>${title}</h3>${evidence.map((text) => html`<p>Evidence: ${text}</p>`)}
+<p>${advice}</p><pre>${command}</pre>${remedy ? html`<p>${remedy.text}</p><pre>${remedy.command}</pre>` : ""}
+<p>Manual: <code>docs/${page}</code></p></article>\n`,
   );
+  const given = new Set(facts.endpoints?.filter(({ isGiven }) => isGiven).map(({ url }) => url));
+  const cluster = facts.clusterId === undefined ? "the cluster" : `cluster ${facts.clusterId}`;
   const columns = ["Name", "ID", "State", "Role", "Version", "Store", "Alarms"];
   const time = new Date(facts.atMs).toJSON() ?? "an unknown time";
   return html`<!doctype html>
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
-<title>etcdx doctor: ${headline(diagnosis)}</title><style>${new Html(STYLE)}</style></head><body>
+<title>etcdx doctor, ${cluster}: ${headline(diagnosis)}</title><style>${new Html(STYLE)}</style></head><body>
 <h1 class="${diagnosis.status}">${headline(diagnosis)}</h1>
-<p>Collected by <code>etcdx doctor</code> at ${time}, at revision ${countText(facts.revision)}.</p>
+<p>The state of <b>${cluster}</b>${given.size > 0 ? ` at ${[...given].join(", ")}` : ""}.<br>
+Collected by <code>etcdx doctor</code> at ${time}, at revision ${countText(facts.revision)}.</p>
 ${findings}<h2>Checks</h2><ul>${gapLines(diagnosis.checks).map((line) => html`<li>${line}</li>`)}</ul>
 <h2>Members</h2><table><tr>${columns.map((column) => html`<th>${column}</th>`)}</tr>
 ${facts.members.map((member) => memberRow(member, facts))}</table>

@@ -1,59 +1,96 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The diagnosis as text and as JSON.
+// The diagnosis as text and as data.
 
 import { printable } from "../base/terminal-text.ts";
-import type { CheckResult, Diagnosis, Finding } from "../core/diagnosis/index.ts";
+import {
+  type CheckResult,
+  type Diagnosis,
+  type Finding,
+  titleOf,
+} from "../core/diagnosis/index.ts";
 
-export const titleOf = ({ member, summary }: Finding): string =>
-  member === undefined ? summary : `${member.name} ${summary}`;
+/** Findings that need the same steps, as one. */
+export interface Section extends Omit<Finding, "evidence"> {
+  readonly title: string;
+  readonly evidence: readonly string[];
+}
 
-export function headline({ status, findings }: Diagnosis): string {
-  const count = findings.filter(({ severity }) => severity !== "info").length;
+/** The distinct texts of some findings, each with the members that it is about. */
+function byText(findings: readonly Finding[], textOf: (finding: Finding) => string) {
+  return [...Map.groupBy(findings, textOf)].map(([text, group]) => {
+    return { text, names: [...new Set(group.flatMap(({ member }) => member?.name ?? []))] };
+  });
+}
+
+export function sectionsOf({ findings }: Diagnosis): Section[] {
+  const groups = Map.groupBy(findings, ({ check, severity, advice, command, remedy }) =>
+    [check, severity, advice, command, remedy?.command].join("\n"),
+  );
+  return [...groups.values()].map((group) => {
+    const titles = byText(group, ({ summary }) => summary).map(({ text, names }) =>
+      `${names.length > 1 ? "each of " : ""}${names.join(", ")} ${text}`.trimStart(),
+    );
+    const evidence = byText(group, (finding) => finding.evidence).map(({ text, names }, _, all) =>
+      all.length > 1 && names.length > 0 ? `${names.join(", ")}: ${text}` : text,
+    );
+    const first = group[0] as Finding;
+    return { ...first, title: `${first.severity.toUpperCase()}: ${titles.join("; ")}`, evidence };
+  });
+}
+
+export function headline(diagnosis: Diagnosis): string {
+  const { status } = diagnosis;
+  const count = sectionsOf(diagnosis).filter(({ severity }) => severity !== "info").length;
   if (count > 0) return `${status.toUpperCase()}: ${count} ${count === 1 ? "problem" : "problems"}`;
   return status === "ok" ? "OK: no problem found" : "UNKNOWN: some checks could not run";
 }
 
 /** The checks that have not run everywhere, one line for each reason. */
 export function gapLines(checks: readonly CheckResult[]): string[] {
-  const byReason = new Map<string, string[]>();
-  for (const { check, status, reasons } of checks) {
-    for (const reason of reasons) {
-      const key = `${status === "skipped" ? "Skipped" : "Unknown"}\n${reason}`;
-      byReason.set(key, [...(byReason.get(key) ?? []), check]);
-    }
-  }
-  const lines = [...byReason].map(([key, names]) => key.replace("\n", `: ${names.join(", ")} (`));
+  const gaps = checks.flatMap(({ check, notChecked }) =>
+    notChecked.map((gap) => ({ ...gap, check })),
+  );
+  const linesOf = (label: string): string[] => {
+    const some = gaps.filter(({ status }) => status === label.toLowerCase());
+    return [...Map.groupBy(some, ({ reason }) => reason)].map(
+      ([reason, group]) => `${label}: ${group.map(({ check }) => check).join(", ")} (${reason})`,
+    );
+  };
   const passed = checks.filter(({ status }) => status === "ok").map(({ check }) => check);
   return [
-    ...lines
-      .sort()
-      .reverse()
-      .map((line) => `${line})`),
+    ...linesOf("Unknown"),
+    ...linesOf("Skipped"),
     ...(passed.length === 0 ? [] : [`Passed: ${passed.join(", ")}`]),
   ];
 }
 
 /** A bundle can come from anybody, so no text of it reaches the terminal unescaped. */
 export function reportText(diagnosis: Diagnosis): string {
-  const blocks = diagnosis.findings.map((finding) => [
-    `${finding.severity.toUpperCase()}: ${titleOf(finding)}`,
-    `  Evidence: ${finding.evidence}`,
-    `  ${finding.advice}`,
-    `    ${finding.command}`,
-    `  Manual: docs/${finding.page}`,
+  const blocks = sectionsOf(diagnosis).map(({ title, evidence, advice, command, remedy, page }) => [
+    title,
+    ...evidence.map((text) => `  Evidence: ${text}`),
+    `  ${advice}`,
+    `    ${command}`,
+    ...(remedy ? [`  ${remedy.text}`, `    ${remedy.command}`] : []),
+    `  Manual: docs/${page}`,
   ]);
   const all = [[headline(diagnosis)], ...blocks, gapLines(diagnosis.checks)];
   return `${all.map((lines) => lines.map((line) => printable(line)).join("\n")).join("\n\n")}\n`;
 }
 
-/** Every field is always present. */
-export function reportJson({ status, findings, checks }: Diagnosis): string {
-  const listed = findings.map((finding) => {
-    const { check, severity, member, evidence, advice, command, page } = finding;
-    const owner = { member: member?.name ?? null, memberId: member?.id ?? null };
-    const summary = titleOf(finding);
-    return { check, severity, ...owner, summary, evidence, advice, command, page: `docs/${page}` };
-  });
-  return `${JSON.stringify({ status, findings: listed, checks })}\n`;
+/** For JSON and YAML. Every field is always present, and each member keeps its own findings. */
+export function reportData({ status, findings, checks }: Diagnosis): object {
+  return {
+    status,
+    findings: findings.map((finding) => {
+      const { check, severity, member, evidence, advice, command, remedy = null, page } = finding;
+      const owner = { member: member?.name ?? null, memberId: member?.id ?? null };
+      const texts = { summary: titleOf(finding), evidence, advice, command, remedy };
+      return { check, severity, ...owner, ...texts, page: `docs/${page}` };
+    }),
+    checks: checks.map(({ check, status, notChecked }) => {
+      return { check, status, reasons: notChecked.map(({ reason }) => reason) };
+    }),
+  };
 }

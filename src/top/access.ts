@@ -2,12 +2,7 @@
 
 import type { KeyValue } from "../api/gen/mvccpb.ts";
 import type { Client, ClientOptions } from "../client/index.ts";
-
-/** A member that answers, and calls to it alone. */
-export interface MemberAccess {
-  readonly name: string;
-  readonly call: Client["call"];
-}
+import type { MemberAccess } from "../collector/index.ts";
 
 /** The screens' access to the cluster, and their notification about new data. */
 export interface Access {

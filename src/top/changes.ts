@@ -9,9 +9,8 @@ import {
 import { decodeBytes } from "../base/byte-text.ts";
 import { editValue } from "../cli/keys/value-editor.ts";
 import type { Client } from "../client/index.ts";
+import type { ClusterState, MemberState } from "../collector/index.ts";
 import { type Access, callOptions } from "./access.ts";
-import type { ClusterState } from "./cluster/cluster-state.ts";
-import type { MemberState } from "./cluster/member-state.ts";
 import type { Key } from "./terminal/keys.ts";
 import { escapeForTerminal, isReadable } from "./text.ts";
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterState } from "./cluster/cluster-state.ts";
-import { LIVE, PRINTED, verdictOf, type Word } from "./cluster/verdict.ts";
+import type { ClusterState } from "../collector/index.ts";
+import { statusLine, type Word } from "./cluster/status-line.ts";
 import {
   type Colour,
   emptyRow,
@@ -27,9 +27,9 @@ const COLOURS: Readonly<Record<Word, Colour>> = {
   UNKNOWN: "white",
 };
 
-/** The verdict about the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
+/** The status of the cluster, and `rest` on the right. Scripts read `WELL` from `--once`. */
 export function titleRow(state: ClusterState, rest: string, columns: number, isOnce = false): Row {
-  const { word, text } = verdictOf(state, isOnce ? PRINTED : LIVE);
+  const { word, text } = statusLine(state, !isOnce);
   const revision = state.revision === 0 ? "" : `revision ${countText(state.revision)}  `;
   const chip: Span = {
     text: ` ${word === "WELL" && !isOnce ? "HEALTHY" : word} `,

@@ -2,13 +2,12 @@
 
 import { X509Certificate } from "node:crypto";
 import { type ClientOptions, grpcTransport } from "../client/index.ts";
+import { ClusterState, Poll } from "../collector/index.ts";
 import type { Power } from "./changes.ts";
 import { clusterJson } from "./cluster/cluster-json.ts";
 import { memberRows } from "./cluster/cluster-screen.ts";
-import { ClusterState } from "./cluster/cluster-state.ts";
 import { problemsOf } from "./cluster/member-advice.ts";
-import { Poll } from "./cluster/poll.ts";
-import { verdictOf } from "./cluster/verdict.ts";
+import { statusLine } from "./cluster/status-line.ts";
 import { titleRow } from "./frame.ts";
 import { plain } from "./row.ts";
 import type { Screen } from "./screen.ts";
@@ -18,13 +17,16 @@ import { type Banner, Top } from "./top.ts";
 export type { Banner };
 
 const COLUMNS = 80;
+/** `top` compares the members unasked, so it must cost them little. */
+const HASH_LIMITS = { bytesMax: 256 * 1024 * 1024, waitMs: 10_000 };
 
 export interface TopSettings {
   readonly client: ClientOptions;
   /** Whether there is an interactive terminal; otherwise the state is printed once, as text. */
   readonly isInteractive: boolean;
-  /** Whether the state that is printed once is JSON. */
-  readonly isJson?: boolean;
+  /** Prints the state once as JSON or YAML, instead of text. */
+  readonly dataText?: ((data: object) => string) | undefined;
+  readonly metricsEndpoints?: readonly string[];
   /** Whether keys may change the cluster, after confirmation. */
   readonly allowsChanges: boolean;
   readonly hasMouse: boolean;
@@ -40,7 +42,8 @@ export interface TopSettings {
 export async function runTop({
   client,
   isInteractive,
-  isJson = false,
+  dataText,
+  metricsEndpoints = [],
   allowsChanges,
   hasMouse,
   out,
@@ -49,14 +52,20 @@ export async function runTop({
   power,
 }: TopSettings): Promise<number> {
   const state = new ClusterState(Date.now());
-  const poll = new Poll(state, { dialer: grpcTransport(), ...client });
+  const poll = new Poll(
+    state,
+    { dialer: grpcTransport(), ...client },
+    { metricsEndpoints, hashLimits: HASH_LIMITS },
+  );
   try {
     if (!isInteractive) {
       await poll.round({ isPatient: true });
-      out(isJson ? clusterJson(state) : clusterText(state));
-      for (const { member, advice, command } of isJson ? [] : problemsOf(state))
-        error?.(`${member ? `${member.name}: ` : ""}${advice}\n  ${command}\n`);
-      return verdictOf(state).word === "WELL" ? 0 : 1;
+      out(dataText ? dataText(clusterJson(state)) : clusterText(state));
+      for (const { member, advice, command, remedy } of dataText ? [] : problemsOf(state)) {
+        const next = remedy ? `${remedy.text}\n  ${remedy.command}\n` : "";
+        error?.(`${member ? `${member.name}: ` : ""}${advice}\n  ${command}\n${next}`);
+      }
+      return statusLine(state).word === "WELL" ? 0 : 1;
     }
     const access = {
       call: poll.call,

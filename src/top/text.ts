@@ -1,23 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { decodeBytes } from "../base/byte-text.ts";
 import { localTime } from "../base/local-time.ts";
-import { printable, escapeForTerminal as quoted, WIDTH_CHANGERS } from "../base/terminal-text.ts";
 import { isPlainAscii, widthOf } from "../base/text-width.ts";
 
 export { bytesText, countText, millisecondsText, spanText } from "../base/quantity-text.ts";
 
-export { isReadable } from "../base/terminal-text.ts";
+export { escapeForScreen as escapeForTerminal, isReadable } from "../base/terminal-text.ts";
 export { widthOf };
-
-/**
- * Makes text from a server safe for the screen: no control characters, no line breaks, and nothing
- * of a disputed width. All else stays as it is, backslashes too.
- */
-export function escapeForTerminal(told: string | Uint8Array): string {
-  const text = printable(typeof told === "string" ? told : decodeBytes(told));
-  return WIDTH_CHANGERS.test(text) ? quoted(told) : text;
-}
 
 /** Pads or truncates a text to an exact width; `…` replaces the rest. */
 export function fitLeft(text: string, width: number): string {

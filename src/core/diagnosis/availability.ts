@@ -1,32 +1,101 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks of what keeps a cluster, or one of its members, from serving.
+// Rules about who belongs to the cluster, who responds, and who leads.
 
 import { majorityOf } from "../../base/majority.ts";
-import { countText, millisecondsText, spanText } from "../../base/quantity-text.ts";
+import { spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
-import type { Facts, MemberFacts } from "./facts.ts";
-import { type Check, canCommit, eachWith, isUp, namesOf, spareVoters } from "./finding.ts";
+import type { EndpointFacts, Facts, MemberFacts } from "./facts.ts";
+import {
+  eachWith,
+  ifCommits,
+  isFinding,
+  isMissing,
+  MEMBER_LIST,
+  namesOf,
+  type Outcome,
+  PASSED,
+  type Rule,
+  STATUS,
+  skipped,
+  spareVoters,
+  unknown,
+  votersOf,
+} from "./finding.ts";
 
-/** From this number of entries on, a member is behind. */
-export const LAG_SLOW = 1000;
-/** From this difference on, clocks disagree: members tell the time in whole seconds. */
-export const CLOCKS_APART_MS = 3000;
-/** Half of the default heartbeat interval. */
-const WAL_SYNC_SLOW_MS = 50;
-/** The default heartbeat interval. */
-const ROUND_TRIP_SLOW_MS = 100;
-/** By how much a member's reads must be slower than those of all others to show a slow disk. */
-const READ_SLOW_FACTOR = 5;
-const STATUS = "etcdx ctl endpoint status --cluster -w table";
+/** Leader changes that are normal. A rolling restart can cause one for each voter, if that is more. */
+const LEADER_CHANGES_MAX = 3;
+/** Leader changes are frequent if, on average since a member's start, they are closer than this. */
+const LEADER_CHANGE_EVERY_MS = 3_600_000;
 
-export const quorum: Check = function* (facts) {
-  const voters = facts.members.filter(({ isLearner }) => !isLearner);
-  const missing = voters.filter(({ state }) => state === "down" || state === "unstarted");
+const memberOf = ({ members }: Facts, id: string | undefined): MemberFacts | undefined =>
+  members.find((member) => member.id === id);
+const statusAt = (urls: readonly string[]): string =>
+  `etcdx ctl endpoint status -w table --endpoints=${shellWord(urls.join())}`;
+
+/**
+ * Responses that say something about this cluster. In another network, as behind a tunnel, an
+ * advertised address can belong to anybody, so it counts only if its member is down.
+ */
+const responsesOf = (facts: Facts): EndpointFacts[] =>
+  (facts.endpoints ?? []).filter(
+    ({ memberId, isGiven, clusterId, advertiser }) =>
+      memberId !== undefined &&
+      (isGiven || clusterId === facts.clusterId || memberOf(facts, advertiser)?.state === "down"),
+  );
+
+/** `--force-new-cluster` keeps the cluster ID, so two leaders without a connection count too. */
+export const oneCluster: Rule = (facts) => {
+  if (facts.endpoints === undefined) return skipped("the endpoints were not recorded");
+  const responses = responsesOf(facts).filter(({ clusterId }) => clusterId !== undefined);
+  const byCluster = Map.groupBy(responses, ({ clusterId }) => `cluster ID ${clusterId}`);
+  const leading = responses.filter(
+    ({ memberId, leader }) => leader && (leader === memberId || !memberOf(facts, memberId)),
+  );
+  const byLeader = Map.groupBy(leading, ({ leader }) => `leader ${leader}`);
+  const areConnected = leading.some(({ leader }) =>
+    leading.some((other) => memberOf(facts, leader)?.metrics?.peers?.includes(other.leader ?? "")),
+  );
+  const groups = byCluster.size > 1 || areConnected ? byCluster : byLeader;
+  if (groups.size < 2) return PASSED;
+  const urlsOf = (group: readonly EndpointFacts[]): string[] => group.map(({ url }) => url);
+  return {
+    severity: "critical",
+    summary: `the endpoints belong to ${groups.size} different clusters`,
+    evidence: [...groups].map(([id, group]) => `${id} at ${urlsOf(group).join(", ")}`).join("; "),
+    advice:
+      "If they should be one cluster, this is a split brain: each accepts its own writes. Stop the clients, and compare:",
+    command: statusAt(urlsOf(responses)),
+    page: "clusters.md#split-brain",
+  };
+};
+
+export const givenEndpoints: Rule = (facts) =>
+  (facts.endpoints ?? [])
+    .filter(({ isGiven }) => isGiven)
+    .map(({ url, problem, advertiser, memberId, clusterId = facts.clusterId }): Outcome => {
+      const isStranger = memberId && clusterId === facts.clusterId && !memberOf(facts, memberId);
+      if (!problem && !isStranger) return PASSED;
+      const member = memberOf(facts, advertiser);
+      if (problem && member && (isMissing(member) || hangs(member)))
+        return skipped(`${url} is the endpoint of ${member.name}`);
+      return {
+        severity: "warning",
+        summary: `the endpoint ${url} ${problem ? "fails" : "leads to no member of the cluster"}`,
+        evidence: problem || `ID ${memberId} responds there, which is not in the member list`,
+        advice: `Correct or remove the endpoint ${url}, also in your clients. The members' URLs:`,
+        command: MEMBER_LIST,
+        page: "troubleshooting.md",
+      };
+    });
+
+export const quorum: Rule = (facts) => {
+  const voters = votersOf(facts);
+  const missing = voters.filter(isMissing);
   const count = `${voters.length - missing.length} of ${voters.length} voters run`;
   if (spareVoters(facts) < 0) {
-    yield {
+    return {
       severity: "critical",
       summary: "the cluster has no quorum",
       evidence: `${count}, and ${majorityOf(voters.length)} are needed; no response from ${namesOf(missing)}`,
@@ -34,202 +103,144 @@ export const quorum: Check = function* (facts) {
       command: "etcdx util recover --help",
       page: "disaster-recovery.md#recover-from-quorum-loss",
     };
-  } else if (facts.leader === undefined) {
-    yield {
-      severity: "critical",
-      summary: "the cluster has no leader",
-      evidence: `${count}, but none knows a leader`,
-      advice: "No leader: check the disks, and the peer ports between the members. Their state:",
-      command: STATUS,
-      page: "troubleshooting.md",
-    };
   }
+  if (facts.leader !== undefined) return PASSED;
+  return {
+    severity: "critical",
+    summary: "the cluster has no leader",
+    evidence: `${count}, but none knows a leader`,
+    advice: "No leader: check the disks, and the peer ports between the members. Their state:",
+    command: STATUS,
+    page: "troubleshooting.md",
+  };
 };
 
-export const members: Check = function* (facts) {
-  const isSafe = canCommit(facts);
-  for (const member of facts.members) {
-    const { id, name, state, problem, peerUrl } = member;
+/** etcd counts a peer that hangs as connected. */
+const hangs = ({ state, problem }: MemberFacts): boolean =>
+  state === "unreachable" && problem === "timed out";
+
+export const members: Rule = (facts) =>
+  facts.members.map((member): Outcome => {
+    const { name, state, problem, peerUrl, clientUrls = [] } = member;
+    const remove = `etcdx ctl member remove ${shellWord(member.id)}`;
     if (state === "unstarted") {
-      yield {
+      return {
         severity: "warning",
+        degrades: true,
         member,
         summary: "was added and has not started",
         evidence: `it has no name in the member list; its peer URL is ${peerUrl}`,
-        advice: `It was added and has not started: start it${isSafe ? ", or remove it again:" : ". Then:"}`,
-        command: isSafe ? `etcdx ctl member remove ${shellWord(id)}` : STATUS,
+        advice: "It was added and has not started: start it. To check its URL:",
+        command: MEMBER_LIST,
+        remedy: ifCommits(facts, "If it was a mistake, remove it. It has no data to lose:", remove),
         page: "members.md",
       };
-    } else if (state === "down") {
+    }
+    if (state === "down") {
       const [word, url] = [name, peerUrl].map(shellWord);
-      yield {
+      const isSurplus = member.isLearner || votersOf(facts).length % 2 === 0;
+      const text = `Only if it is lost for good, ${isSurplus ? "remove it, or use member replace" : "replace it, or use member remove"}. It cannot return with its data:`;
+      const replace = `etcdx ctl member replace ${word} ${word} --peer-urls=${url}`;
+      return {
         severity: member.isLearner || spareVoters(facts) > 0 ? "warning" : "critical",
+        degrades: true,
         member,
         summary: "is down",
-        evidence: `${problem}; the members that respond are not connected to it`,
-        advice: `It is down: start it. ${isSafe ? "If its machine or its data are lost:" : "Then:"}`,
-        command: isSafe ? `etcdx ctl member replace ${word} ${word} --peer-urls=${url}` : STATUS,
+        evidence: `${problem}; no other member reports a connection to it`,
+        advice: "It is down: start it. To see whether it responds:",
+        command: clientUrls.length > 0 ? statusAt(clientUrls) : STATUS,
+        remedy: ifCommits(facts, text, isSurplus ? remove : replace),
         page: "members.md#replace-a-member",
       };
-    } else if (state === "unreachable" && problem === "timed out") {
-      // etcd counts a peer that hangs as connected.
-      yield {
-        severity: "warning",
-        member,
-        summary: "does not respond",
-        evidence: "its status has timed out, although the other members are connected to it",
-        advice: "It hangs, or a firewall blocks its client URL. On its machine:",
-        command: "ps -C etcd,etcdx -o pid,stat,wchan:32,pcpu,rss",
-        page: "troubleshooting.md",
-      };
-    } else if (state !== "up") yield { unknown: `${name} does not respond here: ${problem}` };
-  }
-};
-
-const meanSyncMs = ({ sample }: MemberFacts): number =>
-  sample?.walSyncs ? (sample.walSyncMs ?? 0) / sample.walSyncs : 0;
-
-const failsReads = ({ reads }: MemberFacts): boolean =>
-  reads !== undefined && reads.failures > 0 && reads.ms.length === 0;
-
-/** Why a member's disk counts as stalled, if it does. etcd does not report that itself. */
-function stallEvidence(member: MemberFacts): string | undefined {
-  const { metrics, sample, status } = member;
-  if (metrics?.stallMs) return `it reports no progress for ${spanText(metrics.stallMs)}`;
-  if (metrics?.isEtcdx || !failsReads(member) || sample?.walSyncs !== 0 || !status?.leader)
-    return undefined;
-  return `it knows a leader, but for ${spanText(sample.ms)} it has synced nothing and served no linearizable read`;
-}
-
-const hasDiskProblem = (member: MemberFacts): boolean =>
-  stallEvidence(member) !== undefined || meanSyncMs(member) >= WAL_SYNC_SLOW_MS;
-
-function medianReadMs({ reads }: MemberFacts): number {
-  const sorted = [...(reads?.ms ?? [])].sort((a, b) => a - b);
-  return sorted[Math.floor(sorted.length / 2)] ?? 0;
-}
-
-/** Why a member's WAL counts as slow, if it does. */
-function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string | undefined {
-  const { sample, metrics } = member;
-  if (meanSyncMs(member) >= WAL_SYNC_SLOW_MS)
-    return `its last ${sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`;
-  // etcd does not measure all of its writes. Unlike a slow link, they delay only some of the reads.
-  const others = all.filter((other) => other !== member).map(medianReadMs);
-  const limitMs = Math.max(ROUND_TRIP_SLOW_MS, READ_SLOW_FACTOR * Math.max(0, ...others));
-  if (metrics?.isEtcdx || !sample?.walSyncs || others.length === 0) return undefined;
-  if (medianReadMs(member) < limitMs || roundTripMs(member) >= ROUND_TRIP_SLOW_MS) return undefined;
-  return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
-}
-
-export const disks: Check = (facts) =>
-  eachWith(facts.members, "metrics", function* (member, { walSyncs }) {
-    const common = { member, command: "iostat -x 1" };
-    const [evidence, slowness] = [stallEvidence(member), slowWalEvidence(member, facts)];
-    if (evidence !== undefined) {
-      const advice = "Its disk is stalled; its server log has the details. On its machine:";
-      const page = "troubleshooting.md#a-stalled-disk";
-      yield {
-        ...common,
-        severity: "critical",
-        summary: "has a stalled disk",
-        evidence,
-        advice,
-        page,
-      };
-    } else if (slowness !== undefined) {
-      yield {
-        ...common,
-        severity: "warning",
-        summary: "has a slow WAL",
-        evidence: slowness,
-        advice: "Its disk is slow to sync the WAL. See what else writes to it. On its machine:",
-        page: "troubleshooting.md#slow-requests",
-      };
-    } else if (walSyncs.length === 0 || member.sample === undefined)
-      yield { unknown: `no durations of WAL syncs from ${member.name}` };
-  });
-
-/** How much longer the fastest linearizable read took than a call that needs no other member. */
-function roundTripMs({ reads, status }: MemberFacts): number {
-  return reads?.ms.length ? Math.min(...reads.ms) - (status?.latencyMs ?? 0) : 0;
-}
-
-function ping({ peerUrl }: MemberFacts): string {
-  const address = addressOfUrl(peerUrl);
-  return address && "host" in address ? `ping -c 5 -- ${shellWord(address.host)}` : STATUS;
-}
-
-/** The members that respond here, but to which this one has no connection. */
-function unconnected(facts: Facts, { id, metrics }: MemberFacts): MemberFacts[] {
-  const isMissing = (other: MemberFacts): boolean => metrics?.peers?.includes(other.id) === false;
-  return facts.members.filter((other) => other.id !== id && isUp(other) && isMissing(other));
-}
-
-export const links: Check = function* (facts) {
-  const leader = facts.members.find(({ id }) => id === facts.leader);
-  const isCutOff = (member: MemberFacts): boolean =>
-    leader !== undefined &&
-    isUp(member) &&
-    (member.status?.leader === undefined || (failsReads(member) && !failsReads(leader)));
-  const common = { advice: "Check its peer port and its network. From another member:" };
-  const page = "troubleshooting.md";
-  const voters = facts.members.filter((member) => !member.isLearner || isCutOff(member));
-  yield* eachWith(voters, "status", function* (member) {
-    const found = { ...common, member, command: ping(member), page };
-    const lost = unconnected(facts, member).filter((other) => isCutOff(member) || !isCutOff(other));
-    const without = lost.length === 0 ? "" : `it has no connection to ${namesOf(lost)}`;
-    // A slow leader delays the reads of all members, and a slow disk those of its own.
-    const isDelayed = leader !== member && leader && roundTripMs(leader) >= ROUND_TRIP_SLOW_MS;
-    const isExplained = isDelayed || hasDiskProblem(member) || (leader && hasDiskProblem(leader));
-    if (isCutOff(member) && !hasDiskProblem(member)) {
-      const sign = member.status?.leader ? "serves no linearizable read" : "knows no leader";
-      const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
-      yield { ...found, severity: "critical", summary: "is partitioned", evidence };
-    } else if (lost.length > 0) {
-      yield { ...found, severity: "warning", summary: "has a broken link", evidence: without };
-    } else if (!isExplained && roundTripMs(member) >= ROUND_TRIP_SLOW_MS) {
-      const evidence = `its fastest linearizable read waited ${millisecondsText(roundTripMs(member))} for other members; overload has this effect too`;
-      yield { ...found, severity: "warning", summary: "has a slow link", evidence };
-    } else if (!member.reads?.ms.length)
-      yield { unknown: `no linearizable read from ${member.name}` };
-  });
-};
-
-export const lag: Check = (facts) => {
-  const index = Math.max(0, ...facts.members.map(({ status }) => status?.index ?? 0));
-  return eachWith(facts.members, "status", function* (member, { appliedIndex }) {
-    if (index - appliedIndex < LAG_SLOW) return;
-    const count = countText(index - appliedIndex);
-    yield {
-      // Members are asked one after another, so a busy cluster always shows some lag.
-      severity: member.reads?.ms.length && member.reads.failures === 0 ? "info" : "warning",
-      member,
-      summary: `is ${count} entries behind`,
-      evidence: `it has applied entry ${appliedIndex} of ${index}`,
-      advice: `It is ${count} entries behind. If that grows, its disk or network is too slow:`,
-      command: "etcdx ctl endpoint status --cluster",
-      page: "troubleshooting.md#slow-requests",
-    };
-  });
-};
-
-export const clocks: Check = (facts) => {
-  const all = facts.members.flatMap(({ metrics }) => metrics?.clockAheadMs ?? []);
-  const middle = all.sort((one, other) => one - other)[Math.floor((all.length - 1) / 2)] ?? 0;
-  return eachWith(facts.members, "metrics", function* (member, { clockAheadMs }) {
-    if (clockAheadMs === undefined) return yield { unknown: `no time from ${member.name}` };
-    const apartMs = Math.abs(clockAheadMs - middle);
-    if (apartMs < CLOCKS_APART_MS) return;
-    const apart = `${spanText(apartMs)} ${clockAheadMs > middle ? "ahead of" : "behind"} the others'`;
-    yield {
+    }
+    if (state === "up") return PASSED;
+    if (!hangs(member)) return unknown(`${name} does not respond here: ${problem}`);
+    return {
       severity: "warning",
       member,
-      summary: "has a wrong clock",
-      evidence: `the time in its HTTP responses is ${apart}`,
-      advice: `Its clock is ${apart}. On its machine:`,
-      command: "timedatectl set-ntp true",
+      summary: "does not respond",
+      evidence: "its status has timed out, although the other members are connected to it",
+      advice: "It hangs, or a firewall blocks its client URL. On its machine:",
+      command: "ps -C etcd,etcdx -o pid,stat,wchan:32,pcpu,rss",
       page: "troubleshooting.md",
     };
   });
+
+const FREQUENT_ELECTIONS = {
+  severity: "warning",
+  summary: "the cluster has frequent leader elections",
+  advice: "Leaders change often: look for slow disks, CPU starvation and packet loss. Watch them:",
+  command: "etcdx top",
+  page: "alerts.md#etcdfrequentelections",
+} as const;
+
+/** A member counts leader changes since its start, and does not say when they were. */
+export const elections: Rule = (facts) => {
+  const { newTerms = 0, atMs } = facts;
+  if (newTerms > 1)
+    return {
+      ...FREQUENT_ELECTIONS,
+      evidence: `the term has risen by ${newTerms} between two polls`,
+    };
+  const outcomes = eachWith("metrics", ({ name }, { leaderChanges, startedMs }) => {
+    if (leaderChanges === undefined) return skipped("leader changes were not recorded");
+    if (startedMs === undefined) return skipped(`${name} does not report its start time`);
+    // The first leader that a member sees counts as a change.
+    const [changes, upMs] = [leaderChanges - 1, atMs - startedMs];
+    const isFew = changes <= Math.max(LEADER_CHANGES_MAX, votersOf(facts).length);
+    if (isFew || upMs / changes > LEADER_CHANGE_EVERY_MS) return PASSED;
+    const evidence = `${name} has seen ${changes} leader changes in the ${spanText(upMs)} since its start`;
+    return { ...FREQUENT_ELECTIONS, evidence };
+  })(facts);
+  const found = outcomes.find(isFinding);
+  return found === undefined ? outcomes : { ...found, member: undefined };
 };
+
+export const learners: Rule = (facts) =>
+  facts.members.map((member) => {
+    if (!member.isLearner || isMissing(member)) return PASSED;
+    const promote = `etcdx ctl member promote ${shellWord(member.id)}`;
+    return {
+      severity: "warning",
+      member,
+      summary: "is a learner that was not promoted",
+      evidence: "it does not vote, so it adds no fault tolerance",
+      advice: "It is a learner. To see whether it has caught up with the leader:",
+      command: STATUS,
+      remedy: ifCommits(facts, "If it is meant to vote:", promote),
+      page: "members.md",
+    };
+  });
+
+export const voterCount: Rule = (facts) => {
+  const { length } = votersOf(facts);
+  if (length % 2 === 1) return PASSED;
+  return {
+    severity: "warning",
+    summary: `the cluster has an even number of voters, ${length}`,
+    evidence: `it tolerates no more failures than with ${length - 1}, and needs ${majorityOf(length)} for a quorum`,
+    advice: "The number of voters is even: add or remove one. The members:",
+    command: MEMBER_LIST,
+    page: "clusters.md#high-availability-and-fault-tolerance",
+  };
+};
+
+export const advertisedUrls: Rule = ({ members }) =>
+  members.map((member) => {
+    const urls = [member.peerUrl, ...(member.clientUrls ?? [])].filter((url) => {
+      const address = addressOfUrl(url);
+      return address !== undefined && "host" in address && /^(0\.0\.0\.0|::)$/.test(address.host);
+    });
+    if (urls.length === 0)
+      return member.clientUrls ? PASSED : skipped("client URLs were not recorded");
+    return {
+      severity: "warning",
+      member,
+      summary: "advertises an address that other machines cannot reach",
+      evidence: `it advertises ${urls.join(", ")}`,
+      advice:
+        "Advertise its own address, with --advertise-client-urls or member update. The present URLs:",
+      command: MEMBER_LIST,
+      page: "members.md",
+    };
+  });

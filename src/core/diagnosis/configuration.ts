@@ -1,56 +1,65 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks of what the members run with: certificates, versions and settings.
+// Rules about what the members run with: certificates, versions and settings.
 
 import { bytesText, spanText } from "../../base/quantity-text.ts";
 import { plannedDiskBytes } from "../../base/space.ts";
 import type { MemberFacts } from "./facts.ts";
-import { type Check, canCommit, eachWith, isUp, namesOf } from "./finding.ts";
+import {
+  eachWith,
+  isEtcd,
+  isUp,
+  namesOf,
+  type Outcome,
+  PASSED,
+  type Rule,
+  STATUS,
+  skipped,
+  unknown,
+} from "./finding.ts";
 
 const DAY_MS = 86_400_000;
 const EXPIRY = { warningMs: 30 * DAY_MS, criticalMs: 7 * DAY_MS };
-const STATUS = "etcdx ctl endpoint status --cluster -w table";
+const UPGRADE_PAGE = "clusters.md#rolling-restart-and-rolling-upgrade";
 
-export const certificates: Check = function* (facts) {
+export const certificates: Rule = (facts) => {
   const reported = facts.members.flatMap((member) =>
     (member.metrics?.certificates ?? []).map(({ port, notAfterMs }) => {
       return { member, source: `its ${port} port`, subject: "", notAfterMs };
     }),
   );
   const all = [...reported, ...facts.certificates];
-  if (all.length === 0) return yield { skipped: "no TLS is in use" };
-  for (const { source, subject, notAfterMs, ...owner } of all) {
-    if (notAfterMs === undefined) {
-      yield { unknown: `no certificate from ${source}` };
-      continue;
-    }
+  if (all.length === 0) return skipped("no TLS is in use");
+  return all.map(({ source, subject, notAfterMs, ...owner }): Outcome => {
+    if (notAfterMs === undefined) return unknown(`no certificate from ${source}`);
     const leftMs = notAfterMs - facts.atMs;
-    if (leftMs >= EXPIRY.warningMs) continue;
+    if (leftMs >= EXPIRY.warningMs) return PASSED;
     const when = leftMs > 0 ? `expires in ${spanText(leftMs)}` : `expired ${spanText(-leftMs)} ago`;
-    yield {
+    return {
       ...owner,
       severity: leftMs < EXPIRY.criticalMs ? "critical" : "warning",
       summary: "member" in owner ? `has a certificate that ${when}` : `a certificate ${when}`,
       evidence: `the certificate ${subject && `"${subject}" `}of ${source} ${when}`,
-      advice: `A certificate ${when}: renew it. To see the dates of a file:`,
+      advice:
+        "Renew the certificates, with etcdx init renew if init made them. The dates of a file:",
       command: "openssl x509 -noout -subject -enddate -in FILE",
       page: "tls.md#certificate-rotation",
     };
-  }
+  });
 };
 
-/** Such as "5 (n1, n2), 7 (n3)"; undefined if all known values are the same. */
-function differing(
-  members: readonly MemberFacts[],
-  textOf: (member: MemberFacts) => string | undefined,
-): string | undefined {
-  const groups = new Map<string, MemberFacts[]>();
-  for (const member of members.filter(isUp)) {
-    const value = textOf(member);
-    if (value !== undefined) groups.set(value, [...(groups.get(value) ?? []), member]);
-  }
-  if (groups.size < 2) return undefined;
-  return [...groups].map(([value, group]) => `${value} (${namesOf(group)})`).join(", ");
+interface Value {
+  readonly member: MemberFacts;
+  readonly value: string;
+}
+
+/** Such as "5 (n1, n2), 7 (n3)"; undefined if all values are the same. */
+function differing(values: readonly Value[]): string | undefined {
+  const groups = [...Map.groupBy(values, ({ value }) => value)];
+  const texts = groups.map(
+    ([value, group]) => `${value} (${namesOf(group.map((one) => one.member))})`,
+  );
+  return texts.length < 2 ? undefined : texts.join(", ");
 }
 
 /** Such as "etcd 3.6.4" or "etcdx 0.4.0". etcdx reports its own release from 0.4.0 on. */
@@ -59,41 +68,39 @@ export function programOf({ status, metrics }: MemberFacts): string | undefined 
   return status && metrics && `etcd ${status.version}`;
 }
 
-export const versions: Check = function* (facts) {
-  const page = "clusters.md#rolling-restart-and-rolling-upgrade";
-  yield* eachWith(facts.members, "metrics", function* (member, { isEtcdx }) {
-    if (isEtcdx || !/^3\.5\.[0-4]$/.test(member.status?.version ?? "")) return;
-    yield {
-      severity: "warning",
-      member,
-      summary: "runs a release with known data faults",
-      evidence: `${programOf(member)} can lose writes in a crash, or in one during a defragmentation`,
-      advice: "Upgrade it to the latest 3.5. To compare the members' data:",
-      command: "etcdx ctl endpoint hashkv --cluster",
-      page,
-    };
-  });
-  const evidence = differing(facts.members, programOf);
-  if (evidence === undefined) return;
+export const faultyReleases = eachWith("metrics", (member, { isEtcdx }) => {
+  if (isEtcdx || !/^3\.5\.[0-4]$/.test(member.status?.version ?? "")) return PASSED;
+  return {
+    severity: "warning",
+    summary: "runs a release with known data faults",
+    evidence: `${programOf(member)} can lose writes in a crash, or in one during a defragmentation`,
+    advice: "Upgrade it to the latest 3.5. To compare the members' data:",
+    command: "etcdx ctl endpoint hashkv --cluster",
+    page: UPGRADE_PAGE,
+  };
+});
+
+export const versions: Rule = ({ members }) => {
+  const programs = members
+    .filter(isUp)
+    .map((member) => ({ member, value: programOf(member) ?? "" }));
+  const evidence = differing(programs.filter(({ value }) => value !== ""));
+  if (evidence === undefined) return PASSED;
   const advice = "Finish the upgrade or migration, one member at a time. Their state:";
   const summary = "the members run different versions";
-  yield { severity: "warning", summary, evidence, advice, command: STATUS, page };
+  return { severity: "warning", summary, evidence, advice, command: STATUS, page: UPGRADE_PAGE };
 };
 
-export const settings: Check = function* (facts) {
-  yield* eachWith(facts.members, "metrics", () => []);
-  const settingsOf = ({ status, metrics }: MemberFacts) => [
-    ...(status?.quotaBytes
-      ? [{ name: "quota-backend-bytes", value: bytesText(status.quotaBytes) }]
-      : []),
-    ...(metrics?.settings ?? []),
-  ];
-  for (const name of new Set(facts.members.flatMap(settingsOf).map((each) => each.name))) {
-    const textOf = (member: MemberFacts) =>
-      settingsOf(member).find((each) => each.name === name)?.value;
-    const evidence = differing(facts.members, textOf);
-    if (evidence === undefined) continue;
-    yield {
+export const settings: Rule = (facts) => {
+  const all = facts.members.filter(isUp).flatMap((member) => {
+    const quotaBytes = member.status?.quotaBytes;
+    const quota = quotaBytes ? [{ name: "quota-backend-bytes", value: bytesText(quotaBytes) }] : [];
+    return [...quota, ...(member.metrics?.settings ?? [])].map((each) => ({ ...each, member }));
+  });
+  const outcomes = [...Map.groupBy(all, ({ name }) => name)].map(([name, values]): Outcome => {
+    const evidence = differing(values);
+    if (evidence === undefined) return PASSED;
+    return {
       severity: "warning",
       summary: `the members differ in ${name}`,
       evidence,
@@ -101,29 +108,31 @@ export const settings: Check = function* (facts) {
       command: "etcdx server --check-config --config-file FILE",
       page: "configuration.md#validate-a-configuration",
     };
-  }
+  });
+  return [...outcomes, ...eachWith("metrics", () => PASSED)(facts)];
 };
 
-export const migration: Check = function* (facts) {
-  const upstream = facts.members.filter(({ metrics }) => metrics?.isEtcdx === false);
+export const migration: Rule = (facts) => {
+  const upstream = facts.members.filter(isEtcd);
   if (upstream.length === 0) {
     if (facts.members.some(({ metrics }) => metrics === undefined))
-      return yield { unknown: "not every member shows which program it runs" };
-    return yield { skipped: "no member runs etcd" };
+      return unknown("not every member shows which program it runs");
+    return skipped("no member runs etcd");
   }
   const old = upstream.filter(({ status }) => /^3\.[0-4]\./.test(status?.version ?? ""));
-  const unwell = facts.members.filter((member) => !isUp(member) || member.alarms.length > 0);
+  const hasAlarm = facts.alarms?.length || facts.members.some(({ alarms }) => alarms.length > 0);
+  const isUnwell = hasAlarm || !facts.members.every(isUp) || facts.leader === undefined;
   const obstacle =
     old.length > 0
       ? `upgrade ${namesOf(old)} to etcd 3.5 first`
-      : (unwell.length > 0 || !canCommit(facts)) && "every member must be up, without an alarm";
+      : isUnwell && "every member must be up, without an alarm";
   const largest = Math.max(...upstream.map(({ status }) => status?.usedBytes ?? 0));
   const quotaBytes = Math.max(...upstream.map(({ status }) => status?.quotaBytes ?? 0));
   const plan =
     quotaBytes > 0
       ? `; a full quota can need a disk of ${bytesText(plannedDiskBytes(quotaBytes))}`
       : "";
-  yield {
+  return {
     severity: "info",
     summary: `the cluster is ${obstacle ? "not " : ""}ready for a rolling migration to etcdx`,
     evidence:

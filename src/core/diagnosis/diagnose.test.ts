@@ -4,8 +4,8 @@ import { existsSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
-import type { Facts, MemberFacts, MetricFacts } from "./facts.ts";
-import { healthyFacts, NOW_MS } from "./testing/sample-facts.ts";
+import type { EndpointFacts, Facts, MemberFacts, MetricFacts } from "./facts.ts";
+import { healthyFacts, NOW_MS, response } from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
 
@@ -25,7 +25,8 @@ function factsWith(changes: readonly Change[], rest: Partial<Facts> = {}): Facts
     };
     return { ...member, ...others, ...parts } as MemberFacts;
   });
-  return { ...facts, members, ...rest };
+  // As in a bundle of 0.4.0, alarms are those of the members unless a case says otherwise.
+  return { ...facts, members, alarms: undefined, ...rest };
 }
 
 const all = (change: Change): Change[] => [change, change, change];
@@ -35,6 +36,32 @@ const SLOW_READS: Change = { reads: { ms: [900, 610], failures: 0 } };
 const SLOW_WAL: Change = { sample: { ms: 3000, walSyncs: 10, walSyncMs: 2000, grownBytes: 0 } };
 const NO_SYNCS = { ms: 3000, walSyncs: 0, walSyncMs: 0, grownBytes: 0 };
 const FAILED_READS = { ms: [], failures: 1 };
+
+const FRAGMENTED = { usedBytes: 0.6e9, freeBytes: 0.59e9 };
+const NO_RESPONSE = {
+  problem: "refused",
+  clusterId: undefined,
+  memberId: undefined,
+  leader: undefined,
+};
+const FLOOD = { name: "10.1.0.1 batch", reads: 0, writes: 9000, share: 0.99, isOverLimit: false };
+const APP = { name: "10.1.0.2 app", reads: 1, writes: 1, share: 0.01, isOverLimit: false };
+const WAITING = all({ reads: { ms: [2, 300, 300], failures: 0 } });
+
+const withEndpoint = (id: string, change: Partial<EndpointFacts>, changes: Change[] = []): Facts =>
+  factsWith(changes, { endpoints: [response("1"), response("2"), response(id, change)] });
+const withClients = (changes: Change[], ...clients: (typeof APP)[]): Facts =>
+  factsWith(changes, { load: { problem: "", clients } });
+const withAlarm = (memberId: string, name: string): Facts =>
+  factsWith([], { alarms: [{ memberId, name }] });
+const startedAgo = (ms: number, metrics: Partial<MetricFacts>): Facts =>
+  factsWith(all({ metrics: { startedMs: NOW_MS - ms, ...metrics } }));
+
+function withFourth(change: Partial<MemberFacts>): Facts {
+  const facts = factsWith(all({ metrics: { peers: undefined } }));
+  const fourth = { ...facts.members[2], id: "4", name: "n4", ...change } as MemberFacts;
+  return { ...facts, members: [...facts.members, fourth] };
+}
 
 const CASES: readonly [expected: string, facts: Facts][] = [
   ["critical n2 is down", factsWith([{}, DOWN])],
@@ -116,6 +143,64 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     "warning - the members differ in auto-compaction",
     factsWith([{ metrics: { settings: [{ name: "auto-compaction", value: "off" }] } }]),
   ],
+  ["critical - the cluster has the alarm CORRUPT, and rejects writes", withAlarm("0", "CORRUPT")],
+  ["critical - the cluster has the alarm NOSPACE, and rejects writes", withAlarm("9", "NOSPACE")],
+  ["critical n2 may have different data", withAlarm("2", "CORRUPT")],
+  [
+    "critical - the endpoints belong to 2 different clusters",
+    withEndpoint("3", { clusterId: "d" }),
+  ],
+  [
+    "critical - the endpoints belong to 2 different clusters",
+    withEndpoint("3", { leader: "3" }, all({ metrics: { peers: undefined } })),
+  ],
+  ["warning - the endpoint http://10.0.0.9:2379 fails", withEndpoint("9", NO_RESPONSE)],
+  ["critical n3 is down", withEndpoint("3", NO_RESPONSE, [{}, {}, DOWN])],
+  [
+    "warning - the endpoint http://10.0.0.9:2379 leads to no member of the cluster",
+    withEndpoint("9", {}),
+  ],
+  ["critical - the cluster has no leader", factsWith([], { leader: undefined })],
+  ["warning - the cluster has frequent leader elections", factsWith([], { newTerms: 2 })],
+  [
+    "warning - the cluster has frequent leader elections",
+    startedAgo(HOUR_MS, { leaderChanges: 5 }),
+  ],
+  ["warning n4 is a learner that was not promoted", withFourth({ isLearner: true })],
+  ["warning n4 was added and has not started", withFourth({ isLearner: true, state: "unstarted" })],
+  ["warning - the cluster has an even number of voters, 4", withFourth({})],
+  [
+    "warning n1 advertises an address that other machines cannot reach",
+    factsWith([{ clientUrls: ["http://0.0.0.0:2379"] }]),
+  ],
+  [
+    "warning n1 advertises an address that other machines cannot reach",
+    factsWith([{ peerUrl: "https://[::]:2380" }]),
+  ],
+  [
+    "warning n1 has a fragmented store",
+    factsWith([{ metrics: ETCD, status: FRAGMENTED }, { metrics: ETCD }, { metrics: ETCD }]),
+  ],
+  ["warning - the client 10.1.0.1 batch causes most of the load", withClients(WAITING, FLOOD, APP)],
+  [
+    "warning - the client 10.1.0.1 batch causes most of the load",
+    withClients([], { ...FLOOD, isOverLimit: true }),
+  ],
+  ["warning n1 has a broken link", factsWith([{ metrics: { peers: ["2"] } }])],
+  ["warning n1 has a wrong clock", factsWith([{ metrics: { clockAheadMs: 5000 } }])],
+  [
+    "warning n1 is 1,009 entries behind",
+    factsWith([
+      { reads: undefined },
+      { status: { index: 1018, appliedIndex: 1018 } },
+      { status: { appliedIndex: 1018 } },
+    ]),
+  ],
+  [
+    "warning n1 has a nearly full disk",
+    factsWith([{ metrics: { disk: { usedBytes: 9, limitBytes: 10 } } }]),
+  ],
+  ["warning n1 has found corruption", factsWith([{ metrics: { corruptFile: "db" } }])],
 ];
 
 const problemsOf = (facts: Facts) =>
@@ -126,6 +211,10 @@ test.each(CASES)("the only problem is: %s", (expected, facts) => {
   expect(
     found.map(({ severity, member, summary }) => `${severity} ${member?.name ?? "-"} ${summary}`),
   ).toEqual([expected]);
+  expect(found[0]?.command).not.toMatch(/compaction|defrag|disarm|move-leader|member (?!list)/);
+  for (const command of [found[0]?.command, found[0]?.remedy?.command])
+    if (/^etcdx (ctl|top)/.test(command ?? ""))
+      expect(command).toContain(" --endpoints=http://10.");
   const [file = "", anchor] = found[0]?.page.split("#") ?? [];
   const path = join(import.meta.dirname, "../../../docs", file);
   expect(existsSync(path)).toBe(true);
@@ -136,16 +225,128 @@ test.each(CASES)("the only problem is: %s", (expected, facts) => {
   if (anchor !== undefined) expect(headings).toContain(`#-${anchor}\n`);
 });
 
-test("a healthy cluster is ok, also while it grows fast", () => {
-  const growing = factsWith(all({ sample: { ...NO_SYNCS, grownBytes: 1e7 } }));
-  expect([healthyFacts(), growing].map((facts) => diagnose(facts).status)).toEqual(["ok", "ok"]);
+test.each<[string, Facts]>([
+  ["is idle", factsWith(all({ sample: NO_SYNCS }))],
+  ["grows fast", factsWith(all({ sample: { ...NO_SYNCS, grownBytes: 1e7 } }))],
+  ["had a rolling restart", { ...startedAgo(60_000, { leaderChanges: 4 }), newTerms: 1 }],
+  ["had ten elections in a month", startedAgo(720 * HOUR_MS, { leaderChanges: 10 })],
+  [
+    "waits for kube-apiserver's first compaction",
+    startedAgo(240_000, { settings: [], compactRevision: 0 }),
+  ],
+  [
+    "runs etcd within its first retention",
+    startedAgo(20 * HOUR_MS, { ...ETCD, compactRevision: 0 }),
+  ],
+  [
+    "was compacted a million revisions and ten minutes ago",
+    factsWith(all({ metrics: { settings: [], compactedMs: NOW_MS - 600_000 } }), { revision: 2e6 }),
+  ],
+  ["has one busy client", withClients(WAITING, FLOOD, { ...APP, reads: 30, writes: 0 })],
+  [
+    "has a busy client that delays nobody",
+    withClients(all({ reads: { ms: [2], failures: 0 } }), FLOOD, APP),
+  ],
+  ["runs etcdx, whose free pages do not count", factsWith(all({ status: FRAGMENTED }))],
+  ["is between two leaders", withEndpoint("3", { leader: "3" })],
+  [
+    "advertises what is another cluster's address here",
+    withEndpoint("3", { clusterId: "d", isGiven: false }),
+  ],
+])("a cluster is ok that %s", (_, facts) => {
+  expect([diagnose(facts).status, problemsOf(facts)]).toEqual(["ok", []]);
+});
+
+const checkOf = (name: string, facts: Facts) =>
+  diagnose(facts).checks.find(({ check }) => check === name);
+
+test.each<[string, string, string | undefined, Facts]>([
+  ["hashes", "skipped", "--scan compares the members' data", factsWith([])],
+  ["hashes", "skipped", "it is not recorded who was compared", factsWith([], { diverged: [] })],
+  ["hashes", "unknown", "denied", factsWith([], { diverged: [], hashProblem: "denied" })],
+  ["hashes", "unknown", "no hash from n1", factsWith([DOWN], { diverged: [], hashProblem: "" })],
+  ["hashes", "ok", undefined, factsWith([], { diverged: [], hashProblem: "" })],
+  ["hashes", "critical", undefined, factsWith([], { diverged: ["n1"], hashProblem: "" })],
+  ["disks", "skipped", "an idle member shows no slow syncs", factsWith(all({ sample: NO_SYNCS }))],
+  ["disks", "unknown", "no durations of WAL syncs from n1", factsWith([{ sample: undefined }])],
+  [
+    "endpoints",
+    "skipped",
+    "the endpoints were not recorded",
+    factsWith([], { endpoints: undefined }),
+  ],
+  [
+    "elections",
+    "skipped",
+    "leader changes were not recorded",
+    startedAgo(1, { leaderChanges: undefined }),
+  ],
+  ["load", "skipped", "denied", factsWith([], { load: { problem: "denied", clients: [] } })],
+  ["load", "ok", undefined, withClients([], APP)],
+  ["backups", "skipped", "--backup-dir is not set", startedAgo(1, { backupIntervalMs: 0 })],
+  ["certificates", "skipped", "no TLS is in use", factsWith([])],
+  ["clocks", "unknown", "no time from n1", factsWith([{ metrics: { clockAheadMs: undefined } }])],
+  [
+    "compaction",
+    "unknown",
+    "no member reports its last compaction",
+    startedAgo(1, { compactRevision: undefined }),
+  ],
+  [
+    "members",
+    "unknown",
+    "n1 does not respond here: refused",
+    factsWith([{ state: "unreachable", problem: "refused" }]),
+  ],
+  ["prefixes", "unknown", "denied", factsWith([], { scan: { problem: "denied", prefixes: [] } })],
+])("%s is %s: %s", (name, status, reason, facts) => {
+  const result = checkOf(name, facts);
+  expect([result?.status, result?.notChecked[0]?.reason]).toEqual([status, reason]);
+});
+
+test.each<[command: string, remedy: string | undefined, facts: Facts]>([
+  [
+    "du --history --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    withAlarm("2", "NOSPACE"),
+  ],
+  [
+    "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
+    "defrag --endpoints=http://10.0.0.2:2379",
+    factsWith([{}, { metrics: ETCD, status: FRAGMENTED, alarms: ["NOSPACE"] }]),
+  ],
+  [
+    "endpoint status -w table --endpoints=http://10.0.0.3:2379",
+    "member remove 4 --endpoints=http://10.0.0.1:2379",
+    withFourth({ state: "down" }),
+  ],
+  [
+    "du --history --endpoints=http://10.0.0.1:2379 -- /a/",
+    undefined,
+    factsWith([], { scan: { problem: "", prefixes: [{ prefix: "/a/\\xff/", bytes: 1 }] } }),
+  ],
+])("the advice is %s, and then %s", (command, remedy, facts) => {
+  const [first] = diagnose(facts).findings;
+  expect([first?.command, first?.remedy?.command]).toEqual([
+    `etcdx ctl ${command}`,
+    remedy && `etcdx ctl ${remedy}`,
+  ]);
+});
+
+test("a leader with a slow disk can hand over, and a busy client is named without a warning", () => {
+  expect(problemsOf(factsWith([SLOW_WAL]))[0]?.remedy?.command).toContain("move-leader 2 ");
+  expect(diagnose(withClients([], FLOOD)).findings).toMatchObject([
+    { check: "load", severity: "info" },
+  ]);
 });
 
 test("without a quorum, recovery comes first, and no command needs a quorum", () => {
   const full = { alarms: ["NOSPACE"], status: { leader: undefined } };
   const found = problemsOf(factsWith([full, DOWN, { state: "unstarted" }], { leader: undefined }));
   expect(found[0]?.command).toContain("util recover");
-  expect(found.map(({ command }) => command).join()).not.toMatch(/member re|compaction/);
+  expect(found.map(({ command, remedy }) => [command, remedy?.command]).join()).not.toMatch(
+    /member re|compaction/,
+  );
 });
 
 test("what could not be read is unknown, never ok", () => {
@@ -156,7 +357,14 @@ test("what could not be read is unknown, never ok", () => {
       .checks.filter(({ status }) => status === "ok")
       .map(({ check }) => check);
   expect(diagnose({ ...facts, members }).status).toBe("unknown");
-  expect(passed({ ...facts, members })).toEqual(["quorum", "members", "alarms", "lag"]);
+  expect(passed({ ...facts, members })).toEqual([
+    "endpoints",
+    "quorum",
+    "members",
+    "alarms",
+    "membership",
+    "lag",
+  ]);
   expect(passed({ ...facts, problem: "nobody responds" })).toEqual([]);
 });
 
@@ -175,7 +383,9 @@ test("the migration check names the disk that a full quota needs, if etcd report
 });
 
 test("a member that has not started does not make etcd pass the checks of etcdx", () => {
-  const facts = factsWith([{ metrics: ETCD }, { metrics: ETCD }, { state: "unstarted" }]);
+  const started = factsWith([{ metrics: ETCD }, { metrics: ETCD }, { state: "unstarted" }]);
+  const members = started.members.map((one, at) => (at < 2 ? one : { ...one, metrics: undefined }));
+  const facts = { ...started, members };
   const skipped = diagnose(facts).checks.filter(({ status }) => status === "skipped");
   expect(skipped.map(({ check }) => check)).toEqual(expect.arrayContaining(["scrubs", "backups"]));
 });

@@ -1,25 +1,55 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { clocks, disks, lag, links, members, quorum } from "./availability.ts";
-import { certificates, migration, settings, versions } from "./configuration.ts";
+import * as availability from "./availability.ts";
+import * as configuration from "./configuration.ts";
 import type { Facts } from "./facts.ts";
-import type { Check, Finding, Severity } from "./finding.ts";
-import { alarms, backups, compaction, prefixes, scrubs, space } from "./storage.ts";
+import {
+  endpointsFlag,
+  type Finding,
+  isFinding,
+  type NotChecked,
+  type Outcome,
+  PASSED,
+  type Rule,
+  unknown,
+} from "./finding.ts";
+import * as speed from "./speed.ts";
+import * as storage from "./storage.ts";
+import * as upkeep from "./upkeep.ts";
 
-/** Among findings of the same severity, those of earlier checks come first. */
-const CHECKS: Readonly<Record<string, Check>> = {
-  ...{ quorum, members, alarms, disks, links, scrubs, space, backups, certificates },
-  ...{ clocks, lag, compaction, versions, settings, prefixes, migration },
+/** Scripts read these names. Among findings of one severity, those of earlier checks come first. */
+const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
+  endpoints: [availability.oneCluster, availability.givenEndpoints],
+  quorum: [availability.quorum],
+  members: [availability.members],
+  alarms: [storage.divergence, storage.alarms],
+  hashes: [storage.divergence, storage.hashes],
+  disks: [speed.disks],
+  links: [speed.links],
+  elections: [availability.elections],
+  scrubs: [upkeep.corruption, upkeep.scrubAge],
+  space: [storage.quota, storage.fragmentation, storage.diskSpace, storage.prefixQuotas],
+  backups: [upkeep.backupAttempts, upkeep.timelines, upkeep.backupAge],
+  certificates: [configuration.certificates],
+  load: [speed.load],
+  membership: [availability.learners, availability.voterCount, availability.advertisedUrls],
+  clocks: [speed.clocks],
+  lag: [speed.lag],
+  compaction: [storage.compaction],
+  versions: [configuration.faultyReleases, configuration.versions],
+  settings: [configuration.settings],
+  prefixes: [storage.prefixes],
+  migration: [configuration.migration],
 };
-const SEVERITIES: readonly Severity[] = ["critical", "warning", "info"];
+const SEVERITIES = ["critical", "warning", "info"] as const;
 
 export type Status = "critical" | "warning" | "unknown" | "ok";
 
 export interface CheckResult {
   readonly check: string;
   readonly status: Status | "skipped";
-  /** Why it did not run, or not everywhere. */
-  readonly reasons: readonly string[];
+  /** Why it did not run, or which parts did not. */
+  readonly notChecked: readonly NotChecked[];
 }
 
 export interface Diagnosis {
@@ -30,29 +60,45 @@ export interface Diagnosis {
   readonly checks: readonly CheckResult[];
 }
 
-function worst(statuses: readonly string[]): Status {
-  return (
-    (["critical", "warning", "unknown"] as const).find((each) => statuses.includes(each)) ?? "ok"
-  );
+const worst = (statuses: readonly string[]): Status =>
+  (["critical", "warning", "unknown"] as const).find((each) => statuses.includes(each)) ?? "ok";
+
+function outcomesOf(check: string, rules: readonly Rule[], facts: Facts): Outcome[] {
+  // An expired certificate can be the reason why no member responds.
+  if (facts.problem !== "" && !(check === "certificates" && facts.certificates.length > 0))
+    return [unknown(facts.problem)];
+  const outcomes = rules.flatMap((rule) => rule(facts));
+  return outcomes.length > 0 ? outcomes : [unknown("there was nothing to examine")];
+}
+
+/** Makes the commands of a finding name an endpoint, so that they cannot reach another cluster. */
+function addressed(finding: Finding, facts: Facts): Finding {
+  // The flag comes last, except that the prefix of `du` follows `--`.
+  const address = (command: string): string =>
+    /^etcdx (ctl|top)\b/.test(command) && !/^[^']* --endpoints=/.test(command)
+      ? command.replace(/(?<=^etcdx ctl du --history)|$/, () => ` ${endpointsFlag(facts)}`)
+      : command;
+  const { command, remedy } = finding;
+  return {
+    ...finding,
+    command: address(command),
+    remedy: remedy && { ...remedy, command: address(remedy.command) },
+  };
 }
 
 export function diagnose(facts: Facts): Diagnosis {
   const findings: (Finding & { check: string })[] = [];
-  const checks = Object.entries(CHECKS).map(([check, run]): CheckResult => {
-    // An expired certificate can be the reason why no member responds.
-    const canRun = facts.problem === "" || (run === certificates && facts.certificates.length > 0);
-    const results = canRun ? [...run(facts)] : [{ unknown: facts.problem }];
-    const found = results.filter((each) => "severity" in each);
-    const unknown = results.flatMap((each) => ("unknown" in each ? each.unknown : []));
-    const skipped = results.flatMap((each) => ("skipped" in each ? each.skipped : []));
-    findings.push(...found.map((each) => ({ ...each, check })));
-    const status = worst([...found.map((each) => each.severity), ...unknown.map(() => "unknown")]);
-    const isSkipped = status === "ok" && skipped.length > 0;
-    return {
-      check,
-      status: isSkipped ? "skipped" : status,
-      reasons: isSkipped ? skipped : unknown,
-    };
+  const checks = Object.entries(CHECKS).map(([check, rules]): CheckResult => {
+    const outcomes = outcomesOf(check, rules, facts);
+    const found = outcomes.filter(isFinding);
+    // Scripts find different hashes under `alarms`, so they are listed there, and only once.
+    for (const finding of check === "hashes" ? [] : found)
+      findings.push({ ...addressed(finding, facts), check });
+    const gaps = outcomes.filter((each) => each !== PASSED && "reason" in each);
+    const notChecked = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];
+    const status = worst([...found.map((one) => one.severity), ...gaps.map((one) => one.status)]);
+    const isSkipped = status === "ok" && gaps.length === outcomes.length;
+    return { check, status: isSkipped ? "skipped" : status, notChecked };
   });
   findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
   return { status: worst(checks.map((each) => each.status)), findings, checks };

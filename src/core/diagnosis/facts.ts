@@ -16,7 +16,9 @@ import {
 
 export const FACTS_FORMAT = 1;
 const MEMBERS_MAX = 100;
-const ITEMS_MAX = 1000;
+const ITEMS_MAX = 100;
+/** For prefixes, certificates, endpoints and alarms, of which a cluster can have more. */
+const LONG_ITEMS_MAX = 1000;
 
 const maybe = optional(number);
 const texts = list(text, ITEMS_MAX);
@@ -29,6 +31,8 @@ const status = object({
   appliedIndex: number,
   /** What counts against the quota. */
   usedBytes: number,
+  /** The part of the store's file that only a defragmentation releases. */
+  freeBytes: maybe,
   quotaBytes: maybe,
   latencyMs: number,
 });
@@ -42,10 +46,13 @@ const metrics = object({
   peers: optional(texts),
   stallMs: maybe,
   corruptFile: optional(text),
+  leaderChanges: maybe,
   compactRevision: maybe,
+  /** The time of the last compaction since its start. */
+  compactedMs: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
   reserveBytes: maybe,
-  prefixes: list(object({ prefix: text, usedBytes: number, limitBytes: number }), ITEMS_MAX),
+  prefixes: list(object({ prefix: text, usedBytes: number, limitBytes: number }), LONG_ITEMS_MAX),
   isBackupFailing: bool,
   lastBackupMs: maybe,
   backupIntervalMs: maybe,
@@ -73,11 +80,34 @@ const member = object({
   state: oneOf("up", "down", "unreachable", "unstarted", "unknown"),
   problem: text,
   peerUrl: text,
+  clientUrls: optional(texts),
   alarms: texts,
   status: optional(status),
   metrics: optional(metrics),
   sample: optional(sample),
   reads: optional(reads),
+});
+
+/** What an address has responded, with the IDs that the response carried, or why it has not. */
+const endpoint = object({
+  url: text,
+  /** Whether the user has named it. Otherwise a member advertises it. */
+  isGiven: bool,
+  /** The ID of the member that advertises it. */
+  advertiser: optional(text),
+  problem: text,
+  clusterId: optional(text),
+  memberId: optional(text),
+  leader: optional(text),
+});
+
+/** Requests per second, and the share of the cost of all requests. */
+const client = object({
+  name: text,
+  reads: number,
+  writes: number,
+  share: number,
+  isOverLimit: bool,
 });
 
 /** Without `notAfterMs`, it could not be read. */
@@ -88,12 +118,23 @@ export const factsShape = object({
   atMs: number,
   /** Why nothing is known about the members; empty otherwise. */
   problem: text,
+  /** The cluster whose members are listed. */
+  clusterId: optional(text),
   leader: optional(text),
+  /** By how much the Raft term has risen between two polls. */
+  newTerms: maybe,
   revision: number,
+  endpoints: optional(list(endpoint, LONG_ITEMS_MAX)),
+  /** All alarms, also those of ID 0 and of removed members. Release 0.4.0 has only `members[].alarms`. */
+  alarms: optional(list(object({ memberId: text, name: text }), LONG_ITEMS_MAX)),
   members: list(member, MEMBERS_MAX),
   /** The names of the members whose data differs; absent if that was not compared. */
   diverged: optional(texts),
-  certificates: list(certificate, ITEMS_MAX),
+  /** Why not all members that respond were compared by hash; empty if they were. */
+  hashProblem: optional(text),
+  /** The busiest clients first. `problem` says why some members have not reported theirs. */
+  load: optional(object({ problem: text, clients: list(client, ITEMS_MAX) })),
+  certificates: list(certificate, LONG_ITEMS_MAX),
   /** Absent without `--scan`. */
   scan: optional(
     object({ problem: text, prefixes: list(object({ prefix: text, bytes: number }), ITEMS_MAX) }),
@@ -104,3 +145,4 @@ export type Facts = TypeOf<typeof factsShape>;
 export type MemberFacts = TypeOf<typeof member>;
 export type MetricFacts = TypeOf<typeof metrics>;
 export type CertificateFacts = TypeOf<typeof certificate>;
+export type EndpointFacts = TypeOf<typeof endpoint>;

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { majorityOf } from "../../base/majority.ts";
+import { shellWord } from "../../base/shell-word.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 
 export type Severity = "critical" | "warning" | "info";
@@ -8,61 +9,96 @@ export type Severity = "critical" | "warning" | "info";
 export interface Finding {
   readonly severity: Severity;
   /** Undefined if it concerns the cluster. */
-  readonly member?: MemberFacts;
+  readonly member?: MemberFacts | undefined;
   /** What is wrong, in a few words. */
   readonly summary: string;
   readonly evidence: string;
   /** What to do. It leads up to the command, and makes sense without the summary. */
   readonly advice: string;
-  /** Works in the state that the facts show. */
+  /** Changes nothing, and works in the state that the facts show. */
   readonly command: string;
+  /** The change that can follow. Its text says when it is needed, and what it loses. */
+  readonly remedy?: { readonly text: string; readonly command: string } | undefined;
   /** In the manual. */
   readonly page: string;
+  /** Whether the cluster counts as degraded even if this is only a warning. */
+  readonly degrades?: boolean;
+  /** The words for the status line of `top`, if they differ from the summary. Scripts match them. */
+  readonly brief?: (memberNames: string) => string;
 }
 
-/** A check could not run, or not on every member. */
-export interface Unknown {
-  readonly unknown: string;
+export interface NotChecked {
+  /** `unknown`: facts are missing. `skipped`: the rule does not apply, or was not requested. */
+  readonly status: "unknown" | "skipped";
+  readonly reason: string;
 }
 
-/** A check does not apply, or was not requested. */
-export interface Skipped {
-  readonly skipped: string;
-}
+export const PASSED = "passed";
+export const unknown = (reason: string): NotChecked => ({ status: "unknown", reason });
+export const skipped = (reason: string): NotChecked => ({ status: "skipped", reason });
 
-/** Examines the facts, and yields nothing if it ran and found no problem. */
-export type Check = (facts: Facts) => Iterable<Finding | Unknown | Skipped>;
+export type Outcome = typeof PASSED | Finding | NotChecked;
+
+export const isFinding = (outcome: Outcome): outcome is Finding =>
+  outcome !== PASSED && "severity" in outcome;
+
+/** Gives one outcome, or one for each thing that it has examined. An empty list is no pass. */
+export type Rule = (facts: Facts) => Outcome | readonly Outcome[];
+
+export const STATUS = "etcdx ctl endpoint status --cluster -w table";
+export const MEMBER_LIST = "etcdx ctl member list -w table";
 
 export const isUp = ({ state }: MemberFacts): boolean => state === "up";
+export const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
 export const namesOf = (members: readonly MemberFacts[]): string =>
   members.map(({ name }) => name).join(", ");
+export const titleOf = ({ member, summary }: Finding): string =>
+  member === undefined ? summary : `${member.name} ${summary}`;
+export const votersOf = ({ members }: Facts): MemberFacts[] =>
+  members.filter(({ isLearner }) => !isLearner);
+export const isMissing = ({ state }: MemberFacts): boolean =>
+  state === "down" || state === "unstarted";
 
 /** Voters that run, beyond those that a quorum needs; negative without a quorum. */
-export function spareVoters({ members }: Facts): number {
-  const voters = members.filter(({ isLearner }) => !isLearner);
-  const running = voters.filter(({ state }) => state !== "down" && state !== "unstarted");
-  return running.length - majorityOf(voters.length);
+export function spareVoters(facts: Facts): number {
+  const voters = votersOf(facts);
+  return voters.filter((voter) => !isMissing(voter)).length - majorityOf(voters.length);
 }
 
-/** Whether a command that changes the cluster can succeed. */
-export const canCommit = (facts: Facts): boolean =>
-  facts.leader !== undefined && spareVoters(facts) >= 0;
+/** An endpoint at which this cluster has responded, or that member; the given ones come first. */
+export function endpointsFlag({ endpoints = [], clusterId }: Facts, memberId?: string): string {
+  const own = endpoints.filter((one) => one.clusterId !== undefined && one.clusterId === clusterId);
+  const fitting = own.filter((one) => memberId === undefined || one.memberId === memberId);
+  // Another endpoint may be a load balancer, which leads to another member the next time.
+  const chosen =
+    fitting.find(({ advertiser }) => memberId && advertiser === memberId) ?? fitting[0];
+  return `--endpoints=${shellWord(chosen?.url ?? "ENDPOINT")}`;
+}
 
-/** Runs `check` for each member that responds and has `field`, and names the others as unknown. */
-export function* eachWith<Field extends "status" | "metrics" | "sample" | "reads">(
-  members: readonly MemberFacts[],
+/** A remedy that needs a quorum; undefined while there is none. */
+export function ifCommits(facts: Facts, text: string, command: string): Finding["remedy"] {
+  return facts.leader !== undefined && spareVoters(facts) >= 0 ? { text, command } : undefined;
+}
+
+/** A rule for each member that has started. Those without a current `field` are not checked. */
+export function eachWith<Field extends "status" | "metrics">(
   field: Field,
-  check: (
-    member: MemberFacts,
-    known: NonNullable<MemberFacts[Field]>,
-  ) => Iterable<Finding | Unknown>,
-): Iterable<Finding | Unknown> {
-  const missing: MemberFacts[] = [];
-  for (const member of members) {
-    const known = member[field];
-    if (isUp(member) && known !== undefined) yield* check(member, known);
-    else if (member.state !== "unstarted") missing.push(member);
-  }
-  const what = { status: "status", metrics: "metrics", sample: "metrics", reads: "reads" }[field];
-  if (missing.length > 0) yield { unknown: `no ${what} from ${namesOf(missing)}` };
+  rule: (member: MemberFacts, known: NonNullable<MemberFacts[Field]>, facts: Facts) => Outcome,
+): (facts: Facts) => Outcome[] {
+  return (facts) => {
+    const missing: MemberFacts[] = [];
+    const outcomes: Outcome[] = [];
+    for (const member of facts.members) {
+      // A load balancer can deliver the metrics of a member whose status is out of reach.
+      const isCurrent = isUp(member) || (field === "metrics" && member.state === "unreachable");
+      const known = member[field];
+      if (isCurrent && known !== undefined) {
+        const outcome = rule(member, known, facts);
+        outcomes.push(isFinding(outcome) ? { ...outcome, member } : outcome);
+      } else if (member.state !== "unstarted") missing.push(member);
+    }
+    const hint = missing.some(isUp) ? "; --metrics-endpoints can name another port" : "";
+    const reason = `no ${field} from ${namesOf(missing)}${hint}`;
+    return missing.length === 0 ? outcomes : [...outcomes, unknown(reason)];
+  };
 }

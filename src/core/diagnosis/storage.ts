@@ -1,12 +1,26 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks of the stored data: its integrity, its size and its backups.
+// Rules about the stored data: its integrity and its size.
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { shareOf } from "../../base/space.ts";
+import { type Space, shareOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
-import { type Check, canCommit, eachWith, type Finding } from "./finding.ts";
+import {
+  eachWith,
+  endpointsFlag,
+  type Finding,
+  ifCommits,
+  isEtcd,
+  isUp,
+  namesOf,
+  type Outcome,
+  PASSED,
+  type Rule,
+  STATUS,
+  skipped,
+  unknown,
+} from "./finding.ts";
 
 /** The share of a quota or disk from which on it is nearly used up. */
 export const QUOTA_SHORT = 0.8;
@@ -16,222 +30,226 @@ const QUOTA_FULL = 0.99;
 const GROWTH = { share: 0.5, warnsMs: 86_400_000, shownMs: 7 * 86_400_000 };
 /** Revisions of history that suggest a missing compaction, without and with an earlier one. */
 const UNCOMPACTED = { never: 10_000, since: 1_000_000 };
-/** A backup is stale after this many intervals. */
-const STALE_INTERVALS = 2;
-/** For the time that saving and uploading take. */
-const STALE_MARGIN_MS = 60_000;
-const COMPACT = "etcdx ctl compaction --physical";
+/**
+ * For how long a compaction may be absent. kube-apiserver compacts every five minutes. etcd does
+ * not report its retention, which can be a day.
+ */
+const COMPACTION_DUE_MS = { etcdx: 3_600_000, etcd: 25 * 3_600_000 };
+/** Less free space in a file is worth no defragmentation, unless the quota is short. */
+const FRAGMENTED_BYTES = 10_000_000;
+const PREFIXES_NAMED = 10;
 const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
+const DIFFERENT_DATA = {
+  severity: "critical",
+  summary: "may have different data",
+  advice: "The members' data may differ. To find out:",
+  command: "etcdx ctl endpoint hashkv --cluster",
+  page: "troubleshooting.md#data-corruption",
+} as const;
 
-const usageText = (usedBytes: number, limitBytes: number): string =>
+const usageText = ({ usedBytes, limitBytes }: Space): string =>
   `${bytesText(usedBytes)} of ${bytesText(limitBytes)}`;
 const usedUp = (share: number, what: string): string =>
-  share >= QUOTA_FULL ? `used up ${what}, so puts can fail` : `nearly used up ${what}`;
-const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
-const mayBeEtcdx = (member: MemberFacts): boolean =>
-  !isEtcd(member) && member.state !== "unstarted";
+  share >= QUOTA_FULL ? `has used up ${what}, so puts can fail` : `has nearly used up ${what}`;
 
-/** Without a quorum, only the sizes can be shown. */
-const ifCommits = (facts: Facts, advice: string, command: string) =>
-  canCommit(facts)
-    ? { advice, command }
-    : {
-        advice: "It needs space. Restore the quorum first. The sizes:",
-        command: "etcdx ctl endpoint status --cluster -w table",
-      };
-
-export const alarms: Check = function* (facts) {
-  if (!facts.members.some(({ status }) => status)) yield { unknown: "no status from any member" };
-  for (const member of facts.members) {
-    const { alarms: names, status } = member;
-    const common = { severity: "critical", member } as const;
-    if (names.includes("CORRUPT") || facts.diverged?.includes(member.name)) {
-      yield {
-        ...common,
-        summary: "may have different data",
-        evidence: names.includes("CORRUPT") ? "alarm CORRUPT" : "its hash differs from the others'",
-        advice: "Its data may differ from the others'. To find out:",
-        command: "etcdx ctl endpoint hashkv --cluster",
-        page: "troubleshooting.md#data-corruption",
-      };
-    }
-    if (!names.includes("NOSPACE")) continue;
-    const usage = status?.quotaBytes ? `; ${usageText(status.usedBytes, status.quotaBytes)}` : "";
-    const advice = "Its quota is used up. Compact the history, and delete keys if necessary:";
-    const after = `afterwards it needs ${isEtcd(member) ? "defrag and " : ""}alarm disarm`;
-    yield {
-      ...common,
-      summary: "has a full store, and the cluster rejects writes",
-      evidence: `alarm NOSPACE${usage}; ${after}`,
-      ...ifCommits(facts, advice, COMPACT),
-      page: FULL_PAGE,
-    };
-  }
-};
-
-function* quotaFindings(facts: Facts, member: MemberFacts): Iterable<Finding> {
-  const { status, metrics, sample } = member;
-  if (!status?.quotaBytes || status.quotaBytes < 0 || member.alarms.includes("NOSPACE")) return;
-  const limitBytes = status.quotaBytes - (metrics?.reserveBytes ?? 0);
-  const share = status.usedBytes / limitBytes;
-  const evidence = `it uses ${usageText(status.usedBytes, limitBytes)}${metrics?.reserveBytes ? " before its reserve" : ""}`;
-  const growth = sample?.grownBytes ? sample.grownBytes / sample.ms : 0;
-  const leftMs = growth > 0 ? Math.max(limitBytes - status.usedBytes, 0) / growth : Infinity;
-  const rate = `at ${bytesText(growth * 1000)} a second, the rest lasts ${spanText(leftMs)} without a compaction`;
-  if (share < QUOTA_SHORT && leftMs >= GROWTH.shownMs) return;
-  const isShort = share >= QUOTA_SHORT;
-  const isSoon = share >= GROWTH.share && leftMs < GROWTH.warnsMs;
-  const advice = `Its quota ${isShort ? "is nearly used up" : "fills up"}. The largest folders:`;
-  yield {
-    severity: share >= QUOTA_FULL ? "critical" : isShort || isSoon ? "warning" : "info",
-    member,
-    summary: isShort ? `has ${usedUp(share, "its quota")}` : "grows toward its quota",
-    evidence: growth > 0 ? `${evidence}; ${rate}` : evidence,
-    ...ifCommits(facts, advice, "etcdx ctl du /"),
-    page: FULL_PAGE,
-  };
+/** Prefixes are recorded with escapes for unprintable bytes, so the command ends before the first. */
+function du(prefix = ""): string {
+  const [printable] = prefix.split(/[\\\ufffd]/);
+  return `etcdx ctl du --history${printable ? ` -- ${shellWord(printable)}` : ""}`;
 }
 
-export const space: Check = (facts) =>
-  eachWith(facts.members, "metrics", function* (member, { disk, prefixes }) {
-    yield* quotaFindings(facts, member);
-    if (disk !== undefined && shareOf(disk) >= QUOTA_SHORT) {
-      yield {
-        severity: "warning",
-        member,
-        summary: "has a nearly full disk",
-        evidence: `the disk of its data directory uses ${usageText(disk.usedBytes, disk.limitBytes)}`,
-        advice: "Its disk is nearly full. On its machine:",
-        command: "df -h",
-        page: "space.md#disk-space",
-      };
-    }
-    for (const { prefix, usedBytes, limitBytes } of prefixes) {
-      if (usedBytes < QUOTA_SHORT * limitBytes) continue;
-      const advice = `The quota of ${prefix} is nearly used up. Delete keys there, and compact. Its folders:`;
-      yield {
-        severity: usedBytes >= QUOTA_FULL * limitBytes ? "critical" : "warning",
-        member,
-        summary: `has ${usedUp(usedBytes / limitBytes, `the quota of ${prefix}`)}`,
-        evidence: `the prefix uses ${usageText(usedBytes, limitBytes)}, history included`,
-        ...ifCommits(facts, advice, `etcdx ctl du --history -- ${shellWord(prefix)}`),
-        page: "space.md#limit-a-prefix",
-      };
-    }
-  });
+/** Whether more than half of what counts against the quota is free. Only etcd counts free pages. */
+const isFragmented = (member: MemberFacts): boolean =>
+  isEtcd(member) && 2 * (member.status?.freeBytes ?? 0) > (member.status?.usedBytes ?? 0);
 
-export const compaction: Check = function* (facts) {
+/** How to free space in a member's store. */
+function freeing(
+  facts: Facts,
+  member: MemberFacts,
+): Pick<Finding, "advice" | "command" | "remedy"> {
+  if (isFragmented(member)) {
+    return {
+      advice: "Most of its file is free space, which counts against its quota. The sizes:",
+      command: STATUS,
+      remedy: {
+        text: "Defragment one member at a time. It loses nothing, but does not respond meanwhile:",
+        command: `etcdx ctl defrag ${endpointsFlag(facts, member.id)}`,
+      },
+    };
+  }
+  const text =
+    "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
+  const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
+  return remedy === undefined
+    ? { advice: "It needs space. Restore the quorum first. The sizes:", command: STATUS }
+    : { advice: "Delete keys, or raise its quota. To see what uses it:", command: du(), remedy };
+}
+
+export const alarms: Rule = (facts) => {
+  const { members } = facts;
+  const all =
+    facts.alarms ??
+    members.flatMap(({ id, alarms }) => alarms.map((name) => ({ memberId: id, name })));
+  if (all.length === 0) return members.some(isUp) ? PASSED : unknown("no status from any member");
+  const brief = (): string => `alarm ${[...new Set(all.map(({ name }) => name))].join(" and ")}`;
+  return all.map(({ memberId, name }): Finding => {
+    const member = members.find(({ id }) => id === memberId);
+    if (member === undefined || (name !== "NOSPACE" && name !== "CORRUPT")) {
+      const isCorrupt = name === "CORRUPT";
+      const text = `Only if ${isCorrupt ? "all hashes are equal" : "every member has space"}, allow writes again:`;
+      return {
+        ...(isCorrupt
+          ? DIFFERENT_DATA
+          : {
+              advice: "An alarm stops writes. The members' sizes:",
+              command: STATUS,
+              page: FULL_PAGE,
+            }),
+        severity: "critical",
+        brief,
+        summary: `the cluster has the alarm ${name}, and rejects writes`,
+        evidence: `it was raised for ID ${memberId}${member ? "" : ", which is not in the member list"}`,
+        remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
+      };
+    }
+    if (name === "CORRUPT") return { ...DIFFERENT_DATA, member, brief, evidence: "alarm CORRUPT" };
+    const { usedBytes = 0, quotaBytes: limitBytes } = member.status ?? {};
+    const usage = limitBytes ? `; ${usageText({ usedBytes, limitBytes })}` : "";
+    return {
+      severity: "critical",
+      member,
+      brief,
+      summary: "has a full store, and the cluster rejects writes",
+      evidence: `alarm NOSPACE${usage}; afterwards it needs ${isEtcd(member) ? "defrag and " : ""}alarm disarm`,
+      ...freeing(facts, member),
+      page: FULL_PAGE,
+    };
+  });
+};
+
+export const divergence = ({ members, diverged }: Facts): Finding[] =>
+  members
+    .filter(({ name }) => diverged?.includes(name))
+    .map((member) => ({
+      ...DIFFERENT_DATA,
+      member,
+      brief: (names) => `data has diverged on ${names}`,
+      evidence: "its hash differs from the others'",
+    }));
+
+export const hashes: Rule = ({ members, diverged, hashProblem }) => {
+  if (diverged === undefined) return skipped("--scan compares the members' data");
+  if (members.length < 2) return skipped("there is only one member");
+  if (hashProblem === undefined) return skipped("it is not recorded who was compared");
+  const absent = members.filter((member) => !isUp(member));
+  const problem = absent.length > 0 ? `no hash from ${namesOf(absent)}` : hashProblem;
+  return problem === "" ? PASSED : unknown(problem);
+};
+
+export const quota = eachWith("metrics", (member, { reserveBytes = 0 }, facts) => {
+  const { status, sample } = member;
+  if (!status?.quotaBytes) return unknown(`no status from ${member.name}`);
+  if (status.quotaBytes < 0) return skipped(`${member.name} has no quota`);
+  if (member.alarms.includes("NOSPACE")) return skipped(`${member.name} has the alarm NOSPACE`);
+  const space = { usedBytes: status.usedBytes, limitBytes: status.quotaBytes - reserveBytes };
+  const share = shareOf(space);
+  const evidence = `it uses ${usageText(space)}${reserveBytes ? " before its reserve" : ""}`;
+  const growth = sample?.grownBytes ? sample.grownBytes / sample.ms : 0;
+  const leftMs = growth > 0 ? Math.max(space.limitBytes - space.usedBytes, 0) / growth : Infinity;
+  const rate = `at ${bytesText(growth * 1000)} a second, the rest lasts ${spanText(leftMs)} without a compaction`;
+  if (share < QUOTA_SHORT && leftMs >= GROWTH.shownMs) return PASSED;
+  const isShort = share >= QUOTA_SHORT;
+  const isSoon = share >= GROWTH.share && leftMs < GROWTH.warnsMs;
+  return {
+    severity: share >= QUOTA_FULL ? "critical" : isShort || isSoon ? "warning" : "info",
+    summary: isShort ? usedUp(share, "its quota") : "grows toward its quota",
+    evidence: growth > 0 ? `${evidence}; ${rate}` : evidence,
+    ...(isShort || isSoon
+      ? freeing(facts, member)
+      : { advice: "To see what grows:", command: du() }),
+    page: FULL_PAGE,
+  };
+});
+
+export const fragmentation = eachWith("metrics", (member, _, facts) => {
+  const { usedBytes = 0, freeBytes, quotaBytes = 0 } = member.status ?? {};
+  if (freeBytes === undefined) return skipped("the free space in the file is not known");
+  const isShort = quotaBytes > 0 && usedBytes >= GROWTH.share * quotaBytes;
+  if (!isFragmented(member) || (!isShort && freeBytes < FRAGMENTED_BYTES)) return PASSED;
+  return {
+    // Every compaction leaves free pages, which later writes use again.
+    severity: isShort ? "warning" : "info",
+    summary: "has a fragmented store",
+    evidence: `its file has ${bytesText(usedBytes)}, of which ${bytesText(usedBytes - freeBytes)} are in use`,
+    ...freeing(facts, member),
+    page: "space.md#defragmentation",
+  };
+});
+
+export const diskSpace = eachWith("metrics", (_, { disk }) => {
+  if (disk === undefined) return skipped("the size of the disk is not reported");
+  if (shareOf(disk) < QUOTA_SHORT) return PASSED;
+  return {
+    severity: "warning",
+    summary: "has a nearly full disk",
+    evidence: `the disk of its data directory uses ${usageText(disk)}`,
+    advice: "Its disk is nearly full. On its machine:",
+    command: "df -h",
+    page: "space.md#disk-space",
+  };
+});
+
+export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
+  const short = prefixes.filter((each) => shareOf(each) >= QUOTA_SHORT);
+  const [fullest] = short.sort((one, other) => shareOf(other) - shareOf(one));
+  if (fullest === undefined) return PASSED;
+  const named = short.slice(0, PREFIXES_NAMED).map((each) => `${each.prefix} ${usageText(each)}`);
+  const more = short.length > 1 ? `; ${short.length - 1} more prefixes are near or at theirs` : "";
+  return {
+    severity: shareOf(fullest) >= QUOTA_FULL ? "critical" : "warning",
+    summary: usedUp(shareOf(fullest), `the quota of ${fullest.prefix}`) + more,
+    evidence: `${named.join(", ")}, history included`,
+    advice: `${fullest.prefix} needs space. Deleted keys free it at the next compaction. Its folders:`,
+    command: du(fullest.prefix),
+    page: "space.md#limit-a-prefix",
+  };
+});
+
+export const compaction: Rule = (facts): Outcome => {
   const known = facts.members.flatMap(({ metrics }) => metrics ?? []);
   const revisions = known.flatMap(({ compactRevision }) => compactRevision ?? []);
-  if (revisions.length === 0) return yield { unknown: "no member reports its last compaction" };
+  if (revisions.length === 0) return unknown("no member reports its last compaction");
   const settings = known.flatMap((each) => each.settings);
-  if (settings.some(({ name, value }) => name === "auto-compaction" && value !== "off")) return;
+  if (settings.some(({ name, value }) => name === "auto-compaction" && value !== "off"))
+    return PASSED;
   const compacted = Math.max(0, ...revisions);
   const history = facts.revision - compacted;
-  if (history < (compacted > 1 ? UNCOMPACTED.since : UNCOMPACTED.never)) return;
-  const advice =
-    "Set --auto-compaction-retention, unless a client such as kube-apiserver compacts. To drop all history now:";
-  yield {
-    severity: "warning",
-    summary: "history is not being compacted",
+  if (history < (compacted > 1 ? UNCOMPACTED.since : UNCOMPACTED.never)) return PASSED;
+  const sinceMs = Math.min(...known.map((each) => each.compactedMs ?? each.startedMs ?? 0));
+  const dueMs = COMPACTION_DUE_MS[facts.members.some(isEtcd) ? "etcd" : "etcdx"];
+  const isDue = facts.atMs - sinceMs > dueMs;
+  return {
+    severity: isDue ? "warning" : "info",
+    summary: isDue ? "history is not being compacted" : "history has not been compacted yet",
     evidence: `${countText(history)} revisions are stored, and ${compacted > 1 ? `the last compaction was at ${compacted}` : "there has been no compaction"}`,
-    ...ifCommits(facts, advice, COMPACT),
+    advice:
+      "Check that --auto-compaction-retention is set, or that a client such as kube-apiserver compacts. The size of the history:",
+    command: du(),
     page: "space.md#compact-automatically",
   };
 };
 
-export const prefixes: Check = function* (facts) {
-  const { scan } = facts;
-  if (scan === undefined) return yield { skipped: "--scan reads all keys" };
-  if (scan.problem !== "") return yield { unknown: scan.problem };
+export const prefixes: Rule = ({ scan }) => {
+  if (scan === undefined) return skipped("--scan reads all keys");
+  if (scan.problem !== "") return unknown(scan.problem);
   const [largest] = scan.prefixes;
-  if (largest === undefined) return;
-  yield {
+  if (largest === undefined) return PASSED;
+  return {
     severity: "info",
     summary: `the largest prefix is ${largest.prefix}`,
     evidence: scan.prefixes.map(({ prefix, bytes }) => `${prefix} ${bytesText(bytes)}`).join(", "),
     advice: "These sizes include history. The folders of the largest:",
-    command: `etcdx ctl du --history -- ${shellWord(largest.prefix)}`,
+    command: du(largest.prefix),
     page: "space.md#check-space-usage",
   };
-};
-
-export const backups: Check = function* (facts) {
-  const ours = facts.members.filter(mayBeEtcdx);
-  if (ours.length === 0) return yield { skipped: "etcd does not schedule backups" };
-  const known = ours.flatMap(({ metrics }) => metrics ?? []);
-  const page = "backup.md#scheduled-backups";
-  const command = "etcdx util snapshot list BACKUP_DIR";
-  yield* eachWith(ours, "metrics", function* (member, metrics) {
-    const { isBackupFailing, bucketLagMs = 0, bucketIntervalMs = 0 } = metrics;
-    const staleMs = STALE_INTERVALS * bucketIntervalMs + STALE_MARGIN_MS;
-    if (!isBackupFailing && !(bucketIntervalMs > 0 && bucketLagMs > staleMs)) return;
-    yield {
-      severity: "warning",
-      member,
-      summary: "fails to save or upload backups",
-      evidence: isBackupFailing
-        ? "its last attempt has failed"
-        : `the bucket cannot restore the last ${spanText(bucketLagMs)}`,
-      advice: "It fails to save or upload backups; its server log has the cause. On its machine:",
-      command,
-      page,
-    };
-  });
-  for (const member of ours.filter(({ metrics }) => metrics?.isTimelineAmbiguous))
-    yield {
-      severity: "warning",
-      member,
-      summary: "has backups of another timeline next to its own",
-      evidence: "a restore of the latest state would be refused, or would use the other timeline",
-      advice:
-        "After a restore or a recovery, this ends within six backup intervals. Otherwise another " +
-        "cluster has used its --backup-dir or --backup-to. List the timelines of both:",
-      command: "etcdx util snapshot list BACKUP_DIR -w table",
-      page: "alerts.md#etcdbackuptimelineambiguous",
-    };
-  if (known.length === 0) return;
-  const intervalMs = Math.max(...known.map(({ backupIntervalMs = 0 }) => backupIntervalMs));
-  if (intervalMs === 0) return yield { skipped: "no member has --backup-dir" };
-  const lastMs = Math.max(...known.map(({ lastBackupMs = 0 }) => lastBackupMs));
-  const startedMs = Math.min(...known.map((each) => each.startedMs ?? facts.atMs));
-  const ageMs = facts.atMs - (lastMs || startedMs);
-  if (ageMs <= STALE_INTERVALS * intervalMs + STALE_MARGIN_MS) return;
-  yield {
-    severity: "warning",
-    summary: "the last backup is stale",
-    evidence: `there has been none for ${spanText(ageMs)}; the interval is ${spanText(intervalMs)}`,
-    advice: "Backups have stopped; the server logs have the cause. On a member's machine:",
-    command,
-    page,
-  };
-};
-
-export const scrubs: Check = function* (facts) {
-  const ours = facts.members.filter(mayBeEtcdx);
-  if (ours.length === 0) return yield { skipped: "etcd does not scrub its store" };
-  yield* eachWith(ours, "metrics", function* (member, { corruptFile, scrubOverdueMs }) {
-    const common = { severity: "warning", member } as const;
-    if (corruptFile !== undefined) {
-      yield {
-        ...common,
-        summary: "has found corruption",
-        evidence: `in ${corruptFile}, during the last day`,
-        advice: `It has found corruption in ${corruptFile}; see its server log. Check its disk:`,
-        command: "dmesg --level=err,warn",
-        page: "corruption.md",
-      };
-    }
-    if (scrubOverdueMs === undefined) yield { unknown: `${member.name} does not report its scrub` };
-    else if (scrubOverdueMs > 0) {
-      yield {
-        ...common,
-        summary: "has an overdue scrub",
-        evidence: `its scrub has exceeded --scrub-interval by ${spanText(scrubOverdueMs)}`,
-        advice: "Its scrub is overdue: its disk is too slow for the interval. On its machine:",
-        command: "iostat -x 1",
-        page: "corruption.md#the-scrubber",
-      };
-    }
-  });
 };

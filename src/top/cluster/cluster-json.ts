@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ClusterState } from "./cluster-state.ts";
-import { MEMBER_STATE } from "./facts.ts";
+import {
+  type ClusterState,
+  countedBytes,
+  fileBytesOf,
+  type MemberState,
+  quotaOf,
+  roleOf,
+} from "../../collector/index.ts";
 import { lagOf, problemsOf } from "./member-advice.ts";
-import { countedBytes, fileBytesOf, type MemberState, quotaOf, roleOf } from "./member-state.ts";
-import { verdictOf, type Word } from "./verdict.ts";
+import { statusLine, type Word } from "./status-line.ts";
 
 const STATUS: Readonly<Record<Word, string>> = {
   WELL: "healthy",
@@ -15,27 +20,26 @@ const STATUS: Readonly<Record<Word, string>> = {
 };
 
 /** The output of `top --once -w json`. Every field is always present; what is unknown is null. */
-export function clusterJson(state: ClusterState): string {
-  const { word, text } = verdictOf(state);
+export function clusterJson(state: ClusterState): object {
+  const { word, text } = statusLine(state);
   const { members } = state;
   const lastBackupMs = Math.max(
     0,
     ...members.map((each) => each.measured?.metrics.lastBackupMs ?? 0),
   );
-  const cluster = {
+  return {
     status: STATUS[word],
     summary: text,
     leader: state.leader?.name ?? null,
     revision: state.revision || null,
-    alarms: state.alarms,
-    diverged: state.diverged,
+    alarms: [...new Set(state.alarms.map(({ name }) => name))],
+    diverged: state.comparison?.diverged ?? [],
     lastBackup: lastBackupMs === 0 ? null : new Date(lastBackupMs).toISOString(),
-    advice: problemsOf(state).map(({ member, advice, command }) => {
-      return { member: member?.name ?? null, text: advice, command };
+    advice: problemsOf(state).map(({ member, advice, command, remedy }) => {
+      return { member: member?.name ?? null, text: advice, command, remedy: remedy ?? null };
     }),
     members: members.map((member) => memberFields(member, state)),
   };
-  return `${JSON.stringify(cluster)}\n`;
 }
 
 function memberFields(member: MemberState, state: ClusterState) {
@@ -45,11 +49,11 @@ function memberFields(member: MemberState, state: ClusterState) {
     name: member.name,
     // A number would lose digits in most JSON parsers.
     id: member.id.toString(16),
-    state: MEMBER_STATE[member.presence],
+    state: member.presence,
     role: roleOf(member) ?? null,
     clientURLs: member.urls,
     version: status?.version ?? null,
-    etcdxVersion: member.measured?.metrics.facts.release ?? null,
+    etcdxVersion: member.measured?.metrics.release ?? null,
     latencyMs: ifKnown(Math.round(member.answerMs * 1000) / 1000),
     entriesBehind: ifKnown(lagOf(member, state.members)),
     usedBytes: ifKnown(countedBytes(member)),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Client } from "../../client/index.ts";
+import type { ClusterState, Figures, MemberState, Weight } from "../../collector/index.ts";
+import type { Finding } from "../../core/diagnosis/index.ts";
 import { type Change, memberChange, type Power } from "../changes.ts";
 import { ListCursor } from "../list-cursor.ts";
 import {
@@ -18,12 +20,8 @@ import type { Hint, Screen } from "../screen.ts";
 import { BACK, type Key, OPEN } from "../terminal/keys.ts";
 import { countText, fitLeft, fitRight, spanText, timeText, widthOf } from "../text.ts";
 import { chart } from "./chart.ts";
-import type { ClusterState } from "./cluster-state.ts";
-import type { Weight } from "./event-log.ts";
-import type { Figures } from "./history.ts";
-import { type Advice, adviceFor, adviceRows } from "./member-advice.ts";
+import { adviceFor, adviceRows } from "./member-advice.ts";
 import { memberDetails } from "./member-details.ts";
-import type { MemberState } from "./member-state.ts";
 import { MemberTable, type TableView } from "./member-table.ts";
 
 const CHART_HEIGHT_MAX = 6;
@@ -31,7 +29,6 @@ const CHART_HEIGHT_MAX = 6;
 const TALL_CHART_HEIGHT_MAX = 10;
 /** The least width for the table with its usual columns. */
 const TABLE_COLUMNS = 81;
-const ADVICE_ROWS = 5;
 /** From this number of rows on there is room for empty ones. */
 const AIRY_ROWS = 20;
 /** From this number of rows on, a member's details fit above the charts. */
@@ -86,7 +83,7 @@ export class ClusterScreen implements Screen {
     this.#clientOf = clientOf;
   }
 
-  get #advice(): Advice | undefined {
+  get #advice(): Finding | undefined {
     const chosen = this.#state.members[this.#cursor.at];
     return chosen && adviceFor(chosen, this.#state);
   }
@@ -132,18 +129,27 @@ export class ClusterScreen implements Screen {
     const chosen = members[this.#cursor.at];
     const gap = size.rows >= AIRY_ROWS ? [emptyRow] : [];
     if (this.#isOpen && chosen !== undefined) {
-      return [...gap, ...memberDetails(chosen, this.#state, nowMs), ...adviceRows(this.#advice)];
+      const remedy = this.#advice?.remedy;
+      const next = remedy ? adviceRows(remedy.text, remedy.command, size.columns) : [];
+      const advice = [...this.#adviceRows(size.columns, gap), ...next];
+      const details = [...gap, ...memberDetails(chosen, this.#state, nowMs)];
+      return [...details.slice(0, Math.max(size.rows - advice.length, 1)), ...advice];
     }
     const isWide = size.columns >= BESIDE_COLUMNS && size.rows >= TALL_ROWS;
     if (isWide && chosen !== undefined) return this.#besides(chosen, size, nowMs);
-    const advice = gap.length === 0 ? [] : adviceRows(this.#advice);
-    const table = this.#table({ ...size, rows: size.rows - 1 }, nowMs);
+    const advice = this.#adviceRows(size.columns, gap);
+    const table = this.#table({ ...size, rows: size.rows - 1 - gap.length - advice.length }, nowMs);
     const above = [...gap, ...table, ...advice, ...gap];
     const rest = size.rows - above.length - CHARTS.length * (1 + gap.length) - 1 - gap.length;
     const height = Math.min(Math.floor(rest / (CHARTS.length + EVENTS_MIN)), CHART_HEIGHT_MAX);
     const charts = this.#charts(size.columns, height, gap.length > 0);
     const left = size.rows - above.length - charts.length - gap.length;
     return [...above, ...charts, ...this.#events(left)];
+  }
+
+  #adviceRows(columns: number, gap: readonly Row[]): Row[] {
+    const found = this.#advice;
+    return found ? [...gap, ...adviceRows(found.advice, found.command, columns)] : [];
   }
 
   /** Members and events, the chosen member beside them, and charts below. */
@@ -153,8 +159,9 @@ export class ClusterScreen implements Screen {
     const room = Math.floor((rows - details.length - 2) / CHARTS.length) - 2;
     const charts = this.#charts(columns, Math.min(room, TALL_CHART_HEIGHT_MAX), true);
     const height = rows - charts.length - 2;
-    const table = this.#table({ columns: width - 1, rows: height - ADVICE_ROWS }, nowMs);
-    const above = [...table, ...adviceRows(this.#advice), emptyRow];
+    const advice = this.#adviceRows(width - 1, [emptyRow]);
+    const table = this.#table({ columns: width - 1, rows: height - 2 - advice.length }, nowMs);
+    const above = [...table, ...advice, emptyRow];
     const list = [...above, ...this.#events(height - above.length)];
     const rest = Array.from({ length: height - list.length }, () => emptyRow);
     return [emptyRow, ...sideBySide([...list, ...rest], details, width), emptyRow, ...charts];

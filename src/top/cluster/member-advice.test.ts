@@ -8,9 +8,8 @@ import {
   status,
   wellCluster,
 } from "../../../test/integration/top/sample-cluster.ts";
-import type { ClusterState } from "./cluster-state.ts";
+import { type ClusterState, parseMetrics } from "../../collector/index.ts";
 import { adviceFor } from "./member-advice.ts";
-import { parseMetrics } from "./metrics.ts";
 
 function adviceAfter(change: (state: ClusterState) => void): string | undefined {
   const state = wellCluster();
@@ -18,7 +17,7 @@ function adviceAfter(change: (state: ClusterState) => void): string | undefined 
   state.settle(START_MS + 130_000);
   const [member] = state.members;
   const advice = member && adviceFor(member, state);
-  return advice && `${advice.text} ${advice.command}`;
+  return advice && `${advice.advice} ${advice.command} ${advice.remedy?.command}`;
 }
 
 test("a member that is well needs nothing", () => {
@@ -36,9 +35,9 @@ test("a member that is down is started or replaced, whatever its name is", () =>
 });
 
 test.each([
-  ["errors", { errors: [alarm(1, "NOSPACE")] }, "quota is used up"],
+  ["errors", { errors: [alarm(1, "NOSPACE")] }, "raise its quota"],
   ["errors", { errors: [alarm(1, "CORRUPT")] }, "hashkv"],
-  ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "nearly used up"],
+  ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "raise its quota"],
   ["index", { raftAppliedIndex: 12_990_000 }, "It is 10,000 entries behind"],
 ])("%s: %o", (_, more, expected) => {
   const advice = adviceAfter((state) => state.answered(idOf(1), status(1, 2, more), 1, START_MS));
@@ -52,5 +51,7 @@ test("a clock that differs from the others' is set", () => {
       state.measured(idOf(id), metrics, START_MS);
     }
   });
-  expect(advice).toContain("Its clock is 9 s ahead of the others'. On its machine: timedatectl");
+  expect(advice).toContain(
+    "Its clock is 9 s ahead of the others': turn on NTP. On its machine: timedatectl",
+  );
 });

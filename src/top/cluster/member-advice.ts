@@ -1,28 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { diagnose, type Finding } from "../../core/diagnosis/index.ts";
-import { emptyRow, type Row, row } from "../row.ts";
-import type { ClusterState } from "./cluster-state.ts";
-import { factsOf } from "./facts.ts";
-import type { MemberState } from "./member-state.ts";
+import type { ClusterState, MemberState } from "../../collector/index.ts";
+import { type Diagnosis, diagnose, type Finding } from "../../core/diagnosis/index.ts";
+import { type Row, row } from "../row.ts";
+import { wrapWords } from "../text.ts";
 
-/** What is wrong with a member and what to do, with a command that is ready to run. */
-export interface Advice {
-  readonly text: string;
-  readonly command: string;
+/** The warnings and critical findings of `etcdx doctor`, the most urgent first. */
+export function problemsOf(state: ClusterState): Diagnosis["findings"] {
+  if (state.members.some(({ presence }) => presence === "unknown") && state.leader === undefined)
+    return [];
+  const { findings } = diagnose(state.facts(Date.now()));
+  return findings.filter(({ severity }) => severity !== "info");
 }
 
-/** The findings of `etcdx doctor` about the quorum and about single members, the most urgent first. */
-export function problemsOf(state: ClusterState, nowMs = Date.now()): Finding[] {
-  return diagnose(factsOf(state, nowMs)).findings.filter(
-    ({ severity, member, check }) => severity !== "info" && (member || check === "quorum"),
-  );
-}
-
-/** The most urgent advice, which is that for the cluster if it has no quorum. */
-export function adviceFor({ id }: MemberState, state: ClusterState): Advice | undefined {
-  const found = problemsOf(state).find(({ member }) => !member || member.id === id.toString(16));
-  return found && { text: found.advice, command: found.command };
+/** The most urgent finding about the member or the cluster. */
+export function adviceFor({ id }: MemberState, state: ClusterState): Finding | undefined {
+  return problemsOf(state).find(({ member }) => !member || member.id === id.toString(16));
 }
 
 /** The log entries that others have and this member has not applied yet. */
@@ -31,7 +24,12 @@ export function lagOf({ status }: MemberState, members: readonly MemberState[]):
   return Math.max(index - (status?.raftAppliedIndex ?? index), 0);
 }
 
-export function adviceRows(advice: Advice | undefined): Row[] {
-  if (advice === undefined) return [];
-  return [emptyRow, row(` ${advice.text}`), row(`   ${advice.command}`, { bold: true })];
+/** A text and its command. No part of the command is cut off, since the user may copy it. */
+export function adviceRows(text: string, command: string, columns: number): Row[] {
+  const parts =
+    command.match(new RegExp(`.{1,${columns - 4}}(?: |$)|.{${columns - 4}}`, "gu")) ?? [];
+  return [
+    ...wrapWords(` ${text}`, columns, 1).map((line) => row(line)),
+    ...parts.map((part) => row(`   ${part}`, { bold: true })),
+  ];
 }

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  type ClusterState,
+  errorsIn,
+  type MemberState,
+  type Metrics,
+  quotaOf,
+  roleOf,
+} from "../../collector/index.ts";
 import { type Row, row } from "../row.ts";
 import {
   bytesText,
@@ -9,9 +17,6 @@ import {
   millisecondsText,
   spanText,
 } from "../text.ts";
-import type { ClusterState } from "./cluster-state.ts";
-import { errorsIn, type MemberState, quotaOf, roleOf } from "./member-state.ts";
-import type { Metrics } from "./metrics.ts";
 
 const LABEL_WIDTH = 16;
 const OWNERS_SHOWN = 3;
@@ -20,8 +25,7 @@ const PREFIXES_SHOWN = 3;
 /** Everything known about one member, one fact per row. */
 export function memberDetails(member: MemberState, state: ClusterState, nowMs: number): Row[] {
   const { status } = member;
-  const { disk, memory, lastBackupMs } = member.measured?.metrics ?? {};
-  const { release, prefixes = [] } = member.measured?.metrics.facts ?? {};
+  const { disk, memory, lastBackupMs, release, prefixes = [] } = member.measured?.metrics ?? {};
   const isUseCounted = member.measured?.metrics.isEtcdx === true;
   const quota = quotaOf(member);
   const ofQuota = quota === undefined ? "" : ` of ${bytesText(quota)}`;
@@ -84,15 +88,15 @@ function presenceText(
   nowMs: number,
 ): string {
   switch (presence) {
-    case "answers":
+    case "up":
       return `responds in ${millisecondsText(answerMs)}`;
-    case "new":
+    case "unstarted":
       return "was added, and has not started yet";
-    case "asked":
+    case "unknown":
       return "connecting";
-    case "remote":
+    case "unreachable":
       return `unreachable from here (${problem}), but connected to the other members`;
-    case "silent":
+    case "down":
       return `unreachable for ${spanText(nowMs - lostAtMs)}: ${problem}`;
   }
 }

@@ -1,5 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  countedBytes,
+  fileBytesOf,
+  type MemberState,
+  quotaOf,
+  roleOf,
+  slowestWithin,
+} from "../../collector/index.ts";
 import { LAG_SLOW, QUOTA_SHORT } from "../../core/diagnosis/index.ts";
 import type { Row, Span, Style } from "../row.ts";
 import {
@@ -13,8 +21,6 @@ import {
   widthOf,
 } from "../text.ts";
 import { lagOf } from "./member-advice.ts";
-import { countedBytes, fileBytesOf, type MemberState, quotaOf, roleOf } from "./member-state.ts";
-import { slowestWithin } from "./metrics.ts";
 
 /** The data for a cell besides its member. */
 export interface TableView {
@@ -52,7 +58,7 @@ const version: Column = {
 const release: Column = {
   title: "ETCDX",
   width: 7,
-  cell: ({ measured }) => ({ text: measured?.metrics.facts.release ?? "-" }),
+  cell: ({ measured }) => ({ text: measured?.metrics.release ?? "-" }),
 };
 const answer: Column = {
   title: "ANSWER",
@@ -161,7 +167,7 @@ export class MemberTable {
 
   row(member: MemberState, view: TableView): Row {
     // Without cells there is room for a long name, such as the address of a new member.
-    const hasCells = member.presence === "answers";
+    const hasCells = member.presence === "up";
     const width = hasCells ? this.#nameWidth : Math.max(this.#nameWidth, widthOf(member.name));
     const name = fitLeft(member.name, Math.min(width, NAME_WIDTH_MAX));
     const start: Span = { text: name };
@@ -183,9 +189,9 @@ function cellText(column: Column, text: string): string {
 function absence(member: MemberState, nowMs: number): Span {
   const gap = " ".repeat(GAP);
   const { presence, problem } = member;
-  if (presence === "new") return { text: `${gap}was added, and has not started yet` };
-  if (presence === "asked") return { text: `${gap}has not answered yet`, dimColor: true };
-  if (presence === "remote") return { text: `${gap}not reachable from here: ${problem}` };
+  if (presence === "unstarted") return { text: `${gap}was added, and has not started yet` };
+  if (presence === "unknown") return { text: `${gap}has not answered yet`, dimColor: true };
+  if (presence === "unreachable") return { text: `${gap}not reachable from here: ${problem}` };
   if (member.status === undefined) return { text: `${gap}no answer: ${problem}`, color: "red" };
   const last = roleOf(member);
   const was =

@@ -4,9 +4,9 @@ import { expect, test } from "vitest";
 import { Load, LoadResponse, SlowRequest } from "../../api/gen/etcdx.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import { type Client, RpcError } from "../../client/index.ts";
-import type { MemberAccess } from "../access.ts";
+import type { MemberAccess } from "../../collector/index.ts";
+import { readClusterLoad } from "../../collector/index.ts";
 import { plain } from "../row.ts";
-import { readClusterLoad } from "./cluster-load.ts";
 import { LoadScreen } from "./load-screen.ts";
 
 const SIZE = { columns: 100, rows: 20 };

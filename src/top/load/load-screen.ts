@@ -1,5 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import {
+  type ClusterLoad,
+  type Rate,
+  readClusterLoad,
+  type SlowAtMember,
+} from "../../collector/index.ts";
 import type { Access } from "../access.ts";
 import { ListCursor } from "../list-cursor.ts";
 import { BESIDE_COLUMNS, emptyRow, type Row, row, type Size, sideBySide } from "../row.ts";
@@ -15,7 +21,6 @@ import {
   timeText,
   wrapWords,
 } from "../text.ts";
-import { type ClusterLoad, type Rate, readClusterLoad, type SlowAtMember } from "./cluster-load.ts";
 
 const READ_EVERY_MS = 1000;
 const BAR_WIDTH = 8;

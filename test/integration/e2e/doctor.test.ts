@@ -89,6 +89,9 @@ test("a bundle is read as editors save it, and its texts stay text", async () =>
     expect([code, stdout.includes("\u001b")]).toEqual([2, false]);
     expect(readFileSync(page, "utf8")).not.toContain("<script");
   }
+  expect((await doctor(`--from=${path}`, "-w", "yaml")).stdout).toMatch(/^status: critical\n/);
+  // Exit code 1 would mean a warning about the cluster.
+  expect(await doctor("--no-such-flag")).toMatchObject({ code: 3 });
   writeFileSync(path, JSON.stringify({ ...facts, members: [{}] }));
   expect(await doctor(`--from=${path}`)).toMatchObject({
     code: 3,

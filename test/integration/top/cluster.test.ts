@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, onTestFinished, test } from "vitest";
-import type { ClusterState } from "../../../src/top/cluster/cluster-state.ts";
+import type { ClusterState } from "../../../src/collector/index.ts";
 import { SIZE_MIN } from "../../../src/top/frame.ts";
 import type { Size } from "../../../src/top/row.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
@@ -36,6 +36,18 @@ test.each([
   const text = await show(make(), SIZE_MIN).text();
   await expect(text).toMatchFileSnapshot(`screens/cluster-${name}-60x16.txt`);
 });
+
+test.each([SIZE_MIN, { columns: 80, rows: 22 }, usual])(
+  "at %o, the command to copy is shown in full",
+  async (size) => {
+    const screen = show(degradedCluster(), size);
+    await screen.text();
+    screen.type("j");
+    const text = (await screen.seen(" > n2")).replace(/\s+/g, " ");
+    expect(text).toContain("etcdx ctl endpoint status -w table --endpoints=http://10.0.0.2:2379");
+    expect(text).toContain("y copy the command");
+  },
+);
 
 test("the first row answers the question, the last one ends in the way out", async () => {
   const lines = (await show(wellCluster(), usual).text()).trimEnd().split("\n");

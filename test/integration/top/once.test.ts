@@ -19,6 +19,8 @@ test("without a terminal the state is told once, and the exit code says whether 
   expect(member).toMatch(/^ {3}\S+ +leader +3\./);
   expect(rest).toEqual([""]);
 
+  const yaml = await runCtl(["top", "--once", "-w", "yaml", `--endpoints=${server.endpoint}`]);
+  expect(yaml).toMatchObject({ code: 0, stdout: expect.stringMatching(/^status: healthy\n/) });
   const json = await runCtl(["top", "--once", "-w", "json", `--endpoints=${server.endpoint}`]);
   expect(json).toMatchObject({ code: 0, stderr: "" });
   expect(JSON.parse(json.stdout)).toMatchObject({

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { Member, StatusResponse } from "../../../src/api/gen/etcdserverpb.ts";
-import { ClusterState } from "../../../src/top/cluster/cluster-state.ts";
-import { type Metrics, parseMetrics } from "../../../src/top/cluster/metrics.ts";
+import { ClusterState, type Metrics, parseMetrics } from "../../../src/collector/index.ts";
 
 /** In local time, so that the screen is the same in every time zone. */
 export const START_MS = new Date(2026, 0, 2, 16, 4, 11).getTime();
@@ -132,6 +131,14 @@ export function degradedCluster(): ClusterState {
     state.settle(atMs + 8000);
   }
   state.failed(idOf(2), "connection refused", START_MS + 108_000);
+  state.clusterId = 1n;
+  const ids = {
+    advertiser: undefined,
+    clusterId: "1",
+    memberId: idOf(3).toString(16),
+    leader: undefined,
+  };
+  state.endpoints = [{ url: "10.0.0.3:2379", isGiven: true, problem: "", ...ids }];
   const errors = [alarm(1, "NOSPACE")];
   state.answered(idOf(1), upgraded(1, 3, errors), 0.8, NOW_MS);
   state.answered(idOf(3), upgraded(3, 3, errors), 1.1, NOW_MS);

@@ -3,8 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { Client } from "../../../src/client/index.ts";
-import { ClusterState } from "../../../src/top/cluster/cluster-state.ts";
-import { Poll } from "../../../src/top/cluster/poll.ts";
+import { ClusterState, Poll } from "../../../src/collector/index.ts";
 import { furtherScreens } from "../../../src/top/screens.ts";
 import { Top } from "../../../src/top/top.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
@@ -20,7 +19,7 @@ test("a watch shows each change, and makes the cluster write nothing", async () 
   onTestFinished(() => client.close());
 
   const state = new ClusterState(Date.now());
-  const poll = new Poll(state, options);
+  const poll = new Poll(state, options, { metricsEndpoints: [], hashLimits: undefined });
   onTestFinished(() => poll.close());
   const access = {
     call: poll.call,

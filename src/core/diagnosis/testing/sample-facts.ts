@@ -1,15 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { FACTS_FORMAT, type Facts, factsShape } from "../facts.ts";
+import { type EndpointFacts, FACTS_FORMAT, type Facts, factsShape } from "../facts.ts";
 
 export const NOW_MS = 1_800_000_000_000;
 const IDS = ["1", "2", "3"];
+
+/** The response of a member at its given endpoint. */
+export function response(id: string, change: Partial<EndpointFacts> = {}): EndpointFacts {
+  const ids = { advertiser: id, clusterId: "c", memberId: id, leader: "1" };
+  return { url: `http://10.0.0.${id}:2379`, isGiven: true, problem: "", ...ids, ...change };
+}
 
 /** Three members of etcdx with hourly backups. n1 leads. */
 export function healthyFacts(): Facts {
   const members = IDS.map((id) => ({
     ...{ id, name: `n${id}`, isLearner: false, state: "up", problem: "", alarms: [] },
     peerUrl: `http://10.0.0.${id}:2380`,
+    clientUrls: [`http://10.0.0.${id}:2379`],
     status: {
       version: "3.7.4",
       leader: "1",
@@ -35,6 +42,7 @@ export function healthyFacts(): Facts {
         prefixes: [],
         certificates: [],
       },
+      leaderChanges: 1,
       settings: [{ name: "auto-compaction", value: "1h0m0s" }],
       walSyncs: [{ ms: 1, count: 10 }],
     },
@@ -42,5 +50,7 @@ export function healthyFacts(): Facts {
     reads: { ms: [2, 300], failures: 0 },
   }));
   const cluster = { atMs: NOW_MS, problem: "", leader: "1", revision: 20_000, certificates: [] };
-  return factsShape({ format: FACTS_FORMAT, ...cluster, members }, "facts");
+  const endpoints = IDS.map((id) => response(id));
+  const seen = { clusterId: "c", endpoints, alarms: [], newTerms: 0 };
+  return factsShape({ format: FACTS_FORMAT, ...cluster, ...seen, members }, "facts");
 }

@@ -153,7 +153,7 @@ const stopped: Step = async (stage) => {
   tmux.type(`g${"j".repeat(first)}`);
   await tmux.until(new RegExp(`^ > ${name} +no answer for `, "m"));
   await tmux.until("It is down: start it.");
-  await tmux.until(`etcdx ctl member replace ${name} ${name} --peer-urls=http`);
+  await tmux.until("etcdx ctl endpoint status -w table --endpoints=http");
   await tmux.until("is the leader, was");
   await cluster.kill(await cluster.leader());
   await tmux.until(/^ NO QUORUM {2}1\/3 up/);

@@ -1,23 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Member, StatusResponse } from "../../api/gen/etcdserverpb.ts";
-import { SpaceWarnings, shareOf } from "../../base/space.ts";
-import { CLOCKS_APART_MS } from "../../core/diagnosis/index.ts";
-import { escapeForTerminal, spanText } from "../text.ts";
-import { EventLog } from "./event-log.ts";
-import { History } from "./history.ts";
+import type { Member, StatusResponse } from "../api/gen/etcdserverpb.ts";
+import { withoutCredentials } from "../base/bucket-url.ts";
+import { escapeForScreen } from "../base/terminal-text.ts";
 import {
-  alarmsIn,
-  countedBytes,
-  type MemberState,
-  nameOf,
-  newMember,
-  quotaOf,
-} from "./member-state.ts";
+  diagnose,
+  type EndpointFacts,
+  FACTS_FORMAT,
+  type Facts,
+  titleOf,
+} from "../core/diagnosis/index.ts";
+import type { Comparison } from "./divergence.ts";
+import { EventLog } from "./event-log.ts";
+import { memberFacts } from "./facts.ts";
+import { History } from "./history.ts";
+import { alarmsIn, type MemberState, nameOf, newMember } from "./member-state.ts";
 import type { Metrics } from "./metrics.ts";
 
 // Other members notice a hanging peer after five seconds, and metrics are read every five.
 const PEERS_NOTICE_MS = 6000;
+
+/** The checks whose findings are events. Members, leaders and alarms have events of their own. */
+const LOGGED_CHECKS = ["endpoints", "space", "clocks"];
 
 const ALARM_HELP: Readonly<Record<string, string>> = {
   NOSPACE: "free space (? for help)",
@@ -31,16 +35,23 @@ export class ClusterState {
   readonly #members = new Map<bigint, MemberState>();
   #leader: MemberState | undefined;
   #hasLeader = true;
-  #alarms = new Map<string, string>();
-  #areClocksApart = false;
-  readonly #warnings = new SpaceWarnings();
+  /** The term of the last leader. */
+  #term: number | undefined;
+  /** The findings that are current and were logged, by what they concern. */
+  #logged = new Set<string>();
   /** What came since the last round ended. */
   #heard = { isAnswered: false, isFailed: false, refusal: "" };
   /** Why nothing is known of the members; empty once something is. */
   problem = "";
   revision = 0;
-  /** The names of the members whose data differs from that of the others. */
-  diverged: readonly string[] = [];
+  /** The cluster whose members are listed. */
+  clusterId: bigint | undefined;
+  /** The rise of the term in the last round. */
+  newTerms = 0;
+  /** Whatever their ID is: an alarm of ID 0 or of a removed member stops writes too. */
+  alarms: readonly { readonly id: bigint; readonly name: string }[] = [];
+  endpoints: readonly EndpointFacts[] = [];
+  comparison: Comparison | undefined;
 
   constructor(nowMs: number) {
     this.events = new EventLog(nowMs);
@@ -59,11 +70,31 @@ export class ClusterState {
   }
 
   alarmsOf(id: bigint): readonly string[] {
-    return [...this.#alarms].filter(([key]) => key.startsWith(`${id} `)).map(([, name]) => name);
+    return this.alarms.filter((alarm) => alarm.id === id).map(({ name }) => name);
   }
 
-  get alarms(): readonly string[] {
-    return [...new Set(this.#alarms.values())];
+  /** What polling has found, for a diagnosis. */
+  facts(atMs: number): Facts {
+    const { problem, members } = this;
+    return {
+      format: FACTS_FORMAT,
+      atMs,
+      problem: withoutCredentials(
+        problem || (members.length === 0 ? "no member has responded" : ""),
+      ),
+      clusterId: this.clusterId?.toString(16),
+      leader: this.leader?.id.toString(16),
+      newTerms: this.newTerms,
+      endpoints: this.endpoints,
+      alarms: this.alarms.map(({ id, name }) => ({ memberId: id.toString(16), name })),
+      revision: this.revision,
+      members: members.map((member) => memberFacts(member, this.alarmsOf(member.id))),
+      diverged: this.comparison?.diverged,
+      hashProblem: this.comparison?.problem,
+      load: undefined,
+      certificates: [],
+      scan: undefined,
+    };
   }
 
   /** Updates the member list. */
@@ -77,9 +108,9 @@ export class ClusterState {
         if (!isFirst) this.events.add(nowMs, `${nameOf(member)} is a new member`);
         continue;
       }
-      if (known.presence === "new" && member.name !== "") {
+      if (known.presence === "unstarted" && member.name !== "") {
         this.events.add(nowMs, `${nameOf(member)} has started`, "good");
-        known.presence = "asked";
+        known.presence = "unknown";
       }
       known.name = nameOf(member);
       known.urls = member.clientURLs;
@@ -101,7 +132,7 @@ export class ClusterState {
     if (member === undefined) return;
     const before = member.status?.version ?? status.version;
     if (before !== status.version) {
-      const versions = `${escapeForTerminal(status.version)}, was ${escapeForTerminal(before)}`;
+      const versions = `${escapeForScreen(status.version)}, was ${escapeForScreen(before)}`;
       this.events.add(nowMs, `${member.name} runs ${versions}`);
     }
     this.#heard.isAnswered = true;
@@ -114,13 +145,24 @@ export class ClusterState {
     this.#heard.refusal = reason;
   }
 
-  /** Records that a member did not answer. */
-  failed(id: bigint, problem: string, nowMs: number): void {
+  /** Records that a member did not answer. `isExpected`: at an address where it should. */
+  failed(id: bigint, problem: string, nowMs: number, isExpected = false): void {
     const member = this.#members.get(id);
     if (member === undefined) return;
     this.#heard.isFailed = true;
     if (member.hasAnswered !== false) member.lostAtMs = nowMs;
-    Object.assign(member, { hasAnswered: false, problem });
+    Object.assign(member, {
+      hasAnswered: false,
+      problem,
+      isExpected: member.isExpected || isExpected,
+    });
+  }
+
+  /** Records that a load balancer now leads to another member, which says nothing about this one. */
+  replaced(id: bigint): void {
+    const member = this.#members.get(id);
+    const problem = "its endpoint leads to another member";
+    if (member) Object.assign(member, { hasAnswered: false, status: undefined, problem });
   }
 
   measured(id: bigint, metrics: Metrics, nowMs: number): void {
@@ -130,24 +172,24 @@ export class ClusterState {
     member.measured = { metrics, atMs: nowMs };
   }
 
-  compared(diverged: readonly string[], nowMs: number): void {
-    if (diverged.length > 0 && diverged.join() !== this.diverged.join()) {
+  compared(comparison: Comparison, nowMs: number): void {
+    const { diverged } = comparison;
+    if (diverged.length > 0 && diverged.join() !== this.comparison?.diverged.join()) {
       const text = `data has diverged on ${diverged.join(", ")}: run etcdx ctl endpoint hashkv --cluster`;
       this.events.add(nowMs, text, "bad");
     }
-    this.diverged = diverged;
+    this.comparison = comparison;
   }
 
   /** Ends a round of requests: updates reachability, the leader and the alarms. */
   settle(nowMs: number): void {
     this.#settleRefusal(nowMs);
     const answering = this.members.filter(({ hasAnswered }) => hasAnswered === true);
-    for (const member of this.members) this.#settlePresence(member, answering, nowMs);
+    for (const member of this.members) this.#settlePresence(member, nowMs);
     if (answering.length === 0) return;
     this.#settleLeader(answering, nowMs);
     this.#settleAlarms(answering, nowMs);
-    this.#settleClocks(answering, nowMs);
-    for (const member of answering) this.#settleSpace(member, nowMs);
+    this.#logFindings(nowMs);
   }
 
   /** One member that tells its status is enough to know the cluster. */
@@ -161,33 +203,28 @@ export class ClusterState {
     } else if (isFailed) this.problem = "";
   }
 
-  #settleClocks(answering: readonly MemberState[], nowMs: number): void {
-    const clocks = answering.flatMap(({ name, measured }) => {
-      const aheadMs = measured?.metrics.clockAheadMs;
-      return aheadMs === undefined ? [] : [{ name, aheadMs }];
-    });
-    clocks.sort((one, other) => other.aheadMs - one.aheadMs);
-    const [first, last] = [clocks[0], clocks.at(-1)];
-    const apartMs = (first?.aheadMs ?? 0) - (last?.aheadMs ?? 0);
-    const isApart = apartMs >= CLOCKS_APART_MS;
-    if (isApart === this.#areClocksApart) return;
-    this.#areClocksApart = isApart;
-    const text = isApart
-      ? `the clock of ${first?.name} is ${spanText(apartMs)} ahead of ${last?.name}: synchronize them`
-      : "the clocks agree again";
-    this.events.add(nowMs, text, isApart ? "bad" : "good");
+  #logFindings(nowMs: number): void {
+    const before = this.#logged;
+    this.#logged = new Set();
+    for (const finding of diagnose(this.facts(nowMs)).findings) {
+      const { check, severity, member, page } = finding;
+      if (severity === "info" || !LOGGED_CHECKS.includes(check)) continue;
+      const key = `${member?.id} ${page} ${severity}`;
+      if (!before.has(key)) this.events.add(nowMs, titleOf(finding), "bad");
+      this.#logged.add(key);
+    }
   }
 
-  #settlePresence(member: MemberState, answering: readonly MemberState[], nowMs: number): void {
+  #settlePresence(member: MemberState, nowMs: number): void {
     const { hasAnswered, presence: before, name } = member;
-    if (hasAnswered === undefined || before === "new") return;
-    const absence = isRemote(member, answering) ? "remote" : "silent";
-    member.presence = hasAnswered ? "answers" : absence;
+    if (hasAnswered === undefined || before === "unstarted") return;
+    const absence = isRemote(member, this.members, nowMs) ? "unreachable" : "down";
+    member.presence = hasAnswered ? "up" : absence;
     if (member.presence === before) return;
-    if (member.presence === "silent") {
+    if (member.presence === "down") {
       const text = `${name} does not respond: ${member.problem} (? for help)`;
       this.events.add(nowMs, text, "bad");
-    } else if (before === "silent") {
+    } else if (before === "down") {
       const text = hasAnswered ? "answers again" : "is not reachable from here";
       this.events.add(nowMs, `${name} ${text}`, hasAnswered ? "good" : "plain");
     }
@@ -203,6 +240,8 @@ export class ClusterState {
       this.#hasLeader = id !== undefined;
       return;
     }
+    this.newTerms = Math.max(...terms) - (this.#term ?? Math.max(...terms));
+    this.#term = Math.max(...terms);
     const before = this.#leader;
     if (before === undefined) this.events.add(nowMs, `${leader.name} is the leader`);
     else if (before.id !== leader.id) {
@@ -215,57 +254,35 @@ export class ClusterState {
   }
 
   #settleAlarms(answering: readonly MemberState[], nowMs: number): void {
-    const found = new Map<string, string>();
-    for (const { status } of answering) {
-      if (status === undefined) continue;
-      for (const { id, name } of alarmsIn(status)) found.set(`${id} ${name}`, name);
+    const textOf = ({ id, name }: ClusterState["alarms"][number]): string =>
+      `${this.#members.get(id)?.name ?? id.toString(16)} alarm ${name}`;
+    const all = answering.flatMap(({ status }) => (status ? alarmsIn(status) : []));
+    const found = new Map(all.map((alarm) => [textOf(alarm), alarm]));
+    const before = this.alarms.map(textOf);
+    for (const [title, { name }] of found) {
+      const help = name in ALARM_HELP ? `: ${ALARM_HELP[name]}` : "";
+      if (!before.includes(title)) this.events.add(nowMs, title + help, "bad");
     }
-    for (const [key, name] of found) {
-      if (this.#alarms.has(key)) continue;
-      const help = ALARM_HELP[name];
-      const text = `${this.#nameOfAlarmed(key)} alarm ${name}`;
-      this.events.add(nowMs, help === undefined ? text : `${text}: ${help}`, "bad");
-    }
-    for (const [key, name] of this.#alarms) {
-      if (found.has(key)) continue;
-      this.events.add(nowMs, `${this.#nameOfAlarmed(key)} alarm ${name} is over`, "good");
-    }
-    this.#alarms = found;
-  }
-
-  /** Says while there is time that a member's quota or disk fills up. */
-  #settleSpace(member: MemberState, nowMs: number): void {
-    const quota = quotaOf(member);
-    const spaces = {
-      quota:
-        quota === undefined ? undefined : { usedBytes: countedBytes(member), limitBytes: quota },
-      disk: member.measured?.metrics.disk,
-    };
-    for (const [name, space] of Object.entries(spaces)) {
-      if (space === undefined || !this.#warnings.areDue(`${member.id} ${name}`, space)) continue;
-      const used = `${Math.floor(shareOf(space) * 100)} % of its ${name}`;
-      this.events.add(nowMs, `${member.name} uses ${used} (? for help)`, "bad");
-    }
-  }
-
-  #nameOfAlarmed(key: string): string {
-    const id = BigInt(key.split(" ")[0] ?? 0);
-    return this.#members.get(id)?.name ?? id.toString(16);
+    for (const title of before)
+      if (!found.has(title)) this.events.add(nowMs, `${title} is over`, "good");
+    this.alarms = [...found.values()];
   }
 }
 
 /**
- * Whether the cluster can reach a member that we cannot: the other members say so or, if they do
- * not, the member never answered here while they have a leader.
+ * Whether the cluster can reach a member that we cannot: the metrics of any member say so or, without
+ * metrics, the others have a leader and the member was never expected to respond here.
  */
-function isRemote(member: MemberState, answering: readonly MemberState[]): boolean {
-  const views = answering.flatMap(({ measured }) => {
-    const peers = measured?.metrics.peers;
-    return measured === undefined || peers === undefined ? [] : [{ peers, atMs: measured.atMs }];
+function isRemote(member: MemberState, all: readonly MemberState[], nowMs: number): boolean {
+  const views = all.flatMap(({ id, hasAnswered, measured }) => {
+    const isCurrent = measured && (hasAnswered || nowMs - measured.atMs <= PEERS_NOTICE_MS);
+    const peers = isCurrent ? measured.metrics.peers : undefined;
+    return measured && peers ? { ids: [id.toString(16), ...peers], atMs: measured.atMs } : [];
   });
   if (views.length === 0) {
-    return member.status === undefined && answering.some(({ status }) => status?.leader !== 0n);
+    const hasLeader = all.some(({ hasAnswered, status }) => hasAnswered && status?.leader !== 0n);
+    return member.status === undefined && !member.isExpected && hasLeader;
   }
   const sinceMs = member.status === undefined ? 0 : member.lostAtMs + PEERS_NOTICE_MS;
-  return views.some(({ peers, atMs }) => atMs >= sinceMs && peers.has(member.id));
+  return views.some(({ ids, atMs }) => atMs >= sinceMs && ids.includes(member.id.toString(16)));
 }

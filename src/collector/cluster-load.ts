@@ -5,12 +5,12 @@ import {
   type Load,
   type LoadResponse,
   type SlowRequest,
-} from "../../api/gen/etcdx.ts";
-import { GrpcCode } from "../../api/rpc-errors.ts";
-import { failureText } from "../../cli/failures/failure-text.ts";
-import { RpcError } from "../../client/index.ts";
-import type { MemberAccess } from "../access.ts";
-import { escapeForTerminal } from "../text.ts";
+} from "../api/gen/etcdx.ts";
+import { GrpcCode } from "../api/rpc-errors.ts";
+import { escapeForScreen } from "../base/terminal-text.ts";
+import { failureText } from "../cli/failures/failure-text.ts";
+import { RpcError } from "../client/index.ts";
+import type { MemberAccess } from "./member-state.ts";
 
 const WAIT_MS = 2000;
 
@@ -88,7 +88,7 @@ function addUp(told: readonly Told[], loadsOf: (told: Told) => readonly Load[]):
     if (one.periodMs === 0) continue;
     const perSecond = 1000 / one.periodMs;
     for (const { name: bytes, ...load } of loadsOf(one)) {
-      const name = escapeForTerminal(bytes);
+      const name = escapeForScreen(bytes);
       const rate = rates.get(name) ?? { name, reads: 0, writes: 0, bytes: 0, cost: 0 };
       rate.reads += load.reads * perSecond;
       rate.writes += load.writes * perSecond;

@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { Member, StatusResponse } from "../../api/gen/etcdserverpb.ts";
-import { escapeForTerminal } from "../text.ts";
+import type { Member, StatusResponse } from "../api/gen/etcdserverpb.ts";
+import { escapeForScreen } from "../base/terminal-text.ts";
+import type { Client } from "../client/index.ts";
+import type { MemberFacts } from "../core/diagnosis/index.ts";
 import type { Metrics } from "./metrics.ts";
 
-/**
- * `new`: added, but not started yet. `asked`: still unknown. `remote`: unreachable from here, but connected to the cluster. `silent`:
- * does not answer.
- */
-export type Presence = "new" | "asked" | "answers" | "remote" | "silent";
+/** A member that answers, and calls to it alone. */
+export interface MemberAccess {
+  readonly name: string;
+  readonly call: Client["call"];
+}
 
 export interface Measurement {
   readonly atMs: number;
@@ -22,7 +24,7 @@ export interface MemberState {
   isLearner: boolean;
   urls: readonly string[];
   peerUrls: readonly string[];
-  presence: Presence;
+  presence: MemberFacts["state"];
   /** Whether the last request was answered; undefined before the first. */
   hasAnswered: boolean | undefined;
   /** The last answer, of any age. */
@@ -31,6 +33,8 @@ export interface MemberState {
   /** Since when it has not answered. */
   lostAtMs: number;
   problem: string;
+  /** Whether it should respond from here: the user has given its endpoint. */
+  isExpected: boolean;
   measured: Measurement | undefined;
   measuredBefore: Measurement | undefined;
 }
@@ -42,12 +46,13 @@ export function newMember(member: Member): MemberState {
     isLearner: member.isLearner,
     urls: member.clientURLs,
     peerUrls: member.peerURLs,
-    presence: member.name === "" ? "new" : "asked",
+    presence: member.name === "" ? "unstarted" : "unknown",
     hasAnswered: undefined,
     status: undefined,
     answerMs: 0,
     lostAtMs: 0,
     problem: "",
+    isExpected: false,
     measured: undefined,
     measuredBefore: undefined,
   };
@@ -56,7 +61,7 @@ export function newMember(member: Member): MemberState {
 /** A member that was added and has not started yet has no name, but it has an address. */
 export function nameOf({ ID, name, peerURLs }: Member): string {
   const address = peerURLs[0]?.replace(/^\w+:\/\//, "") ?? ID.toString(16);
-  return escapeForTerminal(name || address);
+  return escapeForScreen(name || address);
 }
 
 export type Role = "leader" | "follower" | "learner" | "no leader";
@@ -88,7 +93,8 @@ export function fileBytesOf({ status, measured }: MemberState): number | undefin
   return status && (measured?.metrics.fileBytes ?? status.dbSize);
 }
 
-const ALARM = /^memberID:(\d+)\s+alarm:(\w+)/;
+/** The ID is missing if it is 0, which etcd 3.5 uses for all corruption. */
+const ALARM = /^(?:memberID:(\d+)\s+)?alarm:(\w+)/;
 
 /** What a status complains about besides alarms. */
 export function errorsIn(status: StatusResponse): readonly string[] {
@@ -98,7 +104,7 @@ export function errorsIn(status: StatusResponse): readonly string[] {
 /** The alarms in a status, of all members. */
 export function alarmsIn(status: StatusResponse): { readonly id: bigint; readonly name: string }[] {
   return status.errors.flatMap((text) => {
-    const [, id, name] = ALARM.exec(text) ?? [];
-    return id === undefined || name === undefined ? [] : [{ id: BigInt(id), name }];
+    const [, id = "0", name] = ALARM.exec(text) ?? [];
+    return name === undefined ? [] : [{ id: BigInt(id), name }];
   });
 }

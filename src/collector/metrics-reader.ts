@@ -2,7 +2,7 @@
 
 import { Agent } from "node:http";
 import { Agent as SecureAgent } from "node:https";
-import { httpGet, pagesOf, type TlsOptions } from "../../client/index.ts";
+import { httpGet, pagesOf, type TlsOptions } from "../client/index.ts";
 import { type Metrics, parseMetrics } from "./metrics.ts";
 
 const WAIT_MS = 3000;
@@ -30,9 +30,7 @@ export class MetricsReader {
         agent: pagesOf(endpoint, this.#tls).isSecure ? this.#secureAgent : this.#agent,
       });
       if (status !== 200) return undefined;
-      const clock = clockOf(headers.date, sentMs);
-      const metrics = parseMetrics(text);
-      return metrics && { ...metrics, ...clock };
+      return { ...parseMetrics(text), clockAheadMs: clockOf(headers.date, sentMs) };
     } catch {
       return undefined;
     }
@@ -45,9 +43,9 @@ export class MetricsReader {
 }
 
 /** Nothing if the answer was slow, as after a pause of this process. */
-function clockOf(date: string | undefined, sentMs: number): Pick<Metrics, "clockAheadMs"> {
+function clockOf(date: string | undefined, sentMs: number): number | undefined {
   const nowMs = Date.now();
   const toldMs = Date.parse(date ?? "");
-  if (Number.isNaN(toldMs) || nowMs - sentMs > PROMPT_MS) return {};
-  return { clockAheadMs: toldMs - (sentMs + nowMs) / 2 };
+  if (Number.isNaN(toldMs) || nowMs - sentMs > PROMPT_MS) return undefined;
+  return toldMs - (sentMs + nowMs) / 2;
 }

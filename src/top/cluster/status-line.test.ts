@@ -10,8 +10,8 @@ import {
   status,
 } from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
-import { ClusterState } from "./cluster-state.ts";
-import { verdictOf } from "./verdict.ts";
+import { ClusterState, type Metrics } from "../../collector/index.ts";
+import { statusLine } from "./status-line.ts";
 
 function stateOf(count = 3): ClusterState {
   const state = new ClusterState(START_MS);
@@ -27,7 +27,7 @@ function round(state: ClusterState, answering: readonly number[], leader: number
     } else state.failed(idOf(member), "connection refused", atMs);
   }
   state.settle(atMs);
-  return verdictOf(state);
+  return statusLine(state);
 }
 
 function eventsOf(state: ClusterState): string[] {
@@ -36,7 +36,7 @@ function eventsOf(state: ClusterState): string[] {
 
 test("a cluster is well, degraded, or without a quorum", () => {
   const state = stateOf();
-  expect(verdictOf(state).word).toBe("ASKING");
+  expect(statusLine(state).word).toBe("ASKING");
   expect(round(state, [1, 2, 3], 1)).toEqual({
     word: "WELL",
     text: "3 of 3 members answer, 1 more may fail",
@@ -67,7 +67,7 @@ test("an alarm is told of the member that has it, and when it is over", () => {
   round(state, [1, 2, 3], 1);
   state.answered(idOf(1), status(1, 1, { errors: [alarm(2, "NOSPACE")] }), 1, START_MS);
   state.settle(START_MS);
-  expect(verdictOf(state)).toMatchObject({ word: "DEGRADED", text: /alarm NOSPACE/ });
+  expect(statusLine(state)).toMatchObject({ word: "DEGRADED", text: /alarm NOSPACE/ });
   expect(state.alarmsOf(idOf(2))).toEqual(["NOSPACE"]);
   expect(state.alarmsOf(idOf(1))).toEqual([]);
   round(state, [1, 2, 3], 1);
@@ -81,13 +81,18 @@ test("a quota and a disk that fill up are told while there is time, once", () =>
   const state = stateOf();
   const disk = { usedBytes: 96, limitBytes: 100 };
   for (let reading = 0; reading < 2; reading++) {
-    state.answered(idOf(1), status(1, 1, { dbSize: 83, dbSizeQuota: 100 }), 1, START_MS);
+    state.answered(
+      idOf(1),
+      status(1, 1, { dbSize: 83, dbSizeInUse: 83, dbSizeQuota: 100 }),
+      1,
+      START_MS,
+    );
     state.measured(idOf(1), { ...idleMetrics([]), disk }, START_MS);
     state.settle(START_MS);
   }
   expect(eventsOf(state).slice(1)).toEqual([
-    "n1 uses 83 % of its quota (? for help)",
-    "n1 uses 96 % of its disk (? for help)",
+    "n1 has nearly used up its quota",
+    "n1 has a nearly full disk",
   ]);
 });
 
@@ -110,7 +115,7 @@ test("members that answer only users are not down", () => {
   const text = "authentication is enabled: log in";
   state.refused(text);
   state.settle(START_MS);
-  expect(verdictOf(state)).toEqual({ word: "UNKNOWN", text });
+  expect(statusLine(state)).toEqual({ word: "UNKNOWN", text });
   // One that cannot judge the login does not hide what the others tell.
   state.refused(text);
   expect(round(state, [1, 2, 3], 1).word).toBe("WELL");
@@ -133,10 +138,7 @@ test("clocks that differ are told once", () => {
   measure();
   aheadMs[2] = 500;
   measure();
-  expect(eventsOf(state).slice(1)).toEqual([
-    "the clock of n3 is 5 min ahead of n2: synchronize them",
-    "the clocks agree again",
-  ]);
+  expect(eventsOf(state).slice(1)).toEqual(["n3 has a wrong clock"]);
 });
 
 test("a member that only the others reach is not down", () => {
@@ -147,12 +149,37 @@ test("a member that only the others reach is not down", () => {
     word: "DEGRADED",
     text: "1 of 3 members answer here, 1 elsewhere, no more may fail",
   });
-  expect(state.members.map(({ presence }) => presence)).toEqual(["answers", "remote", "silent"]);
+  expect(state.members.map(({ presence }) => presence)).toEqual(["up", "unreachable", "down"]);
 });
 
 test("where nobody tells of the others, those that never answered are not down", () => {
   expect(round(stateOf(), [1], 1).word).toBe("WELL");
   expect(round(stateOf(), [1], 0).word).toBe("NO QUORUM");
+});
+
+test("without metrics, a member whose given endpoint fails is down", () => {
+  const state = stateOf();
+  state.failed(idOf(3), "connection refused", START_MS, true);
+  expect(round(state, [1, 2], 1).word).toBe("DEGRADED");
+});
+
+test("what doctor calls critical is degraded, and what it only warns of is well", () => {
+  const lineWith = (metrics: Partial<Metrics>) => {
+    const state = stateOf(1);
+    state.measured(idOf(1), { ...idleMetrics([]), ...metrics }, START_MS);
+    const { word, text } = round(state, [1], 1);
+    return `${word}${text.slice(text.indexOf(","))}`;
+  };
+  const prefix = (usedBytes: number) => ({
+    prefixes: [{ prefix: "/a/", usedBytes, limitBytes: 10 }],
+  });
+  expect(lineWith(prefix(9))).toBe("WELL, no more may fail");
+  expect(lineWith(prefix(10))).toBe("DEGRADED, n1 has used up the quota of /a/, so puts can fail");
+  expect(lineWith({ stallMs: 2000 })).toBe("DEGRADED, the disk is stalled on n1");
+  expect(lineWith({ isEtcdx: true, isBackupFailing: true })).toBe("DEGRADED, backups fail on n1");
+  expect(lineWith({ isEtcdx: true, corruptFile: "db" })).toBe(
+    "WELL, no more may fail, corruption was found on n1",
+  );
 });
 
 test("members come, change and go", () => {

@@ -6,10 +6,11 @@ import {
   MaintenanceService,
   ResponseHeader,
   StatusResponse,
-} from "../../api/gen/etcdserverpb.ts";
-import type { Client } from "../../client/index.ts";
-import { divergedMembers } from "./divergence.ts";
+} from "../api/gen/etcdserverpb.ts";
+import type { Client } from "../client/index.ts";
+import { compareMembers } from "./divergence.ts";
 
+const LIMITS = { bytesMax: 100, waitMs: 1000 };
 const usual = {
   index: 10,
   revision: 5,
@@ -27,7 +28,7 @@ function member(facts: Partial<typeof usual>, at: number) {
     }
     const header = ResponseHeader.create({ revision });
     const raftAppliedIndex = isBusy ? index++ - 1 : index;
-    return StatusResponse.create({ header, raftIndex: index, raftAppliedIndex });
+    return StatusResponse.create({ header, raftIndex: index, raftAppliedIndex, dbSizeInUse: 100 });
   };
   return { name: `n${at + 1}`, call: call as Client["call"] };
 }
@@ -41,5 +42,19 @@ test.each<[string, Partial<typeof usual>[], string[]]>([
   ["one that lags", [{}, {}, { index: 9, revision: 4 }], []],
   ["one that has compacted already", [{}, {}, { hash: 2, compactRevision: 3 }], []],
 ])("%s", async (_, facts, diverged) => {
-  expect(await divergedMembers(facts.map(member))).toEqual(diverged);
+  expect((await compareMembers(facts.map(member), LIMITS)).diverged).toEqual(diverged);
+});
+
+test.each<[string, Partial<typeof usual>[], number?]>([
+  ["", [{}, {}, {}]],
+  ["no hash from n2: permission denied", [{}, { hash: undefined }, {}]],
+  [
+    "the members differ in version or last compaction, so their hashes do too",
+    [{}, { compactRevision: 3 }],
+  ],
+  ["the stores are too large", [{}, {}], 99],
+  ["fewer than two members respond", [{}]],
+])("a comparison says what it has left out: %j", async (problem, facts, bytesMax = 100) => {
+  const comparison = await compareMembers(facts.map(member), { ...LIMITS, bytesMax });
+  expect(comparison).toEqual({ diverged: [], problem });
 });

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Rules about what delays a member: its disk, its links, its clock and its clients.
+
+import { countText, millisecondsText, spanText } from "../../base/quantity-text.ts";
+import { shellWord } from "../../base/shell-word.ts";
+import { addressOfUrl } from "../../base/url-address.ts";
+import type { Facts, MemberFacts } from "./facts.ts";
+import {
+  eachWith,
+  endpointsFlag,
+  ifCommits,
+  isUp,
+  namesOf,
+  PASSED,
+  type Rule,
+  STATUS,
+  skipped,
+  unknown,
+  votersOf,
+} from "./finding.ts";
+
+/** From this number of entries on, a member is behind. */
+export const LAG_SLOW = 1000;
+/** From this difference on, clocks disagree: members tell the time in whole seconds. */
+const CLOCKS_APART_MS = 3000;
+/** Half of the default heartbeat interval. */
+const WAL_SYNC_SLOW_MS = 50;
+/** The default heartbeat interval. */
+const ROUND_TRIP_SLOW_MS = 100;
+/** By how much a member's reads must be slower than those of all others to show a slow disk. */
+const READ_SLOW_FACTOR = 5;
+/** From this number of requests per second on, a client that causes most of the load is named. */
+const BUSY_REQUESTS = 100;
+/** More than the reads per second that `doctor` itself sends to a member. */
+const OWN_READS_MAX = 15;
+
+const meanSyncMs = ({ sample }: MemberFacts): number =>
+  sample?.walSyncs ? (sample.walSyncMs ?? 0) / sample.walSyncs : 0;
+
+const failsReads = ({ reads }: MemberFacts): boolean =>
+  reads !== undefined && reads.failures > 0 && reads.ms.length === 0;
+
+/** Why a member's disk counts as stalled, if it does. etcd does not report that itself. */
+function stallEvidence(member: MemberFacts): string | undefined {
+  const { metrics, sample, status } = member;
+  if (metrics?.stallMs) return `it reports no progress for ${spanText(metrics.stallMs)}`;
+  if (metrics?.isEtcdx || !failsReads(member) || sample?.walSyncs !== 0 || !status?.leader)
+    return undefined;
+  return `it knows a leader, but for ${spanText(sample.ms)} it has synced nothing and served no linearizable read`;
+}
+
+const hasDiskProblem = (member: MemberFacts): boolean =>
+  stallEvidence(member) !== undefined || meanSyncMs(member) >= WAL_SYNC_SLOW_MS;
+
+function medianReadMs({ reads }: MemberFacts): number {
+  const sorted = [...(reads?.ms ?? [])].sort((a, b) => a - b);
+  return sorted[Math.floor(sorted.length / 2)] ?? 0;
+}
+
+/** Why a member's WAL counts as slow, if it does. */
+function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string | undefined {
+  const { sample, metrics } = member;
+  if (meanSyncMs(member) >= WAL_SYNC_SLOW_MS)
+    return `its last ${sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`;
+  // etcd does not measure all of its writes. Unlike a slow link, they delay only some of the reads.
+  const others = all.filter((other) => other !== member).map(medianReadMs);
+  const limitMs = Math.max(ROUND_TRIP_SLOW_MS, READ_SLOW_FACTOR * Math.max(0, ...others));
+  if (metrics?.isEtcdx || !sample?.walSyncs || others.length === 0) return undefined;
+  if (medianReadMs(member) < limitMs || roundTripMs(member) >= ROUND_TRIP_SLOW_MS) return undefined;
+  return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
+}
+
+export const disks = eachWith("metrics", (member, { walSyncs }, facts) => {
+  const stall = stallEvidence(member);
+  if (stall !== undefined) {
+    return {
+      severity: "critical",
+      summary: "has a stalled disk",
+      brief: (names) => `the disk is stalled on ${names}`,
+      evidence: stall,
+      advice: "Its disk is stalled; its server log has the details. On its machine:",
+      command: "iostat -x 1",
+      page: "troubleshooting.md#a-stalled-disk",
+    };
+  }
+  const evidence = slowWalEvidence(member, facts);
+  if (evidence === undefined) {
+    if (walSyncs.length === 0 || member.sample === undefined)
+      return unknown(`no durations of WAL syncs from ${member.name}`);
+    return member.sample.walSyncs ? PASSED : skipped("an idle member shows no slow syncs");
+  }
+  const faster = votersOf(facts).find((other) => isUp(other) && !hasDiskProblem(other));
+  const canMove = member.id === facts.leader && faster !== undefined && faster !== member;
+  const text = `It is the leader. If its disk stays slow, let ${faster?.name} lead:`;
+  return {
+    severity: "warning",
+    summary: "has a slow WAL",
+    evidence,
+    advice: "Its disk is slow to sync the WAL. See what else writes to it. On its machine:",
+    command: "iostat -x 1",
+    remedy: canMove
+      ? ifCommits(
+          facts,
+          text,
+          `etcdx ctl move-leader ${shellWord(faster.id)} ${endpointsFlag(facts, member.id)}`,
+        )
+      : undefined,
+    page: "troubleshooting.md#slow-requests",
+  };
+});
+
+/** How much longer the fastest linearizable read took than a call that needs no other member. */
+function roundTripMs({ reads, status }: MemberFacts): number {
+  return reads?.ms.length ? Math.min(...reads.ms) - (status?.latencyMs ?? 0) : 0;
+}
+
+function ping({ peerUrl }: MemberFacts): string {
+  const address = addressOfUrl(peerUrl);
+  return address && "host" in address ? `ping -c 5 -- ${shellWord(address.host)}` : STATUS;
+}
+
+/** The members that respond here, but to which this one has no connection. */
+function unconnected(facts: Facts, { id, metrics }: MemberFacts): MemberFacts[] {
+  const isMissing = (other: MemberFacts): boolean => metrics?.peers?.includes(other.id) === false;
+  return facts.members.filter((other) => other.id !== id && isUp(other) && isMissing(other));
+}
+
+export const links = eachWith("status", (member, status, facts) => {
+  const leader = facts.members.find(({ id }) => id === facts.leader);
+  const isCutOff = (one: MemberFacts): boolean =>
+    leader !== undefined &&
+    (one.status?.leader === undefined || (failsReads(one) && !failsReads(leader)));
+  if (member.isLearner && !isCutOff(member)) return skipped("learners serve no linearizable reads");
+  const advice = "Check its peer port and its network. From another member:";
+  const found = { advice, command: ping(member), page: "troubleshooting.md" };
+  const lost = unconnected(facts, member).filter((other) => isCutOff(member) || !isCutOff(other));
+  const without = lost.length === 0 ? "" : `it has no connection to ${namesOf(lost)}`;
+  if (isCutOff(member) && !hasDiskProblem(member)) {
+    const sign = status.leader ? "serves no linearizable read" : "knows no leader";
+    const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
+    return { ...found, severity: "critical", summary: "is partitioned", evidence };
+  }
+  if (lost.length > 0)
+    return { ...found, severity: "warning", summary: "has a broken link", evidence: without };
+  // A slow leader delays the reads of all members, and a slow disk those of its own.
+  const isDelayed = leader !== member && leader && roundTripMs(leader) >= ROUND_TRIP_SLOW_MS;
+  const isExplained = isDelayed || hasDiskProblem(member) || (leader && hasDiskProblem(leader));
+  if (!isExplained && roundTripMs(member) >= ROUND_TRIP_SLOW_MS) {
+    const evidence = `its fastest linearizable read waited ${millisecondsText(roundTripMs(member))} for other members; overload has this effect too`;
+    return { ...found, severity: "warning", summary: "has a slow link", evidence };
+  }
+  return member.reads?.ms.length ? PASSED : unknown(`no linearizable read from ${member.name}`);
+});
+
+export const lag = eachWith("status", ({ reads }, { appliedIndex }, { members }) => {
+  const index = Math.max(...members.map(({ status }) => status?.index ?? 0));
+  if (index - appliedIndex < LAG_SLOW) return PASSED;
+  const count = countText(index - appliedIndex);
+  return {
+    // Members are asked one after another, so a busy cluster always shows some lag.
+    severity: reads?.ms.length && reads.failures === 0 ? "info" : "warning",
+    summary: `is ${count} entries behind`,
+    evidence: `it has applied entry ${appliedIndex} of ${index}`,
+    advice: `It is ${count} entries behind. If that grows, its disk or network is too slow:`,
+    command: STATUS,
+    page: "troubleshooting.md#slow-requests",
+  };
+});
+
+export const clocks = eachWith("metrics", ({ name }, { clockAheadMs }, { members }) => {
+  if (clockAheadMs === undefined) return unknown(`no time from ${name}`);
+  const all = members.flatMap(({ metrics }) => metrics?.clockAheadMs ?? []);
+  const middle = all.sort((one, other) => one - other)[Math.floor((all.length - 1) / 2)] ?? 0;
+  const apartMs = Math.abs(clockAheadMs - middle);
+  if (apartMs < CLOCKS_APART_MS) return PASSED;
+  const apart = `${spanText(apartMs)} ${clockAheadMs > middle ? "ahead of" : "behind"} the others'`;
+  return {
+    severity: "warning",
+    summary: "has a wrong clock",
+    evidence: `the time in its HTTP responses is ${apart}`,
+    advice: `Its clock is ${apart}: turn on NTP. On its machine:`,
+    command: "timedatectl status",
+    page: "troubleshooting.md",
+  };
+});
+
+/** One busy client is normal, as a benchmark or kube-apiserver is, until other clients wait. */
+export const load: Rule = ({ load, members }) => {
+  if (load === undefined) return skipped("the load was not recorded");
+  const [first, ...others] = load.clients;
+  const rest = load.problem === "" ? PASSED : skipped(load.problem);
+  if (first === undefined || first.share <= 0.5) return rest;
+  const { name, reads, writes, share, isOverLimit } = first;
+  const waitMs = Math.max(...members.map(medianReadMs));
+  const hasOthers = others.some(
+    (one) => one.writes > 0 || one.reads > OWN_READS_MAX * members.length,
+  );
+  const delaysOthers = hasOthers && waitMs >= ROUND_TRIP_SLOW_MS;
+  if (reads + writes < BUSY_REQUESTS && !delaysOthers && !isOverLimit) return rest;
+  const effect = isOverLimit
+    ? "it is over its rate limit"
+    : `linearizable reads take ${millisecondsText(waitMs)}`;
+  return [
+    {
+      severity: isOverLimit || delaysOthers ? "warning" : "info",
+      summary: `the client ${name} causes most of the load`,
+      evidence: `${Math.floor(share * 100)}% of it, with ${countText(reads)} reads and ${countText(writes)} writes a second; ${effect}`,
+      advice: "If that is not intended, stop it or set a rate limit. Key 6 shows its prefixes:",
+      command: "etcdx top",
+      page: "tuning.md#rate-limits",
+    },
+    rest,
+  ];
+};

@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Rules about the background work that only etcdx does: backups and scrubs.
+
+import { spanText } from "../../base/quantity-text.ts";
+import type { MetricFacts } from "./facts.ts";
+import { eachWith, type Outcome, PASSED, type Rule, skipped, unknown } from "./finding.ts";
+
+const NO_BACKUPS = skipped("etcd does not schedule backups");
+const NO_SCRUBS = skipped("etcd does not scrub its store");
+const BACKUP_WARNING = {
+  severity: "warning",
+  command: "etcdx util snapshot list BACKUP_DIR -w table",
+  page: "backup.md#scheduled-backups",
+} as const;
+
+/** A backup is stale after two intervals, and a minute for saving and uploading it. */
+const isStale = (ageMs: number, intervalMs: number): boolean => ageMs > 2 * intervalMs + 60_000;
+
+const ifScheduled = ({ backupIntervalMs }: MetricFacts): Outcome =>
+  backupIntervalMs ? PASSED : skipped("--backup-dir is not set");
+
+/** A rule for each member that runs etcdx. */
+function eachEtcdx(
+  otherwise: Outcome,
+  rule: (metrics: MetricFacts, name: string) => Outcome,
+): Rule {
+  return eachWith("metrics", ({ name }, metrics) =>
+    metrics.isEtcdx ? rule(metrics, name) : otherwise,
+  );
+}
+
+export const backupAttempts = eachEtcdx(NO_BACKUPS, (metrics) => {
+  const { isBackupFailing, bucketLagMs = 0, bucketIntervalMs = 0 } = metrics;
+  if (!isBackupFailing && !(bucketIntervalMs > 0 && isStale(bucketLagMs, bucketIntervalMs)))
+    return ifScheduled(metrics);
+  return {
+    ...BACKUP_WARNING,
+    degrades: isBackupFailing,
+    summary: "fails to save or upload backups",
+    brief: (names) => `backups fail on ${names}`,
+    evidence: isBackupFailing
+      ? "its last attempt has failed"
+      : `the bucket cannot restore the last ${spanText(bucketLagMs)}`,
+    advice: "It fails to save or upload backups; its server log has the cause. On its machine:",
+  };
+});
+
+export const timelines = eachEtcdx(NO_BACKUPS, (metrics) => {
+  if (!metrics.isTimelineAmbiguous) return ifScheduled(metrics);
+  return {
+    ...BACKUP_WARNING,
+    summary: "has backups of another timeline next to its own",
+    evidence: "a restore of the latest state would be refused, or would use the other timeline",
+    advice:
+      "After a restore or a recovery, this ends within six backup intervals. Otherwise another " +
+      "cluster has used its --backup-dir or --backup-to. List the timelines of both:",
+    page: "alerts.md#etcdbackuptimelineambiguous",
+  };
+});
+
+export const backupAge: Rule = ({ members, atMs }) => {
+  const known = members.flatMap(({ metrics }) => (metrics?.isEtcdx ? metrics : []));
+  const intervalMs = Math.max(0, ...known.map(({ backupIntervalMs = 0 }) => backupIntervalMs));
+  if (intervalMs === 0) return [];
+  const lastMs = Math.max(...known.map(({ lastBackupMs = 0 }) => lastBackupMs));
+  const ageMs = atMs - (lastMs || Math.min(...known.map(({ startedMs = atMs }) => startedMs)));
+  if (!isStale(ageMs, intervalMs)) return PASSED;
+  return {
+    ...BACKUP_WARNING,
+    summary: "the last backup is stale",
+    evidence: `there has been none for ${spanText(ageMs)}; the interval is ${spanText(intervalMs)}`,
+    advice: "Backups have stopped; the server logs have the cause. On a member's machine:",
+  };
+};
+
+export const corruption = eachEtcdx(NO_SCRUBS, ({ corruptFile }) => {
+  if (corruptFile === undefined) return PASSED;
+  return {
+    severity: "warning",
+    summary: "has found corruption",
+    brief: (names) => `corruption was found on ${names}`,
+    evidence: `in ${corruptFile}, during the last day`,
+    advice: `It has found corruption in ${corruptFile}; see its server log. Check its disk:`,
+    command: "dmesg --level=err,warn",
+    page: "corruption.md",
+  };
+});
+
+export const scrubAge = eachEtcdx(NO_SCRUBS, ({ scrubOverdueMs }, name) => {
+  if (scrubOverdueMs === undefined) return unknown(`${name} does not report its scrub`);
+  if (scrubOverdueMs <= 0) return PASSED;
+  return {
+    severity: "warning",
+    summary: "has an overdue scrub",
+    evidence: `its scrub has exceeded --scrub-interval by ${spanText(scrubOverdueMs)}`,
+    advice: "Its scrub is overdue: its disk is too slow for the interval. On its machine:",
+    command: "iostat -x 1",
+    page: "corruption.md#the-scrubber",
+  };
+});

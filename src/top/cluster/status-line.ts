@@ -1,0 +1,65 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { majorityOf } from "../../base/majority.ts";
+import type { ClusterState } from "../../collector/index.ts";
+import { spareVoters, titleOf, votersOf } from "../../core/diagnosis/index.ts";
+import { problemsOf } from "./member-advice.ts";
+
+export type Word = "WELL" | "DEGRADED" | "NO QUORUM" | "ASKING" | "UNKNOWN";
+
+/** Words the findings as one line. Scripts match the text of `--once`, which is not `isLive`. */
+export function statusLine(state: ClusterState, isLive = false): { word: Word; text: string } {
+  if (state.problem !== "") return { word: "UNKNOWN", text: state.problem };
+  const facts = state.facts(Date.now());
+  const total = facts.members.length;
+  if (total === 0) return { word: "ASKING", text: "no member has answered yet" };
+  const [up = [], remote = [], fresh = [], asked = []] = [
+    "up",
+    "unreachable",
+    "unstarted",
+    "unknown",
+  ].map((wanted) => facts.members.filter(({ state }) => state === wanted).map(({ name }) => name));
+  const present = up.length + remote.length;
+  if (asked.length > 0)
+    return { word: "ASKING", text: `${present} of ${total} members have answered` };
+  const count = isLive
+    ? `${present}/${total} up${remote.length ? ` (${remote.length} unreachable from here)` : ""}`
+    : `${up.length} of ${total} ${total === 1 ? "member answers" : "members answer"}${remote.length ? ` here, ${remote.length} elsewhere` : ""}`;
+
+  const problems = problemsOf(state);
+  const briefOf = (finding: (typeof problems)[number]): string => {
+    const names = problems
+      .filter(({ summary }) => summary === finding.summary)
+      .map(({ member }) => member?.name);
+    return finding.brief?.(names.join(", ")) ?? titleOf(finding);
+  };
+  const degrading = problems.filter(
+    ({ severity, degrades }) => severity === "critical" || degrades,
+  );
+  // While members are missing, the line says how many more may fail, unless the data or a disk is at fault.
+  const cause = degrading.find(
+    (one) =>
+      present === total ||
+      (one.severity === "critical" &&
+        one.check !== "members" &&
+        !briefOf(one).startsWith("alarm ")),
+  );
+  const spare = spareVoters(facts);
+  if (cause?.check === "quorum") {
+    if (spare >= 0)
+      return { word: "DEGRADED", text: `${count}, ${isLive ? "no leader" : "but none leads"}` };
+    return {
+      word: "NO QUORUM",
+      text: `${count}, ${majorityOf(votersOf(facts).length)} are needed`,
+    };
+  }
+  if (cause !== undefined) return { word: "DEGRADED", text: `${count}, ${briefOf(cause)}` };
+  const unstarted = `${fresh.length === 1 ? `${fresh[0]} has` : `${fresh.length} members have`} not started`;
+  const tolerance = isLive
+    ? `tolerates ${spare} ${spare === 1 ? "failure" : "failures"}`
+    : `${spare === 0 ? "no" : spare} more may fail`;
+  const note = problems.find(({ check, brief }) => check === "scrubs" && brief);
+  const start = fresh.length > 0 && present + fresh.length === total ? unstarted : count;
+  const text = `${start}, ${tolerance}${note ? `, ${briefOf(note)}` : ""}`;
+  return { word: degrading.length > 0 ? "DEGRADED" : "WELL", text };
+}
