@@ -8,6 +8,8 @@ const PROBLEM_LENGTH_MAX = 400;
 
 export interface Pod {
   readonly uid: string;
+  /** The UID of its StatefulSet; undefined for an orphan. */
+  readonly owner: string | undefined;
   readonly revision: string;
   readonly isTerminating: boolean;
   readonly isServerRunning: boolean;
@@ -116,6 +118,7 @@ function describePod({ metadata, status = {} }: PodObject): Pod {
   const lines = [condition("PodScheduled")?.message, ...problems].find(Boolean)?.trim().split("\n");
   return {
     uid: metadata.uid,
+    owner: metadata.ownerReferences?.[0]?.uid,
     revision: metadata.labels?.["controller-revision-hash"] ?? "",
     isTerminating: metadata.deletionTimestamp !== undefined,
     isServerRunning: server?.state?.running !== undefined,

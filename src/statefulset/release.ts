@@ -12,6 +12,8 @@ export interface Settings {
 }
 
 export interface Scale {
+  /** Of the StatefulSet. */
+  readonly uid: string;
   readonly version: string;
   readonly pods: number;
 }
@@ -64,7 +66,7 @@ export class Release {
 
   async scale(): Promise<Scale> {
     const { metadata, spec } = await this.#api.get<ApiObject>(`statefulsets/${this.#name}/scale`);
-    return { version: metadata.resourceVersion, pods: spec?.replicas ?? 0 };
+    return { uid: metadata.uid, version: metadata.resourceVersion, pods: spec?.replicas ?? 0 };
   }
 
   async setPods({ version }: Scale, replicas: number): Promise<void> {

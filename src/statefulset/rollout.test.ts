@@ -6,6 +6,7 @@ import { Rollout } from "./rollout.ts";
 
 const READY: Pod = {
   uid: "a",
+  owner: "set",
   revision: "new",
   isTerminating: false,
   isServerRunning: false,

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { errorText } from "../base/error-text.ts";
-import { type PodMember, scalingStep } from "../core/scaling/index.ts";
+import { nextPodCount, type PodMember, scalingStep } from "../core/scaling/index.ts";
 import { MemberListError, PodCluster, type PodClusterOptions } from "./pod-cluster.ts";
 import type { Pods } from "./pods.ts";
-import type { Release } from "./release.ts";
+import type { Release, Scale } from "./release.ts";
 import type { Status } from "./status-server.ts";
 
 /** Recorded in place of a token for a cluster that an earlier installation created. */
@@ -61,8 +61,7 @@ export class Scaler {
         await release.write(settings.record, { created: FOUND });
         return acted("found the cluster of an earlier installation");
       case "scale":
-        await release.setPods(scale, step.pods);
-        return acted(`set the number of pods to ${step.pods}`);
+        return this.#scale(scale, step.pods);
       case "add":
         await cluster.add(step.ordinal);
         return acted(`added the member of pod ${step.ordinal}`);
@@ -77,6 +76,17 @@ export class Scaler {
       case "done":
         return { kind: "done", text: `all members are ready: ${settings.size}` };
     }
+  }
+
+  async #scale(scale: Scale, wanted: number): Promise<Status> {
+    const pods = (await this.#options.pods?.list(wanted)) ?? [];
+    const isTaken = pods.map((pod) => (pod?.owner ?? scale.uid) !== scale.uid);
+    const count = nextPodCount(scale.pods, wanted, isTaken);
+    if (count === scale.pods) {
+      return { kind: "wait", text: `waiting: pod ${count} of an earlier StatefulSet still exists` };
+    }
+    await this.#options.release.setPods(scale, count);
+    return acted(`set the number of pods to ${count}`);
   }
 
   async #members(count: number): Promise<{ members?: PodMember[]; error?: unknown }> {

@@ -9,6 +9,7 @@
 export { type CreationStep, type CreationView, creationStep } from "./creation.ts";
 export { type RolloutPod, rolloutStep } from "./rollout.ts";
 export {
+  nextPodCount,
   OUTAGE_MS_MAX,
   type PodMember,
   type ScalingStep,

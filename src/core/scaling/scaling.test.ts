@@ -7,6 +7,7 @@ import { majorityOf } from "../../base/majority.ts";
 import {
   type CreationView,
   creationStep,
+  nextPodCount,
   OUTAGE_MS_MAX,
   type ScalingStep,
   type ScalingView,
@@ -156,3 +157,15 @@ test.each<[Partial<CreationView>, string]>([
   const first = { created: undefined, staged: [], volumes: 1, hasBackups: false };
   expect(creationStep({ ...first, snapshot: "none", ...change }).kind).toBe(kind);
 });
+
+test.each([
+  [1, 3, [true, true, true], 1],
+  [1, 3, [false, false, true], 2],
+  [1, 3, [false, true, false], 3],
+  [5, 3, [true, true, true], 3],
+])(
+  "from %i pods towards %i, with the names %j taken, the next count is %i",
+  (pods, wanted, isTaken, count) => {
+    expect(nextPodCount(pods, wanted, isTaken)).toBe(count);
+  },
+);

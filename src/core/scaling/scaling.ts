@@ -78,6 +78,17 @@ export function scalingStep(view: ScalingView): ScalingStep {
   return surplus[0] === undefined ? { kind: "done" } : removal(surplus[0], members, surplus);
 }
 
+/**
+ * How far to go now from `pods` towards `wanted`. A new StatefulSet cannot create a pod while an earlier
+ * one's pod has the name, and Kubernetes retries only after up to 17 minutes. A change of `replicas` ends
+ * that pause, so it is saved for the moment at which the name is free.
+ */
+export function nextPodCount(pods: number, wanted: number, isTaken: readonly boolean[]): number {
+  let count = wanted;
+  while (count > pods && isTaken[count - 1]) count--;
+  return count;
+}
+
 /** A leader that removes itself may stop before the only other voter learns of the commit. */
 function removal(
   member: PodMember,
