@@ -3,7 +3,7 @@
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { META_KEYS } from "../api/storage-schema.ts";
 import type { Clock } from "../base/contracts/clock.ts";
-import type { Disk, DiskFile } from "../base/contracts/disk.ts";
+import { type Disk, type DiskFile, UNSYNCED_BYTES_MAX } from "../base/contracts/disk.ts";
 import type { Logger } from "../base/contracts/logger.ts";
 import { FILE_MODE } from "../base/file-modes.ts";
 import {
@@ -29,8 +29,6 @@ const PROGRESS_INTERVAL_MS = 2000;
 const ROWS_PER_TURN = 4096;
 /** Size of a segment sorted in memory. */
 const SEGMENT_BYTES = 2 << 20;
-/** After this many bytes, a background sync starts. */
-const SYNC_AHEAD_BYTES = 32 << 20;
 /** Directory for sorting the rows, beside the store. */
 const SCRATCH_NAME = "import.tmp";
 
@@ -200,7 +198,7 @@ class SyncAhead {
   check(): void {
     if (this.#isRunning) return;
     const bytes = this.#file.size();
-    if (bytes - this.#syncedBytes < SYNC_AHEAD_BYTES) return;
+    if (bytes - this.#syncedBytes < UNSYNCED_BYTES_MAX) return;
     this.#syncedBytes = bytes;
     this.#isRunning = true;
     const sync = this.#file.datasync().finally(() => {

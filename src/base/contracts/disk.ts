@@ -3,6 +3,12 @@
 import { errorText } from "../error-text.ts";
 import { errorCode } from "../system-error.ts";
 
+/**
+ * Whoever writes a copy of the store syncs it after this many bytes. The WAL's fsync waits for whatever
+ * the disk has queued, and the kernel would otherwise gather gigabytes.
+ */
+export const UNSYNCED_BYTES_MAX = 32 * 1024 * 1024;
+
 export interface DiskStat {
   readonly size: number;
   readonly isDirectory: boolean;

@@ -2,6 +2,7 @@
 
 import fs from "node:fs";
 import { dirname } from "node:path";
+import { UNSYNCED_BYTES_MAX } from "../../base/contracts/disk.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { syncPath } from "../../base/sync-path.ts";
 import { errorCode, systemErrorText } from "../../base/system-error.ts";
@@ -18,6 +19,7 @@ export class PartFile {
   readonly #descriptor: number;
   #isOpen = true;
   #isPlaced = false;
+  #syncedBytes = 0;
   sizeBytes = 0;
 
   private constructor(target: string, path: string, descriptor: number) {
@@ -44,15 +46,22 @@ export class PartFile {
       throw failed(`write ${this.path}: ${reason(error)}`, error);
     }
     this.sizeBytes += bytes.length;
+    // The file is often on the disk of a member.
+    if (this.sizeBytes - this.#syncedBytes >= UNSYNCED_BYTES_MAX) this.#sync();
   }
 
-  /** Syncs the file, and refuses it if its size shows that the hash is missing. */
-  finish(): void {
+  #sync(): void {
     try {
       fs.fsyncSync(this.#descriptor);
     } catch (error) {
       throw failed(`could not fsync ${this.path} (${reason(error)})`, error);
     }
+    this.#syncedBytes = this.sizeBytes;
+  }
+
+  /** Syncs the file, and refuses it if its size shows that the hash is missing. */
+  finish(): void {
+    this.#sync();
     if (this.sizeBytes % SIZE_UNIT !== HASH_BYTES) {
       throw failed(`sha256 checksum not found [bytes: ${this.sizeBytes}]`);
     }

@@ -2,7 +2,12 @@
 
 import { join } from "node:path";
 import type { Digest } from "../../base/contracts/digest.ts";
-import { type Disk, DiskError, type DiskFile } from "../../base/contracts/disk.ts";
+import {
+  type Disk,
+  DiskError,
+  type DiskFile,
+  UNSYNCED_BYTES_MAX,
+} from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { nextTurn, type Timers } from "../../base/contracts/timers.ts";
 import { makeDurableDirectory } from "../../base/durable-directory.ts";
@@ -43,8 +48,6 @@ const READ_BYTES = 256 * 1024;
 const HASH_BYTES = 32;
 /** Free space is checked again after this many bytes were written. */
 const SPACE_CHECK_BYTES = 4 * 1024 * 1024;
-/** The file is synced after this many bytes, so that no single call takes long on a slow volume. */
-const SYNC_BYTES = 32 * 1024 * 1024;
 /** A backup's name, then the ID of the member that writes it; earlier releases omit that. */
 const UNFINISHED = /^(.+\.db)(?:\.([0-9a-f]+))?\.unfinished$/;
 /** Another member's unfinished file, or a record without its file, is left over after this time. */
@@ -243,7 +246,7 @@ export class BackupDirectory implements BackupStore {
       }
       file.write(bytes, at);
       at += bytes.length;
-      if (at - syncedAt < SYNC_BYTES) continue;
+      if (at - syncedAt < UNSYNCED_BYTES_MAX) continue;
       await file.datasync();
       syncedAt = at;
     }

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { join } from "node:path";
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
+import { UNSYNCED_BYTES_MAX } from "../../base/contracts/disk.ts";
 import { openLmdbBackend, PageSnapshot, type SharedState } from "../../core/backend/index.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
@@ -55,3 +56,34 @@ test("a page snapshot becomes a store, unless it is incomplete or of another ent
   expect(backend.hasAllChecksums).toBe(true);
   await backend.close();
 });
+
+test.each([
+  ["a page snapshot", true, "store.receiving/data.mdb"],
+  ["a database", false, "tmp-received"],
+])(
+  "%s is synced while it arrives, and deleted in the background",
+  async (_, isPageSnapshot, name) => {
+    const paths = dataPaths(tempDir(), undefined);
+    const watched = new NodeDisk();
+    watched.makeDirectory(paths.snap, 0o700);
+    const syncs = vi.fn(async () => {});
+    vi.spyOn(watched, "open").mockImplementation((...args) =>
+      Object.assign(disk.open(...args), { write: () => {}, datasync: syncs }),
+    );
+    const removals = vi.spyOn(watched, "removeFileAsync");
+    async function* broken(): AsyncGenerator<Uint8Array> {
+      // A run of 65,536 pages.
+      yield Uint8Array.of(0, 0, 0, 0, 0, 0, 1, 0);
+      for (let part = 0; part < 2; part++) yield new Uint8Array(UNSYNCED_BYTES_MAX);
+      throw new Error("the connection broke");
+    }
+    const metadata = { index: 7, term: 1, confState: EMPTY_CONF_STATE };
+    const state = { isPageSnapshot, bytes: broken() };
+    await expect(
+      receiveStore(watched, paths, { data: new Uint8Array(0), metadata }, state, 0),
+    ).rejects.toThrow("the connection broke");
+    expect(syncs).toHaveBeenCalledTimes(2);
+    expect(removals.mock.calls).toEqual([[join(paths.snap, name)]]);
+    expect(disk.list(paths.snap)).toEqual([]);
+  },
+);

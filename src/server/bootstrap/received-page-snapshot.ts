@@ -5,9 +5,7 @@ import type { Disk, DiskFile } from "../../base/contracts/disk.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { LmdbFile, lmdbFormat, PageSnapshotIntake } from "../../core/backend/index.ts";
 import { createSha256 } from "../../platform/sha256.ts";
-
-/** After this many bytes they are synced in the background, so that little is left for the end. */
-const SYNC_BYTES = 32 << 20;
+import { writeArriving } from "./write-arriving.ts";
 
 /**
  * Makes a store in a new directory from the arriving page snapshot of another member's store, durable when
@@ -24,7 +22,8 @@ export async function takePageSnapshot(
   const file = disk.open(`${directory}/${lmdbFormat.DATA_FILE}`, "create", FILE_MODE);
   try {
     const intake = new PageSnapshotIntake(file, createSha256);
-    const size = await writeAll(file, intake, pageSnapshot);
+    const size = await writeArriving(file, pageSnapshot, (bytes) => intake.take(bytes));
+    intake.finish();
     check(file, index);
     await writeChecksums(disk, directory, intake.checksumFile());
     await file.datasync();
@@ -43,29 +42,6 @@ async function writeChecksums(disk: Disk, directory: string, bytes: Uint8Array):
   } finally {
     file.close();
   }
-}
-
-async function writeAll(
-  file: DiskFile,
-  intake: PageSnapshotIntake,
-  pageSnapshot: AsyncIterable<Uint8Array>,
-): Promise<number> {
-  let size = 0;
-  let syncedSize = 0;
-  let synced: Promise<void> | undefined;
-  for await (const bytes of pageSnapshot) {
-    intake.take(bytes);
-    size += bytes.length;
-    if (size - syncedSize < SYNC_BYTES) continue;
-    // No more than this is written ahead of the disk.
-    await synced;
-    synced = file.datasync();
-    synced.catch(() => {});
-    syncedSize = size;
-  }
-  await synced;
-  intake.finish();
-  return size;
 }
 
 function check(file: DiskFile, index: number): void {

@@ -10,11 +10,13 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { importInWorker } from "../../convert/index.ts";
+import { lmdbFormat } from "../../core/backend/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, WalError } from "../../core/wal/index.ts";
 import type { DataPaths } from "./data-dir.ts";
 import { takePageSnapshot } from "./received-page-snapshot.ts";
+import { writeArriving } from "./write-arriving.ts";
 
 const CALLER = "bootstrap/received-store.ts";
 /** Files with this prefix are deleted at a start. */
@@ -48,7 +50,9 @@ export async function receiveStore(
 ): Promise<{ readonly bytes: number }> {
   const { index, term } = metadata;
   const waiting = receivedIndexes(disk, paths).filter((each) => each > appliedIndex);
-  removeReceived(disk, paths, new Set(waiting.slice(-RECEIVED_MAX)));
+  for (const unused of unusedStores(disk, paths, new Set(waiting.slice(-RECEIVED_MAX)))) {
+    await removeStore(disk, unused);
+  }
   const path = join(paths.snap, DATABASE_NAME);
   const directory = join(paths.snap, UNFINISHED_NAME);
   try {
@@ -61,16 +65,26 @@ export async function receiveStore(
     await new Snapshotter(disk, paths.snap).save({ data, metadata });
     const received = join(paths.snap, receivedName(index));
     // The same state was received before, and may be about to be used.
-    if (disk.stat(received) !== undefined) disk.removeTree(directory);
+    if (disk.stat(received) !== undefined) await removeStore(disk, directory);
     else disk.rename(directory, received);
     await disk.syncDirectoryAsync(paths.snap);
     return { bytes };
   } catch (error) {
-    disk.removeTree(directory);
+    await removeStore(disk, directory);
     throw error;
   } finally {
-    disk.removeTree(path);
+    await removeLargeFile(disk, path);
   }
+}
+
+/** Freeing the blocks and the cached pages of gigabytes would block the main thread for seconds. */
+async function removeLargeFile(disk: Disk, path: string): Promise<void> {
+  if (disk.stat(path) !== undefined) await disk.removeFileAsync(path);
+}
+
+async function removeStore(disk: Disk, directory: string): Promise<void> {
+  await removeLargeFile(disk, join(directory, lmdbFormat.DATA_FILE));
+  disk.removeTree(directory);
 }
 
 async function writeAll(
@@ -78,18 +92,12 @@ async function writeAll(
   path: string,
   database: AsyncIterable<Uint8Array>,
 ): Promise<number> {
-  // It is read once and deleted: it need not survive a crash.
   const file = disk.open(path, "create", FILE_MODE);
-  let position = 0;
   try {
-    for await (const bytes of database) {
-      file.write(bytes, position);
-      position += bytes.length;
-    }
+    return await writeArriving(file, database, (bytes, position) => file.write(bytes, position));
   } finally {
     file.close();
   }
-  return position;
 }
 
 /** The indexes of the received states, ascending. */
@@ -98,12 +106,10 @@ function receivedIndexes(disk: Disk, { snap }: DataPaths): number[] {
   return names.map((name) => Number.parseInt(name.slice(RECEIVED_PREFIX.length), 16));
 }
 
-/** Deletes received states and incomplete ones. */
-function removeReceived(disk: Disk, paths: DataPaths, kept: ReadonlySet<number>): void {
-  disk.removeTree(join(paths.snap, UNFINISHED_NAME));
-  for (const index of receivedIndexes(disk, paths)) {
-    if (!kept.has(index)) disk.removeTree(join(paths.snap, receivedName(index)));
-  }
+/** The directories of received states that are not kept, and of an incomplete one. */
+function unusedStores(disk: Disk, paths: DataPaths, kept: ReadonlySet<number>): string[] {
+  const unused = receivedIndexes(disk, paths).filter((index) => !kept.has(index));
+  return [UNFINISHED_NAME, ...unused.map(receivedName)].map((name) => join(paths.snap, name));
 }
 
 /** At a start: uses the received state that the WAL continues from, and deletes all others. */
@@ -117,7 +123,7 @@ export function installReceivedStore(disk: Disk, paths: DataPaths, logger: Logge
     if (error instanceof WalError) return;
     throw error;
   }
-  removeReceived(disk, paths, new Set([index]));
+  for (const unused of unusedStores(disk, paths, new Set([index]))) disk.removeTree(unused);
   if (indexes.includes(index)) placeReceivedStore(disk, paths, index, logger);
 }
 

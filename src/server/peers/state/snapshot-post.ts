@@ -10,11 +10,10 @@ import { type PeerIdentity, requestHeaders } from "../headers.ts";
 import { answerTo, type PeerClient } from "../peer-request.ts";
 import { PAGE_FORMAT_HEADER } from "./page-format.ts";
 
-/**
- * Time limit for a peer without a response. It responds once the state is durable on its disk, which
- * takes some minutes for a large one.
- */
+/** Time limit for a peer that neither reads nor responds. */
 const SILENCE_MS_MAX = 10 * 60 * 1000;
+/** After the last byte of a database, a peer may build a store from it at this speed before it responds. */
+const IMPORTED_BYTES_PER_MS_MIN = 10_000;
 /**
  * Time limit for a peer to say that it reads. A connection may be taken and then forgotten, by a
  * port whose program hangs or a proxy before it: the next attempt finds another one.
@@ -119,6 +118,8 @@ async function writeAll(
     await write(request, chunk.bytes);
   }
   request.end();
+  if (state.isPageSnapshot) return;
+  request.setTimeout(SILENCE_MS_MAX + Math.ceil(state.sizeBytes / IMPORTED_BYTES_PER_MS_MIN));
 }
 
 /** Resolves once the bytes have been sent, since their memory is reused then. */
