@@ -7,6 +7,7 @@ import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { headline } from "./headline.ts";
+import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
 import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
@@ -36,6 +37,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
+  large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
   faults: { list: listFaults, run: compareFaults },
   pairs: { list: listPairs, run: comparePairs },
 };

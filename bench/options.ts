@@ -14,6 +14,7 @@ Without PART, the first three run.
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
   builds         a little of the first two, against itself and the builds of --against
+  large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
   pairs          where clients fare worse under a seed's one or two overlapping faults; needs root
 
@@ -32,18 +33,22 @@ Without PART, the first three run.
   --members N    workloads: members of each cluster; the rows of the store always have one (3)
   --tls          workloads: mutual TLS on all ports
   --keys N       size of the data set, a multiple of 100; lists and scenarios scale with it (100000)
+  --sizes a,b    large: gigabytes of values; the disk needs three times as much (2,8,32)
+  --scale N      large: values are N times as large, and the keys fewer; up to 100 (1)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
   --parallel N   faults: rows that run concurrently (the number of CPUs); pairs: seeds (1)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
   --smoke        every row once and tiny, but only one fault: checks the program, measures nothing`;
 
-const PARTS = ["steady", "workloads", "scenarios", "builds", "faults", "pairs"] as const;
+const PARTS = ["steady", "workloads", "scenarios", "builds", "large", "faults", "pairs"] as const;
 /** A fault outlasts the leases' TTL of 8 s. */
 const SECONDS = { round: { full: 0.2, smoke: 0.01 }, fault: { full: 12, smoke: 2 } };
 const SMOKE_FAULT = "stalled-wal-leader";
 /** A smoke run of the steady state has no pauses, but one window after the first minute. */
 const SMOKE = { starts: 1, duration: 70, nodes: 10, rounds: 1, keys: 1000 };
+const SIZES = { full: "2,8,32", smoke: "0.01" };
+const SCALE_MAX = 100;
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
 /** Published figures have the default of each of these. */
@@ -54,6 +59,7 @@ const FIXED_IN_DOCS = [
   "tls",
   "members",
   "keys",
+  "scale",
   "seconds",
   "smoke",
   "shipped",
@@ -73,6 +79,8 @@ export interface Options {
   readonly parallel: number | undefined;
   readonly members: number;
   readonly keys: number;
+  readonly gigabytes: readonly number[];
+  readonly scale: number;
   readonly seed: number;
   readonly parentDir: string;
   readonly isSmoke: boolean;
@@ -93,6 +101,8 @@ const FLAGS = {
   seconds: TEXT,
   members: TEXT,
   keys: TEXT,
+  sizes: TEXT,
+  scale: TEXT,
   seed: TEXT,
   parallel: TEXT,
   dir: TEXT,
@@ -126,7 +136,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (positionals.length > 0 && part === undefined) {
     throw new Error(`there is no part "${positionals.join(" ")}"; there are ${PARTS.join(", ")}`);
   }
-  const free = part === "faults" ? "only" : part === "builds" ? "against" : undefined;
+  const hasOwnReferences = part === "builds" || part === "large";
+  const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
   if (values["update-docs"] && part === "pairs") throw new Error("pairs have no --update-docs");
@@ -140,6 +151,10 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
   const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
+  const gigabytes = (values.sizes ?? SIZES[values.smoke ? "smoke" : "full"]).split(",").map(Number);
+  if (!gigabytes.every((size) => size > 0)) throw new Error("--sizes must be positive numbers");
+  const scale = positive("scale") ?? 1;
+  if (scale > SCALE_MAX) throw new Error(`--scale must be at most ${SCALE_MAX}`);
   return {
     parts: part === undefined ? ["steady", "workloads", "scenarios"] : [part],
     commands: values.shipped ? commands.map(shipped) : commands,
@@ -153,6 +168,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     parallel: positive("parallel"),
     members: positive("members") ?? 3,
     keys: positive("keys", 100) ?? smoke.keys ?? 100_000,
+    gigabytes,
+    scale,
     seed: positive("seed") ?? 1,
     parentDir: values.dir ?? tmpdir(),
     isSmoke: values.smoke,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { spawn } from "node:child_process";
+import { type ChildProcess, spawn } from "node:child_process";
 import { readFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 
@@ -24,10 +24,14 @@ function residentMegabytes(pid: number | undefined): number {
 }
 
 /** Runs a program; if it fails, throws an error with its output. */
-export async function runProgram(words: readonly string[]): Promise<ProgramRun> {
+export async function runProgram(
+  words: readonly string[],
+  started?: (child: ChildProcess) => void,
+): Promise<ProgramRun> {
   const [program = "", ...rest] = words;
   const startMs = performance.now();
   const child = spawn(program, rest, { stdio: ["ignore", "ignore", "pipe"] });
+  started?.(child);
   let log = "";
   child.stderr.on("data", (bytes: Buffer) => {
     log += bytes;

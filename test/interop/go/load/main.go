@@ -4,7 +4,8 @@
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
 // With -observe it is the fixed-rate load of the fault comparison instead (observe.go), with
-// -nodes that of a control plane (steady.go), and with -drive it runs single requests (driver.go).
+// -nodes that of a control plane (steady.go), with -large that of a large store (large.go), and with
+// -drive it runs single requests (driver.go).
 package main
 
 import (
@@ -37,6 +38,7 @@ var (
 	keyFile   = flag.String("key", "", "its key")
 	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
 	drives    = flag.Bool("drive", false, "run the requests of the standard input")
+	isLarge   = flag.Bool("large", false, "run the orders of the standard input on a large store")
 	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
 )
 
@@ -185,6 +187,10 @@ func main() {
 	}
 	if *drives {
 		drive()
+		return
+	}
+	if *isLarge {
+		large()
 		return
 	}
 	if *nodeCount > 0 {

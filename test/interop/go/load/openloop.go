@@ -15,8 +15,10 @@ const requestTimeout = 5 * time.Second
 // Starts requests until the context ends, without waiting for earlier ones, so that a slow server
 // does not lower the rate. The time between two starts is what interval returns: a constant for
 // even spacing, or an exponential variate for independent callers. A latency counts from the time
-// at which its request was due.
+// at which its request was due. It returns when the last request has ended.
 func openLoop(until context.Context, interval func() time.Duration, into *series, request func(context.Context, int) error) {
+	var requests sync.WaitGroup
+	defer requests.Wait()
 	due := time.Now()
 	for number := 0; ; number++ {
 		due = due.Add(interval())
@@ -25,11 +27,12 @@ func openLoop(until context.Context, interval func() time.Duration, into *series
 			return
 		case <-time.After(time.Until(due)):
 		}
-		go func(due time.Time) {
+		started := due
+		requests.Go(func() {
 			limited, cancel := context.WithTimeout(ctx, requestTimeout)
 			defer cancel()
-			into.record(due, request(limited, number))
-		}(due)
+			into.record(started, request(limited, number))
+		})
 	}
 }
 
