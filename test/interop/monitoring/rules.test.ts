@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `promtool test rules`: each case lasts 30 minutes, and names all the alerts that then fire.
+// The thresholds and labels of the rules, on invented series; incidents.test.ts has the real ones.
+// With `promtool test rules`, each case lasts 30 minutes, and names all the alerts that then fire.
 
 import { spawnSync } from "node:child_process";
 import { readFileSync, writeFileSync } from "node:fs";

@@ -11,6 +11,7 @@ export const RULES_FILE: string = join(ROOT, "deploy/prometheus-alerts.yml");
 export interface Rule {
   readonly alert: string;
   readonly expr: string;
+  readonly for?: string;
   readonly annotations: Readonly<Record<string, string>>;
 }
 

@@ -1,0 +1,129 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The shipped alerts, the dashboard and `doctor` on real members, healthy and during incidents.
+
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { describe, expect, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { TestAuthority } from "../../support/harness/certificates.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { findRclone } from "../../support/harness/s3-server.ts";
+import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import { hasHelm, render } from "../helm/helm.ts";
+import { incidents, startBucket } from "./incidents.ts";
+import { MonitoredCluster } from "./monitored-cluster.ts";
+import { JOB } from "./prometheus.ts";
+import { hasPrometheus, ROOT, rules } from "./rules.ts";
+
+const YEAR_MS = 365 * 86_400_000;
+const POLL = { interval: 500 };
+const LOAD_CLIENTS = 4;
+/** Longer than the longest `for` of a rule, and a range in it. */
+const HEALTHY_SECONDS = 25;
+
+const canRun = orLeftOut(
+  process.getuid?.() === 0 && hasPrometheus() && hasHelm() && findRclone() !== undefined,
+  "incidents need root, prometheus, helm and rclone",
+);
+
+function serversOf(program: string, count: number) {
+  const command = program === "etcd" ? genuineCommand() : etcdxCommand();
+  if (command === undefined) throw new Error("run npm run interop:build");
+  return Array.from({ length: count }, () => command);
+}
+
+function dashboardQueries(): string[] {
+  const { panels } = JSON.parse(readFileSync(join(ROOT, "deploy/grafana-dashboard.json"), "utf8"));
+  return panels
+    .flatMap(({ targets }: { targets: unknown[] }) => targets)
+    .map(({ expr }: { expr: string }) =>
+      expr.replaceAll("$job", JOB).replaceAll("$__rate_interval", "1m"),
+    );
+}
+
+/** Every feature that has an alert. */
+async function allFeatures(): Promise<(at: number) => string[]> {
+  const dir = tempDir();
+  await startBucket();
+  return (at) => [
+    ...[`--backup-dir=${dir}/backups-${at}`, "--backup-to=s3://bucket/etcd", "--backup-keep=3"],
+    ...["--backup-interval=8s", "--archive", "--archive-interval=4s", "--scrub-interval=10s"],
+    ...["--prefix-quotas=prefix=/a/ bytes=1GiB", "--quota-reserve=5%"],
+    `--audit-log=${dir}/audit-${at}.log`,
+  ];
+}
+
+test("each alert has an incident", () => {
+  const names = rules.map(({ alert }) => alert);
+  expect(new Set(incidents.flatMap(({ alerts }) => alerts))).toEqual(new Set(names));
+});
+
+describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (program) => {
+  const isEtcd = program === "etcd";
+
+  test("a healthy cluster under load fires no alert, and doctor finds no problem", async () => {
+    const ca = await TestAuthority.create("ca", tempDir());
+    const security = { ...(await ca.issue("member", { lifeMs: YEAR_MS })), caFile: ca.caFile };
+    const monitored = await MonitoredCluster.start(serversOf(program, 3), rules, {
+      security,
+      args: ["--auto-compaction-mode=revision", "--auto-compaction-retention=1000"],
+      ...(!isEtcd && { argsOf: await allFeatures() }),
+    });
+    const { cluster, prometheus } = monitored;
+    for (let client = 0; client < LOAD_CLIENTS; client++) {
+      const key = `/a/${client}`;
+      monitored.repeat(async () => {
+        await monitored.put(key);
+        await cluster.ask(client % 3, (each) => each.unary(KVService.range, { key }));
+      });
+    }
+    await prometheus.until(`min(count_over_time(up[1h])) > ${HEALTHY_SECONDS}`);
+    const report = await monitored.doctor();
+    expect(report.status, JSON.stringify(report)).toBe("ok");
+    expect(await prometheus.fired()).toEqual([]);
+    for (const query of isEtcd ? [] : dashboardQueries()) {
+      const values = (await prometheus.query(query)).map(({ value }) => Number(value[1]));
+      expect(values.some(Number.isFinite), query).toBe(true);
+    }
+  });
+
+  const possible = incidents.filter(({ onEtcd }) => !isEtcd || onEtcd !== undefined);
+  test.each(possible)("$name", async ({ members, sideEffects = [], check, ...incident }) => {
+    const alerts = isEtcd && incident.onEtcd === "doctor only" ? [] : incident.alerts;
+    const { cause, ...options } = await incident.setUp();
+    const monitored = await MonitoredCluster.start(serversOf(program, members), rules, options);
+    const { prometheus } = monitored;
+    await cause(monitored);
+    await expect.poll(() => prometheus.fired(), POLL).toEqual(expect.arrayContaining([...alerts]));
+    const named = {
+      status: expect.stringMatching(/warning|critical/),
+      findings: expect.arrayContaining([expect.objectContaining({ check })]),
+    };
+    // Without an alert to wait for, the incident may not have shown yet.
+    if (alerts.length === 0) await expect.poll(() => monitored.doctor()).toMatchObject(named);
+    else expect(await monitored.doctor()).toMatchObject(named);
+    expect([...alerts, ...sideEffects]).toEqual(expect.arrayContaining(await prometheus.fired()));
+  });
+});
+
+test.runIf(canRun)(
+  "the chart's alerts end with a restart, and fire without any target",
+  async () => {
+    const of = await render({
+      podMonitor: { enabled: true },
+      prometheusRule: { enabled: true, job: JOB },
+    });
+    const chartRules = of("PrometheusRule")[0].spec.groups[0].rules;
+    const { cluster, prometheus } = await MonitoredCluster.start(serversOf("etcdx", 1), chartRules);
+    const fires = (...names: string[]) =>
+      expect.poll(() => prometheus.firing(), POLL).toEqual(names);
+    await cluster.kill(0);
+    await fires("EtcdMemberDown", "EtcdQuorumLost");
+    await cluster.run(0);
+    await fires();
+    prometheus.scrape([]);
+    await fires("EtcdTargetsMissing");
+  },
+);
