@@ -67,7 +67,9 @@ function asciiName(host: string): string {
 }
 
 /** `host:port` or `[host]:port`; undefined without a port. */
-export function splitAddress(address: string): { readonly host: string; readonly port: string } | undefined {
+export function splitAddress(
+  address: string,
+): { readonly host: string; readonly port: string } | undefined {
   const [, bracketed, plain = "", port = ""] =
     /^(?:\[([^\]]*)\]|([^:]*)):([^:]*)$/.exec(address) ?? [];
   if (bracketed === undefined && plain === "" && port === "") return undefined;
