@@ -8,7 +8,7 @@ members: 3
 updateStrategy: RollingUpdate
 
 # For how long a terminating pod may wait until the other members are a quorum. Its server is killed after
-# this time, even if that costs the quorum. 0 means 600, and a value above 3600 means 3600.
+# this time, even if that costs the quorum. Nothing else ends a pod that hangs. 0 means 600.
 terminationGracePeriodSeconds: 600
 
 image:

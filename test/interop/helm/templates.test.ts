@@ -77,7 +77,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("the templates", () => {
     [{ terminationGracePeriodSeconds: null }, 600],
     [{ terminationGracePeriodSeconds: 0 }, 600],
     [{ terminationGracePeriodSeconds: 45 }, 45],
-    [{ terminationGracePeriodSeconds: 31_536_000 }, 3600],
+    [{ terminationGracePeriodSeconds: 31_536_000 }, 31_536_000],
   ])("with %j, give a pod %i s to stop, and a failed probe 30 s", async (values, seconds) => {
     const { spec } = (await render(values))("StatefulSet")[0].spec.template;
     const { startupProbe, livenessProbe } = spec.containers[0];

@@ -15,8 +15,8 @@ metadata:
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
   serviceAccountName: {{ $name }}
-  {{- /* Nothing else ends the wait of a pod that hangs. Values for 0.4.0 may have 0, or a year. */}}
-  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 600 | min 3600 }}
+  {{- /* Values for 0.4.0 may have 0, which meant the default. */}}
+  terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 600 | int64 }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}
   {{- if .Values.affinity }}
   affinity: {{ toJson .Values.affinity }}
