@@ -7,7 +7,7 @@ import { countedBytes, type MemberState, quotaOf } from "./member-state.ts";
 import { growth } from "./metrics.ts";
 
 export function memberFacts(member: MemberState, alarms: readonly string[]): MemberFacts {
-  const { status, measured } = member;
+  const { status, measured, measuredBefore } = member;
   return {
     id: member.id.toString(16),
     // A member that has not started is named by its peer URL, without the scheme.
@@ -28,7 +28,11 @@ export function memberFacts(member: MemberState, alarms: readonly string[]): Mem
       quotaBytes: quotaOf(member),
       latencyMs: member.answerMs,
     },
-    metrics: measured?.metrics,
+    metrics: measured && {
+      ...measured.metrics,
+      // A slow response tells no time.
+      clockAheadMs: measured.metrics.clockAheadMs ?? measuredBefore?.metrics.clockAheadMs,
+    },
     sample: sampleOf(member),
     reads: undefined,
   };

@@ -30,7 +30,8 @@ export class MetricsReader {
         agent: pagesOf(endpoint, this.#tls).isSecure ? this.#secureAgent : this.#agent,
       });
       if (status !== 200) return undefined;
-      return { ...parseMetrics(text), clockAheadMs: clockOf(headers.date, sentMs) };
+      const clockAheadMs = clockOf(headers.date, sentMs);
+      return { ...parseMetrics(text), clockAheadMs };
     } catch {
       return undefined;
     }

@@ -63,8 +63,8 @@ function loadFacts({ clients, cost: total, problems }: ClusterLoad): Facts["load
     problem: problems.join("; "),
     clients: clients
       .slice(0, CLIENTS_MAX)
-      .map(({ name, reads, writes, cost, isOverLimit = false }) => {
-        return { name, reads, writes, share: total && cost / total, isOverLimit };
+      .map(({ name, reads, writes, bytes, cost, isOverLimit = false }) => {
+        return { name, reads, writes, bytes, share: total && cost / total, isOverLimit };
       }),
   };
 }

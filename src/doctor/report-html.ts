@@ -21,6 +21,7 @@ article { margin: 1.5rem 0 } article p, h3 { margin: .25rem 0 }
 .critical { --color: var(--critical) } .warning { --color: var(--warning) } .info { --color: var(--info) }
 .unknown { --color: var(--unknown) } .ok { --color: var(--ok) }
 pre { background: #8882; padding: .5rem; margin: .25rem 0; white-space: pre-wrap }
+.remedy { border: 1px dashed var(--warning) }
 table { border-collapse: collapse; width: 100% }
 th, td { text-align: left; padding: .3rem .6rem; border-bottom: 1px solid var(--line) }
 .charts { display: grid; grid-template-columns: repeat(auto-fill, minmax(18rem, 1fr)); gap: 1rem }
@@ -124,7 +125,7 @@ export function reportHtml(facts: Facts, diagnosis: Diagnosis): string {
       page,
     }) => html`<article class="${severity}">
 <h3>${title}</h3>${evidence.map((text) => html`<p>Evidence: ${text}</p>`)}
-<p>${advice}</p><pre>${command}</pre>${remedy ? html`<p>${remedy.text}</p><pre>${remedy.command}</pre>` : ""}
+<p>${advice}</p><pre>${command}</pre>${remedy ? html`<p>${remedy.text}</p><pre class="remedy">${remedy.command}</pre>` : ""}
 <p>Manual: <code>docs/${page}</code></p></article>\n`,
   );
   const given = new Set(facts.endpoints?.filter(({ isGiven }) => isGiven).map(({ url }) => url));

@@ -79,7 +79,7 @@ export const givenEndpoints: Rule = (facts) =>
       if (!problem && !isStranger) return PASSED;
       const member = memberOf(facts, advertiser);
       if (problem && member && (isMissing(member) || hangs(member)))
-        return skipped(`${url} is the endpoint of ${member.name}`);
+        return unknown(`no status from ${member.name}`);
       return {
         severity: "warning",
         summary: `the endpoint ${url} ${problem ? "fails" : "leads to no member of the cluster"}`,

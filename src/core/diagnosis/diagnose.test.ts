@@ -44,8 +44,22 @@ const NO_RESPONSE = {
   memberId: undefined,
   leader: undefined,
 };
-const FLOOD = { name: "10.1.0.1 batch", reads: 0, writes: 9000, share: 0.99, isOverLimit: false };
-const APP = { name: "10.1.0.2 app", reads: 1, writes: 1, share: 0.01, isOverLimit: false };
+const FLOOD = {
+  name: "10.1.0.1 batch",
+  reads: 0,
+  writes: 9000,
+  bytes: 9e5,
+  share: 0.99,
+  isOverLimit: false,
+};
+const APP = {
+  name: "10.1.0.2 app",
+  reads: 1,
+  writes: 1,
+  bytes: 99,
+  share: 0.01,
+  isOverLimit: false,
+};
 const WAITING = all({ reads: { ms: [2, 300, 300], failures: 0 } });
 
 const withEndpoint = (id: string, change: Partial<EndpointFacts>, changes: Change[] = []): Facts =>
@@ -335,9 +349,10 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
 
 test("a leader with a slow disk can hand over, and a busy client is named without a warning", () => {
   expect(problemsOf(factsWith([SLOW_WAL]))[0]?.remedy?.command).toContain("move-leader 2 ");
-  expect(diagnose(withClients([], FLOOD)).findings).toMatchObject([
-    { check: "load", severity: "info" },
-  ]);
+  for (const client of [FLOOD, { ...FLOOD, writes: 2, bytes: 5e7 }])
+    expect(diagnose(withClients([], client)).findings).toMatchObject([
+      { check: "load", severity: "info" },
+    ]);
 });
 
 test("without a quorum, recovery comes first, and no command needs a quorum", () => {

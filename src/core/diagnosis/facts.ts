@@ -101,11 +101,12 @@ const endpoint = object({
   leader: optional(text),
 });
 
-/** Requests per second, and the share of the cost of all requests. */
+/** Requests and bytes per second, and the share of the cost of all requests. */
 const client = object({
   name: text,
   reads: number,
   writes: number,
+  bytes: number,
   share: number,
   isOverLimit: bool,
 });

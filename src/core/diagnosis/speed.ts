@@ -2,7 +2,7 @@
 //
 // Rules about what delays a member: its disk, its links, its clock and its clients.
 
-import { countText, millisecondsText, spanText } from "../../base/quantity-text.ts";
+import { bytesText, countText, millisecondsText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
 import { addressOfUrl } from "../../base/url-address.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
@@ -30,8 +30,8 @@ const WAL_SYNC_SLOW_MS = 50;
 const ROUND_TRIP_SLOW_MS = 100;
 /** By how much a member's reads must be slower than those of all others to show a slow disk. */
 const READ_SLOW_FACTOR = 5;
-/** From this number of requests per second on, a client that causes most of the load is named. */
-const BUSY_REQUESTS = 100;
+/** From either rate per second on, a client that causes most of the load is named. */
+const BUSY = { requests: 100, bytes: 1_000_000 };
 /** More than the reads per second that `doctor` itself sends to a member. */
 const OWN_READS_MAX = 15;
 
@@ -191,13 +191,14 @@ export const load: Rule = ({ load, members }) => {
   const [first, ...others] = load.clients;
   const rest = load.problem === "" ? PASSED : skipped(load.problem);
   if (first === undefined || first.share <= 0.5) return rest;
-  const { name, reads, writes, share, isOverLimit } = first;
+  const { name, reads, writes, bytes, share, isOverLimit } = first;
   const waitMs = Math.max(...members.map(medianReadMs));
   const hasOthers = others.some(
     (one) => one.writes > 0 || one.reads > OWN_READS_MAX * members.length,
   );
   const delaysOthers = hasOthers && waitMs >= ROUND_TRIP_SLOW_MS;
-  if (reads + writes < BUSY_REQUESTS && !delaysOthers && !isOverLimit) return rest;
+  const isBusy = reads + writes >= BUSY.requests || bytes >= BUSY.bytes;
+  if (!isBusy && !delaysOthers && !isOverLimit) return rest;
   const effect = isOverLimit
     ? "it is over its rate limit"
     : `linearizable reads take ${millisecondsText(waitMs)}`;
@@ -205,7 +206,7 @@ export const load: Rule = ({ load, members }) => {
     {
       severity: isOverLimit || delaysOthers ? "warning" : "info",
       summary: `the client ${name} causes most of the load`,
-      evidence: `${Math.floor(share * 100)}% of it, with ${countText(reads)} reads and ${countText(writes)} writes a second; ${effect}`,
+      evidence: `${Math.floor(share * 100)}% of it, with ${countText(reads)} reads, ${countText(writes)} writes and ${bytesText(bytes)} a second; ${effect}`,
       advice: "If that is not intended, stop it or set a rate limit. Key 6 shows its prefixes:",
       command: "etcdx top",
       page: "tuning.md#rate-limits",

@@ -246,8 +246,10 @@ export const prefixes: Rule = ({ scan }) => {
   if (largest === undefined) return PASSED;
   return {
     severity: "info",
-    summary: `the largest prefix is ${largest.prefix}`,
-    evidence: scan.prefixes.map(({ prefix, bytes }) => `${prefix} ${bytesText(bytes)}`).join(", "),
+    summary: `the largest prefix is ${largest.prefix || '""'}`,
+    evidence: scan.prefixes
+      .map(({ prefix, bytes }) => `${prefix || '""'} ${bytesText(bytes)}`)
+      .join(", "),
     advice: "These sizes include history. The folders of the largest:",
     command: du(largest.prefix),
     page: "space.md#check-space-usage",
