@@ -51,6 +51,8 @@ export class IndexCheck {
   #phase = 0;
   #from: Uint8Array = EMPTY_BYTES;
   readonly #lastRevision: number;
+  /** For the rows of one step. New memory for each row would cause a full garbage collection every few MB. */
+  #memory = new Uint8Array(0);
 
   constructor(host: IndexCheckHost, lastRevision: number) {
     this.#host = host;
@@ -87,10 +89,19 @@ export class IndexCheck {
     }
   }
 
-  /** Copies, since checking a row reads others. */
+  /** Copies, since checking a row reads others. They are valid until the next call. */
   #nextRows(table: (typeof PHASES)[number]): { key: Uint8Array; value: Uint8Array }[] {
     const rows: { key: Uint8Array; value: Uint8Array }[] = [];
     let bytes = 0;
+    let used = 0;
+    const copy = (buffer: Uint8Array, start: number, end: number): Uint8Array => {
+      const at = used;
+      used += end - start;
+      // Earlier copies keep the memory that this replaces.
+      if (used > this.#memory.length) this.#memory = new Uint8Array(2 * used);
+      this.#memory.set(buffer.subarray(start, end), at);
+      return this.#memory.subarray(at, used);
+    };
     const add = (key: Uint8Array, value: Uint8Array): boolean => {
       bytes += value.length;
       return rows.push({ key, value }) < STEP_ROWS && bytes < STEP_BYTES;
@@ -225,10 +236,6 @@ function hasSameFields(a: KvView, b: KvView): boolean {
     a.version === b.version &&
     a.lease === b.lease
   );
-}
-
-function copy(buffer: Uint8Array, start: number, end: number): Uint8Array {
-  return Uint8Array.prototype.slice.call(buffer, start, end);
 }
 
 function mismatch(table: Table, problem: string, key?: Uint8Array): CorruptionError {
