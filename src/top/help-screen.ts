@@ -33,8 +33,8 @@ const SECTIONS: readonly (readonly [string, readonly string[]])[] = [
   [
     "TERMS",
     [
-      "HEALTHY     all members respond, and etcdx doctor would find nothing critical.",
-      "DEGRADED    a member is down, backups fail, or a finding is critical.",
+      "HEALTHY     all members respond, and nothing affects clients.",
+      "DEGRADED    a member is down, backups fail, or clients are affected.",
       "NO QUORUM   too few members respond: all writes fail.",
       "BEHIND      log entries that the member has not applied yet.",
     ],

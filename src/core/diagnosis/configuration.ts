@@ -38,6 +38,7 @@ export const certificates: Rule = (facts) => {
     return {
       ...owner,
       severity: leftMs < EXPIRY.criticalMs ? "critical" : "warning",
+      degrades: leftMs <= 0,
       summary: "member" in owner ? `has a certificate that ${when}` : `a certificate ${when}`,
       evidence: `the certificate ${subject && `"${subject}" `}of ${source} ${when}`,
       advice:

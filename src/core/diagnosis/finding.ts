@@ -21,7 +21,7 @@ export interface Finding {
   readonly remedy?: { readonly text: string; readonly command: string } | undefined;
   /** In the manual. */
   readonly page: string;
-  /** Whether the cluster counts as degraded even if this is only a warning. */
+  /** Whether `top` calls the cluster degraded; by default, if this is critical. */
   readonly degrades?: boolean;
   /** The words for the status line of `top`, if they differ from the summary. Scripts match them. */
   readonly brief?: (memberNames: string) => string;

@@ -34,7 +34,7 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
     return finding.brief?.(names.join(", ")) ?? titleOf(finding);
   };
   const degrading = problems.filter(
-    ({ severity, degrades }) => severity === "critical" || degrades,
+    ({ severity, degrades }) => degrades ?? severity === "critical",
   );
   // While members are missing, the line says how many more may fail, unless the data or a disk is at fault.
   const cause = degrading.find(
