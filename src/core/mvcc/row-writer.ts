@@ -32,11 +32,6 @@ import type { PlainPair } from "./plain-pair.ts";
  * halves the time of a point read; a range of 1,000 takes a third.
  */
 export const INLINE_BYTES_MAX = 1024;
-/**
- * In an index of more keys, almost every put rewrites a page of its own, and fewer pages are cached.
- * It then takes only smaller pairs, see ADR 68. Each row says whether it has its value.
- */
-export const LARGE_INDEX = { keys: 1_048_576, inlineBytesMax: 512 } as const;
 
 /**
  * Writes rows: the change under its revision, and the key's new head. The pair is written once,
@@ -68,7 +63,7 @@ export class RowWriter {
   }
 
   put(key: Uint8Array, value: Uint8Array, lease: bigint, main: number, sub: number): StoredEvent {
-    const isApart = this.#isApart(key.length + value.length);
+    const isApart = isLarge(key.length, value.length);
     const found = this.#follow(key, main, sub, isApart ? FLAG_APART : 0);
     const follows = found === "head";
     const createRevision = follows ? this.#oldFields.createRevision : main;
@@ -161,7 +156,7 @@ export class RowWriter {
   /** Writes the head of an existing row whose lease is known. */
   reindex(main: number, sub: number, tombstone: boolean, pair: KvView): void {
     const { key, createRevision, version, lease } = pair;
-    const isApart = !tombstone && this.#isApart(key.length + pair.valueBytes);
+    const isApart = !tombstone && isLarge(key.length, pair.valueBytes);
     const found = this.#follow(key, main, sub, isApart ? FLAG_APART : 0);
     const follows = found === "head";
     if (tombstone) {
@@ -235,11 +230,6 @@ export class RowWriter {
     return found;
   }
 
-  #isApart(pairBytes: number): boolean {
-    const isLarge = this.#index.heads.rowCount > LARGE_INDEX.keys;
-    return pairBytes > (isLarge ? LARGE_INDEX.inlineBytesMax : INLINE_BYTES_MAX);
-  }
-
   #moveLease(key: Uint8Array, to: bigint): void {
     this.#index.leaseKeys.move(key, this.#oldLease, to, this.#writer);
   }
@@ -309,4 +299,8 @@ function belowOf(found: Found, table: "head" | "grave"): Existence {
 
 function isBefore(a: RevisionRef, b: RevisionRef): boolean {
   return a.main < b.main || (a.main === b.main && a.sub < b.sub);
+}
+
+function isLarge(keyBytes: number, valueBytes: number): boolean {
+  return keyBytes + valueBytes > INLINE_BYTES_MAX;
 }
