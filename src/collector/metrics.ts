@@ -36,11 +36,21 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     const line = lines.find((candidate) => candidate.startsWith(`${name} `));
     return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
   };
-  const [usedBytes, limitBytes] = [value("etcdx_disk_used_bytes"), value("etcdx_disk_limit_bytes")];
+  const spaceOf = (name: string) => {
+    const [usedBytes, limitBytes] = [value(`${name}_used_bytes`), value(`${name}_limit_bytes`)];
+    return usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes };
+  };
+  const auditFailing = value("etcdx_audit_failing");
   const puts = value("etcd_mvcc_put_total");
   const series = (name: string) => seriesOf(lines, name);
   const id = series("etcd_server_id")[0]?.label("server_id") ?? "";
   const peers = series("etcd_network_active_peers");
+  const delayMs = new Map(
+    series("etcdx_event_loop_delay_seconds").map((each) => [
+      each.label("quantile"),
+      each.value * 1000,
+    ]),
+  );
   const isEtcdx = /^etcdx_/m.test(text);
   const diskSyncs = bucketsOf(lines, `${SYNCS}_bucket{`);
   return {
@@ -73,12 +83,19 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
       .filter(({ ms }) => Number.isFinite(ms)),
     writes: puts === undefined ? undefined : puts + (value("etcd_mvcc_delete_total") ?? 0),
     reads: value("etcd_mvcc_range_total"),
-    disk: usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes },
+    disk: spaceOf("etcdx_disk"),
     memory: series("etcdx_memory_owned_bytes")
       .map((each) => [each.label("owner"), each.value] as const)
       .sort(([, one], [, other]) => other - one),
+    anonymousMemory: spaceOf("etcdx_memory"),
+    blockedMs:
+      delayMs.size === 0
+        ? undefined
+        : { longest: delayMs.get("1") ?? 0, p99: delayMs.get("0.99") ?? 0 },
+    isAuditFailing: auditFailing === undefined ? undefined : auditFailing === 1,
     lastBackupMs: inMs(value("etcdx_last_backup_seconds")) || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
+    isArchiveFailing: value("etcdx_archive_failing") === 1,
     corruptFile: series("etcdx_corruption_detected_seconds")
       .find((each) => nowMs - each.value * 1000 < CORRUPTION_SHOWN_MS)
       ?.label("file"),

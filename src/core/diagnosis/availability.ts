@@ -188,8 +188,10 @@ export const elections: Rule = (facts) => {
     // The first leader that a member sees counts as a change.
     const [changes, upMs] = [leaderChanges - 1, atMs - startedMs];
     const isFew = changes <= Math.max(LEADER_CHANGES_MAX, votersOf(facts).length);
-    if (isFew || upMs / changes > LEADER_CHANGE_EVERY_MS) return PASSED;
+    if (isFew) return PASSED;
     const evidence = `${name} has seen ${changes} leader changes in the ${spanText(upMs)} since its start`;
+    if (upMs / changes > LEADER_CHANGE_EVERY_MS)
+      return skipped(`${evidence}, but does not report when`);
     return { ...FREQUENT_ELECTIONS, evidence };
   })(facts);
   const found = outcomes.find(isFinding);

@@ -81,6 +81,19 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["critical n2 is down", factsWith([{}, DOWN])],
   ["critical n2 has a stalled disk", factsWith([{}, { metrics: { stallMs: 4000 } }])],
   ["warning n2 has a slow WAL", factsWith([{}, { ...SLOW_WAL, ...SLOW_READS }])],
+  [
+    "warning n2 is blocked again and again",
+    factsWith([{}, { metrics: { blockedMs: { longest: 900, p99: 700 } } }]),
+  ],
+  [
+    "warning n2 fails to write or upload its archive",
+    factsWith([{}, { metrics: { isArchiveFailing: true } }]),
+  ],
+  ["warning n2 cannot write its audit log", factsWith([{}, { metrics: { isAuditFailing: true } }])],
+  [
+    "warning n2 is near its memory limit",
+    factsWith([{}, { metrics: { anonymousMemory: { usedBytes: 91, limitBytes: 100 } } }]),
+  ],
   ["critical n2 is partitioned", factsWith([{}, { reads: FAILED_READS }])],
   ["warning n2 does not respond", factsWith([{}, { state: "unreachable", problem: "timed out" }])],
   [

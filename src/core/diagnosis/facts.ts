@@ -51,9 +51,14 @@ const metrics = object({
   /** The time of the last compaction since its start. */
   compactedMs: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
+  anonymousMemory: optional(object({ usedBytes: number, limitBytes: number })),
+  /** For how long its main thread was blocked in about a minute: the longest time, and the p99. */
+  blockedMs: optional(object({ longest: number, p99: number })),
+  isAuditFailing: optional(bool),
   reserveBytes: maybe,
   prefixes: list(object({ prefix: text, usedBytes: number, limitBytes: number }), LONG_ITEMS_MAX),
   isBackupFailing: bool,
+  isArchiveFailing: optional(bool),
   lastBackupMs: maybe,
   backupIntervalMs: maybe,
   isTimelineAmbiguous: optional(bool),

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Rules about what delays a member: its disk, its links, its clock and its clients.
+// Rules about what delays a member: its disk, its CPU, its links, its clock and its clients.
 
 import { bytesText, countText, millisecondsText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
@@ -30,6 +30,8 @@ const WAL_SYNC_SLOW_MS = 50;
 const ROUND_TRIP_SLOW_MS = 100;
 /** By how much a member's reads must be slower than those of all others to show a slow disk. */
 const READ_SLOW_FACTOR = 5;
+/** Half of the default election timeout. */
+const BLOCKED_MS = 500;
 /** From either rate per second on, a client that causes most of the load is named. */
 const BUSY = { requests: 100, bytes: 1_000_000 };
 /** More than the reads per second that `doctor` itself sends to a member. */
@@ -151,6 +153,21 @@ export const links = eachWith("status", (member, status, facts) => {
     return { ...found, severity: "warning", summary: "has a slow link", evidence };
   }
   return member.reads?.ms.length ? PASSED : unknown(`no linearizable read from ${member.name}`);
+});
+
+/** A single pause, as of a virtual machine, is no warning. */
+export const blockedThread = eachWith("metrics", (_, { blockedMs }) => {
+  if (blockedMs === undefined) return skipped("pauses of the main thread are not reported");
+  if (blockedMs.longest < BLOCKED_MS) return PASSED;
+  const isRepeated = blockedMs.p99 >= BLOCKED_MS;
+  return {
+    severity: isRepeated ? "warning" : "info",
+    summary: isRepeated ? "is blocked again and again" : "was blocked briefly",
+    evidence: `its main thread did not run for up to ${millisecondsText(blockedMs.longest)} in the last two minutes`,
+    advice: "Its main thread was blocked: look for CPU throttling and swapping. On its machine:",
+    command: "vmstat 1",
+    page: "alerts.md#etcdeventloopdelay",
+  };
 });
 
 export const lag = eachWith("status", ({ reads }, { appliedIndex }, { members }) => {

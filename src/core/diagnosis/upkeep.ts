@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Rules about the background work that only etcdx does: backups and scrubs.
+// Rules about what only etcdx has: backups, scrubs, the audit log and a memory limit.
 
-import { spanText } from "../../base/quantity-text.ts";
+import { bytesText, spanText } from "../../base/quantity-text.ts";
+import { shareOf } from "../../base/space.ts";
 import type { MetricFacts } from "./facts.ts";
 import { eachWith, type Outcome, PASSED, type Rule, skipped, unknown } from "./finding.ts";
 
 const NO_BACKUPS = skipped("etcd does not schedule backups");
 const NO_SCRUBS = skipped("etcd does not scrub its store");
+const MEMORY_SHORT = 0.9;
 const BACKUP_WARNING = {
   severity: "warning",
   command: "etcdx util snapshot list BACKUP_DIR -w table",
@@ -43,6 +45,17 @@ export const backupAttempts = eachEtcdx(NO_BACKUPS, (metrics) => {
       ? "its last attempt has failed"
       : `the bucket cannot restore the last ${spanText(bucketLagMs)}`,
     advice: "It fails to save or upload backups; its server log has the cause. On its machine:",
+  };
+});
+
+export const archive = eachEtcdx(NO_BACKUPS, (metrics) => {
+  if (!metrics.isArchiveFailing) return ifScheduled(metrics);
+  return {
+    ...BACKUP_WARNING,
+    summary: "fails to write or upload its archive",
+    evidence: "a restore from its files would lack the latest writes",
+    advice: "Its archive fails; its server log has the cause. On its machine:",
+    page: "alerts.md#etcdarchivefailing",
   };
 });
 
@@ -97,5 +110,32 @@ export const scrubAge = eachEtcdx(NO_SCRUBS, ({ scrubOverdueMs }, name) => {
     advice: "Its scrub is overdue: its disk is too slow for the interval. On its machine:",
     command: "iostat -x 1",
     page: "corruption.md#the-scrubber",
+  };
+});
+
+export const auditLog = eachWith("metrics", (_, { isAuditFailing }) => {
+  if (isAuditFailing === undefined) return skipped("no audit log is reported");
+  if (!isAuditFailing) return PASSED;
+  return {
+    severity: "warning",
+    summary: "cannot write its audit log",
+    evidence: "it drops records, or rejects requests with --audit-log-on-failure=reject",
+    advice: "It cannot write its audit log; its server log has the cause. On its machine:",
+    command: "df -h",
+    page: "audit.md#a-full-or-stalled-disk",
+  };
+});
+
+export const memory = eachWith("metrics", (_, { anonymousMemory }) => {
+  if (anonymousMemory === undefined) return skipped("no memory limit is reported");
+  if (shareOf(anonymousMemory) <= MEMORY_SHORT) return PASSED;
+  const { usedBytes, limitBytes } = anonymousMemory;
+  return {
+    severity: "warning",
+    summary: "is near its memory limit",
+    evidence: `it uses ${bytesText(usedBytes)} of ${bytesText(limitBytes)}`,
+    advice: "It may be OOM-killed: raise its memory limit. Key 6 shows the busiest clients:",
+    command: "etcdx top",
+    page: "tuning.md#memory",
   };
 });

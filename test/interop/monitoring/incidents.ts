@@ -346,6 +346,15 @@ const ofBackups: readonly Incident[] = [
     setUp: () => full(({ path }) => [`--backup-dir=${path}/backups`, ...FREQUENT_BACKUPS]),
   },
   {
+    name: "a full archive volume between two backups",
+    members: 1,
+    alerts: ["EtcdArchiveFailing"],
+    sideEffects: ["EtcdBackupFailing"],
+    check: "backups",
+    setUp: () =>
+      full(({ path }) => [`--backup-dir=${path}/backups`, "--archive", "--archive-interval=1s"]),
+  },
+  {
     name: "a bucket that denies access",
     members: 1,
     alerts: ["EtcdArchiveFailing", "EtcdBackupFailing", "EtcdBucketBehind"],
