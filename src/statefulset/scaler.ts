@@ -83,7 +83,8 @@ export class Scaler {
     const isTaken = pods.map((pod) => (pod?.owner ?? scale.uid) !== scale.uid);
     const count = nextPodCount(scale.pods, wanted, isTaken);
     if (count === scale.pods) {
-      return { kind: "wait", text: `waiting: pod ${count} of an earlier StatefulSet still exists` };
+      const taken = isTaken.indexOf(true);
+      return { kind: "wait", text: `waiting: pod ${taken} of an earlier StatefulSet still exists` };
     }
     await this.#options.release.setPods(scale, count);
     return acted(`set the number of pods to ${count}`);

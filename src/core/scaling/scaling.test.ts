@@ -160,6 +160,7 @@ test.each<[Partial<CreationView>, string]>([
 
 test.each([
   [1, 3, [true, true, true], 1],
+  [1, 3, [true, true, false], 1],
   [1, 3, [false, false, true], 2],
   [1, 3, [false, true, false], 3],
   [5, 3, [true, true, true], 3],

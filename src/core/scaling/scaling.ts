@@ -84,6 +84,8 @@ export function scalingStep(view: ScalingView): ScalingStep {
  * that pause, so it is saved for the moment at which the name is free.
  */
 export function nextPodCount(pods: number, wanted: number, isTaken: readonly boolean[]): number {
+  // Kubernetes creates no other pod while it cannot create pod 0.
+  if (isTaken[0]) return Math.min(pods, wanted);
   let count = wanted;
   while (count > pods && isTaken[count - 1]) count--;
   return count;
