@@ -32,25 +32,11 @@ const CORRUPTION_SHOWN_MS = 86_400_000;
 /** Parses Prometheus' text format. */
 export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
   const lines = text.split("\n").filter((line) => /^(etcdx?_|process_start)/.test(line));
-  const value = (name: string): number | undefined => {
-    const line = lines.find((candidate) => candidate.startsWith(`${name} `));
-    return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
-  };
-  const spaceOf = (name: string) => {
-    const [usedBytes, limitBytes] = [value(`${name}_used_bytes`), value(`${name}_limit_bytes`)];
-    return usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes };
-  };
-  const auditFailing = value("etcdx_audit_failing");
+  const value = (name: string) => valueIn(lines, name);
   const puts = value("etcd_mvcc_put_total");
   const series = (name: string) => seriesOf(lines, name);
   const id = series("etcd_server_id")[0]?.label("server_id") ?? "";
   const peers = series("etcd_network_active_peers");
-  const delayMs = new Map(
-    series("etcdx_event_loop_delay_seconds").map((each) => [
-      each.label("quantile"),
-      each.value * 1000,
-    ]),
-  );
   const isEtcdx = /^etcdx_/m.test(text);
   const diskSyncs = bucketsOf(lines, `${SYNCS}_bucket{`);
   return {
@@ -83,16 +69,10 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
       .filter(({ ms }) => Number.isFinite(ms)),
     writes: puts === undefined ? undefined : puts + (value("etcd_mvcc_delete_total") ?? 0),
     reads: value("etcd_mvcc_range_total"),
-    disk: spaceOf("etcdx_disk"),
+    ...resourcesIn(lines),
     memory: series("etcdx_memory_owned_bytes")
       .map((each) => [each.label("owner"), each.value] as const)
       .sort(([, one], [, other]) => other - one),
-    anonymousMemory: spaceOf("etcdx_memory"),
-    blockedMs:
-      delayMs.size === 0
-        ? undefined
-        : { longest: delayMs.get("1") ?? 0, p99: delayMs.get("0.99") ?? 0 },
-    isAuditFailing: auditFailing === undefined ? undefined : auditFailing === 1,
     lastBackupMs: inMs(value("etcdx_last_backup_seconds")) || undefined,
     isBackupFailing: value("etcdx_backup_failing") === 1,
     isArchiveFailing: value("etcdx_archive_failing") === 1,
@@ -112,6 +92,32 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
 }
 
 const inMs = (seconds: number | undefined): number | undefined => seconds && seconds * 1000;
+
+function valueIn(lines: readonly string[], name: string): number | undefined {
+  const line = lines.find((candidate) => candidate.startsWith(`${name} `));
+  return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
+}
+
+function resourcesIn(
+  lines: readonly string[],
+): Pick<Metrics, "disk" | "anonymousMemory" | "blockedMs" | "isAuditFailing"> {
+  const spaceOf = (name: string) => {
+    const [usedBytes, limitBytes] = ["used", "limit"].map((part) =>
+      valueIn(lines, `${name}_${part}_bytes`),
+    );
+    return usedBytes === undefined || !limitBytes ? undefined : { usedBytes, limitBytes };
+  };
+  const [longest, p99 = 0] = ["1", "0.99"].map((quantile) =>
+    inMs(valueIn(lines, `etcdx_event_loop_delay_seconds{quantile="${quantile}"}`)),
+  );
+  const auditFailing = valueIn(lines, "etcdx_audit_failing");
+  return {
+    disk: spaceOf("etcdx_disk"),
+    anonymousMemory: spaceOf("etcdx_memory"),
+    blockedMs: longest === undefined ? undefined : { longest, p99 },
+    isAuditFailing: auditFailing === undefined ? undefined : auditFailing === 1,
+  };
+}
 
 /** The series of a metric: the value of each, and a function for its labels. */
 function seriesOf(lines: readonly string[], name: string) {

@@ -149,7 +149,7 @@ const ofMembers: readonly Incident[] = [
     name: "a member that gets little CPU time",
     members: 3,
     alerts: ["EtcdEventLoopDelay"],
-    sideEffects: ["EtcdSlowFsync"],
+    sideEffects: ["EtcdSlowFsync", "EtcdMemberDown"],
     check: "cpu",
     setUp: () => ({
       cause: (monitored) =>
