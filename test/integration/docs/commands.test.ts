@@ -36,7 +36,10 @@ function pagesWith(mark: Mark): { readonly name: string; readonly script: string
 
 function scriptOf(page: string, mark: Mark): string {
   const blocks = blocksOf(page).filter((block) => block.mark === `sh${mark}`);
-  return blocks.map(({ text }) => text).join("");
+  const script = blocks.map(({ text }) => text).join("");
+  // The page must not save the backup itself: pasted during an incident, that would overwrite the good one.
+  const needsBackup = page === "disaster-recovery.md" && mark === "";
+  return needsBackup ? `etcdx ctl snapshot save backup.db\n${script}` : script;
 }
 
 const command = resolveServer("etcdx");
