@@ -377,6 +377,15 @@ test("without a quorum, recovery comes first, and no command needs a quorum", ()
   );
 });
 
+test("a command names a voter that has a leader, and lists members without a quorum", () => {
+  const facts = withFourth({ isLearner: true, peerUrl: "http://0.0.0.0:2380" });
+  const endpoints = [response("4"), response("3", { leader: undefined }), response("2")];
+  expect(problemsOf({ ...facts, endpoints }).map(({ command }) => command)).toEqual([
+    "etcdx ctl endpoint status --cluster -w table --endpoints=http://10.0.0.2:2379",
+    "etcdx ctl member list --consistency=s -w table --endpoints=http://10.0.0.2:2379",
+  ]);
+});
+
 test("what could not be read is unknown, never ok", () => {
   const facts = healthyFacts();
   const members = facts.members.map((each) => ({ ...each, metrics: undefined, reads: undefined }));

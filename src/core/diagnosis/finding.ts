@@ -46,7 +46,7 @@ export const isFinding = (outcome: Outcome): outcome is Finding =>
 export type Rule = (facts: Facts) => Outcome | readonly Outcome[];
 
 export const STATUS = "etcdx ctl endpoint status --cluster -w table";
-export const MEMBER_LIST = "etcdx ctl member list -w table";
+export const MEMBER_LIST = "etcdx ctl member list --consistency=s -w table";
 
 export const isUp = ({ state }: MemberFacts): boolean => state === "up";
 export const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
@@ -66,12 +66,15 @@ export function spareVoters(facts: Facts): number {
 }
 
 /** An endpoint at which this cluster has responded, or that member; the given ones come first. */
-export function endpointsFlag({ endpoints = [], clusterId }: Facts, memberId?: string): string {
+export function endpointsFlag(facts: Facts, memberId?: string): string {
+  const { endpoints = [], clusterId } = facts;
   const own = endpoints.filter((one) => one.clusterId !== undefined && one.clusterId === clusterId);
   const fitting = own.filter((one) => memberId === undefined || one.memberId === memberId);
+  // A learner rejects most requests, and a member without a leader cannot serve them.
+  const voting = fitting.filter((one) => votersOf(facts).some(({ id }) => id === one.memberId));
   // Another endpoint may be a load balancer, which leads to another member the next time.
-  const chosen =
-    fitting.find(({ advertiser }) => memberId && advertiser === memberId) ?? fitting[0];
+  const direct = fitting.find(({ advertiser }) => memberId && advertiser === memberId);
+  const chosen = direct ?? voting.find(({ leader }) => leader) ?? voting[0] ?? fitting[0];
   return `--endpoints=${shellWord(chosen?.url ?? "ENDPOINT")}`;
 }
 
