@@ -405,6 +405,15 @@ test("what could not be read is unknown, never ok", () => {
   expect(passed({ ...facts, problem: "nobody responds" })).toEqual([]);
 });
 
+test.each<[string, Change]>([
+  ["is down", DOWN],
+  ["hangs", { state: "unreachable", problem: "timed out" }],
+])("followers are not partitioned while their leader %s", (_, leader) => {
+  const waiting = { reads: FAILED_READS };
+  const facts = factsWith([{ ...leader, reads: undefined }, waiting, waiting]);
+  expect(problemsOf(facts).map(({ check }) => check)).toEqual(["members"]);
+});
+
 test("etcd 3.4 is not ready for a rolling migration, and 3.5 is", () => {
   const summaryOf = (version: string) =>
     diagnose(factsWith(all({ metrics: ETCD, status: { version } }))).findings.at(-1)?.summary;

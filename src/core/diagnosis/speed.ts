@@ -10,6 +10,7 @@ import {
   eachWith,
   endpointsFlag,
   ifCommits,
+  isMissing,
   isUp,
   namesOf,
   PASSED,
@@ -124,15 +125,15 @@ function ping({ peerUrl }: MemberFacts): string {
 
 /** The members that respond here, but to which this one has no connection. */
 function unconnected(facts: Facts, { id, metrics }: MemberFacts): MemberFacts[] {
-  const isMissing = (other: MemberFacts): boolean => metrics?.peers?.includes(other.id) === false;
-  return facts.members.filter((other) => other.id !== id && isUp(other) && isMissing(other));
+  const isLost = (other: MemberFacts): boolean => metrics?.peers?.includes(other.id) === false;
+  return facts.members.filter((other) => other.id !== id && isUp(other) && isLost(other));
 }
 
 export const links = eachWith("status", (member, status, facts) => {
-  const leader = facts.members.find(({ id }) => id === facts.leader);
+  const leader = facts.members.find((one) => one.id === facts.leader && !isMissing(one));
   const isCutOff = (one: MemberFacts): boolean =>
     leader !== undefined &&
-    (one.status?.leader === undefined || (failsReads(one) && !failsReads(leader)));
+    (one.status?.leader === undefined || (failsReads(one) && Boolean(leader.reads?.ms.length)));
   if (member.isLearner && !isCutOff(member)) return skipped("learners serve no linearizable reads");
   const advice = "Check its peer port and its network. From another member:";
   const found = { advice, command: ping(member), page: "troubleshooting.md" };
