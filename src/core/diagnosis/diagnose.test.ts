@@ -275,6 +275,16 @@ test.each<[string, Facts]>([
     withClients(all({ reads: { ms: [2], failures: 0 } }), FLOOD, APP),
   ],
   ["runs etcdx, whose free pages do not count", factsWith(all({ status: FRAGMENTED }))],
+  [
+    "runs one etcd member far from here",
+    factsWith(
+      [2, 120, 3].map((ms) => ({
+        metrics: ETCD,
+        status: { latencyMs: ms },
+        reads: { ms: [ms + 1], failures: 0 },
+      })),
+    ),
+  ],
   ["is between two leaders", withEndpoint("3", { leader: "3" })],
   [
     "advertises what is another cluster's address here",

@@ -63,14 +63,16 @@ function medianReadMs({ reads }: MemberFacts): number {
 
 /** Why a member's WAL counts as slow, if it does. */
 function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string | undefined {
-  const { sample, metrics } = member;
+  const { sample, metrics, reads } = member;
   if (meanSyncMs(member) >= WAL_SYNC_SLOW_MS)
     return `its last ${sample?.walSyncs} writes and syncs took ${millisecondsText(meanSyncMs(member))} on average`;
   // etcd does not measure all of its writes. Unlike a slow link, they delay only some of the reads.
-  const others = all.filter((other) => other !== member).map(medianReadMs);
+  const others = all.filter((other) => other !== member && other.reads).map(medianReadMs);
   const limitMs = Math.max(ROUND_TRIP_SLOW_MS, READ_SLOW_FACTOR * Math.max(0, ...others));
   if (metrics?.isEtcdx || !sample?.walSyncs || others.length === 0) return undefined;
-  if (medianReadMs(member) < limitMs || roundTripMs(member) >= ROUND_TRIP_SLOW_MS) return undefined;
+  // The fastest read includes the distance from here to the member.
+  const delayMs = medianReadMs(member) - Math.min(...(reads?.ms ?? []));
+  if (delayMs < limitMs || roundTripMs(member) >= ROUND_TRIP_SLOW_MS) return undefined;
   return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
 }
 
