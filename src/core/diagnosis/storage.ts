@@ -133,7 +133,6 @@ export const divergence = ({ members, diverged }: Facts): Finding[] =>
     .map((member) => ({
       ...DIFFERENT_DATA,
       member,
-      brief: (names) => `data has diverged on ${names}`,
       evidence: "its hash differs from the others'",
     }));
 

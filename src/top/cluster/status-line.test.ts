@@ -182,6 +182,15 @@ test("what doctor calls critical is degraded, and what it only warns of is well"
   );
 });
 
+test("diverged members are named once and first, also beside their alarm", () => {
+  const state = stateOf();
+  round(state, [1, 2, 3], 1);
+  state.compared({ diverged: ["n3"], problem: "" }, START_MS);
+  state.answered(idOf(1), status(1, 1, { errors: [alarm(3, "CORRUPT")] }), 1, START_MS);
+  state.settle(START_MS);
+  expect(statusLine(state)).toEqual({ word: "DEGRADED", text: "data has diverged on n3" });
+});
+
 test("members come, change and go", () => {
   const state = stateOf(2);
   const [first, second, third] = members(3);
