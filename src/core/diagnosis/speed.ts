@@ -144,7 +144,8 @@ export const links = eachWith("status", (member, status, facts) => {
   if (isCutOff(member) && !hasDiskProblem(member)) {
     const sign = status.leader ? "serves no linearizable read" : "knows no leader";
     const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
-    return { ...found, severity: "critical", summary: "is partitioned", evidence };
+    const degrades = !member.isLearner;
+    return { ...found, severity: "critical", degrades, summary: "is partitioned", evidence };
   }
   if (lost.length > 0)
     return { ...found, severity: "warning", summary: "has a broken link", evidence: without };

@@ -191,6 +191,19 @@ test("diverged members are named once and first, also beside their alarm", () =>
   expect(statusLine(state)).toEqual({ word: "DEGRADED", text: "data has diverged on n3" });
 });
 
+test("a member without a leader degrades the cluster, unless it is a learner", () => {
+  const wordWith = (isLearner: boolean) => {
+    const state = new ClusterState(START_MS);
+    const listed = members(4).map((one, at) => ({ ...one, isLearner: isLearner && at === 3 }));
+    state.list(listed, START_MS);
+    round(state, [1, 2, 3], 1);
+    state.answered(idOf(4), status(4, 0), 1, START_MS);
+    state.settle(START_MS);
+    return statusLine(state).word;
+  };
+  expect([wordWith(false), wordWith(true)]).toEqual(["DEGRADED", "WELL"]);
+});
+
 test("members come, change and go", () => {
   const state = stateOf(2);
   const [first, second, third] = members(3);
