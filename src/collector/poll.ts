@@ -62,8 +62,6 @@ export class Poll {
   readonly #metrics: MetricsReader;
   #compared = { names: "", atMs: 0, isRunning: false };
   readonly #polling: PollOptions;
-  /** Where the last metrics came from, and whose they were. */
-  #metricSources: readonly EndpointFacts[] = [];
   #readings = 0;
   #readAtMs = Number.NEGATIVE_INFINITY;
 
@@ -123,10 +121,7 @@ export class Poll {
     const measured = this.#measure();
     const compared = this.#compare();
     if (isPatient) await Promise.all([measured, compared]);
-    this.#state.endpoints = [
-      ...this.#wanted().flatMap((one) => this.#factsOf(one)),
-      ...this.#metricSources,
-    ];
+    this.#state.endpoints = this.#wanted().flatMap((one) => this.#factsOf(one));
     this.#state.settle(Date.now());
   }
 
@@ -293,21 +288,12 @@ export class Poll {
         const metrics = await this.#metrics.read(url);
         return metrics?.memberId === undefined
           ? []
-          : { id: metrics.memberId, url, metrics, atMs: Date.now() };
+          : { id: metrics.memberId, metrics, atMs: Date.now() };
       }),
     );
     // Rates need readings that are apart, so a member that was read twice counts once.
     const byId = new Map(readings.flat().map((reading) => [reading.id, reading]));
     for (const { id, metrics, atMs } of byId.values()) this.#state.measured(id, metrics, atMs);
-    this.#metricSources = [...byId.values()].map(({ id, url }) => ({
-      url: withoutCredentials(escapeForScreen(url)),
-      isGiven: !own.includes(url) || this.#given.includes(this.#address(url)),
-      advertiser: undefined,
-      problem: "",
-      clusterId: undefined,
-      memberId: id.toString(16),
-      leader: undefined,
-    }));
     this.#state.history.add(this.#state.members, this.#state.revision, Date.now());
   }
 }

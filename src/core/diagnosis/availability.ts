@@ -48,7 +48,7 @@ const responsesOf = (facts: Facts): EndpointFacts[] =>
 /** `--force-new-cluster` keeps the cluster ID, so two leaders without a connection count too. */
 export const oneCluster: Rule = (facts) => {
   if (facts.endpoints === undefined) return skipped("the endpoints were not recorded");
-  const responses = responsesOf(facts).filter(({ clusterId }) => clusterId !== undefined);
+  const responses = responsesOf(facts);
   const byCluster = Map.groupBy(responses, ({ clusterId }) => `cluster ID ${clusterId}`);
   const leading = responses.filter(
     ({ memberId, leader }) => leader && (leader === memberId || !memberOf(facts, memberId)),
@@ -74,7 +74,7 @@ export const oneCluster: Rule = (facts) => {
 export const givenEndpoints: Rule = (facts) =>
   (facts.endpoints ?? [])
     .filter(({ isGiven }) => isGiven)
-    .map(({ url, problem, advertiser, memberId, clusterId = facts.clusterId }): Outcome => {
+    .map(({ url, problem, advertiser, memberId, clusterId }): Outcome => {
       const isStranger = memberId && clusterId === facts.clusterId && !memberOf(facts, memberId);
       if (!problem && !isStranger) return PASSED;
       const member = memberOf(facts, advertiser);
