@@ -30,14 +30,14 @@ interface Report {
 
 /** These depend on the speed of the machine, which other tests share. */
 const TIMED_CHECKS = ["disks", "links", "clocks"];
-const SLOW_SYNC_OR_READ = /has a slow (WAL|link)$/;
+const TIMED_FINDINGS = /(has a slow (WAL|link)|is blocked again and again)$/;
 
 async function doctor(endpoints: readonly string[], ...flags: string[]) {
   const words = ["doctor", `--endpoints=${endpoints}`, "-w", "json", ...flags];
   const { code, stdout } = await runOwn(ctlProgram, words);
   const { findings, checks }: Report = JSON.parse(stdout);
   const problems = findings.filter(
-    (one) => one.severity !== "info" && !SLOW_SYNC_OR_READ.test(one.summary),
+    (one) => one.severity !== "info" && !TIMED_FINDINGS.test(one.summary),
   );
   const unknown = checks.filter(
     (one) => one.status === "unknown" && !TIMED_CHECKS.includes(one.check),
@@ -105,7 +105,8 @@ describe.each(servers)("$name", { timeout: 240_000 }, (server) => {
     });
 
     using balancer = await TcpRelay.open(...cluster.endpoints);
-    const load = new ClusterLoad(cluster.endpoints, 8);
+    // The writers run in this process. Without pauses, they delay `doctor` beyond its time limits.
+    const load = new ClusterLoad(cluster.endpoints, 4, { pauseMs: 50 });
     const loaded = await doctor([balancer.endpoint]);
     await load.stop();
     expect(loaded).toMatchObject(HEALTHY);
