@@ -100,7 +100,9 @@ export function eachWith<Field extends "status" | "metrics">(
         outcomes.push(isFinding(outcome) ? { ...outcome, member } : outcome);
       } else if (member.state !== "unstarted") missing.push(member);
     }
-    const hint = missing.some(isUp) ? "; --metrics-endpoints can name another port" : "";
+    const hint = missing.some(isUp)
+      ? "; --metrics-endpoints can name another port, as http://HOST:PORT"
+      : "";
     const reason = `no ${field} from ${namesOf(missing)}${hint}`;
     return missing.length === 0 ? outcomes : [...outcomes, unknown(reason)];
   };

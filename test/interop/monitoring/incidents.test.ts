@@ -4,6 +4,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { setTimeout as delay } from "node:timers/promises";
 import { describe, expect, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestAuthority } from "../../support/harness/certificates.ts";
@@ -20,6 +21,8 @@ import { hasPrometheus, ROOT, rules } from "./rules.ts";
 const YEAR_MS = 365 * 86_400_000;
 const POLL = { interval: 500 };
 const LOAD_CLIENTS = 4;
+/** Saturated CPUs would be an incident themselves. */
+const LOAD_PAUSE_MS = 20;
 /** Longer than the longest `for` of a rule, and a range in it. */
 const HEALTHY_SECONDS = 25;
 
@@ -77,6 +80,7 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (prog
       monitored.repeat(async () => {
         await monitored.put(key);
         await cluster.ask(client % 3, (each) => each.unary(KVService.range, { key }));
+        await delay(LOAD_PAUSE_MS);
       });
     }
     await prometheus.until(`min(count_over_time(up[1h])) > ${HEALTHY_SECONDS}`);
@@ -90,20 +94,22 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (prog
   });
 
   const possible = incidents.filter(({ onEtcd }) => !isEtcd || onEtcd !== undefined);
-  test.each(possible)("$name", async ({ members, sideEffects = [], check, ...incident }) => {
+  test.each(possible)("$name", async ({ members, sideEffects = [], finding, ...incident }) => {
     const alerts = isEtcd && incident.onEtcd === "doctor only" ? [] : incident.alerts;
     const { cause, ...options } = await incident.setUp();
     const monitored = await MonitoredCluster.start(serversOf(program, members), rules, options);
     const { prometheus } = monitored;
     await cause(monitored);
     await expect.poll(() => prometheus.fired(), POLL).toEqual(expect.arrayContaining([...alerts]));
-    const named = {
-      status: expect.stringMatching(/warning|critical/),
-      findings: expect.arrayContaining([expect.objectContaining({ check })]),
+    const problems = async (): Promise<string> => {
+      const { findings } = await monitored.doctor();
+      return findings
+        .flatMap(({ severity, summary }) => (severity === "info" ? [] : summary))
+        .join("\n");
     };
     // Without an alert to wait for, the incident may not have shown yet.
-    if (alerts.length === 0) await expect.poll(() => monitored.doctor()).toMatchObject(named);
-    else expect(await monitored.doctor()).toMatchObject(named);
+    if (alerts.length === 0) await expect.poll(problems).toMatch(new RegExp(finding));
+    else expect(await problems()).toMatch(new RegExp(finding));
     expect([...alerts, ...sideEffects]).toEqual(expect.arrayContaining(await prometheus.fired()));
   });
 });

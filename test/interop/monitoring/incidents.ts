@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Real incidents, each with the alerts that it must fire and the check of `doctor` that must name it.
+// Real incidents, each with the alerts that it must fire and the finding of `doctor` that must name it.
 
 import { execFileSync } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
@@ -34,7 +34,8 @@ export interface Incident {
   readonly alerts: readonly string[];
   /** They may fire too; no other may. */
   readonly sideEffects?: readonly string[];
-  readonly check: string;
+  /** A pattern for the summary of a warning or a critical finding. */
+  readonly finding: string;
   /** Whether etcd can have this incident, and whether it has the metrics for the alerts. */
   readonly onEtcd?: "alerts" | "doctor only";
   setUp(): Setup | Promise<Setup>;
@@ -92,7 +93,7 @@ const ofMembers: readonly Incident[] = [
     name: "a killed member",
     members: 3,
     alerts: ["EtcdMemberDown"],
-    check: "members",
+    finding: "n3 is down",
     onEtcd: "alerts",
     setUp: () => ({ cause: ({ cluster }) => cluster.kill(2) }),
   },
@@ -100,7 +101,7 @@ const ofMembers: readonly Incident[] = [
     name: "two killed members",
     members: 3,
     alerts: ["EtcdMemberDown", "EtcdQuorumLost"],
-    check: "quorum",
+    finding: "has no quorum",
     onEtcd: "alerts",
     setUp: () => ({ cause: ({ cluster }) => Promise.all([cluster.kill(1), cluster.kill(2)]) }),
   },
@@ -109,7 +110,7 @@ const ofMembers: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdMemberMissing"],
     sideEffects: ["EtcdMemberDown"],
-    check: "members",
+    finding: "n3 is down",
     onEtcd: "alerts",
     setUp: () => ({
       cause({ cluster, prometheus }) {
@@ -122,7 +123,7 @@ const ofMembers: readonly Incident[] = [
     name: "a partitioned member",
     members: 3,
     alerts: ["EtcdNoLeader"],
-    check: "links",
+    finding: "n3 is partitioned",
     onEtcd: "alerts",
     setUp: () => ({ isGated: true, cause: ({ cluster }) => cluster.cutOff(2) }),
   },
@@ -131,7 +132,7 @@ const ofMembers: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdFrequentElections"],
     sideEffects: ["EtcdMemberDown", "EtcdNoLeader", "EtcdQuorumLost", "EtcdEventLoopDelay"],
-    check: "elections",
+    finding: "frequent leader elections",
     onEtcd: "alerts",
     setUp: () => ({
       args: ["--heartbeat-interval=30", "--election-timeout=300"],
@@ -150,7 +151,7 @@ const ofMembers: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdEventLoopDelay"],
     sideEffects: ["EtcdSlowFsync", "EtcdMemberDown"],
-    check: "cpu",
+    finding: "n3 is blocked again and again",
     setUp: () => ({
       cause: (monitored) =>
         void monitored.repeat(async () => {
@@ -166,14 +167,14 @@ const ofMembers: readonly Incident[] = [
     name: "a memory limit that is too low",
     members: 1,
     alerts: ["EtcdMemoryNearlyFull"],
-    check: "memory",
+    finding: "near its memory limit",
     setUp: () => ({ args: ["--memory-limit=64MiB"], cause: keepWriting }),
   },
   {
     name: "a certificate that expires in ten days",
     members: 1,
     alerts: ["EtcdCertificateExpiring"],
-    check: "certificates",
+    finding: "certificate.* expires in",
     onEtcd: "doctor only",
     async setUp() {
       const ca = await TestAuthority.create("ca", tempDir());
@@ -188,7 +189,7 @@ const ofSpace: readonly Incident[] = [
     name: "a store at 85% of its quota",
     members: 1,
     alerts: ["EtcdQuotaNearlyFull"],
-    check: "space",
+    finding: "nearly used up its quota",
     onEtcd: "alerts",
     setUp: () => ({
       args: [QUOTA],
@@ -205,7 +206,7 @@ const ofSpace: readonly Incident[] = [
     name: "a full store",
     members: 1,
     alerts: ["EtcdAlarm", "EtcdQuotaNearlyFull"],
-    check: "alarms",
+    finding: "has a full store",
     onEtcd: "alerts",
     setUp: () => ({
       args: [QUOTA],
@@ -216,7 +217,7 @@ const ofSpace: readonly Incident[] = [
     name: "a tenant's first rejected put",
     members: 1,
     alerts: ["EtcdPrefixQuotaNearlyFull", "EtcdQuotaRejectsWrites"],
-    check: "space",
+    finding: "used up the quota of /a/",
     setUp: () => ({
       args: ["--prefix-quotas=prefix=/a/ bytes=4MiB"],
       cause: (monitored) => expect(putBlocks(monitored, 20)).rejects.toThrow("/a/"),
@@ -226,7 +227,7 @@ const ofSpace: readonly Incident[] = [
     name: "the first put that the reserve rejects",
     members: 1,
     alerts: ["EtcdQuotaNearlyFull", "EtcdQuotaRejectsWrites"],
-    check: "space",
+    finding: "used up its quota",
     setUp: () => ({
       args: [QUOTA, "--quota-reserve=10%"],
       cause: (monitored) => expect(putBlocks(monitored, 200)).rejects.toThrow("space exceeded"),
@@ -236,7 +237,7 @@ const ofSpace: readonly Incident[] = [
     name: "a disk that is 85% full",
     members: 1,
     alerts: ["EtcdDiskNearlyFull"],
-    check: "space",
+    finding: "nearly full disk",
     async setUp() {
       const disk = await mountDisk();
       return { args: [`--data-dir=${disk.path}/data`], cause: () => disk.fill(150 * MIB) };
@@ -247,7 +248,7 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdStoreFileTooLarge", "EtcdDiskNearlyFull"],
     sideEffects: ["EtcdAlarm", "EtcdMemberDown", "EtcdQuorumLost"],
-    check: "space",
+    finding: "nearly full disk",
     async setUp() {
       const disk = await mountDisk();
       const args = [`--data-dir=${disk.path}/data`, `--wal-dir=${tempDir()}/wal`];
@@ -274,7 +275,7 @@ const ofDisks: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdSlowFsync"],
     sideEffects: ["EtcdEventLoopDelay"],
-    check: "disks",
+    finding: "has a slow WAL",
     onEtcd: "alerts",
     setUp() {
       const cleanup = new AsyncDisposableStack();
@@ -296,7 +297,7 @@ const ofDisks: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdMemberStalled"],
     sideEffects: ["EtcdNoLeader"],
-    check: "disks",
+    finding: "n3 has a stalled disk",
     onEtcd: "doctor only",
     setUp: () => frozen("wal-dir"),
   },
@@ -305,14 +306,14 @@ const ofDisks: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdMemberStalled", "EtcdScrubOverdue"],
     sideEffects: ["EtcdNoLeader"],
-    check: "disks",
+    finding: "n3 has a stalled disk",
     setUp: () => frozen("data-dir", "--scrub-interval=2s"),
   },
   {
     name: "a lost sector in the only copy of a value",
     members: 1,
     alerts: ["EtcdCorruptionDetected", "EtcdStoreCorrupt"],
-    check: "scrubs",
+    finding: "has found corruption",
     setUp: () => ({
       args: ["--scrub-interval=1s"],
       async cause(monitored) {
@@ -330,7 +331,7 @@ const ofDisks: readonly Incident[] = [
     name: "a full audit volume",
     members: 1,
     alerts: ["EtcdAuditLogFailing"],
-    check: "audit",
+    finding: "cannot write its audit log",
     setUp: () => full(({ path }) => [`--audit-log=${path}/audit.log`]),
   },
 ];
@@ -342,7 +343,7 @@ const ofBackups: readonly Incident[] = [
     name: "a full backup volume",
     members: 1,
     alerts: ["EtcdArchiveFailing", "EtcdBackupFailing", "EtcdBackupTooOld"],
-    check: "backups",
+    finding: "fails to save or upload backups",
     setUp: () => full(({ path }) => [`--backup-dir=${path}/backups`, ...FREQUENT_BACKUPS]),
   },
   {
@@ -350,7 +351,7 @@ const ofBackups: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdArchiveFailing"],
     sideEffects: ["EtcdBackupFailing"],
-    check: "backups",
+    finding: "fails to write or upload its archive",
     setUp: () =>
       full(({ path }) => [`--backup-dir=${path}/backups`, "--archive", "--archive-interval=1s"]),
   },
@@ -359,7 +360,7 @@ const ofBackups: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdArchiveFailing", "EtcdBackupFailing", "EtcdBucketBehind"],
     sideEffects: ["EtcdBackupTooOld"],
-    check: "backups",
+    finding: "fails to save or upload backups",
     async setUp() {
       const s3 = await startBucket();
       return {
@@ -376,7 +377,7 @@ const ofBackups: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdBackupTimelineAmbiguous"],
     sideEffects: ["EtcdMemberDown", "EtcdQuorumLost"],
-    check: "backups",
+    finding: "backups of another timeline",
     setUp: () => ({
       args: [`--backup-dir=${tempDir()}`, "--backup-interval=2s"],
       async cause(monitored) {

@@ -13,7 +13,7 @@ import { ROOT, type Rule } from "./rules.ts";
 
 export interface Report {
   readonly status: string;
-  readonly findings: readonly { readonly check: string; readonly summary: string }[];
+  readonly findings: readonly { readonly severity: string; readonly summary: string }[];
 }
 
 /** A file system of 1 GiB that exists until the test has finished. */
