@@ -2,33 +2,26 @@
 
 import type { Logger } from "../../../base/contracts/logger.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
-import type { ServerConfig } from "../../config/index.ts";
 
 const CALLER = "assembly/logs/quota-log.ts";
-const GIB = 1024 * 1024 * 1024;
-/** etcd's recommended maximum, and the tested size of docs/large-stores.md. A larger quota only causes a warning. */
-const QUOTA_BYTES_SUGGESTED_MAX = { etcd: 8 * GIB, etcdx: 16 * GIB };
+/** etcd's recommended maximum; a larger quota only causes a warning. */
+const QUOTA_BYTES_SUGGESTED_MAX = 8 * 1024 * 1024 * 1024;
 
 /** Logs the quota. `bytes` is the effective one, below zero for none. */
-export function logQuota(
-  logger: Logger,
-  bytes: number,
-  { quotaBackendBytes, isCalledEtcd }: Pick<ServerConfig, "quotaBackendBytes" | "isCalledEtcd">,
-): void {
+export function logQuota(logger: Logger, bytes: number, configuredBytes: number): void {
   const fields = { "quota-name": "v3-applier", "quota-size-bytes": bytes };
   if (bytes < 0) {
     logger.log("info", CALLER, "disabled backend quota", fields);
     return;
   }
   const sized = { ...fields, "quota-size": siBytes(bytes) };
-  const bytesMax = QUOTA_BYTES_SUGGESTED_MAX[isCalledEtcd ? "etcd" : "etcdx"];
-  if (bytes > bytesMax) {
+  if (bytes > QUOTA_BYTES_SUGGESTED_MAX) {
     logger.log("warn", CALLER, "quota exceeds the maximum value", {
       ...sized,
-      "quota-maximum-size-bytes": bytesMax,
-      "quota-maximum-size": siBytes(bytesMax),
+      "quota-maximum-size-bytes": QUOTA_BYTES_SUGGESTED_MAX,
+      "quota-maximum-size": siBytes(QUOTA_BYTES_SUGGESTED_MAX),
     });
   }
-  const suffix = quotaBackendBytes === 0 ? " with default value" : "";
+  const suffix = configuredBytes === 0 ? " with default value" : "";
   logger.log("info", CALLER, `enabled backend quota${suffix}`, sized);
 }
