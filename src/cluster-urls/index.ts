@@ -5,10 +5,7 @@
 
 export {
   checkInitialCluster,
-  formatInitialCluster,
   type InitialCluster,
-  type InitialClusterResult,
-  type OwnMember,
   parseInitialCluster,
 } from "./initial-cluster.ts";
 export {
@@ -18,6 +15,5 @@ export {
   joinUrls,
   type MemberUrl,
   parseMemberUrls,
-  splitHostPort,
 } from "./member-urls.ts";
 export { compareUrls, type HostAddress } from "./same-urls.ts";

@@ -14,5 +14,5 @@ export {
   quotaOf,
   roleOf,
 } from "./member-state.ts";
-export { type Metrics, parseMetrics, slowestWithin } from "./metrics.ts";
+export { type Metrics, slowestWithin } from "./metrics.ts";
 export { Poll } from "./poll.ts";

@@ -20,7 +20,7 @@ export {
   verifyStore,
 } from "./derived-tables.ts";
 export { type ExportEdits, exportRows } from "./export-rows.ts";
-export type { ExportChunk, ExportForm } from "./export-thread.ts";
+export type { ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows, importStoreRows } from "./import-rows.ts";
-export { type StartedExport, StoreExport } from "./store-export.ts";
+export { StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

@@ -11,7 +11,8 @@ import { BoltReader, checkBolt } from "../core/bolt/index.ts";
 import { MemoryFile } from "../core/bolt/testing/memory-file.ts";
 import { writeDatabase } from "../core/etcd-db/index.ts";
 import { MvccStore } from "../core/mvcc/index.ts";
-import { type ExportForm, exportRows, type StartedExport, StoreExport } from "./index.ts";
+import { type ExportForm, exportRows, StoreExport } from "./index.ts";
+import type { StartedExport } from "./store-export.ts";
 
 const ROWS = 1500;
 

@@ -13,14 +13,12 @@ export {
   segmentNamesFrom,
 } from "./archive-files.ts";
 export {
-  type BackupPosition,
   backupName,
   backupNameWith,
   backupsAmong,
   backupTime,
   ENCRYPTED_SUFFIX,
   isEncrypted,
-  type ObjectRecord,
   objectRecordIn,
   objectRecordName,
   positionInName,

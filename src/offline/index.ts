@@ -10,19 +10,18 @@ export {
   findBuckets,
   findOwnStore,
   listBuckets,
-  type PagePosition,
   scanRows,
   wholeHash,
 } from "./database/bucket-rows.ts";
-export { databaseHashKv, type HashedKv, snapshotStatus } from "./database/database-answers.ts";
-export { type OpenDatabase, readDatabase } from "./database/database-file.ts";
+export { databaseHashKv, snapshotStatus } from "./database/database-answers.ts";
+export type { OpenDatabase } from "./database/database-file.ts";
 export { type SnapshotKeys, withSnapshotKeys } from "./database/snapshot-keys.ts";
 export { OfflineError } from "./errors.ts";
-export { type Finding, Findings, findingPosition, type Severity } from "./finding.ts";
-export { dumpWal, type WalDumpOptions, type WalDumpOutput } from "./wal/dump.ts";
+export { Findings, findingPosition } from "./finding.ts";
+export { dumpWal, type WalDumpOutput } from "./wal/dump.ts";
 export type { WalFilter } from "./wal/filter.ts";
 export { RECORD_KINDS, recordJson, recordText } from "./wal/record.ts";
 export { repairWal, type WalRepairOutcome } from "./wal/repair.ts";
 export { REQUEST_KINDS } from "./wal/request.ts";
 export type { WalSurvey } from "./wal/survey.ts";
-export { verifyWal, type WalLocation, type WalVerdict } from "./wal/verify.ts";
+export { verifyWal, type WalLocation } from "./wal/verify.ts";

@@ -4,13 +4,15 @@
 
 import type { Random } from "../../src/base/contracts/random.ts";
 import type { ApplyResult, MemberChange, RequestKind } from "../../src/core/apply/index.ts";
-import type { Backend, MemoryDisk } from "../../src/core/backend/index.ts";
+import type { Backend } from "../../src/core/backend/index.ts";
+import type { MemoryDisk } from "../../src/core/backend/memory.ts";
 import type { Lessor } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../src/core/mvcc/index.ts";
 import type { WatchHub } from "../../src/core/mvcc/watch/index.ts";
 import type { ConfState, Message, RawNode } from "../../src/core/raft/index.ts";
-import type { AppendEffect, MessageRefusal, Replica } from "../../src/core/replica/index.ts";
+import type { AppendEffect, Replica } from "../../src/core/replica/index.ts";
+import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import type { InitialMember } from "../../src/member/index.ts";
 import { dataPaths } from "../../src/server/bootstrap/data-dir.ts";
 import type { MemberState } from "../../src/server/bootstrap/member-state.ts";

@@ -2,7 +2,7 @@
 //
 // What may happen to the content of a machine's disks while its member does not run.
 
-import { MemoryDisk } from "../../src/core/backend/index.ts";
+import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { listSegments } from "../../src/core/wal/index.ts";
 import { SimDisk } from "../support/harness/sim-disk.ts";
 import { PATHS, type SimMachine } from "./contracts.ts";

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { MemoryDisk } from "../../src/core/backend/index.ts";
+import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { SeededRandom } from "../support/harness/seeded-random.ts";
 import { SimDisk } from "../support/harness/sim-disk.ts";
 import type { SimMachine, SimWorld } from "./contracts.ts";

@@ -10,7 +10,8 @@ import {
   type Message,
   MessageType,
 } from "../../src/core/raft/index.ts";
-import type { AppendEffect, MessageRefusal } from "../../src/core/replica/index.ts";
+import type { AppendEffect } from "../../src/core/replica/index.ts";
+import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import { checkFoundLog, isQuorum } from "./checkers/durability.ts";
 import { ElectionChecker } from "./checkers/elections.ts";
 import { KeyHistory } from "./checkers/history.ts";

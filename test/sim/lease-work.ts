@@ -4,7 +4,8 @@ import { LeaseKeepAliveRequest, LeaseKeepAliveResponse } from "../../src/api/gen
 import { rpcErrors } from "../../src/api/rpc-errors.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import type { Timers } from "../../src/base/contracts/timers.ts";
-import { Applier, type Origin, type Progress, type Request } from "../../src/core/apply/index.ts";
+import type { Origin } from "../../src/core/apply/auth.ts";
+import { Applier, type Progress, type Request } from "../../src/core/apply/index.ts";
 import type { Backend } from "../../src/core/backend/index.ts";
 import { Lessor, minTtlSeconds } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { DiskError } from "../../src/base/contracts/disk.ts";
-import { MemoryDisk } from "../../src/core/backend/index.ts";
+import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { WalError } from "../../src/core/wal/index.ts";
 import { DataDirError } from "../../src/server/bootstrap/data-dir.ts";
 import { LostEntriesError } from "../../src/server/replica/lost-entries-error.ts";

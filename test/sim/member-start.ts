@@ -2,7 +2,7 @@
 
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import { type Backend, openMemoryBackend } from "../../src/core/backend/index.ts";
-import { storedConfState } from "../../src/core/replica/index.ts";
+import { storedConfState } from "../../src/core/replica/conf-state.ts";
 import { lastValidSnapshot, Wal } from "../../src/core/wal/index.ts";
 import {
   foundMember,

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { MessageRefusal } from "../../src/core/replica/index.ts";
+import type { MessageRefusal } from "../../src/core/replica/peer-messages.ts";
 import type { SimMachine } from "./contracts.ts";
 import { Judge } from "./judge.ts";
 

@@ -11,9 +11,9 @@ import {
   type Backend,
   ETCD_TABLES,
   type EtcdTable,
-  MemoryDisk,
   openMemoryBackend,
 } from "../../src/core/backend/index.ts";
+import { MemoryDisk } from "../../src/core/backend/memory.ts";
 import { KeyRowImporter } from "../../src/core/mvcc/index.ts";
 
 const SUM_BYTES = 4;

@@ -2,12 +2,8 @@
 
 import { invariant } from "../../src/base/invariant.ts";
 import type { Entry, Message } from "../../src/core/raft/index.ts";
-import {
-  type AppendEffect,
-  type Effect,
-  Replica,
-  type ReplicaOptions,
-} from "../../src/core/replica/index.ts";
+import { type AppendEffect, type Effect, Replica } from "../../src/core/replica/index.ts";
+import type { ReplicaOptions } from "../../src/core/replica/replica.ts";
 import type { ReadWaiter, WaitingProposal } from "../../src/server/replica/replica-handle.ts";
 import type { SimMachine } from "./contracts.ts";
 import { expectThat } from "./failure.ts";

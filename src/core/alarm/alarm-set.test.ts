@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { AlarmMember, AlarmType } from "../../api/gen/etcdserverpb.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { type Alarm, AlarmSet } from "./index.ts";
 
 const { NOSPACE, CORRUPT, NONE } = AlarmType;

@@ -13,4 +13,4 @@
  * Not here: which requests an alarm forbids and when one is raised (`core/apply`), and proposing it
  * (`server`).
  */
-export { type Alarm, AlarmSet, type AlarmSetOptions } from "./alarm-set.ts";
+export { type Alarm, AlarmSet } from "./alarm-set.ts";

@@ -13,7 +13,8 @@ import {
   RequestOp,
   TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { ClusterMembership } from "../membership/index.ts";
 import { MvccStore } from "../mvcc/index.ts";
 import { Applier, type ApplyResult, type Request, type SpaceQuota, spaceCost } from "./index.ts";

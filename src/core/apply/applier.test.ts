@@ -15,7 +15,8 @@ import {
   RangeRequest_SortTarget as SortTarget,
   TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { ClusterMembership } from "../membership/index.ts";
 import { KvView, MvccStore } from "../mvcc/index.ts";
 import { Applier, type ApplyResult, executeReadTxn, isReadOnly, isSerializable } from "./index.ts";

@@ -23,20 +23,18 @@
 // `core/replica` translates conf changes and accesses the membership only through here.
 export { type Caller, NOBODY } from "../auth/index.ts";
 export {
-  changedId,
   decodeChangeContext,
   encodeChangeContext,
   type MemberChange,
 } from "../membership/index.ts";
 export type { StoredEvent } from "../mvcc/index.ts";
-export { Applier, type ApplierOptions, type InProgress, type Progress } from "./applier.ts";
+export { Applier, type InProgress, type Progress } from "./applier.ts";
 export { heldBytesOf } from "./apply-context.ts";
-export type { AuthChange, AuthChanged, AuthChangeFacts, Origin } from "./auth.ts";
+export type { AuthChange, AuthChanged, AuthChangeFacts } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";
 export {
-  type DecodedRequest,
   decodeRequest,
   type Request,
   type RequestKind,
@@ -44,16 +42,12 @@ export {
   writeRequest,
 } from "./request.ts";
 export type {
-  AlarmResult,
   ApplyError,
   ApplyResult,
   AuthenticatedResult,
-  CompactionResult,
   DeleteRangeResult,
   ErrorResult,
   KvProjection,
-  LeaseGrantResult,
-  LeaseRevokeResult,
   MembersRefusedResult,
   MembersResult,
   OperationResult,
@@ -61,7 +55,7 @@ export type {
   RangeResult,
   TxnResult,
 } from "./result.ts";
-export { type PairOutput, SlicedRange } from "./sliced-range.ts";
+export { SlicedRange } from "./sliced-range.ts";
 export { type SpaceQuota, spaceCost } from "./space.ts";
 export {
   executeReadTxn,

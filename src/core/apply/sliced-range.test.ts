@@ -6,7 +6,8 @@ import {
   RangeRequest_SortOrder as SortOrder,
   RangeRequest_SortTarget as SortTarget,
 } from "../../api/gen/etcdserverpb.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { KvView, MvccStore } from "../mvcc/index.ts";
 import { type ApplyResult, executeRange, SlicedRange } from "./index.ts";
 import { SortedPairs } from "./sorted-pairs.ts";

@@ -10,7 +10,8 @@ import {
   TxnRequest,
 } from "../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../api/message-codec.ts";
-import { MemoryDisk, openMemoryBackend, TABLES } from "../backend/index.ts";
+import { openMemoryBackend, TABLES } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { ClusterMembership } from "../membership/index.ts";
 import { KvView, MvccStore, type StoredEvent } from "../mvcc/index.ts";
 import {

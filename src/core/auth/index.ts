@@ -12,9 +12,8 @@
  * Not here: checking passwords and tokens (`server/auth`), and which permissions a request needs
  * (`core/apply`).
  */
-export { AuthStore, type AuthStoreOptions } from "./auth-store.ts";
+export { AuthStore } from "./auth-store.ts";
 export { type Caller, NOBODY } from "./caller.ts";
 export type { Access } from "./key-rights.ts";
 export type { AuthRefusal } from "./refusal.ts";
-export { SIMPLE_TOKEN_TTL_MS_DEFAULT, SimpleTokens } from "./simple-tokens.ts";
-export type { HashPassword } from "./users.ts";
+export { SimpleTokens } from "./simple-tokens.ts";

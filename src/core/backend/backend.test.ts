@@ -6,19 +6,19 @@ import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
 import { bytesOf } from "../../base/binary-string.ts";
+import type { BackendOptions } from "./backend.ts";
 import {
   type Backend,
   BackendError,
-  type BackendOptions,
   BUFFER_BYTES_MAX,
   COMMIT_OPERATIONS,
   type CountedPiece,
   INDEX_BYTES,
-  MemoryDisk,
   openLmdbBackend,
   openMemoryBackend,
   type Table,
 } from "./index.ts";
+import { MemoryDisk } from "./memory.ts";
 
 /** A disk on which backends can be reopened. */
 interface StoreDisk {

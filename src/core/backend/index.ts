@@ -32,11 +32,8 @@
 export {
   type Backend,
   BackendError,
-  type BackendOptions,
   type Boundary,
   type CountedPiece,
-  DefragmentError,
-  type DirectoryOps,
   type Existence,
   KEY_BYTES_MAX,
   LayoutError,
@@ -47,13 +44,7 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
-export {
-  CorruptionError,
-  corruptionIn,
-  FREE_LIST,
-  isUnreadable,
-  unlessUnreadable,
-} from "./corruption.ts";
+export { CorruptionError, corruptionIn, isUnreadable, unlessUnreadable } from "./corruption.ts";
 export {
   type FileRoom,
   fileBoundBytes,
@@ -64,7 +55,7 @@ export {
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";
-export { MemoryDisk, type MemoryOptions, openMemoryBackend } from "./memory.ts";
+export { openMemoryBackend } from "./memory.ts";
 export { type MissingPages, PageMissing } from "./missing-page.ts";
 export * from "./pages/index.ts";
 export { SliceTimer } from "./slice-timer.ts";
@@ -74,7 +65,6 @@ export {
   fullText,
   isBelow,
   isSame,
-  type MigrationPlan,
   OLDEST,
   parseStored,
   parseVersion,

@@ -8,12 +8,12 @@ import { crc32c } from "../../base/crc32c.ts";
 import {
   type Backend,
   ETCD_TABLES,
-  MemoryDisk,
   openLmdbBackend,
   openMemoryBackend,
   type PinnedView,
   WholeHash,
 } from "./index.ts";
+import { MemoryDisk } from "./memory.ts";
 
 const directories: string[] = [];
 

@@ -4,7 +4,8 @@ import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
-import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "./index.ts";
+import { type Backend, openLmdbBackend, openMemoryBackend } from "./index.ts";
+import { MemoryDisk } from "./memory.ts";
 
 const nothing = (): void => {};
 const bytes = (text: string): Uint8Array => Buffer.from(text);

@@ -7,8 +7,9 @@ import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { compareBytes } from "../../base/bytes.ts";
-import { type BoltBucket, type BoltCursor, BoltError, BoltReader, checkBolt } from "./index.ts";
+import { type BoltCursor, BoltError, BoltReader, checkBolt } from "./index.ts";
 import { encodeMeta } from "./meta.ts";
+import type { BoltBucket } from "./reader.ts";
 import { buildFile, bytesOf, numbered } from "./testing/bucket-model.ts";
 import { MemoryFile } from "./testing/memory-file.ts";
 

@@ -23,14 +23,14 @@
 //
 // Not here: the contents of buckets (`core/etcd-db`), locks (`platform`).
 
-export { type BoltCheck, type BoltFinding, checkBolt } from "./check.ts";
+export { checkBolt } from "./check.ts";
 export { BoltCursor } from "./cursor.ts";
 export { BoltError } from "./errors.ts";
 export type { ByteSource, Meta } from "./meta.ts";
 export type { ByteSink } from "./page-output.ts";
-export { type ScannedPair, scanLeafPages } from "./page-scan.ts";
+export { scanLeafPages } from "./page-scan.ts";
 export { type BucketContent, replaceBuckets } from "./patch.ts";
-export { BoltBucket, BoltReader } from "./reader.ts";
+export { BoltReader } from "./reader.ts";
 export {
   BoltWriter,
   type BoltWriterOptions,

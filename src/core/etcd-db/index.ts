@@ -25,23 +25,15 @@ export { type BucketEdit, editedPairs } from "./bucket-edit.ts";
 export { copyDatabase, editDatabase } from "./database-copy.ts";
 export { DatabaseWriter, writeDatabase } from "./database-writer.ts";
 export { EtcdDbError } from "./errors.ts";
-export { FingerprintTable, keyFingerprint } from "./fingerprint-table.ts";
-export { type DatabaseHashKv, hashKv } from "./hash-kv.ts";
+export { FingerprintTable } from "./fingerprint-table.ts";
+export { hashKv } from "./hash-kv.ts";
 export { KeyRows } from "./key-rows.ts";
 export {
-  type RestoredMember,
   type RestoreOptions,
   type RestoreOutcome,
   restoreDatabase,
   restoreEdits,
 } from "./restore.ts";
-export { type DatabaseRevisions, readRevisions } from "./revisions.ts";
-export {
-  readTrailer,
-  SNAPSHOT_HASH_BYTES,
-  type SnapshotTrailer,
-  type SnapshotVerdict,
-  verifyingSteps,
-  verifySnapshot,
-} from "./snapshot-file.ts";
+export { readRevisions } from "./revisions.ts";
+export { readTrailer, verifyingSteps, verifySnapshot } from "./snapshot-file.ts";
 export { type DatabaseStatus, databaseHash, databaseStatus } from "./status.ts";

@@ -25,16 +25,6 @@
  * Not here: deleting the keys of a revoked lease (`core/apply`), proposing and waiting
  * (`server/jobs`), checking that the leader still leads (`server/grpc`).
  */
-export { CHECKPOINT_BATCH_MAX, CHECKPOINT_INTERVAL_MS, type Checkpoint } from "./checkpoint.ts";
 export type { LeaseRefusal } from "./errors.ts";
-export type { Lease } from "./lease.ts";
-export {
-  EXPIRED_PER_INTERVAL_MAX,
-  EXPIRY_INTERVAL_MS,
-  Lessor,
-  type LessorOptions,
-  minTtlSeconds,
-  type Renewal,
-  TTL_SECONDS_MAX,
-} from "./lessor.ts";
-export { REVOKES_IN_FLIGHT_MAX, REVOKES_WAITING_MAX, Revocations } from "./revocations.ts";
+export { EXPIRY_INTERVAL_MS, Lessor, minTtlSeconds } from "./lessor.ts";
+export { Revocations } from "./revocations.ts";

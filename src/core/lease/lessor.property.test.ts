@@ -4,7 +4,8 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { Lessor } from "./lessor.ts";
 
 const RETRY_MS = 7000;

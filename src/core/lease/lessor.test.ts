@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { CHECKPOINT_BATCH_MAX, CHECKPOINT_INTERVAL_MS } from "./checkpoint.ts";
 import type { Lease } from "./lease.ts";
 import {

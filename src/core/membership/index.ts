@@ -23,7 +23,6 @@ export {
 export { ClusterMembership, storedClusterVersion } from "./cluster.ts";
 export {
   type ClusterVersions,
-  type Downgrade,
   type DowngradeRefusal,
   decideClusterVersion,
   isBefore35,
@@ -33,7 +32,6 @@ export {
   refusedDowngrade,
   refusedJoin,
   tooOldFor,
-  type VersionDecision,
 } from "./cluster-version.ts";
 export {
   appearsAsLearner,

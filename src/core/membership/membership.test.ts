@@ -2,7 +2,8 @@
 
 import { createHash } from "node:crypto";
 import { expect, test } from "vitest";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import {
   ClusterMembership,
   clusterIdOf,

@@ -4,7 +4,8 @@ import fc from "fast-check";
 import { expect, test } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { encodeRevision } from "../../base/revision-key.ts";
-import { type Backend, MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { type Backend, openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { DeleteQueue } from "./delete-queue.ts";
 import { MvccStore } from "./index.ts";
 

@@ -31,22 +31,16 @@
  */
 
 export type { StoredEvent } from "./event.ts";
-export type { HashJob, StoredHash } from "./hash.ts";
+export type { StoredHash } from "./hash.ts";
 export { hashAtRest, type RowsAtRest } from "./hash-at-rest.ts";
 export { Head, RevisionRef, readTrailer } from "./head.ts";
-export type { HistorySlice } from "./history.ts";
 export { type ImportTarget, KeyRowImporter } from "./import.ts";
-export type { PairSink, SliceBudget } from "./key-index.ts";
-export { DIRECT_KEY_BYTES_MAX } from "./key-table.ts";
+export type { PairSink } from "./key-index.ts";
 export { KvView } from "./kv-view.ts";
 export type { LeaseList } from "./lease-keys.ts";
-export { RANGE_COUNTS_MAX, type RangeCount } from "./range-counts.ts";
+export type { RangeCount } from "./range-counts.ts";
 export { RangeReader } from "./range-reader.ts";
 export type { RangeOptions, RangeStore, ReadSnapshot, StoreRange } from "./range-store.ts";
-export { INLINE_BYTES_MAX } from "./row-writer.ts";
 export { scanIntactRows } from "./rows.ts";
-export {
-  type MvccOptions,
-  MvccStore,
-} from "./store.ts";
-export { KEYS_PER_STEP, type MvccCounters, type PreviousPairs, WriteTxn } from "./write-txn.ts";
+export { MvccStore } from "./store.ts";
+export { KEYS_PER_STEP, type PreviousPairs, WriteTxn } from "./write-txn.ts";

@@ -2,7 +2,8 @@
 
 import fc from "fast-check";
 import { expect, test } from "vitest";
-import { ETCD_TABLES, MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { ETCD_TABLES, openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { KeyRowImporter } from "./import.ts";
 import { MvccStore } from "./store.ts";
 

@@ -2,8 +2,10 @@
 
 import { expect, test } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
-import { MvccStore, RANGE_COUNTS_MAX, type RangeReader } from "./index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
+import { MvccStore, type RangeReader } from "./index.ts";
+import { RANGE_COUNTS_MAX } from "./range-counts.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const OPEN = Uint8Array.of(0);

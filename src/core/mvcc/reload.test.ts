@@ -4,8 +4,10 @@
 
 import { expect, test } from "vitest";
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { MemoryDisk, openMemoryBackend } from "../backend/index.ts";
-import { type HashJob, MvccStore } from "./index.ts";
+import { openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
+import type { HashJob } from "./hash.ts";
+import { MvccStore } from "./index.ts";
 
 const KEYS = 40;
 const OPEN = Uint8Array.of(0);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { beforeEach, describe, expect, it, vi } from "vitest";
-import { type Backend, MemoryDisk, openMemoryBackend } from "../backend/index.ts";
+import { type Backend, openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { type KvView, MvccStore, type RangeOptions } from "./index.ts";
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString("latin1");

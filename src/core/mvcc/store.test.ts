@@ -5,7 +5,8 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import fc from "fast-check";
 import { afterEach, describe, expect, it } from "vitest";
-import { type Backend, MemoryDisk, openLmdbBackend, openMemoryBackend } from "../backend/index.ts";
+import { type Backend, openLmdbBackend, openMemoryBackend } from "../backend/index.ts";
+import { MemoryDisk } from "../backend/memory.ts";
 import { KeyRowImporter, type KvView, MvccStore, type StoredEvent } from "./index.ts";
 import { encodeRow, Twin, type TwinRow } from "./testing/twin.ts";
 

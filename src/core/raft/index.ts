@@ -31,14 +31,7 @@
  */
 
 export {
-  type BootstrapPeer,
-  type BootstrapState,
-  bootstrapState,
-} from "./bootstrap.ts";
-export {
-  asConfChangeV2,
   decodeConfChange,
-  decodeConfChangeEntry,
   decodeConfChangeV2,
   decodeConfState,
   decodeEntry,
@@ -46,7 +39,6 @@ export {
   decodeMessage,
   decodeSnapshot,
   encodeConfChange,
-  encodeConfChangeV2,
   encodeConfState,
   encoded,
   encodeEntry,
@@ -56,65 +48,19 @@ export {
   entrySize,
   messagePieces,
 } from "./codec.ts";
-export {
-  applyChange,
-  type ChangeBase,
-  type ChangeRefusal,
-  type ChangeResult,
-  changeSimply,
-  enterJoint,
-  leaveJoint,
-} from "./confchange/changer.ts";
-export { formatConfChanges, parseConfChanges } from "./confchange/parse.ts";
-export { restoreState } from "./confchange/restore.ts";
-export type { RaftConfig, ReadOnlyOption } from "./config.ts";
-export {
-  describeConfState,
-  describeEntry,
-  describeHardState,
-  describeMessage,
-  describeSnapshot,
-  describeSoftState,
-  describeTrackedConfig,
-  messageTypeName,
-  type Role,
-  roleName,
-} from "./describe.ts";
-export {
-  isRefusal,
-  type ProposeResult,
-  refusalText,
-  type StepRefusal,
-  type StepResult,
-  type StorageRefusal,
-  type StorageResult,
-} from "./errors.ts";
-export { type RaftLogger, silentRaftLogger } from "./logger.ts";
+export { messageTypeName, roleName } from "./describe.ts";
+export type { StepRefusal } from "./errors.ts";
+export type { RaftLogger } from "./logger.ts";
 export { MemoryStorage } from "./memory-storage.ts";
-export { JointConfig } from "./quorum/joint.ts";
-export { EMPTY_MAJORITY, MajorityConfig, type VoteResult } from "./quorum/majority.ts";
-export type { CampaignHold, ReadState } from "./raft.ts";
+export type { CampaignHold } from "./raft.ts";
 export { RawNode } from "./raw-node.ts";
-export { PENDING_READS_MAX } from "./read-index.ts";
-export type { Ready, SoftState } from "./ready.ts";
 export type { BasicStatus, Status } from "./status.ts";
-export type { RaftStorage } from "./storage.ts";
-export { type InflightLimits, Inflights } from "./tracker/inflights.ts";
-export { Progress, type ProgressState } from "./tracker/progress.ts";
-export {
-  confStateOf,
-  EMPTY_TRACKED_CONFIG,
-  type TrackedConfig,
-  type TrackedState,
-} from "./tracker/progress-tracker.ts";
 export {
   APPEND_THREAD,
   APPLY_THREAD,
   type ConfChange,
-  type ConfChangeSingle,
   ConfChangeTransition,
   ConfChangeType,
-  type ConfChangeV2,
   type ConfState,
   createMessage,
   EMPTY_CONF_STATE,
@@ -123,7 +69,6 @@ export {
   EntryType,
   type HardState,
   isEmptyHardState,
-  isSameHardState,
   type Message,
   MessageType,
   MessageTypeSet,

@@ -11,23 +11,14 @@
 export {
   compareEnds,
   type EntryId,
-  type EntryRun,
   endOf,
   hasAllCommitted,
   planRecovery,
   type RecoveryPlan,
-  type Witness,
 } from "./recovery-plan.ts";
 export { areOthersQuorum, REJOIN_INTERVAL_SECONDS, REJOINS_PER_DAY_MAX } from "./rejoin.ts";
-export { canOthersServe, type RepairStep, type RepairView, repairStep } from "./repair.ts";
+export { canOthersServe, type RepairView, repairStep } from "./repair.ts";
 export { isSameOrigin, restoredClusterId } from "./restore.ts";
 export { isReplaced, startupStep } from "./startup.ts";
-export type {
-  InitialCluster,
-  LocalData,
-  MemberReport,
-  PeerReport,
-  StartupStep,
-  StartupView,
-} from "./startup-view.ts";
+export type { InitialCluster, LocalData, PeerReport, StartupStep } from "./startup-view.ts";
 export { needsWholeCheck } from "./store-check.ts";

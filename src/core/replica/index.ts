@@ -35,22 +35,13 @@
  * them).
  */
 export { confChangeOf, memberChangeOf } from "./conf-change.ts";
-export { decodeConfState, encodeConfState, storedConfState } from "./conf-state.ts";
+export { decodeConfState } from "./conf-state.ts";
 export type {
-  Answer,
-  AnswerEffect,
   AppendEffect,
   Effect,
-  EventsEffect,
   LostEntriesEffect,
-  MembersEffect,
-  OverQuotaEffect,
-  ReadEffect,
   RefusedMessageEffect,
-  SendEffect,
-  SendSnapshotEffect,
   SlowApplyEffect,
-  UnreadEffect,
   Unserved,
 } from "./effects.ts";
 export {
@@ -62,9 +53,8 @@ export {
   READ_INDEX_RETRY_MS,
   SPARE_LOG_BYTES,
 } from "./limits.ts";
-export type { MessageRefusal } from "./peer-messages.ts";
 export type { Proposal } from "./proposals.ts";
-export { type DiskWaits, Replica, type ReplicaCounters, type ReplicaOptions } from "./replica.ts";
+export { type DiskWaits, Replica } from "./replica.ts";
 export { RequestIds } from "./request-ids.ts";
 export { SnapshotPolicy } from "./snapshot-policy.ts";
 export type { Stall, StallCause } from "./stalls.ts";

@@ -6,14 +6,7 @@
  * Invariants: ADR 38. Not here: observing and acting (`statefulset`), or a pod's own start
  * (`core/recovery`).
  */
-export { type CreationStep, type CreationView, creationStep } from "./creation.ts";
+export { type CreationView, creationStep } from "./creation.ts";
 export { type RolloutPod, rolloutStep } from "./rollout.ts";
-export {
-  nextPodCount,
-  OUTAGE_MS_MAX,
-  type PodMember,
-  type ScalingStep,
-  type ScalingView,
-  scalingStep,
-} from "./scaling.ts";
+export { nextPodCount, type PodMember, scalingStep } from "./scaling.ts";
 export { type Fate, type TerminationView, terminationStep } from "./termination.ts";

@@ -4,15 +4,8 @@
 
 import { expect, test } from "vitest";
 import { majorityOf } from "../../base/majority.ts";
-import {
-  type CreationView,
-  creationStep,
-  nextPodCount,
-  OUTAGE_MS_MAX,
-  type ScalingStep,
-  type ScalingView,
-  scalingStep,
-} from "./index.ts";
+import { type CreationView, creationStep, nextPodCount, scalingStep } from "./index.ts";
+import { OUTAGE_MS_MAX, type ScalingStep, type ScalingView } from "./scaling.ts";
 
 const SIZES = [1, 3, 5];
 const ORDINALS = [0, 1, 2, 3, 4];

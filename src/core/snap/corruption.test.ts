@@ -5,7 +5,8 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
-import { decodeSnapFile, SnapError, snapFileName } from "./index.ts";
+import { decodeSnapFile, snapFileName } from "./format.ts";
+import { SnapError } from "./index.ts";
 
 const PLACES = 2000;
 const BLOCK_BYTES = 512;

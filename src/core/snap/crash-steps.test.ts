@@ -6,7 +6,8 @@ import { expect, test } from "vitest";
 import { crashEverywhere } from "../../../test/support/harness/every-crash.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../raft/index.ts";
-import { encodeSnapFile, Snapshotter, snapFileName } from "./index.ts";
+import { encodeSnapFile, snapFileName } from "./format.ts";
+import { Snapshotter } from "./index.ts";
 
 const DIRECTORY = "/m/snap";
 

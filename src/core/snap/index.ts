@@ -20,17 +20,7 @@
 // (`core/backend`, `core/bolt`), the log's records (`core/wal`).
 
 export { SnapError } from "./errors.ts";
-export {
-  databaseFileName,
-  decodeSnapFile,
-  encodeSnapFile,
-  parseDatabaseFileName,
-  snapFileName,
-} from "./format.ts";
-export {
-  encodeMembershipV2,
-  type SnapshotMember,
-  type SnapshotMembership,
-} from "./membership-v2.ts";
+export { databaseFileName, parseDatabaseFileName } from "./format.ts";
+export { encodeMembershipV2, type SnapshotMembership } from "./membership-v2.ts";
 export { countKeysV2, decodeMembershipV2 } from "./membership-v2-reader.ts";
-export { type BrokenSnapshot, type LoadedSnapshot, Snapshotter } from "./snapshotter.ts";
+export { Snapshotter } from "./snapshotter.ts";

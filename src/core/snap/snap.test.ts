@@ -7,15 +7,8 @@ import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { tempDir } from "../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import { EMPTY_CONF_STATE, type Snapshot } from "../raft/index.ts";
-import {
-  decodeMembershipV2,
-  decodeSnapFile,
-  encodeMembershipV2,
-  encodeSnapFile,
-  SnapError,
-  Snapshotter,
-  snapFileName,
-} from "./index.ts";
+import { decodeSnapFile, encodeSnapFile, snapFileName } from "./format.ts";
+import { decodeMembershipV2, encodeMembershipV2, SnapError, Snapshotter } from "./index.ts";
 
 const DIRECTORY = "/m/snap";
 const MEMBER_ID = 0x4f8256cd80bf41can;

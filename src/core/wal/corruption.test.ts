@@ -9,7 +9,8 @@ import {
   WAL_DIRECTORY,
   withFile,
 } from "../../../test/support/harness/wal-builder.ts";
-import { listRecords, type OpenedWal, readLog, Wal, WalError } from "./index.ts";
+import { type OpenedWal, readLog, Wal, WalError } from "./index.ts";
+import { listRecords } from "./reader.ts";
 
 const START = { index: 0, term: 0 };
 const OPTIONS = { segmentBytes: 8192 };

@@ -31,9 +31,9 @@
 // Not here: which process may open the directory (`platform/file-lock`), when to snapshot, release
 // and purge (`server/replica`), the contents of entries (`core/apply`).
 
-export type { FirstRecords, WalCreateOptions, WalOptions } from "./creation.ts";
+export type { WalCreateOptions, WalOptions } from "./creation.ts";
 export type { RecordCursor } from "./decoder.ts";
-export { FIX_CORRUPTION, WalError, type WalErrorCode } from "./errors.ts";
+export { FIX_CORRUPTION, WalError } from "./errors.ts";
 export {
   parseSegmentName,
   RecordType,
@@ -41,30 +41,15 @@ export {
   type SegmentName,
   type SnapshotMark,
   type SnapshotRecord,
-  segmentName,
 } from "./format.ts";
-export type { LogCollector } from "./log-collector.ts";
-export { completeLog, type LogRun, type LogRuns, readRuns, runEntries } from "./log-runs.ts";
+export { completeLog, type LogRun, readRuns, runEntries } from "./log-runs.ts";
 export type { AcceptLog } from "./opening.ts";
-export {
-  lastValidSnapshot,
-  listRecords,
-  readLog,
-  readMetadata,
-  validSnapshotEntries,
-  type WalRecord,
-} from "./reader.ts";
-export { decodeSnapshotRecord, type RecordTaker, takeRecord } from "./record-data.ts";
-export { cutTornTail, type WalRepair } from "./repair.ts";
+export { lastValidSnapshot, readLog, readMetadata, validSnapshotEntries } from "./reader.ts";
+export { decodeSnapshotRecord } from "./record-data.ts";
+export { cutTornTail } from "./repair.ts";
 export { checkSequence, listSegments } from "./segments.ts";
 export { lostSyncedRecords } from "./synced-end.ts";
 export { WalTail } from "./tail.ts";
 export { type WalContents, WalValidator } from "./validator.ts";
 export { type SegmentVisit, visitSegment } from "./visit.ts";
-export {
-  type AppendResult,
-  type Committed,
-  type OpenedWal,
-  Wal,
-  type WalOpenOptions,
-} from "./wal.ts";
+export { type Committed, type OpenedWal, Wal } from "./wal.ts";

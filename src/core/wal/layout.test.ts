@@ -14,15 +14,9 @@ import {
 } from "../../../test/support/harness/wal-builder.ts";
 import { EMPTY_CONF_STATE } from "../raft/index.ts";
 import { RecordEncoder } from "./encoder.ts";
-import {
-  lastValidSnapshot,
-  listRecords,
-  listSegments,
-  RecordType,
-  readLog,
-  segmentName,
-  Wal,
-} from "./index.ts";
+import { segmentName } from "./format.ts";
+import { lastValidSnapshot, listSegments, RecordType, readLog, Wal } from "./index.ts";
+import { listRecords } from "./reader.ts";
 
 const START = { index: 0, term: 0 };
 const SMALL = { segmentBytes: 4096 };

@@ -11,7 +11,6 @@ import {
 import { EMPTY_CONF_STATE, type Entry, encoded, encodeEntry } from "../raft/index.ts";
 import {
   lastValidSnapshot,
-  listRecords,
   listSegments,
   RecordType,
   readLog,
@@ -19,6 +18,7 @@ import {
   Wal,
   WalError,
 } from "./index.ts";
+import { listRecords } from "./reader.ts";
 
 const START = { index: 0, term: 0 };
 const SMALL = { segmentBytes: 4096 };

@@ -3,7 +3,8 @@
 import { describe, expect, test } from "vitest";
 import { InternalRaftRequest } from "../../api/gen/etcdserverpb.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
-import { encodeConfChangeV2, encoded } from "../../core/raft/index.ts";
+import { encodeConfChangeV2 } from "../../core/raft/codec.ts";
+import { encoded } from "../../core/raft/index.ts";
 import { displayJson, displayText } from "./display.ts";
 import { entryRequest, REQUEST_KINDS } from "./request.ts";
 

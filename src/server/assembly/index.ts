@@ -22,5 +22,4 @@ export { certificateFindings } from "./certificate-findings.ts";
 export { type RunningEtcd, startEtcd, systemPlatform } from "./etcd.ts";
 export { memoryBudget } from "./memory-budget.ts";
 export { type Finding, migrationFindings } from "./migration-preflight.ts";
-export type { Platform } from "./platform.ts";
 export { startProblems } from "./start-problems.ts";

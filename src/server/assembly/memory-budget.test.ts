@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { checkConfig, parseByteSize } from "../config/index.ts";
+import { parseByteSize } from "../config/byte-size.ts";
+import { checkConfig } from "../config/index.ts";
 import { memoryBudget } from "./memory-budget.ts";
 
 const MIB = 2 ** 20;

@@ -8,6 +8,6 @@
  *
  * Not here: users, roles and what they allow (`core/auth`), the calls (`server/grpc`).
  */
-export { type JwtOptions, JwtTokenProvider } from "./jwt-tokens.ts";
+export { JwtTokenProvider } from "./jwt-tokens.ts";
 export { Passwords } from "./passwords.ts";
-export { type AppliedLog, noTokens, SimpleTokenProvider, type Tokens } from "./tokens.ts";
+export { noTokens, SimpleTokenProvider, type Tokens } from "./tokens.ts";

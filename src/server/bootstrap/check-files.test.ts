@@ -4,7 +4,7 @@ import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { EMPTY_CONF_STATE } from "../../core/raft/index.ts";
-import { encodeSnapFile, snapFileName } from "../../core/snap/index.ts";
+import { encodeSnapFile, snapFileName } from "../../core/snap/format.ts";
 import { checkSnapshotFiles, tellStrayFiles } from "./check-files.ts";
 import { dataPaths } from "./data-dir.ts";
 

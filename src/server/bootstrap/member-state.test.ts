@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { type Backend, MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import { type Backend, openMemoryBackend } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { EMPTY_CONF_STATE, type Entry } from "../../core/raft/index.ts";
 import { dataPaths } from "./data-dir.ts";
 import { foundMember, type MemberState, reopenMember } from "./member-state.ts";

@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { SimClock } from "../../../test/support/harness/sim-clock.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { parseRateRule, type RateLimitConfig } from "../config/index.ts";
+import type { RateLimitConfig } from "../config/index.ts";
+import { parseRateRule } from "../config/rate-limits.ts";
 import { LocalCalls, Metadata, type Method } from "../h2/index.ts";
 import { RateLimiter } from "./rate-limiter.ts";
 

@@ -18,10 +18,8 @@
 export {
   checkInitialCluster,
   compareUrls,
-  formatInitialCluster,
   type HostAddress,
   type InitialCluster,
-  type InitialClusterResult,
   isSecure,
   joinUrls,
   type MemberUrl,
@@ -29,9 +27,8 @@ export {
   parseMemberUrls,
 } from "../../cluster-urls/index.ts";
 export type { AuditConfig } from "./audit-config.ts";
-export { type BackendTuning, ownPace } from "./backend-tuning.ts";
+export type { BackendTuning } from "./backend-tuning.ts";
 export type { BackupConfig } from "./backup-config.ts";
-export { parseByteSize } from "./byte-size.ts";
 export {
   type ConfigReport,
   type ConfigRow,
@@ -43,21 +40,14 @@ export type { ConfigLine } from "./config-line.ts";
 export type { DiscoveryConfig } from "./discovery-config.ts";
 export type { Environment } from "./environment.ts";
 export { changedGates } from "./feature-gates.ts";
-export { grpcKeepalive, type HostDetection } from "./finish.ts";
+export { grpcKeepalive } from "./finish.ts";
 export { helpSections } from "./help.ts";
-export {
-  ExitCode,
-  type LoadedExit,
-  type LoadedRun,
-  type LoadOptions,
-  loadServerConfig,
-} from "./load.ts";
-export { matcherOf, parseRateRule, type RateLimitConfig, type RateRule } from "./rate-limits.ts";
+export { ExitCode, type LoadedExit, type LoadedRun, loadServerConfig } from "./load.ts";
+export { matcherOf, type RateLimitConfig, type RateRule } from "./rate-limits.ts";
 export { DOUBTFUL_RULE } from "./rule-flags.ts";
 export type {
   AutoCompactionConfig,
   LoggingConfig,
-  LogThreshold,
   ServerConfig,
   TracingConfig,
 } from "./server-config.ts";

@@ -1,11 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import {
-  checkInitialCluster,
-  formatInitialCluster,
-  parseInitialCluster,
-} from "../../cluster-urls/index.ts";
+import { checkInitialCluster, parseInitialCluster } from "../../cluster-urls/index.ts";
+import { formatInitialCluster } from "../../cluster-urls/initial-cluster.ts";
 import { loadServerConfig } from "./load.ts";
 
 function config(argv: readonly string[]) {

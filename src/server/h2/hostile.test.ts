@@ -20,7 +20,8 @@ import {
   FRAME_SETTINGS,
   FRAME_WINDOW_UPDATE,
 } from "../../http2/frames.ts";
-import type { GrpcEndpointOptions, H2Limits, Method, UnaryCall } from "./index.ts";
+import type { GrpcEndpointOptions, Method, UnaryCall } from "./index.ts";
+import type { H2Limits } from "./limits.ts";
 import {
   block,
   data,

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-export { ErrorCode } from "../../http2/frames.ts";
 /**
  * gRPC over HTTP/2, server side, on accepted sockets. It implements RFC 9113, RFC 7541 and gRPC's
  * framing, independent of the methods.
@@ -45,21 +44,12 @@ export type {
   UnaryCall,
   UnaryHandler,
 } from "./call.ts";
-export type { RequestKinds } from "./connection.ts";
 export { GrpcEndpoint, type GrpcEndpointOptions } from "./endpoint.ts";
 export { HeldBytes } from "./held-bytes.ts";
 export { HeldStream } from "./held-stream.ts";
-export {
-  defaultKeepalive,
-  defaultLimits,
-  type H2Limits,
-  heldTooMuch,
-  type KeepaliveOptions,
-  REQUEST_RESERVE_SHARE,
-} from "./limits.ts";
+export { heldTooMuch, type KeepaliveOptions, REQUEST_RESERVE_SHARE } from "./limits.ts";
 export { type AnswerListener, type CallOrigin, type LocalCall, LocalCalls } from "./local-call.ts";
 export { Metadata } from "./metadata.ts";
-export type { Method, MethodCounters } from "./method-table.ts";
+export type { Method } from "./method-table.ts";
 export type { IsExempt } from "./request-queue.ts";
 export { SMALL_RESPONSE_BYTES } from "./server-call.ts";
-export { failUnreadable } from "./unreadable.ts";

@@ -7,15 +7,9 @@
  *
  * Not here: the API as JSON (`server/json-gateway`), the port for members (`server/peers`).
  */
-export type { HttpAccess } from "./access-control.ts";
-export {
-  createHttpHandler,
-  type Endpoints,
-  type Gateway,
-  type HttpDependencies,
-} from "./handler.ts";
+export { createHttpHandler, type Endpoints } from "./handler.ts";
 export type { AlarmName, HealthSource, ServerVersions } from "./health-source.ts";
-export { type MemberEndpointsOptions, memberEndpoints } from "./member-endpoints.ts";
+export { memberEndpoints } from "./member-endpoints.ts";
 export { createMetricsEndpoint } from "./metrics.ts";
 export { createProfileEndpoints } from "./profiles.ts";
 export { Protocols } from "./protocols.ts";

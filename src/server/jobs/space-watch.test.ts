@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import { openMemoryBackend } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { largestFolders } from "./largest-folders.ts";

@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { LogFields, Logger } from "../../base/contracts/logger.ts";
-import { MemoryDisk, openMemoryBackend, storageVersionOf } from "../../core/backend/index.ts";
+import { openMemoryBackend, storageVersionOf } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
 import { StorageVersionMonitor } from "./storage-version.ts";
 

@@ -8,7 +8,6 @@
  * Not here: TLS (`server/tls`), protocols (`server/h2`, `server/http`), and anything of etcd.
  */
 export type { HttpHandler, HttpRequest, HttpResponse, UpgradeRequest } from "./http-exchange.ts";
-export { listenAddress } from "./listen-address.ts";
-export { ListenError, Listener, type ListenOptions, listen } from "./listener.ts";
+export { ListenError, Listener, listen } from "./listener.ts";
 export { localAddressOf, peerAddressOf, unmappedAddress } from "./peer-address.ts";
-export { FIRST_BYTES_TIMEOUT_MS, ProtocolMux, type ProtocolMuxOptions } from "./protocol-mux.ts";
+export { ProtocolMux } from "./protocol-mux.ts";

@@ -14,14 +14,9 @@
 export { EventLoopDelay } from "./event-loop-delay.ts";
 export { JOURNAL_SOCKET } from "./journal.ts";
 export { encodeConsole } from "./log-encoding.ts";
-export {
-  JOURNAL,
-  LogOutputError,
-  type StandardStream,
-  type StandardStreams,
-} from "./log-outputs.ts";
-export { type LogSink, ServerLogger, type ServerLoggerOptions } from "./logger.ts";
+export { JOURNAL, LogOutputError, type StandardStreams } from "./log-outputs.ts";
+export { ServerLogger } from "./logger.ts";
 export { METRICS_CONTENT_TYPE } from "./metric-text.ts";
 export { Counter, Gauge, Histogram, type Labeled, MetricRegistry } from "./metrics.ts";
 export { collectProcessMetrics, openFilesMax } from "./process-metrics.ts";
-export { type LogSettings, openServerLog, type ServerLog } from "./server-log.ts";
+export { openServerLog, type ServerLog } from "./server-log.ts";

@@ -5,12 +5,12 @@ import type { Space } from "../../base/space.ts";
 import {
   BackgroundScheduler,
   COMPACTION_LAG_ROWS_MIN,
-  MemoryDisk,
   openMemoryBackend,
 } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
-import { ownPace } from "../config/index.ts";
+import { ownPace } from "../config/backend-tuning.ts";
 import { CompactionWork } from "./compaction-work.ts";
 
 const KEY = Buffer.from("k");

@@ -13,10 +13,12 @@ import {
   WAL_DIRECTORY,
 } from "../../../test/support/harness/wal-builder.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
-import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import { openMemoryBackend } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { EMPTY_CONF_STATE, MemoryStorage } from "../../core/raft/index.ts";
 import type { AppendEffect } from "../../core/replica/index.ts";
-import { Snapshotter, snapFileName } from "../../core/snap/index.ts";
+import { snapFileName } from "../../core/snap/format.ts";
+import { Snapshotter } from "../../core/snap/index.ts";
 import { lastValidSnapshot, listSegments, Wal } from "../../core/wal/index.ts";
 import { LogWriter } from "./log-writer.ts";
 import { SnapshotWork } from "./snapshot-work.ts";

@@ -22,7 +22,6 @@ export { describeRequest } from "./describe-request.ts";
 export type { DiskStall } from "./disk-stall.ts";
 export type { ReplicaLoop } from "./loop.ts";
 export { type DiskObserver, Member } from "./member.ts";
-export type { NoSpaceAlarm } from "./no-space-alarm.ts";
 export { proposeOwn } from "./publish.ts";
 export type { QuotaGate } from "./quota-gate.ts";
 export type {

@@ -9,7 +9,8 @@ import {
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { AlarmSet } from "../../core/alarm/index.ts";
 import { readRequest } from "../../core/apply/index.ts";
-import { MemoryDisk, openMemoryBackend } from "../../core/backend/index.ts";
+import { openMemoryBackend } from "../../core/backend/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { QUOTA_BYTES_DEFAULT } from "../../core/quota/index.ts";
 import { BackendQuota } from "./backend-quota.ts";

@@ -8,10 +8,10 @@ import {
   type Backend,
   COMMIT_INTERVAL_MS,
   COMMIT_OPERATIONS,
-  MemoryDisk,
   openMemoryBackend,
 } from "../../core/backend/index.ts";
-import { ownPace } from "../config/index.ts";
+import { MemoryDisk } from "../../core/backend/memory.ts";
+import { ownPace } from "../config/backend-tuning.ts";
 import { StoreWriter } from "./store-writer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

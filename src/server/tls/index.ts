@@ -13,5 +13,5 @@ export { type OutgoingTls, outgoingTls } from "./outgoing.ts";
 export { clientCertificateProblems, peerCertificateProblems } from "./own-certificates.ts";
 export { remoteRejection } from "./remote-alert.ts";
 export { RenewedIdentity } from "./renewed-identity.ts";
-export { type CertificatePaths, selfSigned } from "./self-signed.ts";
+export { selfSigned } from "./self-signed.ts";
 export { certificateNameOf, TlsPort } from "./tls-port.ts";

@@ -8,7 +8,8 @@ import {
   status,
   wellCluster,
 } from "../../../test/integration/top/sample-cluster.ts";
-import { type ClusterState, parseMetrics } from "../../collector/index.ts";
+import type { ClusterState } from "../../collector/index.ts";
+import { parseMetrics } from "../../collector/metrics.ts";
 import { adviceFor } from "./member-advice.ts";
 
 function adviceAfter(change: (state: ClusterState) => void): string | undefined {

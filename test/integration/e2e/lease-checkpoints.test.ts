@@ -7,7 +7,7 @@ import { expect, onTestFinished, test } from "vitest";
 import { LeaseService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Clock } from "../../../src/base/contracts/clock.ts";
 import { silentLogger } from "../../../src/base/contracts/logger.ts";
-import { CHECKPOINT_INTERVAL_MS } from "../../../src/core/lease/index.ts";
+import { CHECKPOINT_INTERVAL_MS } from "../../../src/core/lease/checkpoint.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { osRandom } from "../../../src/platform/os-random.ts";
 import { systemClock } from "../../../src/platform/system-clock.ts";

@@ -3,7 +3,7 @@
 import { crc32c } from "../../../src/base/crc32c.ts";
 import type { Lessor } from "../../../src/core/lease/index.ts";
 import type { MvccStore } from "../../../src/core/mvcc/index.ts";
-import { encodeConfState } from "../../../src/core/replica/index.ts";
+import { encodeConfState } from "../../../src/core/replica/conf-state.ts";
 import type { SimMember } from "../contracts.ts";
 import { expectThat } from "../failure.ts";
 

@@ -9,7 +9,8 @@ import {
   isStarted,
   type Member,
 } from "../../../src/core/membership/index.ts";
-import type { PeerReport, StartupStep, StartupView } from "../../../src/core/recovery/index.ts";
+import type { PeerReport, StartupStep } from "../../../src/core/recovery/index.ts";
+import type { StartupView } from "../../../src/core/recovery/startup-view.ts";
 import {
   ADDED_ID_MIN,
   EMPTY,

@@ -5,7 +5,7 @@
 
 import { expect, test } from "vitest";
 import { LeaseRevokeRequest } from "../../../src/api/gen/etcdserverpb.ts";
-import { MemoryDisk } from "../../../src/core/backend/index.ts";
+import { MemoryDisk } from "../../../src/core/backend/memory.ts";
 import { SilentJudge } from "../silent-judge.ts";
 import { Cluster, type Pending, pairs } from "../story.ts";
 

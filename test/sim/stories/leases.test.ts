@@ -3,11 +3,9 @@
 import { expect, test } from "vitest";
 import { LeaseCheckpointRequest, LeaseRevokeRequest } from "../../../src/api/gen/etcdserverpb.ts";
 import { ClusterVersionSetRequest } from "../../../src/api/gen/membershippb.ts";
-import {
-  EXPIRED_PER_INTERVAL_MAX,
-  EXPIRY_INTERVAL_MS,
-  REVOKES_IN_FLIGHT_MAX,
-} from "../../../src/core/lease/index.ts";
+import { EXPIRY_INTERVAL_MS } from "../../../src/core/lease/index.ts";
+import { EXPIRED_PER_INTERVAL_MAX } from "../../../src/core/lease/lessor.ts";
+import { REVOKES_IN_FLIGHT_MAX } from "../../../src/core/lease/revocations.ts";
 import { story, valueAt } from "../story.ts";
 
 const TTL_SECONDS = 10;

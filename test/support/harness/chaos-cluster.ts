@@ -4,14 +4,13 @@
 // checked after every step.
 
 import { EMPTY_BYTES } from "../../../src/base/bytes.ts";
+import { decodeConfChangeEntry } from "../../../src/core/raft/codec.ts";
 import {
   APPEND_THREAD,
   APPLY_THREAD,
-  type ConfChangeSingle,
   ConfChangeTransition,
   ConfChangeType,
   type ConfState,
-  decodeConfChangeEntry,
   EMPTY_CONF_STATE,
   EMPTY_HARD_STATE,
   type Entry,
@@ -22,9 +21,10 @@ import {
   type Message,
   MessageType,
   RawNode,
-  type Ready,
   type Snapshot,
 } from "../../../src/core/raft/index.ts";
+import type { Ready } from "../../../src/core/raft/ready.ts";
+import type { ConfChangeSingle } from "../../../src/core/raft/types.ts";
 import { SeededRandom } from "./seeded-random.ts";
 
 export interface ChaosOptions {

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { Entry } from "../../../src/core/raft/index.ts";
-import { listRecords, Wal, type WalOptions } from "../../../src/core/wal/index.ts";
+import { Wal, type WalOptions } from "../../../src/core/wal/index.ts";
+import { listRecords } from "../../../src/core/wal/reader.ts";
 import { SimDisk } from "./sim-disk.ts";
 
 export const WAL_DIRECTORY = "/m/wal";

@@ -1,11 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import {
-  EMPTY_HARD_STATE,
-  type Entry,
-  type HardState,
-  isSameHardState,
-} from "../../../src/core/raft/index.ts";
+import { EMPTY_HARD_STATE, type Entry, type HardState } from "../../../src/core/raft/index.ts";
+import { isSameHardState } from "../../../src/core/raft/types.ts";
 
 export type ModelRecord =
   | { readonly kind: "entry"; readonly entry: Entry }

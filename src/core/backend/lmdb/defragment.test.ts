@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { setImmediate as nextTurn } from "node:timers/promises";
 import { afterEach, beforeEach, describe, expect, it } from "vitest";
 import { isThorough } from "../../../../test/support/harness/thorough.ts";
+import { DefragmentError } from "../backend.ts";
 import {
   type Backend,
-  DefragmentError,
   openLmdbBackend,
   openMemoryBackend,
   type PinnedView,

@@ -4,13 +4,13 @@
 
 import { compareBytes } from "../../../base/bytes.ts";
 import {
-  type BoltBucket,
   BoltReader,
   type BoltWriter,
   type BoltWriterOptions,
   type FinishedBolt,
   writeBoltFile,
 } from "../index.ts";
+import type { BoltBucket } from "../reader.ts";
 import { MemoryFile } from "./memory-file.ts";
 
 /** Keys as latin-1 text; a value is text too, or a bucket. */

@@ -36,18 +36,8 @@
  * (`HistorySource`, implemented by the MVCC store), scheduling (`server/replica/watch-fanout`).
  */
 export type { StoredEvent } from "../event.ts";
-export type { HistoryQuery, HistorySlice } from "../history.ts";
-export type { HistorySource } from "./event.ts";
-export { DEFAULT_WATCH_LIMITS, type WatchLimits } from "./limits.ts";
-export { ALL_WATCHERS_ID } from "./progress.ts";
-export {
-  type WatchCreate,
-  type WatchCreated,
-  WatchHub,
-  type WatchHubOptions,
-  type WatchRefusal,
-  type WatchStats,
-} from "./watch-hub.ts";
+export { DEFAULT_WATCH_LIMITS } from "./limits.ts";
+export { WatchHub, type WatchRefusal } from "./watch-hub.ts";
 export type {
   HubStream,
   WatchDelivery,

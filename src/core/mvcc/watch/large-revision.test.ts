@@ -3,8 +3,10 @@
 import { expect, test } from "vitest";
 import { openMemoryBackend } from "../../backend/index.ts";
 import { MvccStore } from "../index.ts";
-import { DEFAULT_WATCH_LIMITS, type WatchCreate, WatchHub, type WatchLimits } from "./index.ts";
+import { DEFAULT_WATCH_LIMITS, WatchHub } from "./index.ts";
+import type { WatchLimits } from "./limits.ts";
 import { eventsOf, RecordingSink } from "./testing/recording-sink.ts";
+import type { WatchCreate } from "./watch-hub.ts";
 
 const KEYS = 300;
 /** That of the delete. */

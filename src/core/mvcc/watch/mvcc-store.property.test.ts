@@ -4,7 +4,8 @@ import fc from "fast-check";
 import { describe, expect, it } from "vitest";
 import { openMemoryBackend } from "../../backend/index.ts";
 import { MvccStore, type StoredEvent } from "../index.ts";
-import { DEFAULT_WATCH_LIMITS, type HistorySource, WatchHub } from "./index.ts";
+import type { HistorySource } from "./event.ts";
+import { DEFAULT_WATCH_LIMITS, WatchHub } from "./index.ts";
 import { type NaiveOperation, NaiveStore } from "./testing/naive-store.ts";
 import { RecordingSink } from "./testing/recording-sink.ts";
 

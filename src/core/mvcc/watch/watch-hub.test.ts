@@ -2,9 +2,10 @@
 
 import { describe, expect, it, vi } from "vitest";
 import { InvariantError } from "../../../base/invariant.ts";
-import { DEFAULT_WATCH_LIMITS, type HubStream, type WatchCreate, WatchHub } from "./index.ts";
+import { DEFAULT_WATCH_LIMITS, type HubStream, WatchHub } from "./index.ts";
 import { NaiveStore } from "./testing/naive-store.ts";
 import { eventsOf, RecordingSink } from "./testing/recording-sink.ts";
+import type { WatchCreate } from "./watch-hub.ts";
 import { Watcher } from "./watcher.ts";
 
 function request(key: string, fields: Partial<WatchCreate> & { end?: string } = {}): WatchCreate {

@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import type { LogFields } from "../../../base/contracts/logger.ts";
-import { MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
+import { openMemoryBackend } from "../../../core/backend/index.ts";
+import { MemoryDisk } from "../../../core/backend/memory.ts";
 import { ClusterMembership, type MemberChange } from "../../../core/membership/index.ts";
 import { MembershipLog } from "./membership-log.ts";
 

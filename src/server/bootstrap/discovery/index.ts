@@ -1,4 +1,4 @@
 // SPDX-License-Identifier: Apache-2.0
 /** How a new member finds the others if they are not configured. */
-export { dnsMembers, type NameService, type OwnMember } from "./dns-members.ts";
+export { dnsMembers } from "./dns-members.ts";
 export { registryMembers } from "./registry.ts";

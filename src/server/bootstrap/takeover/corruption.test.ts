@@ -22,7 +22,7 @@ import type { Disk } from "../../../base/contracts/disk.ts";
 import { silentLogger } from "../../../base/contracts/logger.ts";
 import { BoltReader } from "../../../core/bolt/index.ts";
 import { MemoryFile } from "../../../core/bolt/testing/memory-file.ts";
-import { decodeSnapFile, encodeSnapFile } from "../../../core/snap/index.ts";
+import { decodeSnapFile, encodeSnapFile } from "../../../core/snap/format.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { systemClock } from "../../../platform/system-clock.ts";
 import { type DataPaths, dataPaths } from "../data-dir.ts";

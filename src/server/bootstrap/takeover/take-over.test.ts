@@ -18,7 +18,7 @@ import { BoltReader } from "../../../core/bolt/index.ts";
 import { type BucketEdit, copyDatabase, writeDatabase } from "../../../core/etcd-db/index.ts";
 import { ClusterMembership } from "../../../core/membership/index.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
-import { decodeSnapFile, encodeSnapFile } from "../../../core/snap/index.ts";
+import { decodeSnapFile, encodeSnapFile } from "../../../core/snap/format.ts";
 import { Wal } from "../../../core/wal/index.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import { systemClock } from "../../../platform/system-clock.ts";

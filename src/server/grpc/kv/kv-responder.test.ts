@@ -14,7 +14,8 @@ import {
   TxnResponse,
 } from "../../../api/gen/etcdserverpb.ts";
 import { rpcErrors } from "../../../api/rpc-errors.ts";
-import { MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
+import { openMemoryBackend } from "../../../core/backend/index.ts";
+import { MemoryDisk } from "../../../core/backend/memory.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
 import { Slices } from "../../replica/index.ts";
 import { FakeCall } from "../testing/fake-call.ts";

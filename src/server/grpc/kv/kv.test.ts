@@ -3,7 +3,8 @@
 import { expect, test } from "vitest";
 import { KVService, PutRequest, PutResponse } from "../../../api/gen/etcdserverpb.ts";
 import { NOBODY, readRequest } from "../../../core/apply/index.ts";
-import { MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
+import { openMemoryBackend } from "../../../core/backend/index.ts";
+import { MemoryDisk } from "../../../core/backend/memory.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
 import type { ProposalWaiter, ReplicaHandle } from "../../replica/index.ts";
 import { Slices } from "../../replica/index.ts";

@@ -7,7 +7,8 @@ import {
   RangeRequest_SortTarget,
   RangeStreamResponse,
 } from "../../../api/gen/etcdserverpb.ts";
-import { MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
+import { openMemoryBackend } from "../../../core/backend/index.ts";
+import { MemoryDisk } from "../../../core/backend/memory.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
 import type { Metadata, StreamCall } from "../../h2/index.ts";
 import { Slices } from "../../replica/index.ts";

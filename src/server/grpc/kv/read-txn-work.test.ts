@@ -12,7 +12,8 @@ import {
 import type { Init } from "../../../api/message-codec.ts";
 import { WireWriter } from "../../../base/wire-writer.ts";
 import { executeReadTxn } from "../../../core/apply/index.ts";
-import { type Backend, MemoryDisk, openMemoryBackend } from "../../../core/backend/index.ts";
+import { type Backend, openMemoryBackend } from "../../../core/backend/index.ts";
+import { MemoryDisk } from "../../../core/backend/memory.ts";
 import { MvccStore } from "../../../core/mvcc/index.ts";
 import { FakeCall } from "../testing/fake-call.ts";
 import { writeResultBody } from "./kv-encoding.ts";

@@ -3,7 +3,8 @@
 import { Permissions } from "../../../core/apply/index.ts";
 import { AuthStore } from "../../../core/auth/index.ts";
 import { openMemoryBackend } from "../../../core/backend/index.ts";
-import { type AppliedLog, SimpleTokenProvider } from "../../auth/index.ts";
+import { SimpleTokenProvider } from "../../auth/index.ts";
+import type { AppliedLog } from "../../auth/tokens.ts";
 import { Access } from "../auth/access.ts";
 
 const ALL_APPLIED: AppliedLog = {

@@ -3,8 +3,9 @@
 import { WatchRequest, WatchResponse } from "../../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../../api/message-codec.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
-import type { StoredEvent, WatchLimits } from "../../../core/mvcc/watch/index.ts";
+import type { StoredEvent } from "../../../core/mvcc/watch/index.ts";
 import { WatchHub } from "../../../core/mvcc/watch/index.ts";
+import type { WatchLimits } from "../../../core/mvcc/watch/limits.ts";
 import { NaiveStore } from "../../../core/mvcc/watch/testing/naive-store.ts";
 import { WatchFanout } from "../../replica/index.ts";
 import {

@@ -4,13 +4,15 @@ import {
   type ChangeBase,
   type ChangeResult,
   changeSimply,
-  describeTrackedConfig,
-  EMPTY_TRACKED_CONFIG,
   enterJoint,
   leaveJoint,
-  parseConfChanges,
+} from "../../../../src/core/raft/confchange/changer.ts";
+import { parseConfChanges } from "../../../../src/core/raft/confchange/parse.ts";
+import { describeTrackedConfig } from "../../../../src/core/raft/describe.ts";
+import {
+  EMPTY_TRACKED_CONFIG,
   type TrackedState,
-} from "../../../../src/core/raft/index.ts";
+} from "../../../../src/core/raft/tracker/progress-tracker.ts";
 import type { Directive, Handler } from "../../../support/harness/datadriven.ts";
 import { fail, parseBoolean, single, split } from "./arguments.ts";
 

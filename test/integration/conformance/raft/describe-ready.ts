@@ -6,8 +6,8 @@ import {
   describeMessage,
   describeSnapshot,
   describeSoftState,
-  type Ready,
-} from "../../../../src/core/raft/index.ts";
+} from "../../../../src/core/raft/describe.ts";
+import type { Ready } from "../../../../src/core/raft/ready.ts";
 
 function section<T>(title: string, items: readonly T[], describe: (item: T) => string): string[] {
   return items.length === 0 ? [] : [title, ...items.map(describe)];

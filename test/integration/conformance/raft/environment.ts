@@ -1,15 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { describeEntry, describeMessage } from "../../../../src/core/raft/describe.ts";
+import { refusalText } from "../../../../src/core/raft/errors.ts";
 import {
   APPEND_THREAD,
   APPLY_THREAD,
   createMessage,
-  describeEntry,
-  describeMessage,
   EMPTY_HARD_STATE,
   type Message,
   MessageType,
-  refusalText,
   type Snapshot,
 } from "../../../../src/core/raft/index.ts";
 import { ScriptError } from "../../../support/harness/datadriven.ts";

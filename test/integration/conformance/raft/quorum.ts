@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { EMPTY_MAJORITY, JointConfig, MajorityConfig } from "../../../../src/core/raft/index.ts";
+import { JointConfig } from "../../../../src/core/raft/quorum/joint.ts";
+import { EMPTY_MAJORITY, MajorityConfig } from "../../../../src/core/raft/quorum/majority.ts";
 import type { Argument, Directive, Handler } from "../../../support/harness/datadriven.ts";
 import { fail, parseId, parseNumber, split } from "./arguments.ts";
 

@@ -1,16 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { decodeConfChangeEntry } from "../../../../src/core/raft/codec.ts";
+import type { RaftConfig } from "../../../../src/core/raft/config.ts";
+import { isRefusal } from "../../../../src/core/raft/errors.ts";
 import {
   type ConfState,
-  decodeConfChangeEntry,
   type Entry,
   EntryType,
   type HardState,
   isEmptyHardState,
-  isRefusal,
   MemoryStorage,
   type Message,
-  type RaftConfig,
   type RaftLogger,
   RawNode,
   type Snapshot,
