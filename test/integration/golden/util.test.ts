@@ -104,14 +104,17 @@ describe.runIf(etcdutl !== undefined)("beside genuine etcdutl", () => {
     expect(await ours(words)).toEqual(await genuine(words));
   });
 
-  // Ignores the commands that only we have.
+  // Ignores the commands and the flag that only we have.
   test.each(["|", "snap|", "snapshot |", "hashkv --|", "hashkv -|", "-|", "completion |", "-w |"])(
     "completion offers the same behind %s",
     async (line) => {
       const words = ["__completeNoDesc", ...line.slice(0, -1).split(" ")];
       const [mine, other] = [await ours(words), await genuine(words)];
       const ofBoth = (text: string) =>
-        text.replace(/^(?:audit|check|db|export|list|prune|recover|statefulset|wal)\n/gm, "");
+        text.replace(
+          /^(?:audit|check|db|export|list|prune|recover|statefulset|wal|--data-dir)\n/gm,
+          "",
+        );
       expect(ofBoth(mine.stdout)).toBe(ofBoth(other.stdout));
       expect([mine.code, mine.stderr]).toEqual([other.code, other.stderr]);
     },
