@@ -3,7 +3,7 @@
 import { expect, test } from "vitest";
 import { diagnose, type Facts, type MetricFacts } from "../core/diagnosis/index.ts";
 import { healthyFacts, NOW_MS } from "../core/diagnosis/testing/sample-facts.ts";
-import { reportData, reportText } from "./report.ts";
+import { gapLines, reportData, reportText } from "./report.ts";
 import { reportHtml } from "./report-html.ts";
 
 function factsWith(change: Partial<MetricFacts>): Facts {
@@ -53,4 +53,12 @@ test("a report without problems names what was not checked, and the page names t
   expect(reportHtml(facts, diagnose(facts))).toContain(
     "<b>cluster c</b> at http://10.0.0.1:2379, ",
   );
+});
+
+test("a check that has skipped something has passed only in part", () => {
+  const notChecked = [{ status: "skipped", reason: "no quota" }] as const;
+  expect(gapLines([{ check: "space", status: "ok", notChecked }])).toEqual([
+    "Skipped: space (no quota)",
+    "Passed: space (in part)",
+  ]);
 });

@@ -57,7 +57,9 @@ export function gapLines(checks: readonly CheckResult[]): string[] {
       ([reason, group]) => `${label}: ${group.map(({ check }) => check).join(", ")} (${reason})`,
     );
   };
-  const passed = checks.filter(({ status }) => status === "ok").map(({ check }) => check);
+  const passed = checks
+    .filter(({ status }) => status === "ok")
+    .map(({ check, notChecked }) => (notChecked.length > 0 ? `${check} (in part)` : check));
   return [
     ...linesOf("Unknown"),
     ...linesOf("Skipped"),
