@@ -305,7 +305,7 @@ const ofDisks: readonly Incident[] = [
     name: "a frozen store volume during a scrub",
     members: 3,
     alerts: ["EtcdMemberStalled", "EtcdScrubOverdue"],
-    sideEffects: ["EtcdNoLeader"],
+    sideEffects: ["EtcdNoLeader", "EtcdEventLoopDelay"],
     finding: "n3 has a stalled disk",
     setUp: () => frozen("data-dir", "--scrub-interval=2s"),
   },
