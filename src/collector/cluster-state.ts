@@ -231,8 +231,8 @@ export class ClusterState {
   }
 
   #settleLeader(answering: readonly MemberState[], nowMs: number): void {
-    const terms = answering.map(({ status }) => status?.raftTerm ?? 0);
-    const newest = answering.filter(({ status }) => status?.raftTerm === Math.max(...terms));
+    const term = Math.max(...answering.map(({ status }) => status?.raftTerm ?? 0));
+    const newest = answering.filter(({ status }) => status?.raftTerm === term);
     const id = newest.map(({ status }) => status?.leader ?? 0n).find((leader) => leader !== 0n);
     const leader = id === undefined ? undefined : this.#members.get(id);
     if (leader === undefined) {
@@ -240,8 +240,8 @@ export class ClusterState {
       this.#hasLeader = id !== undefined;
       return;
     }
-    this.newTerms = Math.max(...terms) - (this.#term ?? Math.max(...terms));
-    this.#term = Math.max(...terms);
+    this.newTerms = term - (this.#term ?? term);
+    this.#term = term;
     const before = this.#leader;
     if (before === undefined) this.events.add(nowMs, `${leader.name} is the leader`);
     else if (before.id !== leader.id) {

@@ -4,7 +4,7 @@ import { errorText } from "../error-text.ts";
 import { errorCode } from "../system-error.ts";
 
 /**
- * Whoever writes a copy of the store syncs it after this many bytes. The WAL's fsync waits for whatever
+ * A copy of the store is synced after this many written bytes. The WAL's fsync waits for whatever
  * the disk has queued, and the kernel would otherwise gather gigabytes.
  */
 export const UNSYNCED_BYTES_MAX = 32 * 1024 * 1024;

@@ -163,7 +163,7 @@ test("without metrics, a member whose given endpoint fails is down", () => {
   expect(round(state, [1, 2], 1).word).toBe("DEGRADED");
 });
 
-test("what doctor calls critical is degraded, and what it only warns of is well", () => {
+test("a finding that affects clients makes the cluster degraded, and a warning does not", () => {
   const lineWith = (metrics: Partial<Metrics>) => {
     const state = stateOf(1);
     state.measured(idOf(1), { ...idleMetrics([]), ...metrics }, START_MS);

@@ -6,7 +6,7 @@ import { WatcherGroup } from "./watcher-group.ts";
 
 /** The heap that a watcher takes besides its range; measured on Node 26. */
 const WATCHER_BYTES = 1000;
-/** The same for the ID of a cancelled watcher. */
+/** The heap that the ID of a cancelled watcher takes. */
 const ID_BYTES = 64;
 
 export function watcherBytes({ start, end }: WatchRange): number {
