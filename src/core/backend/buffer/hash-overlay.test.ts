@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { expect, test } from "vitest";
+import { expect, test, vi } from "vitest";
 import { binaryString } from "../../../base/binary-string.ts";
 import { TABLE_NUMBERS, type Table } from "../tables.ts";
 import { Generation } from "./generation.ts";
@@ -40,6 +40,20 @@ test("keys are put into order a few at a time, and a scan finds what is left", (
   expect(keys).toEqual(keys.toSorted());
   expect(keys).toHaveLength(100);
   expect(overlay.orderSome(30)).toBe(0);
+});
+
+test("a count of keys that are in order sorts nothing, so it can be prepared in slices", () => {
+  const log = new OperationLog();
+  const overlay = new HashOverlay(log);
+  for (let at = 0; at < KEYS; at++) {
+    const operation = log.beginPut(0, keyAt(at), 0);
+    log.finishPut(log.valueStart(operation));
+    overlay.add(operation, BELOW_ABSENT);
+  }
+  while (overlay.orderSome(1000) > 0);
+  const keyReads = vi.spyOn(log, "keyStart");
+  expect(overlay.countChange(Buffer.from("key1"), Buffer.from("key2"))).toBe(1111);
+  expect(keyReads.mock.calls.length).toBeLessThan(50);
 });
 
 test("ascending runs between scattered keys are sorted across blocks, with scans in between", () => {

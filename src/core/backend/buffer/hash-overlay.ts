@@ -9,12 +9,10 @@ import { SortedEntries } from "./sorted-entries.ts";
 
 const SLOTS_MIN = 16;
 const MOVED_PER_KEY = 32;
-/** The bit of a hash that marks its key as one of the changed ones. */
-const CHANGED = 1 << 31;
 
 /**
  * An overlay for tables whose keys come in any order: a hash table over the keys in the log,
- * without a string per key, and sorted views that add new keys only for a scan or count. So a
+ * without a string per key, and a sorted view that adds new keys only for a scan or count. So a
  * stream of pure writes never pays for sorting.
  */
 export class HashOverlay implements Overlay {
@@ -34,12 +32,10 @@ export class HashOverlay implements Overlay {
   #unmoved = 0;
   readonly #ordered: SortedEntries;
   #orderedCount = 0;
-  /** Keys that at some time existed here but not below, or the other way round. */
-  readonly #changed = new NumberList(Int32Array);
   /** By entry: what it adds to the count of the keys below, which is 1, 0 or -1. */
   readonly #countChanges = new NumberList(Int32Array);
-  readonly #changedOrder: SortedEntries;
-  #changedOrderCount = 0;
+  /** Whether a key has ever existed here but not below, or the other way round. */
+  #changesCount = false;
   #belowIsKnown = true;
 
   /** Beyond `unorderedMax` unsorted keys, each further one sorts the oldest of them. */
@@ -47,7 +43,6 @@ export class HashOverlay implements Overlay {
     this.#log = log;
     this.#unorderedMax = unorderedMax;
     this.#ordered = new SortedEntries(log, this.#operations);
-    this.#changedOrder = new SortedEntries(log, this.#operations);
   }
 
   get size(): number {
@@ -59,7 +54,7 @@ export class HashOverlay implements Overlay {
     const buffer = log.buffer(operation);
     const start = log.keyStart(operation);
     const end = log.valueStart(operation);
-    const hash = keyHash(buffer, start, end) & ~CHANGED;
+    const hash = keyHash(buffer, start, end);
     let entry = this.#entryOf(hash, buffer, start, end);
     let known = below;
     if (entry === NONE) {
@@ -83,8 +78,7 @@ export class HashOverlay implements Overlay {
 
   find(key: Uint8Array): number {
     if (this.#operations.length === 0) return NONE;
-    const hash = keyHash(key, 0, key.length) & ~CHANGED;
-    const entry = this.#entryOf(hash, key, 0, key.length);
+    const entry = this.#entryOf(keyHash(key, 0, key.length), key, 0, key.length);
     return entry === NONE ? NONE : this.#operations.get(entry);
   }
 
@@ -102,20 +96,14 @@ export class HashOverlay implements Overlay {
 
   countChange(from: Uint8Array, to: Uint8Array | undefined): number | undefined {
     if (!this.#belowIsKnown) return undefined;
-    const changed = this.#changed;
-    if (changed.length === 0) return 0;
-    while (this.#changedOrderCount < changed.length) {
-      this.#changedOrder.add(changed.get(this.#changedOrderCount++));
-    }
-    return this.#changedOrder.sum(from, to, this.#countChanges);
+    if (!this.#changesCount) return 0;
+    this.orderSome(this.size);
+    return this.#ordered.sum(from, to, this.#countChanges);
   }
 
   #noteChange(entry: number, change: number): void {
     this.#countChanges.set(entry, change);
-    const hash = this.#hashes.get(entry);
-    if (change === 0 || (hash & CHANGED) !== 0) return;
-    this.#hashes.set(entry, hash | CHANGED);
-    this.#changed.push(entry);
+    this.#changesCount ||= change !== 0;
   }
 
   #entryOf(hash: number, key: Uint8Array, start: number, end: number): number {
@@ -138,7 +126,7 @@ export class HashOverlay implements Overlay {
   #place(entry: number): void {
     const slots = this.#slots;
     const mask = slots.length - 1;
-    const hash = this.#hashes.get(entry) & ~CHANGED;
+    const hash = this.#hashes.get(entry);
     let slot = hash & mask;
     while (slots[slot] !== 0) slot = (slot + 1) & mask;
     slots[slot] = (hash & ~mask) | (entry + 1);
