@@ -31,21 +31,19 @@ test("V8 knows the flags that limit and collect heaps", async () => {
   expect(result).toEqual({ isLimited: true, isCollected: true });
 });
 
-test("the young generation stays small under light load, and grows under heavy load", async () => {
-  const [light, heavy] = (await run(`
-    const sizes = new memory.HeapSizes(100);
+test("a frozen young generation keeps its size, and another one grows", async () => {
+  const growth = (setup: string) =>
+    run(`
+    import { getHeapSpaceStatistics } from "node:v8";
+    const bytes = () => getHeapSpaceStatistics().find((it) => it.space_name === "new_space").space_size;
+    memory.setHeapGrowth(100);
+    ${setup}
     const kept = [];
-    const allocate = (isLoadHeavy) => {
-      for (let at = 0; at < 1_000_000; at++) {
-        if (at % 5000 === 0) sizes.adapt(isLoadHeavy);
-        kept[at % 100_000] = { at };
-      }
-      return memory.nurseryBytes() / 2 ** 20;
-    };
-    console.log(JSON.stringify([allocate(false), allocate(true)]));
-  `)) as number[];
-  expect(light).toBeLessThanOrEqual(8);
-  expect(heavy).toBeGreaterThan(8);
+    for (let at = 0; at < 2_000_000; at++) kept[at % 100_000] = { at };
+    console.log(bytes() / 2 ** 20);
+  `);
+  expect(await growth("memory.freezeNursery();")).toBeLessThanOrEqual(8);
+  expect(await growth("")).toBeGreaterThan(8);
 });
 
 test.runIf(process.platform === "linux")(

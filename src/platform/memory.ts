@@ -2,7 +2,7 @@
 
 import { readdirSync, readFileSync } from "node:fs";
 import { totalmem } from "node:os";
-import { getHeapSpaceStatistics, getHeapStatistics, setFlagsFromString } from "node:v8";
+import { getHeapStatistics, setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { foreignFunctions } from "./c-library.ts";
 
@@ -76,47 +76,17 @@ export function limitNurseries(mebibytes: number): void {
   setV8Flag(`--max-semi-space-size=${mebibytes}`);
 }
 
-/** Under light load, a heap may grow by this percentage of its live data. */
-const LIGHT_GROWTH_PERCENT = 30;
-/** Under light load, the young generation, which has two halves, may grow to this size. */
-const LIGHT_NURSERY_BYTES = 4 * 1024 * 1024;
-
 /**
- * Sizes the heaps of all threads. V8 sizes them for the machine, so a young generation grows to 64 MiB
- * under any steady load, while a server under heavy load collects all of its heap about once a second.
+ * The heap of each thread is collected when it has grown by this percentage of its live data. V8's own
+ * choice follows the machine's memory, and under heavy load collects all of the heap about once a second.
  */
-export class HeapSizes {
-  readonly #heavyGrowthPercent: number;
-  readonly #flags = new Map<string, number>();
-
-  constructor(heavyGrowthPercent: number) {
-    this.#heavyGrowthPercent = heavyGrowthPercent;
-  }
-
-  /** Call this often. It limits growth, and shrinks nothing. */
-  adapt(isLoadHeavy: boolean): void {
-    const lightPercent = Math.min(LIGHT_GROWTH_PERCENT, this.#heavyGrowthPercent);
-    this.#set("heap-growing-percent", isLoadHeavy ? this.#heavyGrowthPercent : lightPercent);
-    const mayGrow = isLoadHeavy || nurseryBytes() < LIGHT_NURSERY_BYTES;
-    this.#set("semi-space-growth-factor", mayGrow ? 2 : 1);
-  }
-
-  /** For a process whose load is always light: its young generation keeps its size from now on. */
-  fix(): void {
-    this.adapt(false);
-    this.#set("semi-space-growth-factor", 1);
-  }
-
-  #set(flag: string, value: number): void {
-    if (this.#flags.get(flag) !== value) setV8Flag(`--${flag}=${value}`);
-    this.#flags.set(flag, value);
-  }
+export function setHeapGrowth(percent: number): void {
+  setV8Flag(`--heap-growing-percent=${percent}`);
 }
 
-export function nurseryBytes(): number {
-  return (
-    getHeapSpaceStatistics().find((space) => space.space_name === "new_space")?.space_size ?? 0
-  );
+/** The young generation keeps its size from now on. Under any steady load it would grow to 64 MiB. */
+export function freezeNursery(): void {
+  setV8Flag("--semi-space-growth-factor=1");
 }
 
 let trim: (() => void) | undefined;

@@ -7,7 +7,7 @@ import { asError, errorText } from "../../base/error-text.ts";
 import { requireServerPlatform } from "../../base/server-platform.ts";
 import { detectDefaultHost } from "../../platform/default-host.ts";
 import { createFileReader, READ_MS_MAX } from "../../platform/file-reader.ts";
-import { HeapSizes, limitNurseries } from "../../platform/memory.ts";
+import { limitNurseries, setHeapGrowth } from "../../platform/memory.ts";
 import type { ServiceState } from "../../platform/service-manager.ts";
 import {
   catchStopSignals,
@@ -81,8 +81,8 @@ const realDependencies: RunServerDependencies = {
     const embed = await import("../../server/assembly/index.ts");
     const { heapGrowthPercent, nurseryMib } = embed.memoryBudget(config);
     if (nurseryMib !== undefined) limitNurseries(nurseryMib);
-    const heaps = new HeapSizes(heapGrowthPercent);
-    return embed.startEtcd(config, logger, { ...embed.systemPlatform(config), heaps });
+    setHeapGrowth(heapGrowthPercent);
+    return embed.startEtcd(config, logger);
   },
   signals: process,
   hasTerminal,

@@ -99,16 +99,12 @@ export function startMember(
   if (config.initialElectionTickAdvance) cleanup.add(initialTickAdvance(assembly));
 }
 
-function memoryRelease(
-  { memory, engines, heaps, clock, timers }: Assembly,
-  ports: Ports,
-): MemoryRelease {
+function memoryRelease({ memory, engines, clock, timers }: Assembly, ports: Ports): MemoryRelease {
   return new MemoryRelease({
     limitBytes: memory.limitBytes,
     usedBytes: anonymousBytes,
     requests: () => engines.replica.appliedIndex + engines.store.counters.ranges,
     writtenBytes: () => engines.store.counters.putBytes,
-    adapt: (isLoadHeavy) => heaps?.adapt(isLoadHeavy),
     collect: () => {
       if (!collectGarbage()) return false;
       ports.collectGarbage();

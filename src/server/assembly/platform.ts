@@ -12,8 +12,6 @@ export interface Platform {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly random: Random;
-  /** Absent if the process belongs to a program that embeds the server. */
-  readonly heaps?: { adapt(isLoadHeavy: boolean): void };
   /** Sizes of the log, which tests make small. */
   readonly wal?: WalOptions;
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { errorCode } from "../../base/system-error.ts";
 import type { Restorable, TimelineId } from "../../core/archive/index.ts";
 import type { CallChannel } from "../../platform/call-channel.ts";
-import { HeapSizes } from "../../platform/memory.ts";
+import { freezeNursery, setHeapGrowth } from "../../platform/memory.ts";
 import { NodeDisk } from "../../platform/node-disk.ts";
 import * as s3 from "../../platform/s3.ts";
 import { systemClock as clock } from "../../platform/system-clock.ts";
@@ -31,7 +31,8 @@ export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "next
 
 function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketParent>): BucketCalls {
   // Listings produce much garbage, for which V8 would size the heap by the machine's memory.
-  new HeapSizes(HEAP_GROWTH_PERCENT).fix();
+  setHeapGrowth(HEAP_GROWTH_PERCENT);
+  freezeNursery();
   const disk = new NodeDisk();
   const changed = (position: Restorable): void => parent.notify("restorable", position);
   const path = join(paths.member, "bucket-position");

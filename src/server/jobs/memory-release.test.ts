@@ -7,7 +7,7 @@ const MIB = 2 ** 20;
 
 function member() {
   const state = { nowMs: 0, usedMib: 100, liveMib: 100, requests: 0, steps: [] as string[] };
-  const load = { writtenBytes: 0, isHeavy: false, trims: 0 };
+  const load = { writtenBytes: 0, trims: 0 };
   const faults = { isHeapLarge: false };
   let timer: { readonly dueMs: number; readonly run: () => void } | undefined;
   const after = (ms: number, run: () => void) => {
@@ -19,7 +19,6 @@ function member() {
     usedBytes: () => state.usedMib * MIB,
     requests: () => state.requests,
     writtenBytes: () => load.writtenBytes,
-    adapt: (isHeavy) => Object.assign(load, { isHeavy }),
     trim: () => load.trims++,
     collect: () => {
       if (faults.isHeapLarge) return false;
@@ -59,17 +58,13 @@ test("far from the limit nothing is collected, also when heavy load has ended", 
   expect([await run(60, 2000), await run(600, 300)]).toEqual([[], []]);
 });
 
-test("heaps may grow under many requests or large writes, and not at a control plane's rate", async () => {
+test("a few large writes are heavy load too", async () => {
   const { load, run } = member();
-  await run(10, 300);
-  expect(load.isHeavy).toBe(false);
-  await run(0.5, 5000);
-  expect(load.isHeavy).toBe(true);
-  await run(7, 300);
-  expect(load.isHeavy).toBe(false);
-  load.writtenBytes += 20 * MIB;
-  await run(1, 20);
-  expect(load.isHeavy).toBe(true);
+  for (let second = 0; second < 70; second++) {
+    load.writtenBytes += 20 * MIB;
+    await run(1, 20);
+  }
+  expect(load.trims).toBe(0);
 });
 
 test("the allocator is trimmed after growth, and not under heavy load", async () => {

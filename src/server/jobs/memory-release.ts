@@ -29,8 +29,6 @@ export interface MemoryReleaseOptions {
   /** Increases with every request. */
   readonly requests: () => number;
   readonly writtenBytes: () => number;
-  /** Told at each look. */
-  readonly adapt: (isLoadHeavy: boolean) => void;
   /** False if the heap is too large to be collected now. */
   readonly collect: () => boolean;
   /** Returns free memory to the system. */
@@ -79,7 +77,6 @@ export class MemoryRelease {
     this.#afterPressure = Math.min(this.#afterPressure, used);
     this.#afterTrim = Math.min(this.#afterTrim, used);
     const isHeavy = nowMs - this.#loadedMs < HEAVY_MS;
-    this.#options.adapt(isHeavy);
     const isNearLimit = used >= PRESSURE_SHARE * limitBytes;
     const hasGrown = used - this.#afterPressure >= GROWTH_SHARE * limitBytes;
     this.#cancel = timers.after(
