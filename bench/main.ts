@@ -10,6 +10,7 @@ import { headline } from "./headline.ts";
 import { largeSeconds, listLarge, runLarge } from "./large/main.ts";
 import { type Options, readOptions, USAGE } from "./options.ts";
 import { MACHINE, readPage, replacePart, SMOKE_NOTICE, updatePage } from "./pages.ts";
+import { listPauses, pausesSeconds, runPauses } from "./pauses.ts";
 import { listScenarios, runScenarios, scenarioSeconds } from "./scenarios/main.ts";
 import { selectNames } from "./select.ts";
 import { reportFailure } from "./starts.ts";
@@ -34,6 +35,7 @@ interface Part {
 
 const PARTS: Record<Options["parts"][number], Part> = {
   steady: { list: listSteadyState, run: runSteadyState, seconds: (_, it) => steadySeconds(it) },
+  pauses: { list: listPauses, run: runPauses, seconds: (_, it) => pausesSeconds(it) },
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },

@@ -11,6 +11,7 @@ export const OUT_DIR = join(import.meta.dirname, "out");
 export const USAGE = `npm run bench -- [PART] [options]
 Without PART, the first three run.
   steady         three members under the fixed-rate load of a Kubernetes control plane
+  pauses         the longest busy times of etcdx's main thread under that load, with their causes
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
   builds         a little of the first two, against itself and the builds of --against
@@ -26,8 +27,8 @@ Without PART, the first three run.
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
   --starts N     how often new servers are measured; a ratio needs 3 (4; most scenarios 1)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 30)
-  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 30; pauses 60)
+  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
   --members N    workloads: members of each cluster; the rows of the store always have one (3)
@@ -41,7 +42,16 @@ Without PART, the first three run.
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
   --smoke        every row once and tiny, but only one fault: checks the program, measures nothing`;
 
-const PARTS = ["steady", "workloads", "scenarios", "builds", "large", "faults", "pairs"] as const;
+const PARTS = [
+  "steady",
+  "pauses",
+  "workloads",
+  "scenarios",
+  "builds",
+  "large",
+  "faults",
+  "pairs",
+] as const;
 /** A fault outlasts the leases' TTL of 8 s. */
 const SECONDS = { round: { full: 0.2, smoke: 0.01 }, fault: { full: 12, smoke: 2 } };
 const SMOKE_FAULT = "stalled-wal-leader";
@@ -140,7 +150,9 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
-  if (values["update-docs"] && part === "pairs") throw new Error("pairs have no --update-docs");
+  if (values["update-docs"] && (part === "pairs" || part === "pauses")) {
+    throw new Error(`${part} have no --update-docs`);
+  }
   // The flags of a server may contain commas.
   const against = (values.against ?? (part === "builds" ? [] : ["etcd"])).flatMap((text) =>
     text.includes(" ") ? [text] : text.split(","),

@@ -1,26 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
-// The steady state: all clusters run at the same time, each under the fixed-rate load of a control
-// plane, so that they meet the same noise. A list takes a whole CPU, and would delay the requests of
-// the other clusters. So the clusters list in turn, after a window without lists, and the latencies
-// during another cluster's list are discarded. See bench/README.md.
+// The steady state at one load, with all clusters at the same time. See bench/README.md.
 
 import { availableParallelism } from "node:os";
-import { setTimeout as delay } from "node:timers/promises";
-import { TestCluster } from "../test/support/harness/cluster.ts";
-import type { ServerCommand } from "../test/support/harness/server-command.ts";
-import { startGoLoad } from "./cluster/go-load.ts";
 import type { Options } from "./options.ts";
-import { processCpuMicros, trackMachineLoad } from "./process-cpu.ts";
-import { anonymousMegabytes } from "./process-memory.ts";
+import { trackMachineLoad } from "./process-cpu.ts";
 import { caption, comparisonTable, type Figure } from "./report.ts";
-import { allEnded, newDirectory, repeatStarts, STARTS } from "./starts.ts";
-import { balancedOrder, mean, median, p99, sum } from "./statistics.ts";
+import { allEnded, repeatStarts, STARTS } from "./starts.ts";
+import { mean, median, p99, sum } from "./statistics.ts";
+import { Plane, WINDOW_SECONDS, type Window } from "./steady-plane.ts";
 
-const WINDOW_SECONDS = 10;
 const FIRST_MINUTE_WINDOWS = 6;
 const DURATION_SECONDS = 120;
-/** Requests that a list has delayed end within this time after it. */
-const AFTER_LIST_MS = 100;
 /** For one to four clusters, the nodes per CPU with which they use about 60 % of the machine. */
 const NODES_PER_CPU = [500, 200, 100, 50];
 const SETUP_SECONDS_PER_CLUSTER = 3;
@@ -40,67 +30,11 @@ export const STEADY_ROWS = {
 const { cpu, writeP99, list, failures } = STEADY_ROWS;
 const FIRST_MINUTE_ROWS: readonly string[] = [cpu, writeP99, list, failures];
 
-/** In nanoseconds. */
-interface Latencies {
-  readonly writes: readonly number[];
-  readonly reads: readonly number[];
-  readonly events: readonly number[];
-  readonly failures: number;
-}
-
-interface Window extends Latencies {
-  readonly listNanos: number;
-  readonly writesInList: readonly number[];
-  readonly megabytes: number;
-  readonly cpuMicros: number;
-  readonly millis: number;
-}
-
-type Plane = Awaited<ReturnType<typeof startPlane>>;
-
-async function startPlane(command: ServerCommand, options: Options, cleanup: AsyncDisposableStack) {
-  const directory = newDirectory(options.parentDir, cleanup);
-  const cluster = await TestCluster.start([command, command, command], directory);
-  cleanup.defer(() => cluster.dispose());
-  const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
-  const load = await startGoLoad([`-endpoints=${urls}`, `-nodes=${nodesOf(options)}`], cleanup);
-  const pids = cluster.processes.map(({ pid }) => pid);
-  const take = async () => JSON.parse(await load.request("take")) as Latencies;
-  const cpuMicros = () => sum(pids.map(processCpuMicros));
-  return { cluster, load, pids, take, cpuMicros, windows: [] as Window[] };
-}
-
 function nodesOf({ nodes, commands }: Options): number {
   const perCpu = NODES_PER_CPU[commands.length - 1];
   if (nodes !== undefined) return nodes;
   if (perCpu === undefined) throw new Error("more than four clusters at once need --nodes");
   return perCpu * availableParallelism();
-}
-
-/** Adds a window to each plane: a time without lists, which ends at `listsAtMs`, and then one list each. */
-async function measureWindow(planes: readonly Plane[], listsAtMs: number, signal: AbortSignal) {
-  const [beginMs, cpuBefore] = [performance.now(), planes.map((plane) => plane.cpuMicros())];
-  await delay(Math.max(0, listsAtMs - beginMs), undefined, { signal });
-  const takeAll = () => Promise.all(planes.map((plane) => plane.take()));
-  const takes = [await takeAll()];
-  const lists: number[] = [];
-  for (const { load } of planes) {
-    lists.push(Number(await load.request("list")));
-    await delay(AFTER_LIST_MS);
-    takes.push(await takeAll());
-  }
-  for (const [at, plane] of planes.entries()) {
-    const own = takes.flatMap((take) => take[at] ?? []);
-    plane.windows.push({
-      ...(own[0] as Latencies),
-      failures: sum(own.map((take) => take.failures)),
-      listNanos: lists[at] ?? Number.NaN,
-      writesInList: own[at + 1]?.writes ?? [],
-      megabytes: median(plane.pids.map(anonymousMegabytes)),
-      cpuMicros: plane.cpuMicros() - (cpuBefore[at] ?? 0),
-      millis: performance.now() - beginMs,
-    });
-  }
 }
 
 function figuresOf(windows: readonly Window[]): Figure[] {
@@ -130,22 +64,18 @@ function figuresByPeriod(windows: readonly Window[]): Figure[] {
 }
 
 export async function compareSteady(options: Options) {
-  const { commands, signal, duration = DURATION_SECONDS } = options;
-  const windowMs = options.isSmoke ? 0 : WINDOW_SECONDS * 1000;
+  const { commands, duration = DURATION_SECONDS } = options;
   const windows = duration / WINDOW_SECONDS;
   const busyPercents: number[] = [];
   const comparison = await repeatStarts("steady", options, async (start) => {
     await using cleanup = new AsyncDisposableStack();
-    const planes = await allEnded(commands.map((each) => startPlane(each, options, cleanup)));
-    await Promise.all(planes.map(({ load }) => load.request("start")));
-    const [beginMs, busyPercent] = [performance.now(), trackMachineLoad()];
-    for (let window = 1; window <= windows; window++) {
-      const order = balancedOrder(planes, start + window);
-      await measureWindow(order, beginMs + window * windowMs, signal);
-    }
+    const nodes = nodesOf(options);
+    const planes = await allEnded(commands.map((it) => Plane.create(it, nodes, options, cleanup)));
+    const busyPercent = trackMachineLoad();
+    await Plane.run(planes, windows, options, start);
     busyPercents.push(busyPercent());
-    await Promise.all(planes.map(({ load }) => load.kill()));
-    await Promise.all(planes.map(({ cluster }) => cluster.sameHash()));
+    await Promise.all(planes.map((plane) => plane.endLoad()));
+    await Promise.all(planes.map((plane) => plane.verify()));
     return planes.map((plane) => figuresByPeriod(plane.windows));
   });
   const from = windows > FIRST_MINUTE_WINDOWS ? FIRST_MINUTE_WINDOWS * WINDOW_SECONDS : 0;

@@ -17,7 +17,7 @@ const RESULTS_DIR = join(OUT_DIR, "large");
 const DISK_FACTOR = 3;
 /** etcd keeps the WAL of 10,000 transactions, and its last segments. */
 const WAL_GIGABYTES_MAX = 4;
-const SECONDS = { fixed: 45, perGigabyte: 110 };
+const SECONDS = { fixed: 45, perGigabyte: 220 };
 
 export function listLarge(): readonly Step[] {
   return STEPS;
