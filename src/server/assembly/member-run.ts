@@ -172,7 +172,7 @@ export class MemberRun {
     quota.hasReserve = keepsReserve(config.quotaRules);
     if (config.quotaBackendBytes !== before.quotaBackendBytes) {
       quota.configure(config.quotaBackendBytes);
-      logQuota(this.#logger, quota.bytes, config.quotaBackendBytes);
+      logQuota(this.#logger, quota.bytes, config);
     }
     endpoint.grpc.limitStreams(config.maxConcurrentStreams);
     this.#ports.limitStreams(config.maxConcurrentStreams);

@@ -4,12 +4,12 @@ import { expect, test } from "vitest";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { logQuota } from "./quota-log.ts";
 
-function said(bytes: number, configured: number): unknown[] {
+function said(bytes: number, quotaBackendBytes: number, isCalledEtcd = true): unknown[] {
   const lines: unknown[] = [];
   logQuota(
     { enabled: () => true, log: (level, _caller, message) => lines.push([level, message]) },
     bytes,
-    configured,
+    { quotaBackendBytes, isCalledEtcd },
   );
   return lines;
 }
@@ -26,4 +26,10 @@ test("the start says which quota is in force", () => {
     ["warn", "quota exceeds the maximum value"],
     ["info", "enabled backend quota"],
   ]);
+});
+
+test("under its own name, the server warns only above its tested size", () => {
+  const levels = (bytes: number) => said(bytes, bytes, false).map((line) => (line as string[])[0]);
+  expect(levels(20e9)).toEqual(["info"]);
+  expect(levels(20e9 + 1)).toEqual(["warn", "info"]);
 });

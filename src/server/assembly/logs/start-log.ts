@@ -83,7 +83,7 @@ export function logStore(
     logger.log("warn", CALLER, "simple token is not cryptographically signed");
   }
   logger.log("info", CALLER, "kvstore restored", { "current-rev": store.currentRevision });
-  logQuota(logger, quota.bytes, config.quotaBackendBytes);
+  logQuota(logger, quota.bytes, config);
 }
 
 /** Logged when the member begins to talk to the others. */
