@@ -33,7 +33,7 @@ export function copyBytes(
   to.setBigUint64(last + shift, from.getBigUint64(last, true), true);
 }
 
-/** The same for buffers without views of their own that stay the same for many calls. */
+/** Copies like `copyBytes` between buffers that have no views of their own, and stay the same for many calls. */
 export class ByteCopier {
   #from: Uint8Array = new Uint8Array(0);
   #fromView = viewOf(this.#from);

@@ -42,7 +42,7 @@ export class ForwardingDisk implements Disk {
   }
 }
 
-/** The same for an open file. */
+/** An open file that forwards every call to another one. Subclasses override some of them. */
 export class ForwardingFile implements DiskFile {
   protected readonly file: DiskFile;
 

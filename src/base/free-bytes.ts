@@ -36,7 +36,7 @@ export function joinBytes(pieces: readonly Uint8Array[]): Buffer {
   return joined;
 }
 
-/** The same, and frees the pieces; a single piece is not copied. */
+/** Joins the pieces and frees them; a single piece is not copied. */
 export function takeJoined(pieces: readonly Uint8Array[]): Uint8Array {
   if (pieces.length === 1) return pieces[0] as Uint8Array;
   const joined = joinBytes(pieces);

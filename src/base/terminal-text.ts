@@ -49,7 +49,7 @@ export function escapeForScreen(told: string | Uint8Array): string {
   return WIDTH_CHANGERS.test(text) ? escapeForTerminal(told) : text;
 }
 
-/** The same for a text of several lines. */
+/** Like {@link printable}, for a text of several lines. */
 export function printableLines(told: Uint8Array): string {
   const parts = decodeBytes(told).split(/([\n\t])/);
   return parts.map((part, at) => (at % 2 === 0 ? printable(part) : part)).join("");

@@ -91,7 +91,7 @@ export class WireReader {
     return fromHalves(this.#high | 0, this.#low);
   }
 
-  /** The same for an unsigned one. */
+  /** Like `int64Number`, for an unsigned integer. */
   uint64Number(): number {
     const first = this.buffer[this.position];
     if (first !== undefined && first < 0x80 && this.position < this.end) {

@@ -135,7 +135,7 @@ export class WireWriter {
     this.raw(value);
   }
 
-  /** The same for a part of a buffer, without creating an object for it. */
+  /** Writes a part of a buffer as `bytes` does, without creating an object for it. */
   slice(source: Uint8Array, start: number, end: number): void {
     const length = end - start;
     this.uint32(length);

@@ -32,7 +32,7 @@ export function keyPairProblem(certificate: Uint8Array, key: Uint8Array): string
     : "tls: private key does not match public key";
 }
 
-/** The same for a file of authorities, in which every block must be a certificate. */
+/** What is wrong with a file of authorities, in which every block must be a certificate. */
 export function authoritiesProblem(authorities: Uint8Array): string | undefined {
   const allRead = pemBlocks(authorities).every((block) => parseCertificate(block) !== undefined);
   return allRead ? undefined : MALFORMED;

@@ -9,7 +9,7 @@ export function inCompatMode(program: Program): Program {
   return { ...program, isExact: true };
 }
 
-/** The same under our own name, with our additions. */
+/** A program under our own name, with our additions. */
 export function ownProgram(program: Program, name: string): Program {
   const { "write-out": output, ...others } = program.globalFlags;
   if (output === undefined) return { ...program, name };

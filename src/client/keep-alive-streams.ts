@@ -16,7 +16,7 @@ export interface Renewal {
   readonly response: LeaseKeepAliveResponse;
   /** When the request was sent, by `performance.now()`. The lease lasts for its TTL from then. */
   readonly sentMs: number;
-  /** The same by `Date.now()`, which also advances while the machine is suspended. */
+  /** When the request was sent, by `Date.now()`, which also advances while the machine is suspended. */
   readonly sentUnixMs: number;
 }
 

@@ -111,7 +111,7 @@ export class StagedRows {
     return this.#begin(table, key, 0, key.length, valueBytesMax);
   }
 
-  /** The same for a key in bytes [start, end) without an earlier row; -1 if it has one. */
+  /** Like `begin`, for a key in bytes [start, end) without an earlier row; -1 if it has one. */
   beginFirst(
     table: number,
     bytes: Uint8Array,

@@ -11,7 +11,7 @@ export function isDescriptorPath(path: string): boolean {
   return DESCRIPTOR.test(path);
 }
 
-/** The same after following symbolic links. */
+/** Like `isDescriptorPath`, after following symbolic links. */
 export async function leadsToDescriptor(path: string): Promise<boolean> {
   let current = resolve(path);
   for (let links = 0; links < LINKS_MAX && !isDescriptorPath(current); links++) {

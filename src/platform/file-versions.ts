@@ -12,7 +12,7 @@ export function fileVersions(paths: readonly string[]): string {
   return paths.map(fileVersion).join();
 }
 
-/** The same value, without blocking. */
+/** The value of `fileVersions`, without blocking. */
 export async function fileVersionsAsync(paths: readonly string[]): Promise<string> {
   const versions = paths.map((path) => stat(path, { bigint: true }).then(versionOf, errorText));
   return (await Promise.all(versions)).join();

@@ -54,7 +54,7 @@ export class ListCursor {
     return items.slice(first, end);
   }
 
-  /** The same as rows of a list. */
+  /** The visible items as rows of a list. */
   rows<Item>(items: readonly Item[], height: number, draw: (item: Item) => Row): Row[] {
     return this.inSight(items, height).map((item, place) => {
       const at = this.#first + place;

@@ -13,7 +13,7 @@ export interface Screen {
   readonly name: string;
   /** The keys of its own that work now. */
   hints?(): readonly Hint[];
-  /** The same for keys that change the cluster. */
+  /** The keys of its own that work now, and change the cluster. */
   changeHints?(): readonly Hint[];
   /** At most `size.rows` rows; wider ones are truncated. */
   rows(size: Size, nowMs: number): readonly Row[];

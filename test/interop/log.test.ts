@@ -6,7 +6,7 @@
 import { cpSync, mkdirSync, readdirSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
-import { listRecords } from "../../src/core/wal/reader.ts";
+import { listRecords } from "../../src/core/wal/testing/list-records.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
 import { smallLogServer } from "../integration/e2e/members.ts";
 import { genuineCommand } from "../support/harness/server-command.ts";

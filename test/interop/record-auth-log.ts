@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { listRecords } from "../../src/core/wal/reader.ts";
+import { listRecords } from "../../src/core/wal/testing/list-records.ts";
 import { NodeDisk } from "../../src/platform/node-disk.ts";
 import { genuineCommand } from "../support/harness/server-command.ts";
 import { recordAuthHistory } from "./auth-history.ts";

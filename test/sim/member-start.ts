@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { META_KEYS } from "../../src/api/storage-schema.ts";
 import { silentLogger } from "../../src/base/contracts/logger.ts";
 import { type Backend, openMemoryBackend } from "../../src/core/backend/index.ts";
-import { storedConfState } from "../../src/core/replica/conf-state.ts";
+import { type ConfState, EMPTY_CONF_STATE } from "../../src/core/raft/index.ts";
+import { decodeConfState } from "../../src/core/replica/conf-state.ts";
 import { lastValidSnapshot, Wal } from "../../src/core/wal/index.ts";
 import {
   foundMember,
   joinMember,
-  reopenMember,
   type StateOptions,
 } from "../../src/server/bootstrap/member-state.ts";
+import { reopenMember } from "../../src/server/bootstrap/testing/reopen-member.ts";
 import { type OpenedMember, PATHS, type SimMachine } from "./contracts.ts";
 import { expectThat } from "./failure.ts";
 import type { MachineTimers } from "./timers.ts";
@@ -153,4 +155,10 @@ function reopen(machine: SimMachine, backend: Backend): OpenedMember {
     hardState,
   };
   return { state: reopened, backend, found };
+}
+
+/** The configuration at the backend's consistent index; the empty one before any change. */
+function storedConfState(backend: Backend): ConfState {
+  const row = backend.get("meta", META_KEYS.confState);
+  return row === undefined ? EMPTY_CONF_STATE : decodeConfState(row);
 }

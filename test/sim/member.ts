@@ -13,7 +13,7 @@ import { type Message, MessageType, RawNode } from "../../src/core/raft/index.ts
 import { DEFAULT_LOG_MEMORY, RequestIds } from "../../src/core/replica/index.ts";
 import { raftLimits } from "../../src/server/assembly/engines.ts";
 import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
-import { ownPace } from "../../src/server/config/backend-tuning.ts";
+import { ownPace } from "../../src/server/config/testing/own-pace.ts";
 import { FilePurge } from "../../src/server/jobs/file-purge.ts";
 import { LearnerPromoter } from "../../src/server/jobs/learner-promoter.ts";
 import { BackendQuota } from "../../src/server/replica/backend-quota.ts";

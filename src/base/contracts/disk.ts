@@ -44,13 +44,13 @@ export interface DiskFile {
   readonly path: string;
   /** Reads up to `length` bytes from `position`; shorter at the end of the file. */
   read(position: number, length: number): Uint8Array;
-  /** The same into the caller's memory: fills `target` from its start and returns the count. */
+  /** Reads from `position` into the caller's memory: fills `target` from its start and returns the count. */
   readInto(target: Uint8Array, position: number): number;
   /** Writes all of `bytes` at `position`, extending the file where needed. */
   write(bytes: Uint8Array, position: number): void;
   /** Makes the data durable (fdatasync). After a rejection nothing more may be acknowledged. */
   datasync(): Promise<void>;
-  /** The same, blocking: cheaper than switching threads if nothing else is waiting. */
+  /** A blocking `datasync`: cheaper than switching threads if nothing else is waiting. */
   datasyncNow(): void;
   /**
    * Writes and syncs in a thread of its own, one order at a time, so that the caller never waits long
@@ -84,13 +84,13 @@ export interface Disk {
   /** Replaces `to` if it exists. */
   rename(from: string, to: string): void;
   removeFile(path: string): void;
-  /** The same in the background: freeing the blocks of a large file takes tens of ms. */
+  /** Removes a file in the background: freeing the blocks of a large file takes tens of ms. */
   removeFileAsync(path: string): Promise<void>;
   /** Removes a file or a directory with its contents; a missing one is not an error. */
   removeTree(path: string): void;
   /** Makes the directory's entries durable, blocking. */
   syncDirectory(path: string): void;
-  /** The same in the background. */
+  /** Makes the directory's entries durable, in the background. */
   syncDirectoryAsync(path: string): Promise<void>;
 }
 

@@ -21,13 +21,13 @@ export function tellAdvice(terminal: Terminal, advice: string | undefined): void
 
 const explained = new WeakSet<Terminal>();
 
-/** The same for the certain cause of what follows: no other advice comes after it. */
+/** Tells the certain cause of what follows: no other advice comes after it. */
 export function tellCause(terminal: Terminal, advice: string): void {
   tellAdvice(terminal, advice);
   explained.add(terminal);
 }
 
-/** The same for a call that ended a command, unless the command has already given better advice. */
+/** Gives advice on a call that ended a command, unless the command has already given better advice. */
 export function tellAdviceOn(terminal: Terminal, { message, cause }: Error): void {
   if (explained.has(terminal)) return;
   if (!(cause instanceof RpcError) || cause.message !== message) return;

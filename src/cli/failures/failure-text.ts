@@ -21,7 +21,7 @@ export function failureText(error: unknown): string {
   );
 }
 
-/** The same with the remedy, where there is a line for it. */
+/** Why a call failed, with the remedy; for output that has a whole line for it. */
 export function failureAdvice(error: unknown): string {
   const known = error instanceof RpcError ? knownProblem(error.details) : undefined;
   return known === undefined ? failureText(error) : `${known.cause}: ${known.remedy}`;

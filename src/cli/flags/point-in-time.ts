@@ -45,7 +45,7 @@ export function pointInTime(flag: string, text: string, nowMs = Date.now()): num
   return unixMs;
 }
 
-/** The same for the end of a range: a day without a time includes that day. */
+/** Like `pointInTime`, for the end of a range: a day without a time includes that day. */
 export function endInTime(flag: string, text: string): number {
   const unixMs = pointInTime(flag, text);
   if (!/^\d{4}-\d\d-\d\d$/.test(text)) return unixMs;

@@ -15,7 +15,7 @@ export interface KeySource {
   superseded(range: KeyRange): AsyncIterable<{ readonly key: Uint8Array; readonly bytes: number }>;
 }
 
-/** The same, one pair at a time. */
+/** The pairs of a range of the source, one at a time. */
 export async function* eachPair(source: KeySource, range: KeyRange): AsyncGenerator<KeyValue> {
   for await (const kvs of source.pieces(range)) yield* kvs;
 }

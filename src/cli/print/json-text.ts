@@ -53,12 +53,12 @@ export function jsonList(key: string, items: readonly string[]): JsonMember {
 
 type Parts = string | readonly string[];
 
-/** The same as `jsonObject`, in parts, since the whole may exceed the maximum string length. */
+/** Like `jsonObject`, but in parts, since the whole may exceed the maximum string length. */
 export function objectParts(members: readonly (Parts | undefined)[]): string[] {
   return ["{", ...separated(members.filter((member) => member !== undefined)), "}"];
 }
 
-/** The same as `jsonList`, in parts. */
+/** Like `jsonList`, but in parts. */
 export function listParts(key: string, items: readonly Parts[]): string[] | undefined {
   return items.length === 0 ? undefined : [`"${key}":[`, ...separated(items), "]"];
 }

@@ -23,7 +23,7 @@ export async function offline<T>(work: Promise<T>): Promise<T> {
   }
 }
 
-/** The same for synchronous work. */
+/** Does synchronous offline work; an expected error ends the command. */
 export function offlineNow<T>(work: () => T): T {
   try {
     return work();

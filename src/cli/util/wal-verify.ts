@@ -11,7 +11,7 @@ export function surveyText({ directory, segments, records, log }: WalSurvey): st
   return `${directory}: ${counts}, ${entries}, commit ${hardState.commit}`;
 }
 
-/** The same as fields of JSON. */
+/** The contents of a log, as fields of JSON. */
 export function surveyFields({ directory, segments, records, log }: WalSurvey) {
   const { firstIndex, lastIndex, hardState, metadata } = log;
   return {

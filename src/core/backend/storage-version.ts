@@ -29,7 +29,7 @@ export function fullText(version: StorageVersion): string {
   return `${shortText(version)}.0`;
 }
 
-/** The same with its patch. */
+/** A version with the patch that it has. */
 export function wholeText(version: StorageVersion): string {
   return `${shortText(version)}.${version.patch ?? 0}`;
 }

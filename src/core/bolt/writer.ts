@@ -82,7 +82,7 @@ export class BoltWriter {
     this.putRange(key, 0, key.length, value, 0, value.length);
   }
 
-  /** The same for a pair that lies within larger buffers, or within the same one. */
+  /** Like `put`, for a pair that lies within larger buffers, or within the same one. */
   putRange(
     keys: Uint8Array,
     keyStart: number,

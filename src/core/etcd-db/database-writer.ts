@@ -37,13 +37,13 @@ export class DatabaseWriter {
     this.#bolt.put(key, value);
   }
 
-  /** The same for a pair within one buffer: key [start, middle), value [middle, end). */
+  /** Adds a pair that lies within one buffer: key [start, middle), value [middle, end). */
   putRange(bytes: Uint8Array, start: number, middle: number, end: number): void {
     invariant(this.#isOpen, "a pair belongs into an open bucket");
     this.#bolt.putRange(bytes, start, middle, bytes, middle, end);
   }
 
-  /** The same for a key and a value within larger buffers. */
+  /** Adds a key and a value that lie within larger buffers. */
   putPair(
     keys: Uint8Array,
     keyStart: number,

@@ -51,7 +51,7 @@ export function verifySnapshot(
   }
 }
 
-/** The same, with a pause after each slice. */
+/** Like `verifySnapshot`, with a pause after each slice. */
 export function* verifyingSteps(
   source: ByteSource,
   createSha256: CreateDigest,

@@ -30,7 +30,7 @@ export interface HistoryQuery {
   /** It ends anywhere after so many bytes of pairs, or so many rows, wanted or not. */
   readonly bytesMax: number;
   readonly rowsMax: number;
-  /** Or when this timer is over, after `UNTIMED_ROWS`; not if the rows have no limit. */
+  /** A slice also ends when this timer is over, after `UNTIMED_ROWS`; not if the rows have no limit. */
   readonly timer?: SliceTimer;
   /** The keys whose events are wanted; all by default. */
   readonly keys?: KeySet;

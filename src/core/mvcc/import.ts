@@ -46,7 +46,7 @@ export class KeyRowImporter {
     this.addPair(revision, value, 0, value.length);
   }
 
-  /** The same for a revision that was already read, with its pair in bytes [start, end). */
+  /** Adds the row of a revision that was already read, with its pair in bytes [start, end). */
   addPair(
     { main, sub, isTombstone }: RowRevision,
     bytes: Uint8Array,

@@ -93,7 +93,7 @@ export class WriteTxn {
     return { deleted: runSteps(this.deleteInSteps(key, end, KEYS_PER_STEP, pairs)), previous };
   }
 
-  /** The same in steps; returns the number of deleted keys. */
+  /** Deletes the keys of a range in steps; returns their number. */
   *deleteInSteps(
     key: Uint8Array,
     end: Uint8Array,

@@ -5,16 +5,16 @@
 
 import { goQuoteBytes } from "../../base/go-quote.ts";
 import { decodeConfChangeEntry } from "./codec.ts";
-import { formatConfChanges } from "./confchange/parse.ts";
 import type { TrackedConfig } from "./tracker/progress-tracker.ts";
 import {
   APPEND_THREAD,
   APPLY_THREAD,
+  type ConfChangeSingle,
+  ConfChangeType,
   type ConfChangeV2,
   type ConfState,
   type Entry,
   EntryType,
-  type HardState,
   type Message,
   MessageType,
   NONE,
@@ -47,15 +47,6 @@ export function roleName(role: Role): string {
 
 export function messageTypeName(type: number): string {
   return MESSAGE_NAMES.get(type) ?? `${type}`;
-}
-
-export function describeHardState(state: HardState): string {
-  const vote = state.vote === NONE ? "" : ` Vote:${state.vote}`;
-  return `Term:${state.term}${vote} Commit:${state.commit}`;
-}
-
-export function describeSoftState(state: { readonly lead: bigint; readonly role: Role }): string {
-  return `Lead:${state.lead} State:${roleName(state.role)}`;
 }
 
 function list(ids: readonly bigint[]): string {
@@ -141,4 +132,18 @@ export function describeMessage(message: Message, indent = ""): string {
     text += ` Responses:[${lines.join("")}\n${indent}]`;
   }
   return text;
+}
+
+export const CONF_CHANGE_LETTERS: ReadonlyMap<ConfChangeType, string> = new Map([
+  [ConfChangeType.addNode, "v"],
+  [ConfChangeType.addLearner, "l"],
+  [ConfChangeType.removeNode, "r"],
+  [ConfChangeType.updateNode, "u"],
+]);
+
+/** The short form of operations, such as `v1 l2`. */
+export function formatConfChanges(changes: readonly ConfChangeSingle[]): string {
+  return changes
+    .map(({ type, nodeId }) => `${CONF_CHANGE_LETTERS.get(type) ?? "?"}${nodeId}`)
+    .join(" ");
 }

@@ -28,7 +28,7 @@ export function proposeData(raft: Raft, datas: readonly Uint8Array[]): ProposeRe
   return "ok";
 }
 
-/** The same for entries of any type; configuration changes are checked. */
+/** Appends entries of any type to the leader's log and sends them on; configuration changes are checked. */
 export function proposeEntries(raft: Raft, entries: readonly Entry[]): ProposeResult {
   if (entries.length === 0 || !mayPropose(raft)) return "dropped";
   const checked = entries.map((entry, i) => checkConfChange(raft, entry, i));

@@ -57,7 +57,7 @@ export function appendProposals(raft: Raft, proposals: readonly Entry[]): boolea
   return true;
 }
 
-/** The same for plain data: every write does this, so it avoids creating the entry twice. */
+/** Like `appendProposals`, for plain data: every write does this, so it avoids creating the entry twice. */
 export function appendData(raft: Raft, datas: readonly Uint8Array[]): boolean {
   let bytes = 0;
   for (const data of datas) bytes += data.length;

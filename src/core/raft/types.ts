@@ -83,10 +83,6 @@ export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === NONE && state.commit === 0;
 }
 
-export function isSameHardState(a: HardState, b: HardState): boolean {
-  return a.term === b.term && a.vote === b.vote && a.commit === b.commit;
-}
-
 /** The members of the group, joint while `votersOutgoing` is not empty. */
 export interface ConfState {
   readonly voters: readonly bigint[];

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { META_KEYS } from "../../api/storage-schema.ts";
-import type { Backend } from "../backend/index.ts";
-import { type ConfState, EMPTY_CONF_STATE } from "../raft/index.ts";
+import type { ConfState } from "../raft/index.ts";
 
 /** `meta/confState`: JSON with exact digits, empty lists left out. */
 export function encodeConfState(state: ConfState): Uint8Array {
@@ -32,10 +30,4 @@ export function decodeConfState(row: Uint8Array): ConfState {
     learnersNext: list("learners_next"),
     autoLeave: text.includes('"auto_leave":true'),
   };
-}
-
-/** The configuration at the backend's consistent index; the empty one before any change. */
-export function storedConfState(backend: Backend): ConfState {
-  const row = backend.get("meta", META_KEYS.confState);
-  return row === undefined ? EMPTY_CONF_STATE : decodeConfState(row);
 }

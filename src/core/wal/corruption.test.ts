@@ -10,7 +10,7 @@ import {
   withFile,
 } from "../../../test/support/harness/wal-builder.ts";
 import { type OpenedWal, readLog, Wal, WalError } from "./index.ts";
-import { listRecords } from "./reader.ts";
+import { listRecords } from "./testing/list-records.ts";
 
 const START = { index: 0, term: 0 };
 const OPTIONS = { segmentBytes: 8192 };

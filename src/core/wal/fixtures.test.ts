@@ -8,7 +8,7 @@ import { WireReader } from "../../base/wire-reader.ts";
 import { decodeEntry, decodeHardState, type Entry } from "../raft/index.ts";
 import { RecordEncoder } from "./encoder.ts";
 import { lastValidSnapshot, RecordType, readLog, validSnapshotEntries, Wal } from "./index.ts";
-import { listRecords } from "./reader.ts";
+import { listRecords } from "./testing/list-records.ts";
 
 const FIXTURES = new URL("../../../test/support/fixtures/", import.meta.url);
 const NAME = "0000000000000000-0000000000000000.wal";

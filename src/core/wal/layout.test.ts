@@ -16,7 +16,7 @@ import { EMPTY_CONF_STATE } from "../raft/index.ts";
 import { RecordEncoder } from "./encoder.ts";
 import { segmentName } from "./format.ts";
 import { lastValidSnapshot, listSegments, RecordType, readLog, Wal } from "./index.ts";
-import { listRecords } from "./reader.ts";
+import { listRecords } from "./testing/list-records.ts";
 
 const START = { index: 0, term: 0 };
 const SMALL = { segmentBytes: 4096 };

@@ -17,15 +17,6 @@ export interface ReadEnd {
   readonly crc: number;
 }
 
-/** A record with its position, for tools that list a WAL. */
-export interface WalRecord {
-  readonly type: number;
-  readonly data: Uint8Array;
-  readonly file: string;
-  /** Offset of the record's frame in the file. */
-  readonly offset: number;
-}
-
 function isTorn(error: unknown): error is WalError {
   return error instanceof WalError && error.code === "torn";
 }
@@ -127,16 +118,6 @@ export function readMetadata(disk: Disk, directory: string): Uint8Array | undefi
   } finally {
     file.close();
   }
-}
-
-/** Every record of every segment, in order: for tools. Stops with a `WalError` at corruption. */
-export function listRecords(disk: Disk, directory: string): WalRecord[] {
-  const records: WalRecord[] = [];
-  readSegments(disk, directory, listSegments(disk, directory), (record, file) => {
-    const { type, offset, bytes, start, end } = record;
-    records.push({ type, data: bytes.subarray(start, end), file, offset });
-  });
-  return records;
 }
 
 /**

@@ -18,7 +18,7 @@ import {
   Wal,
   WalError,
 } from "./index.ts";
-import { listRecords } from "./reader.ts";
+import { listRecords } from "./testing/list-records.ts";
 
 const START = { index: 0, term: 0 };
 const SMALL = { segmentBytes: 4096 };

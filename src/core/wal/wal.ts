@@ -282,7 +282,7 @@ export class Wal {
     }
   }
 
-  /** The same, blocking. Not while a `sync` is in flight. */
+  /** A blocking `sync`. Do not call it while another one is in flight. */
   syncNow(): void {
     this.#assertUsable();
     invariant(this.#syncsInFlight === 0, "syncNow while a sync is in flight");
@@ -321,7 +321,7 @@ export class Wal {
     }
   }
 
-  /** The same in the background, at most one segment; not while another one is being deleted. */
+  /** Like `purge`, in the background and at most one segment; not while another one is being deleted. */
   async purgeAside(countMax: number): Promise<string[]> {
     const oldest = this.#purgeable(countMax);
     if (oldest === undefined) return [];

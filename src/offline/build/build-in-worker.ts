@@ -28,7 +28,7 @@ export async function buildInWorker(job: BuildJob, hooks: BuildHooks): Promise<v
   await runInWorker(job, hooks);
 }
 
-/** The same for a job that has a result. */
+/** Runs a job that has a result in a thread. Rejects with an `OfflineError` if it fails. */
 export async function runInWorker(job: BuildJob, hooks: BuildHooks): Promise<unknown> {
   const { report, note, signal } = hooks;
   if (signal.aborted) throw new StoppedError("stopped");

@@ -8,7 +8,7 @@ import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { isThorough } from "../../../test/support/harness/thorough.ts";
-import { listRecords } from "../../core/wal/reader.ts";
+import { listRecords } from "../../core/wal/testing/list-records.ts";
 import { OfflineError } from "../errors.ts";
 import { dumpWal } from "./dump.ts";
 import { recordJson } from "./record.ts";

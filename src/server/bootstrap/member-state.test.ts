@@ -7,7 +7,8 @@ import { type Backend, openMemoryBackend } from "../../core/backend/index.ts";
 import { MemoryDisk } from "../../core/backend/memory.ts";
 import { EMPTY_CONF_STATE, type Entry } from "../../core/raft/index.ts";
 import { dataPaths } from "./data-dir.ts";
-import { foundMember, type MemberState, reopenMember } from "./member-state.ts";
+import { foundMember, type MemberState } from "./member-state.ts";
+import { reopenMember } from "./testing/reopen-member.ts";
 
 const PATHS = dataPaths("/d", undefined);
 const FOUNDING = {

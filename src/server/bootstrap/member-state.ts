@@ -139,21 +139,6 @@ function createLog(
   }
 }
 
-/** Opens the existing log of a member and finds the member's position in it. */
-export function reopenMember(
-  disk: Disk,
-  paths: DataPaths,
-  backend: Backend,
-  logger: Logger,
-  options: StateOptions = {},
-): MemberState {
-  checkVersions(paths, backend, logger);
-  const start = logStart(disk, paths);
-  const { consistentIndex } = backend.boundary;
-  const opened = openLog(disk, paths, { start, consistentIndex }, logger, options.wal);
-  return stateOf(disk, paths, opened, backend, { ...options, logger });
-}
-
 /** The snapshot that a member starts from; index 0 is the WAL's beginning. */
 export function logStart(disk: Disk, { wal }: DataPaths): SnapshotMark {
   const { index, term } = lastValidSnapshot(disk, wal) ?? { index: 0, term: 0 };

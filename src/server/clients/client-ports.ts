@@ -74,7 +74,7 @@ export class ClientPorts {
     await Promise.all(this.#groups.map((group) => group.stop()));
   }
 
-  /** The same, closing the connections immediately. */
+  /** Accepts nothing more, and closes the connections immediately. */
   async close(): Promise<void> {
     await Promise.all(this.#groups.map((group) => group.close()));
   }

@@ -9,7 +9,7 @@ export const ToMember = {
   caller: 1,
   /** A call with one request. `first`: method and caller, `second`: how long it may take. */
   unary: 2,
-  /** The same with a stream of them, which follow. */
+  /** A call with a stream of requests, which follow. `first` and `second` are as for `unary`. */
   stream: 3,
   message: 4,
   halfClose: 5,

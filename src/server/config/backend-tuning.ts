@@ -11,11 +11,3 @@ export interface BackendTuning {
   /** Length of such a pause in milliseconds. */
   readonly compactionPauseMs: number;
 }
-
-/** For 0, the member chooses a value by its load. */
-export const ownPace: BackendTuning = {
-  commitMs: 0,
-  commitOperations: 0,
-  compactionRows: 0,
-  compactionPauseMs: 0,
-};

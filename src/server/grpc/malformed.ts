@@ -11,7 +11,7 @@ export function malformedRequest(error: unknown): RpcError {
   return refusalOf("grpc: error unmarshalling request", error);
 }
 
-/** The same for a message of a stream. */
+/** The status of a stream whose message could not be decoded; rethrows any other error. */
 export function malformedMessage(error: unknown): RpcError {
   return refusalOf("grpc: failed to unmarshal the received message", error);
 }

@@ -147,7 +147,7 @@ export class SlowRequests {
     return timeSpent(times, way, this.turns, this.#options.role(), this.now(), work);
   }
 
-  /** The same for a call of another service, of which only the duration is known. */
+  /** Warns about a slow call of a service other than KV, of which only the duration is known. */
   warnOther(path: string, peerAddress: string, times: RequestTimes): void {
     const spentMs = this.now() - times.startedMs;
     if (spentMs <= this.#options.requestMs) return;

@@ -41,7 +41,7 @@ export class ByteQueue {
     this.#grew(length);
   }
 
-  /** The same for a piece whose memory the queue takes over, and frees after sending. */
+  /** Appends a piece whose memory the queue takes over, and frees after sending. */
   appendGiven(piece: Uint8Array): void {
     if (piece.length > 0) this.#given.add(piece.buffer);
     this.appendOwned(piece);

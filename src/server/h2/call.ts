@@ -14,7 +14,7 @@ export interface CallInfo {
   readonly metadata: Metadata;
   /** `address:port` of the client, or "@" on a unix socket. */
   readonly peerAddress: string;
-  /** The same for the local end of the connection; undefined if there is none. */
+  /** `address:port` of the local end of the connection; undefined if there is none. */
   readonly localAddress?: string | undefined;
   /** The common name of the client's certificate, if it was verified. */
   readonly certificateName: string | undefined;
@@ -84,7 +84,7 @@ export interface StreamCall extends CallInfo {
    * where that saves something.
    */
   writeShared?: ((head: Uint8Array, shared: readonly Uint8Array[]) => boolean) | undefined;
-  /** The same for a message in pages as in `UnaryCall.respondPages`, on streams of a connection. */
+  /** Writes a message in pages as in `UnaryCall.respondPages`; only streams of a connection have it. */
   writePages?(pages: readonly Uint8Array[]): boolean;
   /**
    * Sends messages in pieces without a copy: they must stay unchanged until this has returned true

@@ -25,7 +25,7 @@ export interface GrpcEndpointOptions {
   readonly limits?: Partial<H2Limits>;
   /** Shared with the endpoints of other threads; by default the endpoint has its own. */
   readonly held?: HeldBytes;
-  /** The same for the bytes of waiting requests. */
+  /** The bytes of waiting requests, which are shared like `held`. */
   readonly waiting?: HeldBytes;
   readonly keepalive?: Partial<KeepaliveOptions>;
   /** Answers plain HTTP requests, on connections that may make them. */

@@ -3,7 +3,7 @@
 /** An object with output to flush. */
 export interface Flushable {
   flush(): void;
-  /** The same for output that was waiting for more. */
+  /** Flushes output that was waiting for more. */
   flushDelayed(): void;
 }
 

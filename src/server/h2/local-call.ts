@@ -38,7 +38,7 @@ export interface AnswerListener {
   onMessage(message: Uint8Array): boolean;
   /** A single long message in pieces whose memory the listener takes over. */
   onPages?(pages: readonly Uint8Array[]): void;
-  /** The same for one whose later parts other listeners get in the same turn. */
+  /** A long message whose later parts other listeners get in the same turn. */
   onShared?(head: Uint8Array, shared: readonly Uint8Array[]): boolean;
   /** The answer is complete; code 0 means success. Not called after `cancel`. */
   onEnd(code: number, message: string): void;
@@ -90,7 +90,7 @@ export class LocalCalls implements CallHost {
     this.#clock = clock;
   }
 
-  /** The same for methods without an endpoint. */
+  /** Calls within the process for methods without an endpoint. */
   static of(methods: ReadonlyMap<string, Method>, clock: Clock): LocalCalls {
     return new LocalCalls(new MethodTable(methods), {
       limits: defaultLimits,

@@ -115,7 +115,7 @@ export class Sender {
     stream.responseSent();
   }
 
-  /** The same with a long message in pages. */
+  /** A complete successful response with a long message in pages. */
   answerPages(stream: SendingStream, length: number, pages: readonly Uint8Array[]): void {
     this.messagePages(stream, length, pages);
     this.end(stream, GrpcCode.ok, "", NO_TRAILERS);

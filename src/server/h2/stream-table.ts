@@ -130,7 +130,7 @@ export class StreamTable implements StreamHost, QueueHost<OpenStream> {
     if (endStream && !stream.ended) stream.receive(EMPTY_BUFFER, 0, 0);
   }
 
-  /** The same for a plain HTTP request. */
+  /** Opens a stream for a plain HTTP request. */
   openHttp(id: number, endStream: boolean, head: RequestHead, handler: HttpHandler): void {
     const stream = new HttpStream(
       this,

@@ -15,7 +15,7 @@ export interface HealthSource {
    * within the request timeout.
    */
   serializableRead(): Promise<void>;
-  /** The same, but linearizable. */
+  /** Like `serializableRead`, but linearizable. */
   linearizableRead(): Promise<void>;
 }
 

@@ -38,14 +38,14 @@ export class Protocols {
     this.#mux.accept(socket);
   }
 
-  /** The same for a port without gRPC. */
+  /** Accepts a connection of a port without gRPC. */
   acceptHttp(socket: Socket): void {
     if (socket instanceof TLSSocket && socket.alpnProtocol === "h2") {
       this.#grpc.accept(socket, undefined, "http");
     } else this.#http1.emit("connection", socket);
   }
 
-  /** The same for a port with only metrics and probes. */
+  /** Accepts a connection of a port with only metrics and probes. */
   acceptMetrics(socket: Socket): void {
     serveMetricsOnly(socket);
     this.acceptHttp(socket);

@@ -7,7 +7,7 @@ const LOOK_GAP_MS = 100;
 const LIGHT_LOOK_GAP_MS = 500;
 /** From this share of the limit on, garbage is collected without waiting for V8. */
 const PRESSURE_SHARE = 0.6;
-/** But only after the memory has grown by this share since the last time. */
+/** A further forced collection needs memory that has grown by this share of the limit since the last one. */
 const GROWTH_SHARE = 0.05;
 /** Such collections take at most one part in this many of the time. */
 const TIME_PARTS = 10;
@@ -19,7 +19,7 @@ const BYTES_PER_REQUEST = 4096;
 const HEAVY_MS = 5000;
 /** Under light load, the allocator is trimmed after this growth, but not more often than this. */
 const TRIM = { bytes: 8 * 1024 * 1024, gapMs: 10_000 };
-/** And after this time in any case: memory that is freed, as by closed connections, shows no growth. */
+/** The longest time between trims under light load: memory that is freed, as by closed connections, shows no growth. */
 const TRIM_GAP_MS_MAX = 60_000;
 
 export interface MemoryReleaseOptions {
@@ -50,7 +50,7 @@ export class MemoryRelease {
   #pausedUntilMs = 0;
   /** The least memory since the last collection. */
   #afterPressure: number;
-  /** The same since the last trim. */
+  /** The least memory since the last trim. */
   #afterTrim = 0;
   #trimmedMs: number;
 

@@ -7,7 +7,7 @@ import { SimDisk } from "../../../test/support/harness/sim-disk.ts";
 import { sampleEntry, WAL_DIRECTORY } from "../../../test/support/harness/wal-builder.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { Wal } from "../../core/wal/index.ts";
-import { listRecords } from "../../core/wal/reader.ts";
+import { listRecords } from "../../core/wal/testing/list-records.ts";
 import { scrubWalPeriodically } from "./wal-scrub.ts";
 
 const PASS_MS = 2000;

@@ -73,7 +73,7 @@ export class Listener {
     });
   }
 
-  /** The same, but closes the connections at once. */
+  /** Accepts no more connections, and closes the open ones at once. */
   async close(): Promise<void> {
     const stopped = this.stop();
     for (const socket of this.#sockets) socket.destroy();

@@ -37,7 +37,7 @@ export class Histogram {
     this.observeMany(value, 1);
   }
 
-  /** The same for several observations of one value. */
+  /** Records several observations of one value. */
   observeMany(value: number, times: number): void {
     const { bounds } = this;
     let low = 0;
@@ -105,7 +105,7 @@ export class MetricRegistry {
     this.#register(name, (add) => add({ labels: [], value: read() }));
   }
 
-  /** The same for a metric with labels: `read` may emit any number of samples. */
+  /** Like `collect`, for a metric with labels: `read` may emit any number of samples. */
   collectEach<N extends NamesOf<"counter" | "gauge", "labeled">>(
     name: N,
     read: (emit: Emit<N>) => void,

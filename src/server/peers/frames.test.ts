@@ -2,7 +2,8 @@
 
 import { expect, test } from "vitest";
 import { createMessage, EntryType, type Message, MessageType } from "../../core/raft/index.ts";
-import { FrameDecoder, FrameError, frameOf, linkHeartbeats, type StreamKind } from "./frames.ts";
+import { FrameDecoder, FrameError, linkHeartbeats, type StreamKind } from "./frames.ts";
+import { frameOf } from "./testing/frame-of.ts";
 
 const ends = { from: 1n, to: 2n };
 

@@ -13,8 +13,6 @@ import {
   decodeEntry,
   decodeMessage,
   type Entry,
-  encoded,
-  encodeMessage,
   type Message,
   MessageType,
   NONE,
@@ -60,12 +58,6 @@ export function frameHead(kind: StreamKind, messageBytes: number): Uint8Array {
     head[at--] = rest % 256;
   }
   return head;
-}
-
-/** A frame in one piece, for callers that do not write to a socket. */
-export function frameOf(kind: StreamKind, message: Message): Uint8Array {
-  const body = encoded(encodeMessage, message);
-  return Buffer.concat([frameHead(kind, body.length), body]);
 }
 
 /** A generator that requests bytes by `yield`. */

@@ -7,10 +7,10 @@ import { expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { createMessage, type Message, MessageType } from "../../core/raft/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
-import { frameOf } from "./frames.ts";
 import { IncomingStream } from "./incoming-stream.ts";
 import { PeerClient } from "./peer-request.ts";
 import { PeerStatus } from "./peer-status.ts";
+import { frameOf } from "./testing/frame-of.ts";
 
 const HEAD = "HTTP/1.1 200 OK\r\nX-Server-Version: 3.7.4\r\n";
 const CHUNKED = `${HEAD}Transfer-Encoding: chunked\r\n\r\n`;

@@ -13,7 +13,7 @@ import { PeerRefusedError } from "./unreached-reason.ts";
 
 /** Interval between attempts to open a stream. */
 const REDIAL_MS = 100;
-/** The same after a rejection that only a configuration change can end. */
+/** Interval between attempts after a rejection that only a configuration change can end. */
 const REDIAL_REFUSED_MS = 1000;
 const REFUSAL_BYTES_MAX = 1024;
 const LF = 0x0a;

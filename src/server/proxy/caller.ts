@@ -11,7 +11,7 @@ const PRINTABLE = /^[\x20-\x7e]+$/;
 
 /** Cached results of one caller are never given to another. */
 export interface Caller {
-  /** The same for calls that are equal for the cluster. */
+  /** Equal for calls that the cluster cannot tell apart. */
   readonly key: string;
   readonly metadata: Readonly<Record<string, string>>;
 }

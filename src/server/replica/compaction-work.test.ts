@@ -10,7 +10,7 @@ import {
 import { MemoryDisk } from "../../core/backend/memory.ts";
 import { MvccStore } from "../../core/mvcc/index.ts";
 import { systemTimers } from "../../platform/system-timers.ts";
-import { ownPace } from "../config/backend-tuning.ts";
+import { ownPace } from "../config/testing/own-pace.ts";
 import { CompactionWork } from "./compaction-work.ts";
 
 const KEY = Buffer.from("k");

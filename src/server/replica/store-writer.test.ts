@@ -11,7 +11,7 @@ import {
   openMemoryBackend,
 } from "../../core/backend/index.ts";
 import { MemoryDisk } from "../../core/backend/memory.ts";
-import { ownPace } from "../config/backend-tuning.ts";
+import { ownPace } from "../config/testing/own-pace.ts";
 import { StoreWriter } from "./store-writer.ts";
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);

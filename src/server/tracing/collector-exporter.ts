@@ -15,7 +15,7 @@ import { Client } from "../../client/index.ts";
 const CALLER = "tracing/collector-exporter.ts";
 /** Spans that the collector has not accepted in this time are lost. */
 const EXPORT_MS_MAX = 10_000;
-/** The same when the server stops, which should not take long. */
+/** Replaces `EXPORT_MS_MAX` when the server stops, which should not take long. */
 const LAST_EXPORT_MS_MAX = 1000;
 const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 

@@ -27,7 +27,7 @@ export function colouredJson(line: string): Row {
   return [...spans, { text: line.slice(end) }];
 }
 
-/** The same for a line of YAML. */
+/** A line of YAML with its names, texts and numbers in colours. */
 export function colouredYaml(line: string): Row {
   const [, indent = "", name = "", rest = ""] = YAML_LINE.exec(line) ?? [];
   if (name !== "") {

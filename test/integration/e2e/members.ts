@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { segmentName } from "../../../src/core/wal/format.ts";
-import { listRecords } from "../../../src/core/wal/reader.ts";
+import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { etcdxCommand, type ServerCommand } from "../../support/harness/server-command.ts";

@@ -7,7 +7,7 @@ import { existsSync, readFileSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import { listRecords } from "../../../src/core/wal/reader.ts";
+import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
 import { dataPaths } from "../../../src/member/index.ts";
 import { verifyWal } from "../../../src/offline/wal/verify.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";

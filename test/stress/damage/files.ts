@@ -7,7 +7,7 @@ import { basename, join } from "node:path";
 import type { DiskFile } from "../../../src/base/contracts/disk.ts";
 import { lmdbFormat, readStore } from "../../../src/core/backend/index.ts";
 import { Snapshotter } from "../../../src/core/snap/index.ts";
-import { listRecords } from "../../../src/core/wal/reader.ts";
+import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
 import { type DataPaths, dataPaths } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";

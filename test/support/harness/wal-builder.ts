@@ -2,7 +2,7 @@
 
 import type { Entry } from "../../../src/core/raft/index.ts";
 import { Wal, type WalOptions } from "../../../src/core/wal/index.ts";
-import { listRecords } from "../../../src/core/wal/reader.ts";
+import { listRecords } from "../../../src/core/wal/testing/list-records.ts";
 import { SimDisk } from "./sim-disk.ts";
 
 export const WAL_DIRECTORY = "/m/wal";

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_HARD_STATE, type Entry, type HardState } from "../../../src/core/raft/index.ts";
-import { isSameHardState } from "../../../src/core/raft/types.ts";
 
 export type ModelRecord =
   | { readonly kind: "entry"; readonly entry: Entry }
@@ -52,4 +51,8 @@ export function prefixShown(
     if (isSameLog(foldRecords(records.slice(0, count)), log)) return count;
   }
   return undefined;
+}
+
+function isSameHardState(a: HardState, b: HardState): boolean {
+  return a.term === b.term && a.vote === b.vote && a.commit === b.commit;
 }

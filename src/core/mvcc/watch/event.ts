@@ -15,7 +15,7 @@ export interface HistorySource {
   /** If a restore skipped this revision, the next one that exists. */
   bumpAfter?(revision: number): number | undefined;
   eventsFrom(query: HistoryQuery): HistorySlice;
-  /** The same from the start of a revision, without reading other keys; undefined for too many. */
+  /** Like `eventsFrom` from the start of a revision, without reading other keys; undefined for too many. */
   eventsByKey?(query: HistoryQuery & { readonly keys: KeySet }): HistorySlice | undefined;
   /**
    * The encoded `mvccpb.KeyValue` of a key as of a revision; `undefined` when the key did not

@@ -2,7 +2,8 @@
 
 import fc from "fast-check";
 import { describe, expect, it } from "vitest";
-import { describeTrackedConfig } from "../describe.ts";
+import { describeTrackedConfig, formatConfChanges } from "../describe.ts";
+import { parseConfChanges } from "../testing/parse-conf-changes.ts";
 import {
   confStateOf,
   EMPTY_TRACKED_CONFIG,
@@ -10,7 +11,6 @@ import {
 } from "../tracker/progress-tracker.ts";
 import { type ConfChangeSingle, ConfChangeType } from "../types.ts";
 import { applyChange, changeSimply, enterJoint, leaveJoint } from "./changer.ts";
-import { formatConfChanges, parseConfChanges } from "./parse.ts";
 import { restoreState } from "./restore.ts";
 
 const START = {

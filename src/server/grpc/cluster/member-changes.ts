@@ -149,7 +149,7 @@ export class MemberChanges {
     return (await this.promoteHere(id)) ?? promoteAtLeader(id, token);
   }
 
-  /** The same, if this member leads. */
+  /** Like `promote`, but only if this member leads. */
   async promoteHere(id: bigint): Promise<MembersOutcome | undefined> {
     const { replica, promoted } = this.#dependencies;
     if (replica.followedLog(replica.memberId) === undefined) return undefined;

@@ -8,7 +8,7 @@ import type { StateStream } from "./snapshot-post.ts";
 
 /** Asked for at a time, ahead of the client; a handful of them is held per snapshot. */
 const CHUNK_BYTES = 512 * 1024;
-/** The same for a page snapshot, which needs less work. */
+/** Replaces `CHUNK_BYTES` for a page snapshot, which needs less work. */
 const PAGES_CHUNK_BYTES = 1024 * 1024;
 
 /** Exports the store of a running member, by default as a database of etcd. */

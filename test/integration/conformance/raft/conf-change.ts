@@ -7,8 +7,8 @@ import {
   enterJoint,
   leaveJoint,
 } from "../../../../src/core/raft/confchange/changer.ts";
-import { parseConfChanges } from "../../../../src/core/raft/confchange/parse.ts";
 import { describeTrackedConfig } from "../../../../src/core/raft/describe.ts";
+import { parseConfChanges } from "../../../../src/core/raft/testing/parse-conf-changes.ts";
 import {
   EMPTY_TRACKED_CONFIG,
   type TrackedState,

@@ -2,12 +2,13 @@
 
 import {
   describeEntry,
-  describeHardState,
   describeMessage,
   describeSnapshot,
-  describeSoftState,
+  type Role,
+  roleName,
 } from "../../../../src/core/raft/describe.ts";
 import type { Ready } from "../../../../src/core/raft/ready.ts";
+import { type HardState, NONE } from "../../../../src/core/raft/types.ts";
 
 function section<T>(title: string, items: readonly T[], describe: (item: T) => string): string[] {
   return items.length === 0 ? [] : [title, ...items.map(describe)];
@@ -30,4 +31,13 @@ export function describeReady(ready: Ready): string {
   lines.push(...section("Messages:", ready.messages, (message) => describeMessage(message)));
   if (lines.length === 0) return "<empty Ready>";
   return `Ready MustSync=${ready.mustSync}:\n${lines.map((line) => `${line}\n`).join("")}`;
+}
+
+function describeHardState(state: HardState): string {
+  const vote = state.vote === NONE ? "" : ` Vote:${state.vote}`;
+  return `Term:${state.term}${vote} Commit:${state.commit}`;
+}
+
+function describeSoftState(state: { readonly lead: bigint; readonly role: Role }): string {
+  return `Lead:${state.lead} State:${roleName(state.role)}`;
 }

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES } from "../../../../src/base/bytes.ts";
-import { parseConfChanges } from "../../../../src/core/raft/confchange/parse.ts";
 import { refusalText, type StepResult } from "../../../../src/core/raft/errors.ts";
 import { ConfChangeTransition, MessageType, roleName } from "../../../../src/core/raft/index.ts";
+import { parseConfChanges } from "../../../../src/core/raft/testing/parse-conf-changes.ts";
 import type { Argument, Directive, Handler } from "../../../support/harness/datadriven.ts";
 import { addNodes } from "./add-nodes.ts";
 import {

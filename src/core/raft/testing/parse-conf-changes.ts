@@ -1,14 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type ConfChangeSingle, ConfChangeType } from "../types.ts";
+import { CONF_CHANGE_LETTERS } from "../describe.ts";
+import type { ConfChangeSingle } from "../types.ts";
 
-const LETTERS: ReadonlyMap<string, ConfChangeType> = new Map([
-  ["v", ConfChangeType.addNode],
-  ["l", ConfChangeType.addLearner],
-  ["r", ConfChangeType.removeNode],
-  ["u", ConfChangeType.updateNode],
-]);
-const LETTER_OF = new Map([...LETTERS].map(([letter, type]) => [type, letter]));
+const LETTERS = new Map([...CONF_CHANGE_LETTERS].map(([type, letter]) => [letter, type]));
 
 /**
  * Reads operations in their short form, such as `v1 l2 r3 u4`: add a voter, add a learner, remove,
@@ -25,9 +20,4 @@ export function parseConfChanges(text: string): ConfChangeSingle[] | string {
     changes.push({ type, nodeId: BigInt(digits) });
   }
   return changes;
-}
-
-/** The short form of operations. */
-export function formatConfChanges(changes: readonly ConfChangeSingle[]): string {
-  return changes.map(({ type, nodeId }) => `${LETTER_OF.get(type) ?? "?"}${nodeId}`).join(" ");
 }
