@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 // npm run soak -- [--minutes 10] [--share 0.8] [--seed N] [--subject etcdx|etcd|"a command line"]
 // npm run soak -- --space [--rate 500] [--minutes 10] [--seed N]
+// npm run soak -- --ageing-from DIRECTORY [--minutes 10]
 
+import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { resolveServer } from "../../support/harness/server-command.ts";
+import { runAgeing } from "./ageing/run.ts";
 import { judge } from "./report.ts";
 import { runSoak } from "./soak.ts";
 import { judgeSpace } from "./space-report.ts";
@@ -14,6 +17,7 @@ const { values } = parseArgs({
     minutes: { type: "string", default: "10" },
     share: { type: "string", default: "0.8" },
     space: { type: "boolean", default: false },
+    "ageing-from": { type: "string" },
     rate: { type: "string", default: "500" },
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     subject: { type: "string", default: "etcdx" },
@@ -27,6 +31,12 @@ const seed = Number(values.seed);
 const spaceRate = values.space ? Number(values.rate) : undefined;
 if (!(minutes > 0) || !(Number(values.rate) > 0) || !(share > 0 && share <= 1) || !(seed >= 0)) {
   throw new Error("--minutes, --rate, --share (above 0, at most 1) and --seed want numbers");
+}
+if (values["ageing-from"] !== undefined) {
+  const problems = await runAgeing(resolve(values["ageing-from"]), minutes);
+  for (const problem of problems) console.log(`soak: ${problem}`);
+  console.log(`soak: ${problems.length === 0 ? "passed" : "failed"}`);
+  process.exit(problems.length === 0 ? 0 : 1);
 }
 const load = values.space ? `${spaceRate} calls/s of mixed sizes` : `${share} of the peak`;
 console.log(`soak: ${command.name}, ${minutes} min at ${load}, seed ${seed}`);

@@ -14,6 +14,7 @@ import { freePort } from "./free-port.ts";
 
 const READY_MS_MAX = 90_000;
 const PROBE_GAP_MS = 100;
+const LOG_CHARACTERS_MAX = 1_000_000;
 const TOKEN = "test";
 
 export interface KubeObject {
@@ -48,7 +49,7 @@ export class KubeApiserver {
     this.#certificate = certificate;
     this.#child = spawn("kube-apiserver", words, { stdio: ["ignore", "ignore", "pipe"] });
     this.#child.stderr?.setEncoding("utf8").on("data", (part: string) => {
-      this.#log += part;
+      this.#log = (this.#log + part).slice(-LOG_CHARACTERS_MAX);
     });
   }
 
@@ -68,7 +69,7 @@ export class KubeApiserver {
     writeFileSync(`${publicKey}`, pair.publicKey);
     writeFileSync(`${tokens}`, `${TOKEN},admin,1,"system:masters"\n`);
     const words = [
-      `--etcd-servers=${endpoints.map((endpoint) => `http://${endpoint}`).join()}`,
+      `--etcd-servers=${endpoints.map((it) => (it.includes("://") ? it : `http://${it}`)).join()}`,
       ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", `--secure-port=${port}`],
       ...[`--cert-dir=${dir}`, "--service-cluster-ip-range=10.96.0.0/16"],
       ...[`--service-account-key-file=${publicKey}`, `--service-account-signing-key-file=${key}`],
