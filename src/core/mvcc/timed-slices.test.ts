@@ -61,6 +61,21 @@ test.each([0, 100, 200])(
   },
 );
 
+test.each([
+  ["fast", 1],
+  ["slow", 6],
+] as const)("on a %s disk, the 21 keys of a lease are deleted in %d steps", (disk, count) => {
+  const store = storeWith(disk);
+  const keys = Array.from({ length: 21 }, (_, at) => Buffer.from(`leased ${at + 10}`));
+  const puts = store.write();
+  for (const key of keys) puts.put(key, key, 7n);
+  puts.end();
+  const txn = store.write();
+  expect([...txn.deleteKeysOf(7n, 1000)].length + 1).toBe(count);
+  expect(txn.end().events).toHaveLength(keys.length);
+  expect(store.keysOfLease(7n)).toEqual([]);
+});
+
 test("a slice of history ends by time, unless it is short", () => {
   const query = { from: 2, to: 200, eventsMax: 1000, rowsMax: 1000, bytesMax: 1e9 };
   expect(fast.eventsFrom(query).nextRevision).toBe(201);

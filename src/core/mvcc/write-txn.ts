@@ -154,7 +154,12 @@ export class WriteTxn {
       const next = keys.length > keysPerStep ? keys.pop() : undefined;
       this.#operations += keys.length;
       this.#host.counters.deletes += keys.length;
+      this.#index.timer.start();
       for (const key of keys) {
+        if (this.#index.timer.isOver()) {
+          yield;
+          this.#index.timer.start();
+        }
         this.#delete(key);
         if (count++ < LISTED_KEYS_MAX) first.push(key);
       }
