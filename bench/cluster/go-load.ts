@@ -29,6 +29,7 @@ export interface Round {
   readonly operations: number;
   readonly seconds: number;
   readonly p99Millis: number;
+  readonly maxMillis: number;
   /** Of all members together, with the work that the operations have left in the background. */
   readonly cpuMicros: number;
   /** Of the member whose main thread has used most. */

@@ -13,6 +13,8 @@ import type { TrialOrder } from "./trial.ts";
 const NAMESPACES = ["--net", "--mount", "--pid", "--fork", "--mount-proc"];
 /** As long as the timeout of a request, so that each one from the time of the fault has an outcome. */
 const RECOVERY_MS = 5000;
+/** All clients together then write as often as a control plane of 400 nodes in its first minute. */
+const WARM_PUTS = { full: 800, smoke: 10 };
 
 export interface Trial {
   readonly name: string;
@@ -37,11 +39,12 @@ export async function runTogether<Outcome>(
   options.signal.throwIfAborted();
   await using cleanup = new AsyncDisposableStack();
   const times = { faultMs: options.seconds * 1000, recoveryMs: options.isSmoke ? 0 : RECOVERY_MS };
+  const warmPuts = WARM_PUTS[options.isSmoke ? "smoke" : "full"];
   const children = trials.map(({ name, server }) => {
     const directory = mkdtempSync(join(options.parentDir, "etcdx-fault-"));
     cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
     const logFile = join(OUT_DIR, `${name}.${server.name.replace(/\W+/g, "-")}.log`);
-    const order: TrialOrder = { ...times, name, server, directory, logFile };
+    const order: TrialOrder = { ...times, warmPuts, name, server, directory, logFile };
     const program = [
       process.execPath,
       join(import.meta.dirname, "trial.ts"),

@@ -24,6 +24,8 @@ export interface TrialOrder extends Omit<TrialSetup, "ready"> {
   readonly name: string;
   readonly faultMs: number;
   readonly recoveryMs: number;
+  /** The puts, and as many gets, of each client before a single fault. */
+  readonly warmPuts: number;
 }
 
 function ready(): Promise<unknown> {
@@ -55,7 +57,8 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
   await cluster.lead(leader);
   const urls = cluster.endpoints.map((endpoint) => `http://${endpoint}`);
   const healthy = urls.filter((_, at) => chosen.target === "cluster" || at !== FAULTY);
-  const load = await startGoLoad([`-endpoints=${urls}`, `-observe=${healthy}`], cleanup);
+  const flags = [`-endpoints=${urls}`, `-observe=${healthy}`, `-warm=${order.warmPuts}`];
+  const load = await startGoLoad(flags, cleanup);
   await ready();
 
   if ((await cluster.leader()) !== leader)

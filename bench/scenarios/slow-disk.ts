@@ -38,11 +38,12 @@ async function measure(context: ScenarioContext, iops: number, compacts: boolean
   disk.limit(member.pids, iops);
   const before = disk.writtenBytes();
   if (compacts) await member.compact();
-  const { operations, seconds, p99Millis } = await member.run(puts);
+  const { operations, seconds, p99Millis, maxMillis } = await member.run(puts);
   const written = (await settledBytes(disk, context)) - before;
   return [
     { row: "puts per second", value: operations / seconds },
     { row: "put p99, ms", value: p99Millis },
+    { row: "slowest put, ms", value: maxMillis },
     { row: "written to the device, MB", value: written / 1e6 },
   ];
 }

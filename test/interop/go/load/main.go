@@ -37,6 +37,7 @@ var (
 	certFile  = flag.String("cert", "", "certificate of the client")
 	keyFile   = flag.String("key", "", "its key")
 	healthy   = flag.String("observe", "", "run the load of the fault comparison; URLs of the healthy members")
+	warmPuts  = flag.Int("warm", 0, "with -observe: the puts and gets of each client before the measurement")
 	drives    = flag.Bool("drive", false, "run the requests of the standard input")
 	isLarge   = flag.Bool("large", false, "run the orders of the standard input on a large store")
 	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
@@ -87,6 +88,7 @@ type result struct {
 	Operations int     `json:"operations"`
 	Seconds    float64 `json:"seconds"`
 	P99Millis  float64 `json:"p99Millis"`
+	MaxMillis  float64 `json:"maxMillis"`
 	// Of all members, with the work that the operations have left in the background.
 	CPUMicros float64 `json:"cpuMicros"`
 	// Of the member whose main thread has used most.
@@ -167,6 +169,7 @@ func measure(chosen workload, next order) result {
 		Operations:       next.Operations,
 		Seconds:          seconds,
 		P99Millis:        percentileMillis(latencies, 99),
+		MaxMillis:        percentileMillis(latencies, 100),
 		CPUMicros:        cpu.Seconds() * 1e6,
 		MainThreadMicros: slices.Max(threads).Seconds() * 1e6,
 	}

@@ -6,6 +6,7 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
+	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -59,6 +60,12 @@ func (o *observer) start(first string, urls []string) {
 	created := make(chan struct{})
 	go o.watch(sync.OnceFunc(func() { close(created) }))
 	<-created
+	// Node optimizes only code that has run often, as it has on a member in production.
+	for number := range *warmPuts {
+		limited, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+		must(0, errors.Join(o.put(limited, number), o.get(limited, number)))
+		cancel()
+	}
 	for range leasesPerClient {
 		o.holdLease()
 		// Spreads the renewals over their period, which is a third of the TTL.
@@ -66,14 +73,18 @@ func (o *observer) start(first string, urls []string) {
 	}
 	o.client.SetEndpoints(urls...)
 	interval := func() time.Duration { return requestInterval }
-	go openLoop(ctx, interval, &o.writes, func(limited context.Context, number int) error {
-		_, err := o.client.Put(limited, observed.key(number%observedKeys), valueOfSize(number, 0, observedBytes))
-		return err
-	})
-	go openLoop(ctx, interval, &o.reads, func(limited context.Context, number int) error {
-		_, err := o.client.Get(limited, observed.key(number%observedKeys))
-		return err
-	})
+	go openLoop(ctx, interval, &o.writes, o.put)
+	go openLoop(ctx, interval, &o.reads, o.get)
+}
+
+func (o *observer) put(limited context.Context, number int) error {
+	_, err := o.client.Put(limited, observed.key(number%observedKeys), valueOfSize(number, 0, observedBytes))
+	return err
+}
+
+func (o *observer) get(limited context.Context, number int) error {
+	_, err := o.client.Get(limited, observed.key(number%observedKeys))
+	return err
 }
 
 // Like kube-apiserver, it requires a leader, and resumes after the last event if the watch ends.

@@ -17,7 +17,7 @@ var writes = []workload{
 	{"put-1mb", "a put of a 1 MB value; 4 callers", 4, largePuts},
 	{"mixed", "nine linearizable gets to one put; 64 callers", 64, mixed},
 	{"txn-update", "a get, then a put if the key is unchanged; 64 callers", 64, updates},
-	{"txn-batch", "a transaction of 32 puts; 16 callers", 16, batches},
+	{"txn-batch", "a transaction of 100 puts; 16 callers", 16, batches},
 	{"put-index-flush", "a put to a random key, in a round of as many puts as there are keys; 64 callers", 64, overwrites},
 	{"delete-prefix", "a delete of 50,000 keys; 1 caller", 1, prefixDeletes},
 	{"count-new", "a count of 10,000 of 20,000 keys that were just written; 4 callers", 4, newCounts},
@@ -116,7 +116,7 @@ func updates(operations int) round {
 }
 
 func batches(operations int) round {
-	const size = 32
+	const size = 100
 	keys, verifyRevisions := newPrefix("batch"), expectRevisions(operations)
 	operate := func(client *clientv3.Client, number int) {
 		must(client.Txn(ctx).Then(keys.put(number*size, (number+1)*size, 0)...).Commit())
