@@ -3,19 +3,13 @@
 // those may run separately.
 
 import { MEDIAN_ROW } from "./cluster/main.ts";
+import { HIGHEST_ROW, nodesText, readCurve } from "./curve.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
-import { FIRST_MINUTE, STEADY_ROWS } from "./steady-state.ts";
+import { STEADY_ROWS } from "./steady-state.ts";
 
-const { cpu, writeP99, list, memory, failures } = STEADY_ROWS;
-const STEADY_SHOWN: readonly string[] = [cpu, writeP99, list, memory, FIRST_MINUTE + writeP99];
-
-/** The caption and the first table of a part, if it was measured on this machine. */
-function measured(page: string, part: string, machine: string) {
-  const [caption = "", first = ""] = partOf(page, part).trim().split("\n\n");
-  const isHere = caption.endsWith(` on ${machine}.`);
-  const conditions = caption.slice(0, caption.indexOf(";")).toLowerCase();
-  return { conditions, rows: isHere ? rowsOf(first) : [] };
-}
+const { cpu, writeP99, failures } = STEADY_ROWS;
+const CHART =
+  "![Write p99 and CPU time of etcdx and etcd against the load. The table below has the values at both ends.](bench/curve.svg)";
 
 /** The row with the highest ratio if `sign` is 1, and with the lowest if it is -1. */
 function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
@@ -23,31 +17,51 @@ function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
   return rows.filter((row) => !Number.isNaN(ratio(row))).sort((a, b) => ratio(b) - ratio(a))[0];
 }
 
-/** Failures usually have no ratio, so they could never be the worst row. */
-function isShown([name = "", ours]: Cells): boolean {
-  return STEADY_SHOWN.includes(name) || (name.endsWith(failures) && ours !== "0");
+function named(name: string, row: Cells | undefined): Cells[] {
+  return row ? [[name, ...row.slice(1)]] : [];
 }
 
-export function headline(page: string, machine: string): string {
-  const steady = measured(page, "steady", machine);
-  const workloads = measured(page, "workloads", machine).rows;
-  const worst = extreme(steady.rows, 1);
-  const slowest = extreme(workloads, -1);
-  const named = (name: string, row: Cells | undefined) => (row ? [[name, ...row.slice(1)]] : []);
-  const rows = [
-    ...steady.rows.flatMap((row) => {
-      if (row === worst) return named(`steady load, worst row: ${row[0]}`, row);
-      return isShown(row) ? named(`steady load: ${row[0]}`, row) : [];
+function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
+  const all = loads.flatMap(({ nodes, rows }, at) =>
+    rows.map(([name = "", ...cells]) => {
+      const isAtEnd = (at === 0 || at === loads.length - 1) && (name === cpu || name === writeP99);
+      // Failures usually have no ratio, so they could never be the worst row.
+      const isShown = isAtEnd || (name.endsWith(failures) && cells[0] !== "0");
+      return { row: [`${nodesText(nodes)}: ${name}`, ...cells], isShown };
     }),
-    ...named(
-      `saturation: median throughput of ${workloads.length - 1} workloads`,
-      workloads.find(([name]) => name === MEDIAN_ROW),
-    ),
+  );
+  const rows = all.map(({ row }) => row);
+  const worst = extreme(rows, 1);
+  return [
+    ...all.flatMap(({ row, isShown }) => (isShown && row !== worst ? [row] : [])),
+    ...named(`worst row, at ${worst?.[0]}`, worst),
+    ...highest.flatMap((row) => (row[0] === HIGHEST_ROW ? [[...row, ""]] : [])),
+  ];
+}
+
+function workloadRows(rows: readonly Cells[]): Cells[] {
+  const slowest = extreme(rows, -1);
+  const middle = rows.find(([name]) => name === MEDIAN_ROW);
+  return [
+    ...named(`saturation: median throughput of ${rows.length - 1} workloads`, middle),
     ...named(`saturation, worst row: \`${slowest?.[0]}\`, operations/s`, slowest),
   ];
-  const load = `The steady load imitates Kubernetes: ${steady.conditions}.`;
+}
+
+/** It has only the parts that were measured on this machine. */
+export function headline(page: string, machine: string): string {
+  const isHere = (caption: string) => caption.endsWith(` on ${machine}.`);
+  const curve = readCurve(page);
+  const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
+  const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
+  const load = `The load imitates a Kubernetes control plane with so many nodes: ${conditions}.`;
+  const shared = `Servers and clients share one machine (CPUs: ${machine}).`;
+  const rows = [
+    ...(isHere(curve.caption) ? curveRows(curve) : []),
+    ...(isHere(caption) ? workloadRows(rowsOf(workloads)) : []),
+  ];
   return [
-    `Servers and clients share one machine (CPUs: ${machine}). ${steady.rows.length > 0 ? load : ""}`.trim(),
+    ...(isHere(curve.caption) ? [`${shared} ${load}`, CHART] : [shared]),
     table(["", "etcdx", "etcd", "ratio (95 % interval)"], rows),
   ].join("\n\n");
 }

@@ -4,6 +4,8 @@
 import { buildsSeconds, listBuilds, runBuilds } from "./builds.ts";
 import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
+import { curveSeconds, listCurve, runCurve } from "./curve.ts";
+import { curveChart } from "./curve-chart.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { headline } from "./headline.ts";
@@ -16,7 +18,7 @@ import { selectNames } from "./select.ts";
 import { reportFailure } from "./starts.ts";
 import { listSteadyState, runSteadyState, steadySeconds } from "./steady-state.ts";
 
-const [PAGE, README] = ["bench/README.md", "README.md"];
+const [PAGE, CHART, README] = ["bench/README.md", "bench/curve.svg", "README.md"];
 
 interface Row {
   readonly name: string;
@@ -35,6 +37,7 @@ interface Part {
 
 const PARTS: Record<Options["parts"][number], Part> = {
   steady: { list: listSteadyState, run: runSteadyState, seconds: (_, it) => steadySeconds(it) },
+  curve: { list: listCurve, run: runCurve, seconds: (_, it) => curveSeconds(it) },
   pauses: { list: listPauses, run: runPauses, seconds: (_, it) => pausesSeconds(it) },
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
@@ -46,7 +49,8 @@ const PARTS: Record<Options["parts"][number], Part> = {
 
 function publish(part: string, section: string): void {
   updatePage(PAGE, (page) => replacePart(page, part, () => section));
-  if (part !== "steady" && part !== "workloads") return;
+  if (part === "curve") updatePage(CHART, () => curveChart(readPage(PAGE)));
+  if (part !== "curve" && part !== "workloads") return;
   const table = headline(readPage(PAGE), MACHINE);
   updatePage(README, (page) => replacePart(page, "results", () => table));
 }

@@ -11,9 +11,10 @@ export const OUT_DIR = join(import.meta.dirname, "out");
 export const USAGE = `npm run bench -- [PART] [options]
 Without PART, the first three run.
   steady         three members under the fixed-rate load of a Kubernetes control plane
-  pauses         the longest busy times of etcdx's main thread under that load, with their causes
   workloads      etcd's Go client against three members, as fast as they respond
   scenarios      restarts, maintenance, memory, a flood
+  curve          the steady state at several loads, and the highest load of each server
+  pauses         the longest busy times of etcdx's main thread in the steady state, with their causes
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
@@ -26,9 +27,10 @@ Without PART, the first three run.
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
-  --starts N     how often new servers are measured; a ratio needs 3 (4; most scenarios 1)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; builds 30; pauses 60)
+  --starts N     how often new servers are measured; a ratio needs 3 (4; curve 3; most scenarios 1)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; builds 30; pauses 60)
   --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000)
+  --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
   --members N    workloads: members of each cluster; the rows of the store always have one (3)
@@ -44,6 +46,7 @@ Without PART, the first three run.
 
 const PARTS = [
   "steady",
+  "curve",
   "pauses",
   "workloads",
   "scenarios",
@@ -58,6 +61,7 @@ const SMOKE_FAULT = "stalled-wal-leader";
 /** A smoke run of the steady state has no pauses, but one window after the first minute. */
 const SMOKE = { starts: 1, duration: 70, nodes: 10, rounds: 1, keys: 1000 };
 const SIZES = { full: "2,8,32", smoke: "0.01" };
+const LOADS = { full: "400,2000,5000", smoke: "10,20" };
 const SCALE_MAX = 100;
 const TEXT = { type: "string" } as const;
 const SWITCH = { type: "boolean", default: false } as const;
@@ -83,6 +87,8 @@ export interface Options {
   readonly starts: number | undefined;
   readonly duration: number | undefined;
   readonly nodes: number | undefined;
+  /** In ascending order. */
+  readonly loads: readonly number[];
   readonly isSecure: boolean;
   readonly rounds: number | undefined;
   readonly seconds: number;
@@ -107,6 +113,7 @@ const FLAGS = {
   starts: TEXT,
   duration: TEXT,
   nodes: TEXT,
+  loads: TEXT,
   rounds: TEXT,
   seconds: TEXT,
   members: TEXT,
@@ -132,6 +139,13 @@ function serversNamed(texts: readonly string[]): ServerCommand[] {
   });
 }
 
+/** In ascending order, and each only once. */
+function numbersOf(flag: string, text: string, isAllowed: (value: number) => boolean): number[] {
+  const numbers = [...new Set(text.split(",").map(Number))].sort((a, b) => a - b);
+  if (numbers.every((value) => value > 0 && isAllowed(value))) return numbers;
+  throw new Error(`--${flag} must be positive ${isAllowed(0.5) ? "" : "whole "}numbers`);
+}
+
 export function readOptions(args: string[], signal: AbortSignal): Options {
   const { values, positionals } = parseArgs({ args, allowPositionals: true, options: FLAGS });
   const positive = (flag: keyof typeof values, step = 1): number | undefined => {
@@ -150,8 +164,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
-  if (values["update-docs"] && (part === "pairs" || part === "pauses")) {
-    throw new Error(`${part} have no --update-docs`);
+  if (values["update-docs"] && (part === "pairs" || part === "pauses" || part === "steady")) {
+    throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
   }
   // The flags of a server may contain commas.
   const against = (values.against ?? (part === "builds" ? [] : ["etcd"])).flatMap((text) =>
@@ -163,8 +177,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
   const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
-  const gigabytes = (values.sizes ?? SIZES[values.smoke ? "smoke" : "full"]).split(",").map(Number);
-  if (!gigabytes.every((size) => size > 0)) throw new Error("--sizes must be positive numbers");
+  const size = values.smoke ? "smoke" : "full";
   const scale = positive("scale") ?? 1;
   if (scale > SCALE_MAX) throw new Error(`--scale must be at most ${SCALE_MAX}`);
   return {
@@ -174,13 +187,14 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     starts: positive("starts") ?? smoke.starts,
     duration: positive("duration", 10) ?? smoke.duration,
     nodes: positive("nodes") ?? smoke.nodes,
+    loads: numbersOf("loads", values.loads ?? LOADS[size], Number.isInteger),
     isSecure: values.tls,
     rounds: positive("rounds") ?? smoke.rounds,
-    seconds: positive("seconds", 0) ?? (values.smoke ? seconds.smoke : seconds.full),
+    seconds: positive("seconds", 0) ?? seconds[size],
     parallel: positive("parallel"),
     members: positive("members") ?? 3,
     keys: positive("keys", 100) ?? smoke.keys ?? 100_000,
-    gigabytes,
+    gigabytes: numbersOf("sizes", values.sizes ?? SIZES[size], Number.isFinite),
     scale,
     seed: positive("seed") ?? 1,
     parentDir: values.dir ?? tmpdir(),

@@ -68,7 +68,9 @@ export class Plane {
     const idle = planes.filter((plane) => plane.windows.length === 0);
     await Promise.all(idle.map((plane) => plane.#load.request("start")));
     const [beginMs, windowMs] = [performance.now(), options.isSmoke ? 0 : WINDOW_SECONDS * 1000];
-    for (let window = 1; window <= windows; window++) {
+    // Lists that take longer than a window follow each other at once, so there are fewer of them.
+    const endMs = beginMs + windows * WINDOW_SECONDS * 1000;
+    for (let window = 1; window <= windows && performance.now() < endMs; window++) {
       const order = balancedOrder(planes, turn + window);
       await Plane.#measureWindow(order, beginMs + window * windowMs, options.signal);
     }
@@ -88,8 +90,11 @@ export class Plane {
     }
     for (const [at, plane] of planes.entries()) {
       const own = takes.flatMap((take) => take[at] ?? []);
+      const counted = own.filter((_, turn) => turn === 0 || turn === at + 1);
       plane.windows.push({
-        ...(own[0] as Latencies),
+        writes: counted.flatMap(({ writes }) => writes),
+        reads: counted.flatMap(({ reads }) => reads),
+        events: counted.flatMap(({ events }) => events),
         failures: sum(own.map((take) => take.failures)),
         listNanos: lists[at] ?? Number.NaN,
         writesInList: own[at + 1]?.writes ?? [],

@@ -9,13 +9,13 @@ import { allEnded, repeatStarts, STARTS } from "./starts.ts";
 import { mean, median, p99, sum } from "./statistics.ts";
 import { Plane, WINDOW_SECONDS, type Window } from "./steady-plane.ts";
 
-const FIRST_MINUTE_WINDOWS = 6;
+const MINUTE_SECONDS = 60;
 const DURATION_SECONDS = 120;
 /** For one to four clusters, the nodes per CPU with which they use about 60 % of the machine. */
 const NODES_PER_CPU = [500, 200, 100, 50];
 const SETUP_SECONDS_PER_CLUSTER = 3;
 
-export const FIRST_MINUTE = "first minute: ";
+const FIRST_MINUTE = "first minute: ";
 export const STEADY_ROWS = {
   cpu: "CPU time of all members, ms/s",
   writeMedian: "write, median, ms",
@@ -54,13 +54,22 @@ function figuresOf(windows: readonly Window[]): Figure[] {
   return keys.map((key) => ({ row: STEADY_ROWS[key], value: values[key] }));
 }
 
-/** A run that ends within the first minute has one set of rows. */
-function figuresByPeriod(windows: readonly Window[]): Figure[] {
-  if (windows.length <= FIRST_MINUTE_WINDOWS) return figuresOf(windows);
-  const first = figuresOf(windows.slice(0, FIRST_MINUTE_WINDOWS))
+/** A window belongs to the period in which it begins. A run of at most a minute has one set of rows. */
+export function figuresByPeriod(windows: readonly Window[], duration: number): Figure[] {
+  if (duration <= MINUTE_SECONDS) return figuresOf(windows);
+  const beginMs = (at: number) => sum(windows.slice(0, at).map(({ millis }) => millis));
+  // The windows of a smoke run take no time, and an overloaded cluster may begin none after the first minute.
+  const later = windows.findIndex((_, at) => beginMs(at) >= MINUTE_SECONDS * 1000);
+  const split = later === -1 ? windows.length - 1 : later;
+  const first = figuresOf(windows.slice(0, split))
     .filter(({ row }) => FIRST_MINUTE_ROWS.includes(row))
     .map(({ row, value }) => ({ row: FIRST_MINUTE + row, value }));
-  return [...figuresOf(windows.slice(FIRST_MINUTE_WINDOWS)), ...first];
+  return [...figuresOf(windows.slice(split)), ...first];
+}
+
+/** The period of the rows that are not those of the first minute. */
+export function periodText(duration: number): string {
+  return `from second ${duration > MINUTE_SECONDS ? MINUTE_SECONDS : 0} to ${duration}`;
 }
 
 export async function compareSteady(options: Options) {
@@ -76,12 +85,11 @@ export async function compareSteady(options: Options) {
     busyPercents.push(busyPercent());
     await Promise.all(planes.map((plane) => plane.endLoad()));
     await Promise.all(planes.map((plane) => plane.verify()));
-    return planes.map((plane) => figuresByPeriod(plane.windows));
+    return planes.map((plane) => figuresByPeriod(plane.windows, duration));
   });
-  const from = windows > FIRST_MINUTE_WINDOWS ? FIRST_MINUTE_WINDOWS * WINDOW_SECONDS : 0;
   const load = `Three members under the load of ${nodesOf(options).toLocaleString("en-US")} nodes`;
   const busy = `the CPUs were ${mean(busyPercents).toFixed(0)} % busy`;
-  return { comparison, conditions: `${load}, from second ${from} to ${duration}; ${busy}` };
+  return { comparison, conditions: `${load}, ${periodText(duration)}; ${busy}` };
 }
 
 export function steadySeconds({ starts = STARTS, duration = DURATION_SECONDS, commands }: Options) {
@@ -94,5 +102,5 @@ export function listSteadyState() {
 
 export async function runSteadyState(_names: readonly string[], options: Options) {
   const { comparison, conditions } = await compareSteady(options);
-  return `${caption(conditions, comparison)}\n\n${comparisonTable(comparison)}`;
+  console.log(`\n${caption(conditions, comparison)}\n\n${comparisonTable(comparison)}\n`);
 }

@@ -4,9 +4,11 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { buildTables } from "../../../bench/builds.ts";
 import { measureTable } from "../../../bench/cluster/main.ts";
+import { HIGHEST_ROW, isTaken, loadTable, searchHighest } from "../../../bench/curve.ts";
+import { curveChart } from "../../../bench/curve-chart.ts";
 import { headline } from "../../../bench/headline.ts";
 import { readOptions } from "../../../bench/options.ts";
-import { MACHINE, replacePart, rowsOf } from "../../../bench/pages.ts";
+import { MACHINE, readPage, replacePart, rowsOf, table } from "../../../bench/pages.ts";
 import { type Comparison, caption, comparisonTable, violations } from "../../../bench/report.ts";
 import { selectNames } from "../../../bench/select.ts";
 import { repeatStarts } from "../../../bench/starts.ts";
@@ -49,34 +51,91 @@ test("the build against itself has its own table, and a count of the level rows"
   expect(count).toContain("1 of 2 intervals include");
 });
 
-test("the README has the worst rows, and only figures of one machine", () => {
-  const steady = comparisonOf({
-    "write, p99, ms": [2, 1],
-    "get, p99, ms": [12, 1],
-    "write, median, ms": [3, 1],
-    "failed requests": [0, 0],
+/** A page whose curve has three loads. The subject is worst in the gets of the second. */
+function pageWithCurve(): string {
+  const rows = (nodes: string, p99: number[], cpu: number[], gets: number[]) => ({
+    [`${nodes} nodes: CPU time of all members, ms/s`]: cpu,
+    [`${nodes} nodes: write, p99, ms`]: p99,
+    [`${nodes} nodes: get, p99, ms`]: gets,
+    [`${nodes} nodes: failed requests`]: [0, 0],
   });
+  const curve = comparisonOf({
+    ...rows("400", [20, 10], [300, 100], [1, 1]),
+    ...rows("2,000", [20, 50], [600, 600], [12, 1]),
+    ...rows("5,000", [50, 200], [1200, 1500], [1, 1]),
+  });
+  const tables = [400, 2000, 5000].map((nodes) => loadTable(curve, nodes));
+  const highest = table(["", "a", "b"], [[HIGHEST_ROW, "4,500", "1,800"]]);
   const workloads = comparisonOf({ "x: ops": [8, 1], "y: ops": [1, 2], "z: ops": [3, 1] });
-  const part = (name: string, table: string) =>
-    `<!-- ${name} -->\n\n${caption("A load", steady)}\n\n${table}\n\n<!-- end of ${name} -->\n`;
-  const page =
-    part("steady", comparisonTable(steady)) +
-    part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"));
+  const part = (name: string, ...texts: string[]) =>
+    [`<!-- ${name} -->`, caption("A load", curve), ...texts, `<!-- end of ${name} -->\n`].join(
+      "\n\n",
+    );
+  return (
+    part("curve", ...tables, highest) +
+    part("workloads", measureTable(workloads, ["x", "y", "skipped", "z"], "ops"))
+  );
+}
+
+test("the README has both ends of the curve, the worst rows, and only figures of one machine", () => {
+  const page = pageWithCurve();
   const rows = [
-    ["steady load: write, p99, ms", "2", "1", "**2.00 (1.95–2.05)**"],
-    ["steady load, worst row: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
+    ["400 nodes: CPU time of all members, ms/s", "300", "100", "**3.00 (2.93–3.08)**"],
+    ["400 nodes: write, p99, ms", "20", "10", "**2.00 (1.95–2.05)**"],
+    ["5,000 nodes: CPU time of all members, ms/s", "1,200", "1,500", "**0.80 (0.78–0.82)**"],
+    ["5,000 nodes: write, p99, ms", "50", "200", "**0.25 (0.24–0.26)**"],
+    ["worst row, at 2,000 nodes: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
+    [HIGHEST_ROW, "4,500", "1,800", ""],
     ["saturation: median throughput of 3 workloads", "", "", "**3.00 (2.93–3.08)**"],
     ["saturation, worst row: `y`, operations/s", "1", "2", "**0.50 (0.49–0.51)**"],
   ];
   expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
-  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(2));
+  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(6));
   const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
-  expect(rowsOf(headline(failed, MACHINE))[2]).toEqual([
-    "steady load: failed requests",
-    "7",
-    "0",
-    "",
+  const shown = rowsOf(headline(failed, MACHINE));
+  expect(shown[2]).toEqual(["400 nodes: failed requests", "7", "0", ""]);
+});
+
+test("each point of the chart is at the labels of its load and its value", () => {
+  const [p99 = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
+  const lines = (panel: string) =>
+    [...panel.matchAll(/points="(.*?)"/g)].map(([, all = ""]) => all.split(" "));
+  const at = (panel: string, nodes: string, value: string) => {
+    const [, x] = new RegExp(`x="(\\d+)"[^>]*"middle">${nodes}<`).exec(panel) ?? [];
+    const [, y] = new RegExp(` (\\d+)H.*\\n.*"end">${value}<`).exec(panel) ?? [];
+    return `${x},${y}`;
+  };
+  expect(lines(p99).map((points) => points.slice(1))).toEqual([
+    [at(p99, "2,000", "20"), at(p99, "5,000", "50")],
+    [at(p99, "2,000", "50"), at(p99, "5,000", "200")],
   ]);
+  expect(lines(cpu)[1]?.[2]).toBe(at(cpu, "5,000", "1,500"));
+});
+
+test("the published chart shows the published tables", () => {
+  expect(readPage("bench/curve.svg")).toBe(curveChart(readPage("bench/README.md")));
+});
+
+test.each([
+  [3000, [3200, 2500, 2800], { taken: 2800, missed: 3200 }],
+  [12_000, [10_000, 20_000, 14_000], { taken: 10_000, missed: 14_000 }],
+  [90_000, [10_000, 20_000, 40_000], { taken: 40_000, missed: Infinity }],
+  [150, [200, 100, 140], { taken: 140, missed: 200 }],
+])("the search for a highest load of %i tries %j", async (highest, expected, bounds) => {
+  const known = new Map([400, 2000, 5000].map((nodes) => [nodes, nodes <= highest]));
+  const tried: number[] = [];
+  const takes = async (nodes: number) => tried.push(nodes) > 0 && nodes <= highest;
+  expect(await searchHighest(known, 3, takes)).toEqual(bounds);
+  expect(tried).toEqual(expected);
+});
+
+test("a server has not taken a load with a high p99, without one, or with failed requests", () => {
+  const { starts } = comparisonOf({
+    "10 nodes: write, p99, ms": [49, 51, 1],
+    "10 nodes: failed requests": [0, 0, 1],
+  });
+  const taken = [0, 1, 2, 3].map((server) => isTaken(starts, server, 10));
+  expect(taken).toEqual([true, false, false, false]);
 });
 
 test("a failed start keeps the earlier ones, and fails the run", async () => {
@@ -100,7 +159,7 @@ test("references are repeated or separated by commas, which may also occur in fl
 
 test.each([
   ["README.md", "results"],
-  ["bench/README.md", "steady"],
+  ["bench/README.md", "curve"],
   ["bench/README.md", "workloads"],
   ["bench/README.md", "builds"],
   ["bench/README.md", "scenarios"],
@@ -129,7 +188,9 @@ test("one round beyond a limit fails a scenario", () => {
 test.each([
   ["--update-docs --only put", "--update-docs excludes --only"],
   ["faults --update-docs --seconds 2", "--update-docs excludes --seconds"],
-  ["steady --update-docs --against etcdx", "--update-docs excludes --against"],
+  ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
+  ["steady --update-docs", "it has no --update-docs"],
+  ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
   ["faults --against a,b", "faults have one reference"],
   ["--list --duration 15", "--duration must be a positive multiple of 10"],
   ["fault", 'there is no part "fault"'],
