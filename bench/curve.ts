@@ -14,7 +14,7 @@ import {
   rowNames,
   valueIn,
 } from "./report.ts";
-import { repeatStarts } from "./starts.ts";
+import { repeatStarts, reportFailure } from "./starts.ts";
 import { balancedOrder, geometricMean, SAMPLES_MIN } from "./statistics.ts";
 import { Plane, WINDOW_SECONDS } from "./steady-plane.ts";
 import { figuresByPeriod, periodText, STEADY_ROWS } from "./steady-state.ts";
@@ -25,6 +25,7 @@ const SETUP_SECONDS = 15;
 export const P99_MS_MAX = 50;
 /** Runs of each server in the search for its highest load. */
 const PROBES = { full: 3, smoke: 1 };
+const LOGGED_ROWS = [STEADY_ROWS.writeP99, STEADY_ROWS.cpu, STEADY_ROWS.failures];
 
 export const HIGHEST_ROW = `highest load with a write p99 below ${P99_MS_MAX} ms, nodes`;
 
@@ -37,21 +38,24 @@ interface Bounds {
 export const nodesText = (nodes: number) => `${nodes.toLocaleString("en-US")} nodes`;
 const rowAt = (nodes: number, row: string) => `${nodesText(nodes)}: ${row}`;
 
-class LoadFailure extends Error {}
-
+/** A run that fails has no figures. That fails the benchmark, but the other runs are still published. */
 async function measure(command: ServerCommand, nodes: number, options: Options): Promise<Figure[]> {
-  await using cleanup = new AsyncDisposableStack();
-  const plane = await Plane.create(command, nodes, options, cleanup);
   const { duration = DURATION_SECONDS } = options;
-  await Plane.run([plane], duration / WINDOW_SECONDS, options).catch((cause: unknown) => {
+  const name = `${command.name}, ${nodesText(nodes)}`;
+  let figures: Figure[] = [];
+  try {
+    await using cleanup = new AsyncDisposableStack();
+    const plane = await Plane.create(command, nodes, options, cleanup);
+    await Plane.run([plane], duration / WINDOW_SECONDS, options);
+    await plane.endLoad();
+    await plane.verify();
+    figures = figuresByPeriod(plane.windows, duration);
+    const text = (row: string) => `${row}: ${Math.round(valueIn([figures], 0, row))}`;
+    console.error(`  ${name}: ${LOGGED_ROWS.map(text).join("; ")}`);
+  } catch (error) {
     options.signal.throwIfAborted();
-    throw new LoadFailure(`${command.name}, ${nodesText(nodes)}: ${cause}`);
-  });
-  await plane.endLoad();
-  await plane.verify();
-  const figures = figuresByPeriod(plane.windows, duration);
-  const p99 = valueIn([figures], 0, STEADY_ROWS.writeP99).toFixed(1);
-  console.error(`  ${command.name}, ${nodesText(nodes)}: write p99 ${p99} ms`);
+    reportFailure(name, error);
+  }
   return figures.map(({ row, value }) => ({ row: rowAt(nodes, row), value }));
 }
 
@@ -84,16 +88,8 @@ async function highestLoads({ starts }: Comparison, options: Options): Promise<s
   const bounds: Bounds[] = [];
   for (const [at, command] of options.commands.entries()) {
     const known = new Map(options.loads.map((nodes) => [nodes, isTaken(starts, at, nodes)]));
-    const takes = async (nodes: number) => {
-      try {
-        return isTaken([[await measure(command, nodes, options)]], 0, nodes);
-      } catch (error) {
-        // The load generator exits if a list or a compaction fails.
-        if (!(error instanceof LoadFailure)) throw error;
-        console.error(`  ${error.message}`);
-        return false;
-      }
-    };
+    const takes = async (nodes: number) =>
+      isTaken([[await measure(command, nodes, options)]], 0, nodes);
     bounds.push(await searchHighest(known, PROBES[options.isSmoke ? "smoke" : "full"], takes));
   }
   const cell = (nodes: number) =>

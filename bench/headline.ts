@@ -25,8 +25,9 @@ function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
   const all = loads.flatMap(({ nodes, rows }, at) =>
     rows.map(([name = "", ...cells]) => {
       const isAtEnd = (at === 0 || at === loads.length - 1) && (name === cpu || name === writeP99);
-      // Failures usually have no ratio, so they could never be the worst row.
-      const isShown = isAtEnd || (name.endsWith(failures) && cells[0] !== "0");
+      // Latencies omit failed requests, so those of either server are shown.
+      const hasFailures = name.endsWith(failures) && cells.slice(0, 2).some((cell) => cell !== "0");
+      const isShown = isAtEnd || hasFailures;
       return { row: [`${nodesText(nodes)}: ${name}`, ...cells], isShown };
     }),
   );
@@ -54,7 +55,7 @@ export function headline(page: string, machine: string): string {
   const curve = readCurve(page);
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
   const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
-  const load = `The load imitates a Kubernetes control plane with so many nodes: ${conditions}.`;
+  const load = `The load imitates a Kubernetes control plane, on ${conditions}.`;
   const shared = `Servers and clients share one machine (CPUs: ${machine}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),

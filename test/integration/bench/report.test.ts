@@ -4,7 +4,7 @@ import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
 import { buildTables } from "../../../bench/builds.ts";
 import { measureTable } from "../../../bench/cluster/main.ts";
-import { HIGHEST_ROW, isTaken, loadTable, searchHighest } from "../../../bench/curve.ts";
+import { HIGHEST_ROW, isTaken, loadTable, runCurve, searchHighest } from "../../../bench/curve.ts";
 import { curveChart } from "../../../bench/curve-chart.ts";
 import { headline } from "../../../bench/headline.ts";
 import { readOptions } from "../../../bench/options.ts";
@@ -94,6 +94,13 @@ test("the README has both ends of the curve, the worst rows, and only figures of
   const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
   const shown = rowsOf(headline(failed, MACHINE));
   expect(shown[2]).toEqual(["400 nodes: failed requests", "7", "0", ""]);
+  const ofEtcd = page.replace("| failed requests | 0 | 0 |", "| failed requests | 0 | 7 |");
+  expect(rowsOf(headline(ofEtcd, MACHINE))[2]).toEqual([
+    "400 nodes: failed requests",
+    "0",
+    "7",
+    "",
+  ]);
 });
 
 test("each point of the chart is at the labels of its load and its value", () => {
@@ -136,6 +143,18 @@ test("a server has not taken a load with a high p99, without one, or with failed
   });
   const taken = [0, 1, 2, 3].map((server) => isTaken(starts, server, 10));
   expect(taken).toEqual([true, false, false, false]);
+});
+
+test("runs of the curve that fail leave tables without figures, and fail the benchmark", async () => {
+  vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => {
+    vi.restoreAllMocks();
+    process.exitCode = undefined;
+  });
+  const options = readOptions(["curve", "--smoke", "--against=none"], new AbortController().signal);
+  const section = await runCurve([], { ...options, parentDir: import.meta.filename });
+  expect(section).toContain(`| ${HIGHEST_ROW} | not found |`);
+  expect(process.exitCode).toBe(1);
 });
 
 test("a failed start keeps the earlier ones, and fails the run", async () => {

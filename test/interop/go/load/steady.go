@@ -27,6 +27,8 @@ const (
 	eventTTL                                   = 40
 	pageKeys                                   = 500
 	countPeriod, compactionPeriod              = 10 * time.Second, 30 * time.Second
+	// Of a whole list, a count, a compaction or the grant of a lease.
+	longTimeout = time.Minute
 	// A value begins with the time at which it was sent, in so many digits.
 	stampDigits = 19
 
@@ -46,6 +48,8 @@ type controlPlane struct {
 	heartbeats, pods      objects
 	writes, reads, events series
 	eventLease, revision  atomic.Int64
+	// Of watches, and of the requests that belong to no series.
+	failures atomic.Int64
 }
 
 func stamped(index, size int) string {
@@ -108,44 +112,65 @@ func (c *controlPlane) get(limited context.Context, number int) error {
 
 func (c *controlPlane) watch(client *clientv3.Client, watched prefix) {
 	options := []clientv3.OpOption{clientv3.WithPrefix(), clientv3.WithPrevKV(), clientv3.WithProgressNotify()}
-	for response := range client.Watch(ctx, string(watched), options...) {
-		must(0, response.Err())
-		for _, event := range response.Events {
-			sent := must(strconv.ParseInt(string(event.Kv.Value[:stampDigits]), 10, 64))
-			c.events.record(epoch.Add(time.Duration(sent)), nil)
+	// A watch ends if a compaction overtakes it. The next one begins at the current revision.
+	for ; ; time.Sleep(requestInterval) {
+		for response := range client.Watch(ctx, string(watched), options...) {
+			for _, event := range response.Events {
+				sent := must(strconv.ParseInt(string(event.Kv.Value[:stampDigits]), 10, 64))
+				c.events.record(epoch.Add(time.Duration(sent)), nil)
+			}
 		}
+		c.failures.Add(1)
 	}
-	fail("the watch of %s has ended", watched)
 }
 
-func (c *controlPlane) list(number int) time.Duration {
-	start, found := time.Now(), 0
+// An overloaded server fails requests. That is a result, so only a wrong response ends the program.
+func (c *controlPlane) attempt(number int, request func(context.Context, int) error) {
+	limited, cancel := context.WithTimeout(ctx, longTimeout)
+	defer cancel()
+	if request(limited, number) != nil {
+		c.failures.Add(1)
+	}
+}
+
+func (c *controlPlane) list(limited context.Context, number int) error {
+	found := 0
 	from, end := string(c.pods.prefix), clientv3.WithRange(clientv3.GetPrefixRangeEnd(string(c.pods.prefix)))
 	for revision, more := int64(0), true; more; {
-		page := must(clientFor(number).Get(ctx, from, end, clientv3.WithLimit(pageKeys), clientv3.WithRev(revision)))
+		page, err := clientFor(number).Get(limited, from, end, clientv3.WithLimit(pageKeys), clientv3.WithRev(revision))
+		if err != nil {
+			return err
+		}
 		if revision == 0 {
 			revision = page.Header.Revision
 		}
 		found, more, from = found+len(page.Kvs), page.More, string(page.Kvs[len(page.Kvs)-1].Key)+"\x00"
 	}
 	expect(found == len(c.pods.revisions), "a list has %d pods", found)
-	return time.Since(start)
+	return nil
 }
 
-func (c *controlPlane) count(number int) {
-	count := must(clientFor(number).Get(ctx, string(c.pods.prefix), clientv3.WithPrefix(), clientv3.WithCountOnly())).Count
-	expect(int(count) == len(c.pods.revisions), "a count of %d pods", count)
+func (c *controlPlane) count(limited context.Context, number int) error {
+	response, err := clientFor(number).Get(limited, string(c.pods.prefix), clientv3.WithPrefix(), clientv3.WithCountOnly())
+	if err == nil {
+		expect(int(response.Count) == len(c.pods.revisions), "a count of %d pods", response.Count)
+	}
+	return err
 }
 
-func (c *controlPlane) newEventLease(number int) {
-	c.eventLease.Store(int64(must(clientFor(number).Grant(ctx, eventTTL)).ID))
+func (c *controlPlane) newEventLease(limited context.Context, number int) error {
+	lease, err := clientFor(number).Grant(limited, eventTTL)
+	if err == nil {
+		c.eventLease.Store(int64(lease.ID))
+	}
+	return err
 }
 
 // The first time is after half of the period.
-func every(period time.Duration, work func(number int)) {
+func (c *controlPlane) every(period time.Duration, request func(context.Context, int) error) {
 	time.Sleep(period / 2)
 	for number, ticks := 0, time.Tick(period); ; number++ {
-		work(number)
+		c.attempt(number, request)
 		<-ticks
 	}
 }
@@ -178,7 +203,7 @@ func (c *controlPlane) create(nodes int) {
 }
 
 func (c *controlPlane) start(nodes int) {
-	c.newEventLease(0)
+	must(0, c.newEventLease(ctx, 0))
 	for _, client := range clients {
 		// After a linearizable read, the member has applied all of the above.
 		c.revision.Store(must(client.Get(ctx, "\x00")).Header.Revision)
@@ -193,13 +218,14 @@ func (c *controlPlane) start(nodes int) {
 	run(podRate, &c.writes, c.update(&c.pods))
 	run(eventRate, &c.writes, c.addEvent)
 	run(getRate, &c.reads, c.get)
-	go every(countPeriod, c.count)
+	go c.every(countPeriod, c.count)
+	go c.every(compactionPeriod, c.newEventLease)
 	// As kube-apiserver does, it compacts to the revision that it saw the time before.
 	compacted := c.revision.Load()
-	go every(compactionPeriod, func(number int) {
-		must(clientFor(number).Compact(ctx, compacted))
+	go c.every(compactionPeriod, func(limited context.Context, number int) error {
+		_, err := clientFor(number).Compact(limited, compacted)
 		compacted = c.revision.Load()
-		c.newEventLease(number)
+		return err
 	})
 }
 
@@ -210,7 +236,7 @@ func (c *controlPlane) take() map[string]any {
 		"writes":   append([]time.Duration{}, writes.latencies...),
 		"reads":    append([]time.Duration{}, reads.latencies...),
 		"events":   append([]time.Duration{}, events.latencies...),
-		"failures": writes.failures + reads.failures,
+		"failures": writes.failures + reads.failures + int(c.failures.Swap(0)),
 	}
 }
 
@@ -230,7 +256,9 @@ func steady(nodes int) {
 			must(0, output.Encode("started"))
 		case "list":
 			lists++
-			must(0, output.Encode(plane.list(lists)))
+			start := time.Now()
+			plane.attempt(lists, plane.list)
+			must(0, output.Encode(time.Since(start)))
 		case "take":
 			must(0, output.Encode(plane.take()))
 		default:
