@@ -6,7 +6,6 @@ import (
 	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"os"
 	"slices"
@@ -61,9 +60,10 @@ func (o *observer) start(first string, urls []string) {
 	go o.watch(sync.OnceFunc(func() { close(created) }))
 	<-created
 	// Node optimizes only code that has run often, as it has on a member in production.
+	// A request may fail in an election, which the trial then notices by itself.
 	for number := range *warmPuts {
 		limited, cancel := context.WithTimeout(ctx, 2*requestTimeout)
-		must(0, errors.Join(o.put(limited, number), o.get(limited, number)))
+		_, _ = o.put(limited, number), o.get(limited, number)
 		cancel()
 	}
 	for range leasesPerClient {
