@@ -16,8 +16,8 @@ import { scheduleTrial } from "./pairs/trial.ts";
 import type { Observation, Outcome } from "./report.ts";
 
 const MEMBERS = 3;
-/** Longer than any step of a trial may take. */
-const OVERTIME_MS_MAX = 180_000;
+/** Of a whole trial without its fault. It includes the wait for the warm-up of the other clusters. */
+const OVERTIME_MS_MAX = 420_000;
 
 export interface TrialOrder extends Omit<TrialSetup, "ready"> {
   /** Of a row, or `seed-N` for a schedule. */
