@@ -70,7 +70,7 @@ async function scrub(store: LargeStore): Promise<void> {
 async function catchUp(store: LargeStore): Promise<void> {
   const { cluster } = store;
   const { raftAppliedIndex } = await cluster.status(0);
-  await cluster.begin(1, JOINING);
+  await store.begin(1, JOINING);
   await store.until(
     "the second member has caught up",
     async () => (await cluster.status(1)).raftAppliedIndex >= raftAppliedIndex,

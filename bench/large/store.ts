@@ -79,6 +79,7 @@ export class LargeStore {
   }
 
   async runTool(tool: "ctl" | "util", ...args: readonly string[]): Promise<void> {
+    this.context.options.signal.throwIfAborted();
     await runProgram([...toolOf(this.context.command, tool), ...args], (child) => {
       this.#tool = child;
     });
@@ -116,10 +117,16 @@ export class LargeStore {
     return header?.revision ?? 0;
   }
 
+  /** Starts a member. An interrupted step continues beside the cleanup, which would miss a new process. */
+  async begin(at: number, flags: readonly string[]): Promise<void> {
+    this.context.options.signal.throwIfAborted();
+    await this.cluster.begin(at, flags);
+  }
+
   /** Starts the first member again, and waits until it serves. */
   async restart(...flags: readonly string[]): Promise<void> {
     await this.cluster.kill(0);
-    await this.cluster.begin(0, flags);
+    await this.begin(0, flags);
     await this.until("a read after the start", () => this.revision());
   }
 
