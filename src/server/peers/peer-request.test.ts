@@ -12,7 +12,7 @@ import { TestAuthority } from "../../../test/support/harness/certificates.ts";
 import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { outgoingTls } from "../tls/index.ts";
-import { PeerClient, type PeerRequest } from "./peer-request.ts";
+import { answerTo, PeerClient, type PeerRequest } from "./peer-request.ts";
 
 test("questions that come again keep one connection; others have their own", async () => {
   let connections = 0;
@@ -40,6 +40,16 @@ test("questions that come again keep one connection; others have their own", asy
   await client.ask(question);
   await client.ask(question);
   expect(connections).toBe(3);
+});
+
+test("a timeout names the limit that the caller has set last", async () => {
+  const server = createServer().listen(0, "127.0.0.1");
+  await once(server, "listening");
+  onTestFinished(() => void server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const request = new PeerClient().open({ url, path: "/", method: "POST", timeoutMs: 60_000 });
+  request.end(() => request.setTimeout(1));
+  await expect(answerTo(request)).rejects.toThrow("no response within 1 ms");
 });
 
 test("a TLS connection is kept too, and each new one has a full handshake and a check of names", async () => {

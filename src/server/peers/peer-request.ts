@@ -72,7 +72,8 @@ export class PeerClient {
     const { url, timeoutMs } = options;
     opened.setNoDelay(true);
     opened.setTimeout(timeoutMs, () => {
-      opened.destroy(new Error(`no response within ${timeoutMs} ms`));
+      // The caller may have changed the limit.
+      opened.destroy(new Error(`no response within ${opened.socket?.timeout ?? timeoutMs} ms`));
     });
     const connectMs = Math.min(timeoutMs, this.readTimeoutMs);
     limitConnecting(opened, isSecureUrl(url) ? "secureConnect" : "connect", connectMs);
