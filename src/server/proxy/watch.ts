@@ -18,7 +18,7 @@ import type { Receiver, WatchClient } from "./watch-feed.ts";
 
 const { path, request: requests, response: responses } = WatchService.watch;
 const NO_WATCH_ID = -1n;
-/** Per stream, as in a member. */
+/** Per stream. */
 const WATCHES_MAX = 200_000;
 const RANGE_BYTES_MAX = 64 * 1024 * 1024;
 /** How long others wait for a client that accepts no data; etcd's proxy drops it then, */
