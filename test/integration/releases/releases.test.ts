@@ -40,7 +40,7 @@ function runScript(file: string): Promise<void> {
 
 test("every release has its scripts", () => {
   expect(new Set(filesOf(".sh").map(dirname))).toEqual(
-    new Set(["b85ac51", "090c88b", "9ad1287e", "e7590667", "fc5fc8e7"]),
+    new Set(["b85ac51", "090c88b", "9ad1287e", "e7590667", "fc5fc8e7", "8d534ed7"]),
   );
 });
 
