@@ -12,6 +12,8 @@ import { json, text } from "node:stream/consumers";
 import { setTimeout as delay } from "node:timers/promises";
 import { freePort } from "./free-port.ts";
 
+/** Longer than the server's own timeout of a minute. */
+const CALL_MS_MAX = 90_000;
 const READY_MS_MAX = 90_000;
 const PROBE_GAP_MS = 100;
 const LOG_CHARACTERS_MAX = 1_000_000;
@@ -102,11 +104,16 @@ export class KubeApiserver {
     }
   }
 
-  #send(method: string, path: string, body?: unknown): Promise<IncomingMessage> {
+  #send(
+    method: string,
+    path: string,
+    body?: unknown,
+    signal?: AbortSignal,
+  ): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       const headers = { authorization: `Bearer ${TOKEN}`, "content-type": "application/json" };
       const options = { host: "127.0.0.1", port: this.#port, agent: this.#agent, headers };
-      request({ ...options, method, path }, resolve)
+      request({ ...options, method, path, signal }, resolve)
         .once("error", reject)
         .end(body === undefined ? undefined : JSON.stringify(body));
     });
@@ -114,7 +121,7 @@ export class KubeApiserver {
 
   /** Calls the API. */
   async call<T>(method: string, path: string, body?: unknown): Promise<T> {
-    const answer = await this.#send(method, path, body);
+    const answer = await this.#send(method, path, body, AbortSignal.timeout(CALL_MS_MAX));
     if ((answer.statusCode ?? 0) < 300) return (await json(answer)) as T;
     throw new Error(`${method} ${path}: ${answer.statusCode} ${await text(answer)}`);
   }

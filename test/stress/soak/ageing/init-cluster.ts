@@ -111,7 +111,8 @@ export class InitCluster implements AsyncDisposable {
 
   async stop(name: string, signal: NodeJS.Signals): Promise<void> {
     const child = this.members.get(name)?.process;
-    if (child?.kill(signal)) await once(child, "exit");
+    if (child?.kill(signal))
+      await once(child, "exit", { signal: AbortSignal.timeout(WAIT_MS_MAX) });
   }
 
   async restart(name: string, signal: NodeJS.Signals): Promise<void> {
