@@ -62,11 +62,6 @@ export const INDEX_BUFFER_SHARE_MAX = 3 / 8;
  * bytes of rows, up to this factor. After a crash, a start reads these rows again.
  */
 export const INDEX_SCALE_MAX = 4;
-/**
- * A scan that passes over this many deleted keys requests a flush, if they are this share of its
- * operations. The share limits what a few deletes can add to the writes of a large index.
- */
-export const SKIPPED = { deletes: 1000, share: 1 / 16 } as const;
 
 // Background work.
 

@@ -117,10 +117,8 @@ export class BufferedBackend implements Backend {
       this.#base.scan(number, from, to, visit);
       return;
     }
-    if (this.#base.scan(number, from, to, overlaid(above, visit))) {
-      while (!above.isDone && above.emit(visit)) above.advance();
-    }
-    if (isIndexTable(number)) this.#committer.noteSkipped(above.skipped);
+    if (!this.#base.scan(number, from, to, overlaid(above, visit))) return;
+    for (; !above.isDone; above.advance()) if (!above.emit(visit)) return;
   }
 
   prepareScan(table: Table, keysMax: number): boolean {

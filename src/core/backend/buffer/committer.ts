@@ -26,7 +26,6 @@ import {
   INDEX_OPERATIONS,
   INDEX_SCALE_MAX,
   PRESSURE_BEHIND,
-  SKIPPED,
   STEP_PAGES_MAX,
 } from "../limits.ts";
 import { boundaryRows, INDEX_REVISION_KEY, indexRevisionRow } from "../state-rows.ts";
@@ -144,12 +143,6 @@ export class Committer {
     const { contents } = this;
     if (urgency === "awaited") contents.wantsIndex = urgency;
     else if (contents.index.generations.length === 1) contents.wantsIndex ??= urgency;
-  }
-
-  /** A scan has passed over deleted keys, as each further one will until the index is flushed. */
-  noteSkipped(deletes: number): void {
-    const { operations } = this.contents.index.active.log;
-    if (deletes >= Math.max(SKIPPED.deletes, operations * SKIPPED.share)) this.wantIndex("paced");
   }
 
   async indexWritten(): Promise<void> {

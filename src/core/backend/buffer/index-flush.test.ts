@@ -59,27 +59,6 @@ describe("a flush of the index", () => {
     expect(backend.durableIndexRevision).toBe(writes);
   });
 
-  it.each([
-    [1000, 0, true],
-    [999, 0, false],
-    [1000, 15_000, true],
-    [1000, 15_001, false],
-  ])(
-    "after a scan over %d deleted keys, with %d other writes: %s",
-    async (deletes, puts, isDue) => {
-      const backend = openMemoryBackend();
-      for (let key = 0; key < deletes; key++) backend.delete("head", keyOf(key), "absent");
-      for (let key = 0; key < puts; key++) backend.put("head", keyOf(deletes + key), ALL, "absent");
-      await commitEntry(backend, 1);
-      expect(backend.wantsCommit).toBe(false);
-      backend.scan("head", ALL, undefined, () => false);
-      expect(backend.wantsCommit).toBe(isDue);
-      await backend.commit();
-      await backend.indexWritten();
-      expect(backend.durableIndexRevision).toBe(isDue ? 1 : 0);
-    },
-  );
-
   it("does not delay commits, and counts stay right after each of its operations", async () => {
     const { disk, backend, step } = await flushing();
     for (let entry = 2; backend.durableIndexRevision === 0; entry++) {

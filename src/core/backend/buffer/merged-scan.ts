@@ -48,8 +48,6 @@ class Source {
  * first; for the same key the first one's operation counts.
  */
 export class MergedOperations {
-  /** The deletes that `emit` has passed over. */
-  skipped = 0;
   readonly #sources: Source[] = [];
   readonly #to: Uint8Array | undefined;
   #current: Source | undefined;
@@ -106,11 +104,8 @@ export class MergedOperations {
   emit(visit: RowVisitor): boolean {
     if (this.#current === undefined) return true;
     const { log, cursor, buffer, keyStart, keyEnd } = this.#current;
-    if (log.isPut(cursor.operation)) {
-      return visit(buffer, keyStart, keyEnd, buffer, keyEnd, log.valueEnd(cursor.operation));
-    }
-    this.skipped++;
-    return true;
+    if (!log.isPut(cursor.operation)) return true;
+    return visit(buffer, keyStart, keyEnd, buffer, keyEnd, log.valueEnd(cursor.operation));
   }
 }
 
