@@ -24,6 +24,7 @@ const (
 	observedTTL     = 8
 	observedKeys    = 100
 	observedBytes   = 1024
+	warmCallers     = 4
 
 	observed prefix = "/observed/"
 )
@@ -59,13 +60,7 @@ func (o *observer) start(first string, urls []string) {
 	created := make(chan struct{})
 	go o.watch(sync.OnceFunc(func() { close(created) }))
 	<-created
-	// Node optimizes only code that has run often, as it has on a member in production.
-	// A request may fail in an election, which the trial then notices by itself.
-	for number := range *warmPuts {
-		limited, cancel := context.WithTimeout(ctx, 2*requestTimeout)
-		_, _ = o.put(limited, number), o.get(limited, number)
-		cancel()
-	}
+	o.warmUp()
 	for range leasesPerClient {
 		o.holdLease()
 		// Spreads the renewals over their period, which is a third of the TTL.
@@ -75,6 +70,22 @@ func (o *observer) start(first string, urls []string) {
 	interval := func() time.Duration { return requestInterval }
 	go openLoop(ctx, interval, &o.writes, o.put)
 	go openLoop(ctx, interval, &o.reads, o.get)
+}
+
+// Node optimizes only code that has run often, as it has on a member in production.
+// A request may fail in an election, which the trial then notices by itself.
+func (o *observer) warmUp() {
+	var callers sync.WaitGroup
+	for first := range warmCallers {
+		callers.Go(func() {
+			for number := first; number < *warmPuts; number += warmCallers {
+				limited, cancel := context.WithTimeout(ctx, 2*requestTimeout)
+				_, _ = o.put(limited, number), o.get(limited, number)
+				cancel()
+			}
+		})
+	}
+	callers.Wait()
 }
 
 func (o *observer) put(limited context.Context, number int) error {
