@@ -122,6 +122,8 @@ export class LmdbEnvironment {
   #addedBytes = 0;
   /** The state that reads see, until `refresh`. */
   #held: Snapshot | undefined;
+  /** Earlier states whose last view is closed. There are no more than the views that were open at once. */
+  readonly #unused: Snapshot[] = [];
 
   /**
    * Without `checksums`, the pages that exist have none. `layout` pretends to be another version of
@@ -212,6 +214,11 @@ export class LmdbEnvironment {
   /** From now on reads see everything committed so far, by any thread. */
   refresh(): void {
     this.#root.resetReadTxn();
+    this.#releaseSnapshots();
+  }
+
+  #releaseSnapshots(): void {
+    for (const snapshot of this.#unused.splice(0)) release(snapshot);
     if (this.#held !== undefined) release(this.#held);
     this.#held = undefined;
   }
@@ -243,7 +250,9 @@ export class LmdbEnvironment {
         checksums: this.checksums.memory,
         state: state.meta.state,
       },
-      close: () => release(snapshot),
+      // Ending a transaction writes to the lock file, which blocks on a frozen file system. So that
+      // waits for `refresh`, which follows a write that has succeeded.
+      close: () => (snapshot.users > 1 ? release(snapshot) : void this.#unused.push(snapshot)),
     };
   }
 
@@ -388,8 +397,7 @@ export class LmdbEnvironment {
   }
 
   async close(): Promise<void> {
-    if (this.#held !== undefined) release(this.#held);
-    this.#held = undefined;
+    this.#releaseSnapshots();
     this.#keeper?.close();
     if (this.#descriptor !== undefined) closeSync(this.#descriptor);
     this.#descriptor = undefined;
