@@ -67,6 +67,13 @@ export interface Difference {
 const seconds = (...values: number[]): string =>
   `${values.map((ms) => (ms / 1000).toFixed(1)).join(" / ")} s`;
 
+/** The Go client with all endpoints opens its watch at a random member, so each member counts for it. */
+function referenceGapMs({ clients }: ScheduleView, name: string, operation: string): number {
+  const isRandom = name === "go all" && operation === "watch";
+  const names = isRandom ? Object.keys(clients).filter((each) => each.startsWith("go ")) : [name];
+  return Math.max(...names.map((each) => clients[each]?.gapsMs[operation] ?? 0));
+}
+
 export function differences(subject: ScheduleView, reference: ScheduleView): Difference[] {
   const found: Difference[] = [];
   const known = new Set(Object.values(reference.clients).flatMap(({ errors }) => errors));
@@ -77,7 +84,7 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     const couldKeepLease = !theirs?.isLeaseLost && (theirs?.gapsMs["get"] ?? 0) < SAFE_OUTAGE_MS;
     if (ours.isLeaseLost && couldKeepLease) found.push({ what: `${name}: lost its lease` });
     for (const [operation, gapMs] of Object.entries(ours.gapsMs)) {
-      const referenceMs = theirs?.gapsMs[operation] ?? 0;
+      const referenceMs = referenceGapMs(reference, name, operation);
       if (gapMs <= referenceMs + GAP_TOLERANCE_MS) continue;
       found.push({ what: `${name}: ${operation} outage`, figures: seconds(gapMs, referenceMs) });
     }

@@ -45,6 +45,17 @@ test("a lost lease is no difference if the reference's outage could have ended i
   expect(differences(view({ gapsMs, isLeaseLost: true }), view({ gapsMs }))).toEqual([]);
 });
 
+test("the watch of the Go client with all endpoints may pause as long as at the reference's worst member", () => {
+  const watching = (all: number, one: number): ScheduleView => {
+    const client = (watch: number) => ({ errors: [], gapsMs: { watch }, isLeaseLost: false });
+    return view({}, { clients: { "go all": client(all), "go 2": client(one) } });
+  };
+  expect(differences(watching(6000, 6000), watching(700, 6000))).toEqual([]);
+  expect(differences(watching(6000, 700), watching(700, 700))).toMatchObject([
+    { what: "go all: watch outage" },
+  ]);
+});
+
 test("failed proposals must be counted only if a request has timed out, without a stalled disk", () => {
   const errors = [`request: ${errorKind("request timed out")}`];
   const reference = view({ errors }, { totalMetrics: { etcd_server_proposals_failed_total: 3 } });
