@@ -17,7 +17,7 @@
 // about 3 us each, while a copy into a buffer for the writer thread costs 0.05 us and 1.1 us; and
 // values in a SharedArrayBuffer, whose address the package takes to be null.
 
-import { closeSync, openSync } from "node:fs";
+import { closeSync, openSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { open } from "lmdb";
 import { equalBytes } from "../../../base/bytes.ts";
@@ -147,7 +147,7 @@ export class LmdbEnvironment {
     };
     const root = open(options) as unknown as Root;
     this.#path = join(directory, DATA_FILE);
-    const descriptor = openSync(this.#path, "r");
+    const descriptor = openSync(this.#path, "r+");
     this.#root = root;
     this.#descriptor = descriptor;
     const file = descriptorBytes(descriptor, this.#path);
@@ -282,8 +282,18 @@ export class LmdbEnvironment {
     failpoint("afterCommit");
   }
 
+  /**
+   * An empty write, which waits while the file system is frozen. LMDB would wait in a page fault on its
+   * lock file instead, and that blocks the main thread as soon as it starts a process, such as a backup.
+   */
+  #waitWhileFrozen(): void {
+    invariant(this.#descriptor !== undefined, "a closed store is not written");
+    writeSync(this.#descriptor, "");
+  }
+
   /** Every transaction runs here, so that its pages get their checksums. */
   #transact(action: () => void): void {
+    this.#waitWhileFrozen();
     const { keeper } = this;
     const transaction = keeper.begin();
     const { bytes, isExact } = this.dataCount;
@@ -329,6 +339,7 @@ export class LmdbEnvironment {
     const first = operations.rowAt(from);
     if (first === undefined) return from;
     const { table, key } = first;
+    this.#waitWhileFrozen();
     const state = this.hold();
     const tree = state.tree(table);
     const rows = Math.ceil((pages * tree.rows) / Math.max(1, tree.pages));

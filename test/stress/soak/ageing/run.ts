@@ -17,7 +17,7 @@ import { etcdSlots, kubeSlots, Writer } from "./writers.ts";
 
 const BUCKET = "s3://bucket/etcd";
 /** The operations take this share of the run. A restart in the rest would hide growth. */
-const OPERATIONS_SHARE = 0.4;
+const OPERATIONS_SHARE = 0.3;
 const SAMPLES = 180;
 const WRITERS = { etcd: 6, kube: 2 };
 const PAUSE_MS_MAX = 30_000;
