@@ -140,10 +140,11 @@ function serversNamed(texts: readonly string[]): ServerCommand[] {
 }
 
 /** In ascending order, and each only once. */
-function numbersOf(flag: string, text: string, isAllowed: (value: number) => boolean): number[] {
+function numbersOf(flag: string, text: string, areWhole: boolean): number[] {
   const numbers = [...new Set(text.split(",").map(Number))].sort((a, b) => a - b);
+  const isAllowed = areWhole ? Number.isInteger : Number.isFinite;
   if (numbers.every((value) => value > 0 && isAllowed(value))) return numbers;
-  throw new Error(`--${flag} must be positive ${isAllowed(0.5) ? "" : "whole "}numbers`);
+  throw new Error(`--${flag} must be positive ${areWhole ? "whole " : ""}numbers`);
 }
 
 export function readOptions(args: string[], signal: AbortSignal): Options {
@@ -164,8 +165,11 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   const free = part === "faults" ? "only" : hasOwnReferences ? "against" : undefined;
   const changed = FIXED_IN_DOCS.find((flag) => flag !== free && values[flag]);
   if (values["update-docs"] && changed) throw new Error(`--update-docs excludes --${changed}`);
-  if (values["update-docs"] && (part === "pairs" || part === "pauses" || part === "steady")) {
+  if (values["update-docs"] && (part === "pairs" || part === "pauses")) {
     throw new Error(`the results of "${part}" are not in the manual, so it has no --update-docs`);
+  }
+  if (values["update-docs"] && part === "steady") {
+    console.error('Warning: "steady" no longer changes the manual; use "curve --update-docs".');
   }
   // The flags of a server may contain commas.
   const against = (values.against ?? (part === "builds" ? [] : ["etcd"])).flatMap((text) =>
@@ -187,20 +191,20 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     starts: positive("starts") ?? smoke.starts,
     duration: positive("duration", 10) ?? smoke.duration,
     nodes: positive("nodes") ?? smoke.nodes,
-    loads: numbersOf("loads", values.loads ?? LOADS[size], Number.isInteger),
+    loads: numbersOf("loads", values.loads ?? LOADS[size], true),
     isSecure: values.tls,
     rounds: positive("rounds") ?? smoke.rounds,
     seconds: positive("seconds", 0) ?? seconds[size],
     parallel: positive("parallel"),
     members: positive("members") ?? 3,
     keys: positive("keys", 100) ?? smoke.keys ?? 100_000,
-    gigabytes: numbersOf("sizes", values.sizes ?? SIZES[size], Number.isFinite),
+    gigabytes: numbersOf("sizes", values.sizes ?? SIZES[size], false),
     scale,
     seed: positive("seed") ?? 1,
     parentDir: values.dir ?? tmpdir(),
     isSmoke: values.smoke,
     listsRows: values.list,
-    updatesDocs: values["update-docs"],
+    updatesDocs: values["update-docs"] && part !== "steady",
     signal,
   };
 }

@@ -204,11 +204,18 @@ test("one round beyond a limit fails a scenario", () => {
   ]);
 });
 
+test("steady --update-docs still runs, and names its replacement", () => {
+  const warn = vi.spyOn(console, "error").mockImplementation(() => {});
+  onTestFinished(() => warn.mockRestore());
+  expect(readOptions(["steady", "--list", "--update-docs"], signal).updatesDocs).toBe(false);
+  expect(warn).toHaveBeenCalledWith(expect.stringContaining("curve --update-docs"));
+});
+
 test.each([
   ["--update-docs --only put", "--update-docs excludes --only"],
   ["faults --update-docs --seconds 2", "--update-docs excludes --seconds"],
   ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
-  ["steady --update-docs", "it has no --update-docs"],
+  ["pauses --update-docs", "it has no --update-docs"],
   ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
   ["faults --against a,b", "faults have one reference"],
   ["--list --duration 15", "--duration must be a positive multiple of 10"],
