@@ -4,7 +4,7 @@
 
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import type { Options } from "./options.ts";
-import { type Cells, partOf, rowsOf, table } from "./pages.ts";
+import { type Cells, headOf, partOf, rowsOf, table } from "./pages.ts";
 import {
   type Comparison,
   caption,
@@ -116,13 +116,11 @@ export function loadTable(comparison: Comparison, nodes: number): string {
 export function readCurve(page: string) {
   const [text = "", ...tables] = partOf(page, "curve").trim().split("\n\n");
   const highest = tables.pop() ?? "";
-  const head = (of: string): Cells => of.slice(0, of.indexOf("\n")).split("|").slice(1, -1);
   const loads = tables.map((own) => ({
-    nodes: Number(head(own)[0]?.replace(/\D/g, "")),
+    nodes: Number(headOf(own)[0]?.replace(/\D/g, "")),
     rows: rowsOf(own),
   }));
-  const names = head(highest).map((name) => name.trim());
-  return { caption: text, names: names.slice(1), loads, highest: rowsOf(highest) };
+  return { caption: text, names: headOf(highest).slice(1), loads, highest: rowsOf(highest) };
 }
 
 export function listCurve() {
