@@ -4,7 +4,7 @@
 
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import type { Options } from "./options.ts";
-import { type Cells, headOf, partOf, rowsOf, table } from "./pages.ts";
+import { type Cells, headRowOf, partOf, rowsOf, table } from "./pages.ts";
 import {
   type Comparison,
   caption,
@@ -117,10 +117,10 @@ export function readCurve(page: string) {
   const [text = "", ...tables] = partOf(page, "curve").trim().split("\n\n");
   const highest = tables.pop() ?? "";
   const loads = tables.map((own) => ({
-    nodes: Number(headOf(own)[0]?.replace(/\D/g, "")),
+    nodes: Number(headRowOf(own)[0]?.replace(/\D/g, "")),
     rows: rowsOf(own),
   }));
-  return { caption: text, names: headOf(highest).slice(1), loads, highest: rowsOf(highest) };
+  return { caption: text, names: headRowOf(highest).slice(1), loads, highest: rowsOf(highest) };
 }
 
 export function listCurve() {

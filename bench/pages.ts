@@ -16,20 +16,20 @@ export function table(head: Cells, rows: readonly Cells[], alignment = "--:"): s
   return [head, rule, ...rows].map((row) => `| ${row.join(" | ")} |`).join("\n");
 }
 
-function cellsOf(text: string): Cells[] {
+function linesOf(text: string): Cells[] {
   const lines = text.split("\n").filter((line) => line.startsWith("|"));
   const cells = (line: string) => line.split(/(?<!\\)\|/).slice(1, -1);
   return lines.map((line) => cells(line).map((cell) => cell.trim()));
 }
 
 /** The head of the table in `text`. */
-export function headOf(text: string): Cells {
-  return cellsOf(text)[0] ?? [];
+export function headRowOf(text: string): Cells {
+  return linesOf(text)[0] ?? [];
 }
 
 /** The rows of the table in `text`, without its head. */
 export function rowsOf(text: string): Cells[] {
-  return cellsOf(text).slice(2);
+  return linesOf(text).slice(2);
 }
 
 /** Matches what is between `<!-- NAME -->` and `<!-- end of NAME -->`. */
