@@ -4,7 +4,7 @@
 
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import type { Options } from "./options.ts";
-import { type Cells, headRowOf, partOf, rowsOf, table } from "./pages.ts";
+import { headRowOf, partOf, rowsOf, table } from "./pages.ts";
 import {
   type Comparison,
   caption,
