@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { stringify } from "yaml";
+import { Document, visit } from "yaml";
+
+/** The package leaves these unescaped, but YAML parsers reject or change them, or terminals act on them. */
+const UNSAFE = /[\x7f-\x9f\u2028\u2029\ufffe\uffff\p{Bidi_Control}]/gu;
 
 /**
  * Data as YAML that is also safe for YAML 1.1, where `yes` is a boolean. Bytes are marked as
  * binary. A separate bundle, since few commands need the package.
  */
 export function yamlText(value: unknown): string {
-  return stringify(value, { version: "1.1", lineWidth: 0 });
+  const document = new Document(value, { version: "1.1" });
+  visit(document, {
+    Scalar: (_, node) => {
+      // Only double quotes have escapes.
+      if (typeof node.value === "string" && node.value.match(UNSAFE)) node.type = "QUOTE_DOUBLE";
+    },
+  });
+  return document
+    .toString({ lineWidth: 0 })
+    .replace(UNSAFE, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }

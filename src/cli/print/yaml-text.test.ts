@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { parse } from "yaml";
+import { yamlText } from "./yaml-text.ts";
+
+test.each(["\x1b", "\x7f", "\x85", "\x9b", "\u2028", "\u202e", "\uffff"])(
+  "a character that parsers or terminals act on is escaped: case %#",
+  (mark) => {
+    const data = [{ [`a${mark}`]: `b\\${mark}`, lines: `${mark}${"c".repeat(50)}\n d\n` }];
+    const text = yamlText(data);
+    expect(text).toMatch(/^[\n -~]*$/);
+    expect(parse(text)).toEqual(data);
+  },
+);
+
+test("other text keeps its style", () => {
+  expect(yamlText({ key: "é", value: "yes", lines: "a\nb\n", id: 2n ** 63n })).toBe(
+    'key: é\nvalue: "yes"\nlines: |\n  a\n  b\nid: 9223372036854775808\n',
+  );
+});
