@@ -14,6 +14,11 @@ test.each(["\x1b", "\x7f", "\x85", "\x9b", "\u2028", "\u202e", "\uffff"])(
   },
 );
 
+test.each([`${"a".repeat(50)}\u2028\n \nb`, `${"a".repeat(50)}\n \n `, "  \n  \n"])(
+  "a line of only spaces is kept: case %#",
+  (value) => expect(parse(yamlText({ value }))).toEqual({ value }),
+);
+
 test("other text keeps its style", () => {
   expect(yamlText({ key: "é", value: "yes", lines: "a\nb\n", id: 2n ** 63n })).toBe(
     'key: é\nvalue: "yes"\nlines: |\n  a\n  b\nid: 9223372036854775808\n',

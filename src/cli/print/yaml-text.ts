@@ -13,11 +13,13 @@ export function yamlText(value: unknown): string {
   const document = new Document(value, { version: "1.1" });
   visit(document, {
     Scalar: (_, node) => {
-      // Only double quotes have escapes.
-      if (typeof node.value === "string" && node.value.match(UNSAFE)) node.type = "QUOTE_DOUBLE";
+      if (typeof node.value !== "string") return;
+      // Only double quotes have escapes. A block of only white space loses its spaces.
+      if (node.value.match(UNSAFE) || /^[ \t\n]+$/.test(node.value)) node.type = "QUOTE_DOUBLE";
     },
   });
+  // If the package splits quoted text into lines, a line of one space becomes a backslash.
   return document
-    .toString({ lineWidth: 0 })
+    .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY })
     .replace(UNSAFE, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
