@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 // A cluster with all features, under light load and with short intervals. See ../README.md.
 
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
+import { accessSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
@@ -169,6 +169,8 @@ async function problemsOf(stage: Stage, samples: readonly Sample[]): Promise<str
 
 /** `from` is the built checkout of the release that creates the cluster. Returns what is wrong. */
 export async function runAgeing(from: string, minutes: number): Promise<string[]> {
+  // Without it, any other etcdx in the PATH would create the cluster.
+  accessSync(join(from, "bin/etcdx"));
   const directory = mkdtempSync(join(tmpdir(), "etcdx-ageing-"));
   console.log(`soak: ageing for ${minutes} min; a failed run leaves its files in ${directory}`);
   await using cleanup = new AsyncDisposableStack();
