@@ -299,8 +299,9 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
         "is kept until",
       );
 
-      const second = await connected(...flags, "--backup-interval=1s");
-      // While the member runs, a restore may also fail because its backup expires after two seconds.
+      // The metric changes only when no backup waits for its upload, so the interval must leave time for that.
+      const second = await connected(...flags, "--backup-interval=5s");
+      // While the member runs, a restore may also fail because its backup has expired.
       const restore = async () => (await etcdx(...trial, join(tempDir(), "trial"))).stderr;
       await vi.waitFor(async () => expect(await restore()).not.toContain("2 timelines"), PATIENCE);
       await reports(second.clientUrl, "0");
