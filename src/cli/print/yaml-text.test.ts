@@ -19,8 +19,18 @@ test.each([`${"a".repeat(50)}\u2028\n \nb`, `${"a".repeat(50)}\n \n `, "  \n  \n
   (value) => expect(parse(yamlText({ value }))).toEqual({ value }),
 );
 
+test("a key that is too long for one line only with its escapes is kept", () => {
+  const data = { ["\u2028".repeat(200)]: "value" };
+  expect(parse(yamlText(data))).toEqual(data);
+});
+
+test.each(["<<", "=", "a\tb"])("text that some parser misreads is quoted: %j", (text) => {
+  const quoted = JSON.stringify(text);
+  expect(yamlText({ [text]: text })).toBe(`${quoted}: ${quoted}\n`);
+});
+
 test("other text keeps its style", () => {
-  expect(yamlText({ key: "é", value: "yes", lines: "a\nb\n", id: 2n ** 63n })).toBe(
-    'key: é\nvalue: "yes"\nlines: |\n  a\n  b\nid: 9223372036854775808\n',
+  expect(yamlText({ key: "é", value: "yes", lines: "a\n\tb\n", id: 2n ** 63n })).toBe(
+    'key: é\nvalue: "yes"\nlines: |\n  a\n  \tb\nid: 9223372036854775808\n',
   );
 });

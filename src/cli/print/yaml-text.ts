@@ -1,25 +1,39 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { Document, visit } from "yaml";
+import { type ScalarTag, stringify } from "yaml";
 
 /** The package leaves these unescaped, but YAML parsers reject or change them, or terminals act on them. */
 const UNSAFE = /[\x7f-\x9f\u2028\u2029\ufffe\uffff\p{Bidi_Control}]/gu;
+
+/**
+ * Text that some parser misreads without quotes: only white space, one line with a tab, and the merge
+ * and value keys of YAML 1.1.
+ */
+const MISREAD = /^(?:[ \t\n]+|[^\t\n]*\t[^\n]*|<<|=)$/;
+
+const escaped = (mark: string) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`;
+
+/** Writes such text as a JSON string, which is also a double-quoted scalar of YAML. */
+const quotedText: ScalarTag = {
+  tag: "tag:yaml.org,2002:str",
+  default: true,
+  // The package prefers tags that have a `test`, such as its own for `<<`.
+  test: MISREAD,
+  identify: (value) => typeof value === "string" && (MISREAD.test(value) || !!value.match(UNSAFE)),
+  resolve: (text) => text,
+  stringify: ({ value }) => JSON.stringify(value).replace(UNSAFE, escaped),
+};
 
 /**
  * Data as YAML that is also safe for YAML 1.1, where `yes` is a boolean. Bytes are marked as
  * binary. A separate bundle, since few commands need the package.
  */
 export function yamlText(value: unknown): string {
-  const document = new Document(value, { version: "1.1" });
-  visit(document, {
-    Scalar: (_, node) => {
-      if (typeof node.value !== "string") return;
-      // Only double quotes have escapes. A block of only white space loses its spaces.
-      if (node.value.match(UNSAFE) || /^[ \t\n]+$/.test(node.value)) node.type = "QUOTE_DOUBLE";
-    },
+  return stringify(value, {
+    version: "1.1",
+    customTags: (tags) => [quotedText, ...tags],
+    lineWidth: 0,
+    // If the package splits quoted text into lines, a line of one space becomes a backslash.
+    doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY,
   });
-  // If the package splits quoted text into lines, a line of one space becomes a backslash.
-  return document
-    .toString({ lineWidth: 0, doubleQuotedMinMultiLineLength: Number.POSITIVE_INFINITY })
-    .replace(UNSAFE, (mark) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`);
 }
