@@ -301,9 +301,8 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
 
       // The metric changes only when no backup waits for its upload, so the interval must leave time for that.
       const second = await connected(...flags, "--backup-interval=5s");
-      // While the member runs, a restore may also fail because its backup has expired.
-      const restore = async () => (await etcdx(...trial, join(tempDir(), "trial"))).stderr;
-      await vi.waitFor(async () => expect(await restore()).not.toContain("2 timelines"), PATIENCE);
+      const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
+      await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
       await reports(second.clientUrl, "0");
       await second.stop();
       expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
