@@ -2,17 +2,14 @@
 //
 // Crashes and a full disk during a compaction, in the shipped configuration. After a restart the member
 // has every acknowledged write, finishes the compaction unasked, and equals a member without faults.
-// The last test freezes the disk under a commit.
 
-import { execFileSync, spawn } from "node:child_process";
-import { once } from "node:events";
-import { existsSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Failpoint } from "../../../src/base/failpoint-names.ts";
-import { openLmdbBackend } from "../../../src/core/backend/lmdb/index.ts";
-import { SmallDisk } from "../../stress/chaos/small-disk.ts";
+import { mayMount, SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
@@ -171,7 +168,6 @@ test("a half-done compaction that a restart has merged with the next survives a 
   await expectRecovery(dataDir, LAST);
 });
 
-const mayMount = process.getuid?.() === 0 && existsSync("/dev/loop-control");
 const testOnSmallDisk = test.runIf(orLeftOut(mayMount, "a full disk needs root and loop devices"));
 
 /** The WAL and the backups are on another disk, so that it is the store's write that fails. */
@@ -220,42 +216,4 @@ testOnSmallDisk("a compaction survives a crash, and then a full disk among write
   await disk.cutPower();
   disk.free();
   await expectRecovery(dataDir, acknowledged, args);
-});
-
-/**
- * Freezes a file system until its input ends. If this process is blocked and cannot end the input, the
- * script unfreezes after a deadline and exits with a code above 128.
- */
-const FREEZE =
-  'fsfreeze --freeze "$0" && echo; read -t 30; code=$?; fsfreeze --unfreeze "$0"; exit $code';
-/** The exit code of `read` at the end of its input. */
-const INPUT_ENDED = 1;
-
-/** The name and state of each thread; the state `D` is an uninterruptible wait. */
-const threads = (): string[] =>
-  readdirSync("/proc/self/task").map((id) => readFileSync(`/proc/self/task/${id}/stat`, "utf8"));
-
-testOnSmallDisk("a process can be started while a commit waits for a frozen disk", async () => {
-  const { disk } = await smallDisk();
-  const backend = await openLmdbBackend(join(disk.path, "store"));
-  onTestFinished(() => backend.close());
-  const commit = (entry: number) => {
-    backend.put("auth", Buffer.from("key"), Buffer.of(entry));
-    backend.setConsistentIndex(entry, 1);
-    return backend.commit();
-  };
-  await commit(1);
-
-  const freeze = spawn("bash", ["-c", FREEZE, disk.path]);
-  const unfrozen = once(freeze, "exit");
-  await once(freeze.stdout, "data");
-  const committed = commit(2);
-  try {
-    await expect.poll(threads).toContainEqual(expect.stringContaining("(backend writer) D"));
-    execFileSync("true");
-  } finally {
-    freeze.stdin.end();
-    await committed;
-  }
-  expect(await unfrozen).toEqual([INPUT_ENDED, null]);
 });

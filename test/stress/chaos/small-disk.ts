@@ -13,6 +13,8 @@ const WORK_MS = 5;
 /** The journal is committed by syncs alone, not by a timer while the image is being copied. */
 const MOUNT_OPTIONS = "loop,commit=3600";
 
+export const mayMount = process.getuid?.() === 0 && existsSync("/dev/loop-control");
+
 /**
  * A file system in a file, for one member: it can stand still and fill like any disk, whatever program
  * writes to it. Needs root and loop devices.

@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { execFileSync, spawn } from "node:child_process";
+import { once } from "node:events";
+import { readdirSync, readFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, onTestFinished, test } from "vitest";
+import { openLmdbBackend } from "../../../src/core/backend/lmdb/index.ts";
+import { mayMount, SmallDisk } from "../../stress/chaos/small-disk.ts";
+import { orLeftOut } from "../../support/harness/left-out.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+
+/**
+ * Freezes a file system until its input ends. If this process is blocked and cannot end the input, the
+ * script unfreezes after a deadline and exits with a code above 128.
+ */
+const FREEZE =
+  'fsfreeze --freeze "$0" && echo; read -t 30; code=$?; fsfreeze --unfreeze "$0"; exit $code';
+/** The exit code of `read` at the end of its input. */
+const INPUT_ENDED = 1;
+
+/** The name and state of each thread; the state `D` is an uninterruptible wait. */
+const threads = (): string[] =>
+  readdirSync("/proc/self/task").map((id) => readFileSync(`/proc/self/task/${id}/stat`, "utf8"));
+
+const testOnSmallDisk = test.runIf(orLeftOut(mayMount, "freezing needs root and loop devices"));
+
+testOnSmallDisk("a process can be started while a commit waits for a frozen disk", async () => {
+  const disk = await SmallDisk.mount(join(tempDir(), "disk"));
+  onTestFinished(() => disk.unmount());
+  const backend = await openLmdbBackend(join(disk.path, "store"));
+  onTestFinished(() => backend.close());
+  const commit = (entry: number) => {
+    backend.put("auth", Buffer.from("key"), Buffer.of(entry));
+    backend.setConsistentIndex(entry, 1);
+    return backend.commit();
+  };
+  await commit(1);
+
+  const freeze = spawn("bash", ["-c", FREEZE, disk.path]);
+  const unfrozen = once(freeze, "exit");
+  await once(freeze.stdout, "data");
+  const committed = commit(2);
+  try {
+    await expect.poll(threads).toContainEqual(expect.stringContaining("(backend writer) D"));
+    execFileSync("true");
+  } finally {
+    freeze.stdin.end();
+    await committed;
+  }
+  expect(await unfrozen).toEqual([INPUT_ENDED, null]);
+});
