@@ -17,6 +17,10 @@ export function withBuckets<T>(
   printsRows: boolean,
   work: (file: BucketsFile) => Promise<T>,
 ): Promise<T> {
+  // Earlier releases accepted the flag, so it is no error.
+  if (call.values.text("write-out") !== "simple") {
+    call.terminal.error("Warning: util db prints only text; remove --write-out\n");
+  }
   const found = findBuckets(databaseOptions(call, path, new NodeDisk()));
   const passes = [{ path: found.path, times: 1 }];
   return reading(call, { passes, isOfEtcd: false, printsRows }, (disk) => work({ ...found, disk }));

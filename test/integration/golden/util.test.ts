@@ -156,6 +156,14 @@ describe("a look into a database", () => {
     expect(outcome.stdout.split("\n").slice(0, -1)).toEqual(buckets.split(" "));
   });
 
+  test("warns about an output format that it does not have", async () => {
+    const plain = await ours(["db", "list-bucket", "new.db"]);
+    expect(await ours(["db", "list-bucket", "new.db", "-w", "json"])).toEqual({
+      ...plain,
+      stderr: "Warning: util db prints only text; remove --write-out\n",
+    });
+  });
+
   test("shows a bucket from its end, raw or decoded, as much of it as is wanted", async () => {
     const rows = await lines("db iterate-bucket new.db key --decode");
     expect(rows.length).toBe(23);
