@@ -24,7 +24,7 @@ test("a key that is too long for one line only with its escapes is kept", () => 
   expect(parse(yamlText(data))).toEqual(data);
 });
 
-test.each(["<<", "=", "a\tb"])("text that some parser misreads is quoted: %j", (text) => {
+test.each(["<<", "=", "a\tb", "\ta\nb"])("text that parsers misread is quoted: %j", (text) => {
   const quoted = JSON.stringify(text);
   expect(yamlText({ [text]: text })).toBe(`${quoted}: ${quoted}\n`);
 });

@@ -6,10 +6,10 @@ import { type ScalarTag, stringify } from "yaml";
 const UNSAFE = /[\x7f-\x9f\u2028\u2029\ufffe\uffff\p{Bidi_Control}]/gu;
 
 /**
- * Text that some parser misreads without quotes: only white space, one line with a tab, and the merge
- * and value keys of YAML 1.1.
+ * Text that some parser misreads without quotes: only white space, one line with a tab, text that begins
+ * with a tab, and the merge and value keys of YAML 1.1.
  */
-const MISREAD = /^(?:[ \t\n]+|[^\t\n]*\t[^\n]*|<<|=)$/;
+const MISREAD = /^(?:[ \t\n]+|[^\t\n]*\t[^\n]*|\n*\t.*|<<|=)$/s;
 
 const escaped = (mark: string) => `\\u${mark.charCodeAt(0).toString(16).padStart(4, "0")}`;
 
