@@ -146,6 +146,7 @@ export class ReplicaLoop implements ReplicaHandle {
   #stopped = false;
   readonly #conditions = new Set<Condition>();
   #leader = NONE;
+  #leaderLoss = Promise.withResolvers<void>();
   #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
   #lateHeartbeats = 0;
   #pendingReads = 0;
@@ -250,6 +251,11 @@ export class ReplicaLoop implements ReplicaHandle {
       setMaxListeners(0, this.#leadership.controller.signal);
     }
     return this.#leadership.controller.signal;
+  }
+
+  /** Resolves the next time that this member loses a leader, even if the same one is elected again. */
+  get leaderLoss(): Promise<void> {
+    return this.#leaderLoss.promise;
   }
 
   get stall(): Stall | undefined {
@@ -407,6 +413,10 @@ export class ReplicaLoop implements ReplicaHandle {
     const before = this.#leader;
     if (leader === before) return;
     this.#leader = leader;
+    if (before !== NONE) {
+      this.#leaderLoss.resolve();
+      this.#leaderLoss = Promise.withResolvers();
+    }
     if (leader !== NONE && leader !== this.#leadership?.leader) {
       this.#leadership?.controller.abort();
       this.#leadership = undefined;

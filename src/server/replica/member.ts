@@ -111,7 +111,7 @@ export class Member {
   readonly #snapshots: SnapshotWork;
   #restored: () => void = () => {};
   /** Progress of the next state from a leader that replaces the current one. */
-  #restoration = Promise.withResolvers<"restored">();
+  #restoration = Promise.withResolvers<void>();
   /** Appends that became durable while the state is being replaced; undefined otherwise. */
   #held: AppendEffect[] | undefined;
   #replacing: Promise<void> | undefined;
@@ -248,7 +248,7 @@ export class Member {
     failpoint("raftAfterWALRelease");
     snapshotFiles.release(index);
     this.#restored();
-    this.#restoration.resolve("restored");
+    this.#restoration.resolve();
     this.#restoration = Promise.withResolvers();
     this.#compaction.wake();
     this.loop.wake();
@@ -321,9 +321,10 @@ export class Member {
       const fields = { "local-member-id": state.identity.memberId.toString(16), error: reason };
       logger.log("warn", CALLER, "failed to publish local member to cluster through raft", fields);
     };
-    const restored = (): Promise<"restored"> => this.#restoration.promise;
+    const lost = (): Promise<void> =>
+      Promise.race([this.#restoration.promise, this.loop.leaderLoss]);
     const rest = (): Promise<void> => pause(timers, PUBLISH_PAUSE_MS);
-    if (!(await publishAttributes(this.loop, name, clientUrls, failed, restored, rest))) return;
+    if (!(await publishAttributes(this.loop, name, clientUrls, failed, lost, rest))) return;
     logger.log("info", CALLER, "published local member to cluster through raft", {
       "local-member-id": state.identity.memberId.toString(16),
       "local-member-attributes": `{Name:${name} ClientURLs:[${clientUrls.join(" ")}]}`,

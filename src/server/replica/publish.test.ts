@@ -29,7 +29,23 @@ test("a member that is refused at once lets the process go on before it tries ag
     });
   const replica = refusing(["tooManyRequests", "timeout"]);
   const failed = (reason: Refusal): void => void steps.push(reason);
-  const restored = (): Promise<"restored"> => new Promise(() => {});
-  expect(await publishAttributes(replica, "n", [], failed, restored, pause)).toBe(true);
+  const lost = (): Promise<void> => new Promise(() => {});
+  expect(await publishAttributes(replica, "n", [], failed, lost, pause)).toBe(true);
   expect(steps).toEqual(["tooManyRequests", "pause", "timeout", "pause"]);
+});
+
+test("a proposal that may be lost is repeated without a failure or a pause", async () => {
+  const waiters: Parameters<ReplicaHandle["propose"]>[1][] = [];
+  const replica = refusing([]);
+  const unanswered: ReplicaHandle = {
+    ...replica,
+    propose: (prepared, waiter) => {
+      if (waiters.push(waiter) > 1) replica.propose(prepared, waiter);
+    },
+  };
+  const losses = [Promise.resolve()];
+  const lost = (): Promise<void> => losses.shift() ?? new Promise(() => {});
+  const never = (): never => expect.unreachable();
+  expect(await publishAttributes(unanswered, "n", [], never, lost, never)).toBe(true);
+  expect(waiters).toHaveLength(2);
 });

@@ -20,8 +20,9 @@ export function proposeOwn(
 
 /**
  * Publishes this member's name and client URLs, with retries until that is applied; false if the
- * member stops first. `failed` is called for each failure. The entry may arrive as part of a
- * leader's state, and its proposal then gets no response: `restored` resolves after such a state.
+ * member stops first. `failed` is called for each failure. A proposal gets no response if it is lost with
+ * its leader, or if its entry arrives as part of a leader's state. `lost` resolves when either may have
+ * happened. Unlike a client's write, this one can be repeated at once.
  * `pause` comes before each retry: while a leader's state is being taken, proposals are rejected at
  * once, and retries without a pause would keep the process from taking it.
  */
@@ -30,7 +31,7 @@ export async function publishAttributes(
   name: string,
   clientUrls: readonly string[],
   failed: (reason: Refusal) => void,
-  restored: () => Promise<"restored">,
+  lost: () => Promise<void>,
   pause: () => Promise<void>,
 ): Promise<boolean> {
   const message = ClusterMemberAttrSetRequest.encode({
@@ -39,8 +40,8 @@ export async function publishAttributes(
   });
   for (;;) {
     const published = proposeOwn(replica, "clusterMemberAttrSet", message);
-    const refusal = await Promise.race([published, restored()]);
-    if (refusal === "restored") continue;
+    const refusal = await Promise.race([published, lost().then(() => "lost" as const)]);
+    if (refusal === "lost") continue;
     if (refusal === undefined) return true;
     if (refusal === "stopped") return false;
     failed(refusal);
