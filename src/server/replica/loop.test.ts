@@ -2,7 +2,12 @@
 
 import { expect, test } from "vitest";
 import { NONE } from "../../core/raft/index.ts";
-import { type LoopDependencies, type LoopOptions, ReplicaLoop } from "./loop.ts";
+import {
+  type LoopCallbacks,
+  type LoopDependencies,
+  type LoopOptions,
+  ReplicaLoop,
+} from "./loop.ts";
 
 test.each([
   { unapplied: 2500, leader: 1n, isUnhealthy: false, isBusy: false },
@@ -22,3 +27,27 @@ test.each([
     expect(loop.isBusy).toBe(isBusy);
   },
 );
+
+test.each([
+  { name: "the first leader", leaders: [NONE, 2n], terms: [1, 2], isReelection: false },
+  { name: "a leader that returns", leaders: [2n, NONE, 2n], terms: [2, 2, 2], isReelection: false },
+  { name: "an election that is open", leaders: [2n, NONE], terms: [2, 3], isReelection: false },
+  { name: "another leader", leaders: [2n, NONE, 3n], terms: [2, 3, 3], isReelection: true },
+  { name: "the same leader in a later term", leaders: [2n, 2n], terms: [2, 3], isReelection: true },
+])("$name is a reelection: $isReelection", async ({ leaders, terms, isReelection }) => {
+  const status = { id: 1n, leader: NONE, term: 0 };
+  const dependencies = {
+    replica: { status, advance: () => [] },
+    clock: { monotonicMs: () => 0 },
+    timers: { soon: (turn: () => void) => turn(), every: () => () => {} },
+    logger: { log: () => {} },
+  };
+  const loop = new ReplicaLoop(dependencies as unknown as LoopDependencies, {} as LoopOptions);
+  loop.start({ log: { flush: () => false }, turned: () => {} } as LoopCallbacks);
+  const { reelection } = loop;
+  for (const [at, leader] of leaders.entries()) {
+    Object.assign(status, { leader, term: terms[at] });
+    loop.wake();
+  }
+  expect((await Promise.race([reelection, "pending"])) !== "pending").toBe(isReelection);
+});

@@ -146,7 +146,9 @@ export class ReplicaLoop implements ReplicaHandle {
   #stopped = false;
   readonly #conditions = new Set<Condition>();
   #leader = NONE;
-  #leaderLoss = Promise.withResolvers<void>();
+  /** The last term in which this member knew a leader; 0 before the first. */
+  #leaderTerm = 0;
+  #reelection = Promise.withResolvers<void>();
   #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
   #lateHeartbeats = 0;
   #pendingReads = 0;
@@ -253,9 +255,9 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#leadership.controller.signal;
   }
 
-  /** Resolves the next time that this member loses a leader, even if the same one is elected again. */
-  get leaderLoss(): Promise<void> {
-    return this.#leaderLoss.promise;
+  /** Resolves when a leader of a later term succeeds a known leader, even if it is the same member. */
+  get reelection(): Promise<void> {
+    return this.#reelection.promise;
   }
 
   get stall(): Stall | undefined {
@@ -409,14 +411,17 @@ export class ReplicaLoop implements ReplicaHandle {
   };
 
   #noteLeaderChange(): void {
-    const { leader } = this.#replica.status;
+    const { leader, term } = this.#replica.status;
+    if (leader !== NONE && term !== this.#leaderTerm) {
+      if (this.#leaderTerm > 0) {
+        this.#reelection.resolve();
+        this.#reelection = Promise.withResolvers();
+      }
+      this.#leaderTerm = term;
+    }
     const before = this.#leader;
     if (leader === before) return;
     this.#leader = leader;
-    if (before !== NONE) {
-      this.#leaderLoss.resolve();
-      this.#leaderLoss = Promise.withResolvers();
-    }
     if (leader !== NONE && leader !== this.#leadership?.leader) {
       this.#leadership?.controller.abort();
       this.#leadership = undefined;

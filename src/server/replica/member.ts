@@ -322,7 +322,7 @@ export class Member {
       logger.log("warn", CALLER, "failed to publish local member to cluster through raft", fields);
     };
     const lost = (): Promise<void> =>
-      Promise.race([this.#restoration.promise, this.loop.leaderLoss]);
+      Promise.race([this.#restoration.promise, this.loop.reelection]);
     const rest = (): Promise<void> => pause(timers, PUBLISH_PAUSE_MS);
     if (!(await publishAttributes(this.loop, name, clientUrls, failed, lost, rest))) return;
     logger.log("info", CALLER, "published local member to cluster through raft", {
