@@ -39,6 +39,7 @@ import {
 } from "../grpc/index.ts";
 import { type GrpcEndpoint, LocalCalls, type Method, type Observe } from "../h2/index.ts";
 import type { Endpoints } from "../http/index.ts";
+import { readsLinearizably } from "../peers/index.ts";
 import { WatchFanout } from "../replica/index.ts";
 import type { MemberBase } from "./base.ts";
 import type { Logins } from "./logins.ts";
@@ -292,7 +293,11 @@ function unaryMethods(
       // A new voter is promoted as soon as it has caught up.
       const votes = (): boolean => !membership.isLearner(target);
       const { requestTimeoutMs } = config;
-      if (!votes() && !(await replica.until(votes, requestTimeoutMs))) return false;
+      if (!votes()) {
+        if (!(await replica.until(votes, requestTimeoutMs))) return false;
+        // It ignores a transfer until it has applied its promotion, which a read there waits for.
+        await readsLinearizably(base.client, membership.member(target)?.peerUrls ?? []);
+      }
       return replica.transferLeader(target, requestTimeoutMs);
     },
   });
