@@ -313,6 +313,8 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
         stderr: expect.stringContaining("Warning: ignored a timeline's record: cannot read"),
       });
     },
+    // It starts four members and waits for several backup intervals.
+    240_000,
   );
 
   test("snapshot prune deletes a timeline after its retention period, and nothing else", async () => {
