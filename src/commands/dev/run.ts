@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -135,11 +135,11 @@ function powerOf(member: DevMember | undefined) {
 
 /** The certificates of all members, which each makes for itself. */
 async function certificates(members: readonly DevMember[], signal: AbortSignal): Promise<Buffer> {
-  while (!members.every(({ certFile }) => existsSync(certFile))) {
+  while (!members.every((member) => member.certificate())) {
     for (const member of members) if (!member.isRunning) throw new Error(member.lastWords());
     await pause(POLL_MS, undefined, { signal });
   }
-  return Buffer.concat(members.map(({ certFile }) => readFileSync(certFile)));
+  return Buffer.from(members.map((member) => member.certificate()).join(""));
 }
 
 /** Waits until the member serves reads that need a leader. */

@@ -1,18 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What `etcdx dev` does when it cannot start. The manual's page about clusters starts it.
+// How `etcdx dev` handles faults during its start. The manual's page about clusters tests a normal one.
 
-import { spawnSync } from "node:child_process";
+import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { readdirSync, readFileSync, writeFileSync } from "node:fs";
+import { mkdirSync, readdirSync, readFileSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { join } from "node:path";
+import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
 import { freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
+const program = join(import.meta.dirname, "../../../bin/etcdx");
+
 function dev(...words: string[]) {
-  const program = join(import.meta.dirname, "../../../bin/etcdx");
   // A member that saw this variable would refuse to start, since it has the flag too.
   const env = { ...process.env, ETCD_NAME: "real" };
   const run = spawnSync(process.execPath, [program, "dev", ...words], { encoding: "utf8", env });
@@ -31,6 +33,26 @@ test("it names the member whose port is taken, and where its log is", async () =
   expect(stderr).toMatch(new RegExp(`^Error: n2 does not run: .*${taken}.*in use`));
   expect(stderr).toContain(join(folder, "n2.log"));
 }, 60_000);
+
+test("it waits for certificates whose files exist, but are still empty", async () => {
+  const folder = tempDir();
+  writeFileSync(join(folder, ".etcdx-dev"), "");
+  const certFiles = ["n1", "n2", "n3"].map((name) => {
+    const directory = join(folder, name, "fixtures/client");
+    mkdirSync(directory, { recursive: true });
+    writeFileSync(join(directory, "cert.pem"), "");
+    return join(directory, "cert.pem");
+  });
+  const words = [program, "dev", folder, `--port=${await freeSeries()}`];
+  const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
+  const exited = once(child, "exit");
+  for await (const line of createInterface(child.stdout)) {
+    if (line.startsWith("for other programs:")) child.kill("SIGTERM");
+  }
+  expect(await exited).toEqual([0, null]);
+  const certificates = certFiles.map((file) => readFileSync(file, "utf8")).join("");
+  expect(readFileSync(join(folder, "ca.pem"), "utf8")).toBe(certificates);
+}, 120_000);
 
 test("it refuses what it does not understand", () => {
   expect(dev("--port=x")).toEqual([1, "", "Error: --port=x: name a number from 1 to 9998\n"]);
