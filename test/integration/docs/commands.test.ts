@@ -22,6 +22,8 @@ import { blocksOf, root } from "./pages.ts";
 const docs = join(root, "docs");
 const bin = join(root, "bin");
 const TIMEOUT_MS = 120_000;
+/** Shorter than the test's limit, so that the failure shows where the script was. */
+const SCRIPT_MS_MAX = 100_000;
 /** Addresses that the manual uses for a member. */
 const MEMBER = /(?<=\b)(?:10\.0\.0\.\d|localhost):2379\b/g;
 
@@ -73,6 +75,8 @@ async function run(script: string, { shell, environment = {}, stopped }: Run): P
     // A file, since servers in the background would keep a pipe open.
     stdio: ["ignore", "ignore", openSync(errors, "w")],
     detached: true,
+    timeout: SCRIPT_MS_MAX,
+    killSignal: "SIGKILL",
   });
   const [status] = await once(child, "exit");
   try {
