@@ -234,7 +234,7 @@ export const importRules: readonly ImportRule[] = [
   rule("commands/top.ts", "cli", "top"),
   rule("commands/doctor.ts", "cli", "doctor"),
   rule("commands/init", "cli", "platform", "base"),
-  rule("commands/dev", "commands/init", "cli", "top", "client", "api", "base"),
+  rule("commands/dev", "commands/init", "cli", "top", "client", "api", "platform", "base"),
   rule(
     "commands/ctl",
     "commands/top.ts",

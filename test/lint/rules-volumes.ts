@@ -60,7 +60,7 @@ export const volumeRules: VolumeRules = {
 
 const MEMBER_CODE = /^src\/(?:server|commands\/server)\//;
 const FILE_ACCESS =
-  /^(?:node:)?fs(?:\/promises)?$|^src\/platform\/(?:node-disk|disk-space|file-versions|make-directories|sync-path)\.ts$/;
+  /^(?:node:)?fs(?:\/promises)?$|^src\/platform\/(?:node-disk|disk-space|file-versions|make-directories|sync-path|tls\/reusable)\.ts$/;
 
 /** Imports and re-exports that remain at runtime. */
 function valueImports(file: ParsedFile): { readonly target: string; readonly line: number }[] {

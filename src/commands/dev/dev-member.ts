@@ -51,12 +51,6 @@ export class DevMember {
     return this.#process !== undefined;
   }
 
-  /** Undefined until the member has written all of it: the file exists before that. */
-  certificate(): string | undefined {
-    const text = existsSync(this.certFile) ? readFileSync(this.certFile, "utf8") : "";
-    return text.includes("-----END CERTIFICATE-----") ? text : undefined;
-  }
-
   start(): void {
     const [, program = ""] = process.argv;
     const words = [program, "server", ...this.#flags];

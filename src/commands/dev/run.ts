@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync, rmSync } from "node:fs";
+import { mkdtempSync, readFileSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join, resolve } from "node:path";
 import { setTimeout as pause } from "node:timers/promises";
@@ -12,6 +12,7 @@ import { parseDescribedFlags } from "../../cli/flags/described-flags.ts";
 import { catchStopSignals } from "../../cli/terminal/stop-signals.ts";
 import { processTerminal } from "../../cli/terminal/terminal.ts";
 import { Client } from "../../client/index.ts";
+import { isReusable } from "../../platform/tls/reusable.ts";
 import type { Banner } from "../../top/run.ts";
 import { claimFolder, writeClientFiles } from "./dev-folder.ts";
 import { DevMember } from "./dev-member.ts";
@@ -79,11 +80,8 @@ async function runCluster(
   try {
     if (terminal.errorColumns() !== undefined) terminal.error(`Starting in ${folder}\n`);
     for (const member of members) member.start();
-    const authorities = await certificates(members, stop.signal);
-    for (const member of members) {
-      await untilReady(member, authorities, stop.signal);
-      terminal.out(`${member.name}  ${member.url}\n`);
-    }
+    const authorities = await untilReady(members, stop.signal);
+    for (const { name, url } of members) terminal.out(`${name}  ${url}\n`);
     const endpoints = members.map(({ url }) => url);
     const client = { endpoints, tls: { authorities } };
     const connect = `. ${shellWord(writeClientFiles(folder, endpoints, authorities))}`;
@@ -133,35 +131,32 @@ function powerOf(member: DevMember | undefined) {
   return { question: `${isRunning ? "Kill" : "Start"} ${name}?`, run };
 }
 
-/** The certificates of all members, which each makes for itself. */
-async function certificates(members: readonly DevMember[], signal: AbortSignal): Promise<Buffer> {
-  while (!members.every((member) => member.certificate())) {
-    for (const member of members) if (!member.isRunning) throw new Error(member.lastWords());
-    await pause(POLL_MS, undefined, { signal });
-  }
-  return Buffer.from(members.map((member) => member.certificate()).join(""));
-}
-
-/** Waits until the member serves reads that need a leader. */
-async function untilReady(
-  member: DevMember,
-  authorities: Uint8Array,
-  signal: AbortSignal,
-): Promise<void> {
-  const client = new Client({ endpoints: [member.url], tls: { authorities } });
+/** Waits until all members serve reads that need a leader, and returns their certificates. */
+async function untilReady(members: readonly DevMember[], stop: AbortSignal): Promise<Buffer> {
   const deadlineMs = Date.now() + READY_MS_MAX;
-  const ended = new AbortController();
-  const both = AbortSignal.any([signal, ended.signal]);
+  const failed = new AbortController();
+  const signal = AbortSignal.any([stop, failed.signal]);
+  const exited = () => members.find((member) => !member.isRunning);
   const watch = setInterval(() => {
-    if (!member.isRunning) ended.abort();
+    if (exited() !== undefined || Date.now() > deadlineMs) failed.abort();
   }, POLL_MS);
   try {
-    const options = { deadlineMs, signal: both, repeatable: true };
-    await client.call(KVService.range, { key: "\0" }, options);
-  } catch (error) {
-    throw member.isRunning ? error : new Error(member.lastWords(), { cause: error });
+    // Each member makes its own. Until then, its file can be missing, empty or about to be renewed.
+    while (!members.every(({ certFile }) => isReusable(certFile, Date.now()))) {
+      await pause(POLL_MS, undefined, { signal });
+    }
+    const authorities = Buffer.concat(members.map(({ certFile }) => readFileSync(certFile)));
+    for (const { url } of members) {
+      const client = new Client({ endpoints: [url], tls: { authorities } });
+      const options = { deadlineMs, signal, repeatable: true };
+      await client.call(KVService.range, { key: "\0" }, options).finally(() => client.close());
+    }
+    return authorities;
+  } catch (cause) {
+    const late = `the members are not ready after ${READY_MS_MAX / 1000} s; their logs say why`;
+    const reason = exited()?.lastWords() ?? (Date.now() < deadlineMs ? errorText(cause) : late);
+    throw new Error(reason, { cause });
   } finally {
     clearInterval(watch);
-    client.close();
   }
 }

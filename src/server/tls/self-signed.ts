@@ -2,19 +2,17 @@
 //
 // The self-signed certificate for `--auto-tls` and `--peer-auto-tls`.
 
-import { X509Certificate } from "node:crypto";
-import { readFileSync, writeFileSync } from "node:fs";
+import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { DIRECTORY_MODE, FILE_MODE } from "../../base/file-modes.ts";
 import { makeDirectories } from "../../platform/make-directories.ts";
 import { issueCertificate, keyText, newKey } from "../../platform/tls/certificates.ts";
+import { isReusable } from "../../platform/tls/reusable.ts";
 
 const CALLER = "tls/self-signed.ts";
 const DAY_MS = 24 * 60 * 60 * 1000;
 const YEAR_DAYS = 365;
-/** A certificate that expires within this time is replaced at the start. */
-const RENEW_DAYS = 30;
 
 export interface SelfSignedOptions {
   readonly directory: string;
@@ -37,7 +35,7 @@ export async function selfSigned(options: SelfSignedOptions): Promise<Certificat
     throw new Error("selfSignedCertValidity is invalid,it should be greater than 0");
   }
   const paths = { certFile: join(directory, "cert.pem"), keyFile: join(directory, "key.pem") };
-  if (isStillGood(paths.certFile, nowMs)) return paths;
+  if (isReusable(paths.certFile, nowMs)) return paths;
   const notAfter = new Date(nowMs + validityYears * YEAR_DAYS * DAY_MS);
   const key = newKey();
   const certificate = await issueCertificate({
@@ -56,13 +54,4 @@ export async function selfSigned(options: SelfSignedOptions): Promise<Certificat
     ...paths,
   });
   return paths;
-}
-
-function isStillGood(certFile: string, nowMs: number): boolean {
-  try {
-    const { validTo } = new X509Certificate(readFileSync(certFile));
-    return Date.parse(validTo) > nowMs + RENEW_DAYS * DAY_MS;
-  } catch {
-    return false;
-  }
 }

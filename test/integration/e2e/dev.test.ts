@@ -9,6 +9,7 @@ import { createServer } from "node:net";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
+import { issueCertificate, newKey } from "../../../src/platform/tls/certificates.ts";
 import { freeSeries } from "../../support/harness/free-port.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -21,12 +22,16 @@ function dev(...words: string[]) {
   return [run.status, run.stdout, run.stderr] as const;
 }
 
+async function occupy(port: number): Promise<void> {
+  const blocker = createServer().listen(port, "127.0.0.1");
+  onTestFinished(() => void blocker.close());
+  await once(blocker, "listening");
+}
+
 test("it names the member whose port is taken, and where its log is", async () => {
   const port = await freeSeries();
   const taken = 20_000 + port;
-  const blocker = createServer().listen(taken, "127.0.0.1");
-  await once(blocker, "listening");
-  onTestFinished(() => void blocker.close());
+  await occupy(taken);
   const folder = tempDir();
   const [status, , stderr] = dev(folder, `--port=${port}`);
   expect(status).toBe(1);
@@ -34,25 +39,50 @@ test("it names the member whose port is taken, and where its log is", async () =
   expect(stderr).toContain(join(folder, "n2.log"));
 }, 60_000);
 
-test("it waits for certificates whose files exist, but are still empty", async () => {
-  const folder = tempDir();
-  writeFileSync(join(folder, ".etcdx-dev"), "");
-  const certFiles = ["n1", "n2", "n3"].map((name) => {
-    const directory = join(folder, name, "fixtures/client");
-    mkdirSync(directory, { recursive: true });
-    writeFileSync(join(directory, "cert.pem"), "");
-    return join(directory, "cert.pem");
-  });
-  const words = [program, "dev", folder, `--port=${await freeSeries()}`];
-  const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
-  const exited = once(child, "exit");
-  for await (const line of createInterface(child.stdout)) {
-    if (line.startsWith("for other programs:")) child.kill("SIGTERM");
-  }
-  expect(await exited).toEqual([0, null]);
-  const certificates = certFiles.map((file) => readFileSync(file, "utf8")).join("");
-  expect(readFileSync(join(folder, "ca.pem"), "utf8")).toBe(certificates);
+test("it names a member that has exited while the first one waits for a quorum", async () => {
+  const port = await freeSeries();
+  await Promise.all([occupy(20_001 + port), occupy(30_001 + port)]);
+  const [status, , stderr] = dev(tempDir(), `--port=${port}`);
+  expect(status).toBe(1);
+  expect(stderr).toMatch(/^Error: n[23] does not run: .*in use/);
 }, 120_000);
+
+const expiring = () =>
+  issueCertificate({
+    subject: { O: "etcd" },
+    key: newKey(),
+    usage: ["serverAuth"],
+    hosts: ["127.0.0.1"],
+    notBefore: new Date(),
+    notAfter: new Date(Date.now() + 3_600_000),
+  });
+
+test.each([
+  ["are still empty", async () => ""],
+  ["the members renew", expiring],
+])(
+  "it waits for certificate files that %s",
+  async (_, oldText) => {
+    const [folder, text] = [tempDir(), await oldText()];
+    writeFileSync(join(folder, ".etcdx-dev"), "");
+    const certFiles = ["n1", "n2", "n3"].map((name) => {
+      const directory = join(folder, name, "fixtures/client");
+      mkdirSync(directory, { recursive: true });
+      writeFileSync(join(directory, "cert.pem"), text);
+      return join(directory, "cert.pem");
+    });
+    const words = [program, "dev", folder, `--port=${await freeSeries()}`];
+    const child = spawn(process.execPath, words, { stdio: ["ignore", "pipe", "inherit"] });
+    const exited = once(child, "exit");
+    for await (const line of createInterface(child.stdout)) {
+      if (line.startsWith("for other programs:")) child.kill("SIGTERM");
+    }
+    expect(await exited).toEqual([0, null]);
+    const certificates = certFiles.map((file) => readFileSync(file, "utf8")).join("");
+    expect(readFileSync(join(folder, "ca.pem"), "utf8")).toBe(certificates);
+  },
+  120_000,
+);
 
 test("it refuses what it does not understand", () => {
   expect(dev("--port=x")).toEqual([1, "", "Error: --port=x: name a number from 1 to 9998\n"]);
