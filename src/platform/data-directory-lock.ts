@@ -8,6 +8,9 @@ import { findForeignLock } from "./foreign-lock.ts";
 
 const LOCK_POLL_MS = 50;
 
+/** The holder is another program, such as etcd, which does not notice our lock. */
+export class ForeignLockError extends LockHeldError {}
+
 interface MemberDirectories {
   readonly memberDirectory: string;
   readonly walDirectory: string;
@@ -58,7 +61,7 @@ async function lockOnce({ memberDirectory, walDirectory }: MemberDirectories): P
     const foreign = findForeignLock([`${memberDirectory}/snap/db`, ...filesIn(walDirectory)]);
     if (foreign === undefined) return lock;
     const holder = `${foreign.holder}, which holds a lock on ${foreign.path}`;
-    throw new LockHeldError(memberDirectory, holder);
+    throw new ForeignLockError(memberDirectory, holder);
   } catch (cause) {
     await lock.release();
     throw cause;

@@ -5,7 +5,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
 import { keepsReserve } from "../../core/quota/index.ts";
-import { lockMemberDirectory } from "../../platform/data-directory-lock.ts";
+import { ForeignLockError, lockMemberDirectory } from "../../platform/data-directory-lock.ts";
 import type { FileLock } from "../../platform/file-lock.ts";
 import { canFindForeignLocks } from "../../platform/foreign-lock.ts";
 import { openAuditWriter } from "../audit/index.ts";
@@ -191,13 +191,16 @@ export class MemberRun {
     return tracing;
   }
 
-  /** As `etcd`, it waits for the previous process, as when two pods share a volume for a moment. */
+  /**
+   * As `etcd`, it waits for a previous etcdx, as when two pods share a volume for a moment. It does not
+   * wait for an etcd: if that only restarts, both would write one WAL.
+   */
   #lock({ member, wal }: DataPaths): Promise<FileLock> {
     let hasLogged = false;
-    return lockMemberDirectory({ memberDirectory: member, walDirectory: wal }, ({ holder }) => {
-      if (!this.#config.isCalledEtcd) return false;
+    return lockMemberDirectory({ memberDirectory: member, walDirectory: wal }, (held) => {
+      if (!this.#config.isCalledEtcd || held instanceof ForeignLockError) return false;
       const text = "the data directory is in use by another process; waiting for it to exit";
-      if (!hasLogged) this.#logger.log("warn", CALLER, text, { path: member, holder });
+      if (!hasLogged) this.#logger.log("warn", CALLER, text, { path: member, holder: held.holder });
       hasLogged = true;
       return true;
     });

@@ -2,10 +2,13 @@
 //
 // Starts that are refused or repaired, their messages, and the files afterwards.
 
+import { spawn } from "node:child_process";
+import { once } from "node:events";
 import {
   chmodSync,
   cpSync,
   existsSync,
+  globSync,
   mkdirSync,
   mkdtempSync,
   readFileSync,
@@ -133,6 +136,23 @@ describe("a start is refused with cause and fix when", () => {
     const client = clientOf(next);
     await expect.poll(() => storedKeys(client)).toEqual(new Set(["before"]));
   });
+
+  test.runIf(orLeftOut(existsSync("/usr/bin/flock"), "there is no flock"))(
+    "and it does not wait for another program, which could return",
+    async () => {
+      const dataDir = freshDataDir();
+      await (await startIn(dataDir)).kill("SIGTERM");
+      const [segment = ""] = globSync(`${walDirectory(dataDir)}/*.wal`);
+      const holder = spawn("/usr/bin/flock", ["--no-fork", segment, "sh", "-c", "echo; read x"]);
+      onTestFinished(() => void holder.kill("SIGKILL"));
+      await once(holder.stdout, "data");
+      const asEtcd = { name: "etcd", words: [process.execPath, join(ROOT, "bin/etcd")] };
+      const server = await ServerProcess.begin(asEtcd, { dataDir });
+      onTestFinished(() => server.dispose());
+      await expect.poll(() => server.hasExited).toBe(true);
+      expect(server.log).toContain(`which holds a lock on ${segment}`);
+    },
+  );
 
   test("a file stands in the place of the data directory", async () => {
     const path = join(tempDir(), "file");
