@@ -8,6 +8,7 @@ import {
   type LoopOptions,
   ReplicaLoop,
 } from "./loop.ts";
+import type { PreparedRequest, ProposalWaiter, WaitingProposal } from "./replica-handle.ts";
 
 test.each([
   { unapplied: 2500, leader: 1n, isUnhealthy: false, isBusy: false },
@@ -50,4 +51,38 @@ test.each([
     loop.wake();
   }
   expect((await Promise.race([reelection, "pending"])) !== "pending").toBe(isReelection);
+});
+
+test("proposals of an earlier term do not make a member busy, before or after their timeout", () => {
+  const status = { id: 1n, leader: 2n, term: 2, commit: 0 };
+  const proposals: WaitingProposal[] = [];
+  const effects: unknown[] = [];
+  const propose = (proposal: WaitingProposal) => proposals.push(proposal) && "accepted";
+  const dependencies = {
+    replica: { status, appliedIndex: 0, propose, advance: () => effects.splice(0) },
+    clock: { monotonicMs: () => 0 },
+    timers: { soon: (turn: () => void) => turn(), every: () => () => {} },
+    logger: { log: () => {} },
+    proposed: () => {},
+  };
+  const loop = new ReplicaLoop(dependencies as unknown as LoopDependencies, {} as LoopOptions);
+  loop.start({ log: { flush: () => false }, turned: () => {} } as LoopCallbacks);
+  const write = (): void => {
+    const large = { data: new Uint8Array(4_096_000), request: { kind: "put" } };
+    loop.propose(large as PreparedRequest, { unserved: () => {} } as unknown as ProposalWaiter);
+  };
+  const failOldest = (): void => {
+    const outcome = { kind: "unserved", reason: "dropped" };
+    effects.push({ kind: "answer", answers: [{ proposal: proposals.shift(), outcome }] });
+    loop.wake();
+  };
+  const elect = (): void => {
+    Object.assign(status, { leader: 3n, term: 3 });
+    loop.wake();
+  };
+  const busyAfter = [write, elect, write, failOldest, failOldest].map((step) => {
+    step();
+    return loop.isBusy;
+  });
+  expect(busyAfter).toEqual([true, false, true, true, false]);
 });

@@ -152,6 +152,7 @@ export class ReplicaLoop implements ReplicaHandle {
   #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
   #lateHeartbeats = 0;
   #pendingReads = 0;
+  /** Of the proposals since `#leaderTerm` began. Earlier ones may be lost, and only wait for their timeout. */
   #pendingCost = 0;
 
   constructor(dependencies: LoopDependencies, options: LoopOptions) {
@@ -335,7 +336,17 @@ export class ReplicaLoop implements ReplicaHandle {
     const { id, data, request, caller = NOBODY } = prepared;
     const proposedMs = this.#clock.monotonicMs();
     // A spread with further properties would take V8's slow path for each request.
-    const proposal = { id, data, request, caller, isLeaders, answered: false, waiter, proposedMs };
+    const proposal = {
+      id,
+      data,
+      request,
+      caller,
+      isLeaders,
+      answered: false,
+      waiter,
+      proposedMs,
+      leaderTerm: this.#leaderTerm,
+    };
     if (this.#stopped) return waiter.unserved("stopped");
     if (data.length > this.#options.requestBytesMax) return waiter.unserved("tooLarge");
     const outcome = this.#replica.propose(proposal);
@@ -418,6 +429,7 @@ export class ReplicaLoop implements ReplicaHandle {
         this.#reelection = Promise.withResolvers();
       }
       this.#leaderTerm = term;
+      this.#pendingCost = 0;
     }
     const before = this.#leader;
     if (leader === before) return;
@@ -493,7 +505,7 @@ export class ReplicaLoop implements ReplicaHandle {
         this.turns.answersMs = this.#clock.monotonicMs();
         for (const { proposal, outcome } of effect.answers) {
           const { request, proposedMs } = proposal;
-          this.#pendingCost -= costOf(proposal);
+          if (proposal.leaderTerm === this.#leaderTerm) this.#pendingCost -= costOf(proposal);
           const tookMs = this.turns.answersMs - proposedMs;
           this.#proposed(request.kind, outcome.kind !== "unserved", tookMs);
           if (outcome.kind === "unserved") proposal.waiter.unserved(this.#cause(outcome.reason));

@@ -29,6 +29,8 @@ export interface ProposalWaiter {
 export interface WaitingProposal extends Proposal {
   readonly waiter: ProposalWaiter;
   readonly proposedMs: number;
+  /** The last term in which the member knew a leader when it proposed this. */
+  readonly leaderTerm: number;
 }
 
 /** Raft's view of this member, for responses and probes. */
