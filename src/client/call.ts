@@ -97,6 +97,8 @@ export class Call implements LinkCall, MessageSink {
 
   /** Takes a part of the answer, `bytes[start, end)`. */
   data(bytes: Buffer, start: number, end: number): void {
+    // The body of another status is no gRPC message, but a page such as a proxy's error.
+    if ((this.#answerFields.get(":status") ?? "200") !== "200") this.complete();
     if (!this.#isOver) this.#assembly.push(bytes, start, end);
   }
 
@@ -119,7 +121,7 @@ export class Call implements LinkCall, MessageSink {
     return true;
   }
 
-  /** The server has ended the stream. */
+  /** Ends the call with the status that the server has sent. */
   complete(): void {
     const status = this.#answerFields.get("grpc-status");
     if (status === undefined) {

@@ -308,6 +308,15 @@ describe("on the built-in transport, with a peer of bytes", () => {
       [12, "Received HTTP status code 404"],
     ],
     [
+      "a proxy's error page",
+      (stream) =>
+        Buffer.concat([
+          encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, stream, trailers([":status", "502"])),
+          encodeFrame(FRAME_DATA, 0, stream, Buffer.from("<html>Bad Gateway")),
+        ]),
+      [14, "Received HTTP status code 502"],
+    ],
+    [
       "an answer without a message",
       (stream) => encodeFrame(FRAME_HEADERS, endOfStream, stream, ok),
       [13, "the server sent no response"],

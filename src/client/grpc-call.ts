@@ -20,13 +20,15 @@ const UNSENT = new RegExp(
   [
     "^Stream refused by server$",
     "^Write error: Stream closed with error code NGHTTP2_REFUSED_STREAM$",
-    "^Failed to start HTTP/2 stream with error ",
     "^Channel closed before call started$",
   ].join("|"),
 );
 const TOO_LARGE = /^Received message larger than max \((\d+) vs\.? (\d+)\)/;
-/** A broken socket, which grpc-js does not always report as unavailable. */
-const BROKEN = /triggered by internal client error|^Write error: /;
+/**
+ * A broken socket, which grpc-js does not always report as unavailable. A stream that fails to start does not
+ * count as unsent: the cause may be a forbidden header, and grpc-js drops the connection at each attempt.
+ */
+const BROKEN = /triggered by internal client error|^Write error: |^Failed to start HTTP\/2 stream/;
 
 const same = (message: Buffer): Buffer => message;
 

@@ -103,6 +103,23 @@ describe("grpc-js", () => {
     ]);
   });
 
+  test("does not repeat a write that cannot start", async () => {
+    const server = await FakeServer.start();
+    onTestFinished(() => server.stop());
+    let attempts = 0;
+    const forbidden: grpc.Interceptor = (options, next) =>
+      new grpc.InterceptingCall(next(options), {
+        start: (metadata, listener, start) => {
+          attempts++;
+          metadata.set("connection", "keep-alive");
+          start(metadata, listener);
+        },
+      });
+    await using etcd = new Etcd(server.endpoint, { grpc: { interceptors: [forbidden] } });
+    await expect(etcd.put("k", "v")).rejects.toMatchObject({ code: 14 });
+    expect(attempts).toBe(1);
+  });
+
   test("takes channel and call credentials", async () => {
     const { flags, tls } = await mutualTls("app");
     await using server = await startEtcd({ flags });
