@@ -52,23 +52,22 @@ export class CollectorExporter implements SpanExporter {
   export(spans: ReadableSpan[], done: (result: ExportResult) => void): void {
     const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array(0);
     const deadlineMs = Date.now() + (this.#isStopping ? LAST_EXPORT_MS_MAX : EXPORT_MS_MAX);
-    this.#client
-      .call(method, request, { deadlineMs, metadata: this.#metadata, repeatable: true })
-      .then(
-        () => {
-          if (this.#isAway) this.#tell("info", "sending traces to the collector again", {});
-          this.#isAway = false;
-          done({ code: ExportResultCode.SUCCESS });
-        },
-        (error: unknown) => {
-          const fields = { error: errorText(error), lost: spans.length };
-          const text = "cannot send traces to the collector; they are dropped until it recovers";
-          if (!this.#isAway) this.#tell("warn", text, fields);
-          this.#isAway = true;
-          // It was already logged; the library would drop it.
-          done({ code: ExportResultCode.FAILED });
-        },
-      );
+    // A rejected batch is not sent again: UNAVAILABLE is how a collector asks for less.
+    this.#client.call(method, request, { deadlineMs, metadata: this.#metadata }).then(
+      () => {
+        if (this.#isAway) this.#tell("info", "sending traces to the collector again", {});
+        this.#isAway = false;
+        done({ code: ExportResultCode.SUCCESS });
+      },
+      (error: unknown) => {
+        const fields = { error: errorText(error), lost: spans.length };
+        const text = "cannot send traces to the collector; they are dropped until it recovers";
+        if (!this.#isAway) this.#tell("warn", text, fields);
+        this.#isAway = true;
+        // It was already logged; the library would drop it.
+        done({ code: ExportResultCode.FAILED });
+      },
+    );
   }
 
   /** The next export is the last one. */

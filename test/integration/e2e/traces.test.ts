@@ -50,7 +50,6 @@ test("a call is traced when its client wants it, and all spans are sent before t
   expect(pages[0]).toContain(`recv: {&#34;key&#34;:&#34;${key.toString("base64")}&#34;}`);
   expect(pages[1]).toContain("ready to serve client requests");
 
-  collector.rejections = 1;
   await server.kill("SIGTERM");
   const bytes = (hex: string): string => Buffer.from(hex, "hex").toString("base64");
   const [inner, outer, ...others] = collector.spans;
@@ -63,6 +62,19 @@ test("a call is traced when its client wants it, and all spans are sent before t
     zone: "z1",
   });
   expect(collector.headers).toMatchObject({ authorization: "Basic YQ==", tenant: "a" });
+});
+
+test("a batch that the collector rejects is not sent again", async () => {
+  const alone = await ServerProcess.start(etcdxCommand(), {
+    args: [
+      ...["--enable-distributed-tracing", "--distributed-tracing-sampling-rate=1000000"],
+      ...["--distributed-tracing-address", collector.address],
+    ],
+  });
+  collector.rejections = 10;
+  await alone.kill("SIGTERM");
+  expect(collector.rejections).toBe(9);
+  await alone.dispose();
 });
 
 test("a collector that is away costs the traces, and is told once", async () => {
