@@ -19,14 +19,13 @@ import { catchStopSignals } from "../../platform/signals.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import {
   cipherProblem,
+  cipherWarning,
   grpcKeepalive,
-  SKIPPED_CIPHERS,
   type TlsConfig,
   tlsCipher,
   tlsRangeProblem,
   tlsVersion,
   tlsVersionProblem,
-  unavailableCiphers,
 } from "../../server/config/index.ts";
 import { openFilesMax } from "../../server/observe/index.ts";
 import { GrpcProxy, type GrpcProxyConfig } from "../../server/proxy/index.ts";
@@ -133,8 +132,8 @@ async function run({ values, words, terminal, environment }: Call): Promise<numb
   }
   const { logger, flush } = await openProgramLog(terminal, values.bool("debug") ? "debug" : "info");
   logger.log("info", CALLER, "Running: ", { args: ["etcd", ...words] });
-  const skipped = unavailableCiphers(values.list("listen-cipher-suites"));
-  if (skipped.length > 0) logger.log("warn", CALLER, SKIPPED_CIPHERS, { "cipher-suites": skipped });
+  const warning = cipherWarning(values.list("listen-cipher-suites"));
+  if (warning !== undefined) logger.log("warn", CALLER, ...warning);
   const address = values.text("listen-addr");
   let proxy: GrpcProxy;
   try {

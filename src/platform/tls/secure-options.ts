@@ -7,9 +7,9 @@ import { authoritiesIn, clientAuthorities } from "./system-authorities.ts";
 const [OPENSSL_MAJOR = 0, OPENSSL_MINOR = 0] = process.versions.openssl.split(".").map(Number);
 
 /**
- * OpenSSL's default groups, and the two hybrid ones that Go has in addition. `*` sends a key share, `?`
- * skips a group that the build lacks, and `/` begins less preferred ones. Before 3.5 OpenSSL has neither
- * hybrid groups nor this syntax.
+ * Go's groups, of which Node's default lacks SecP256r1MLKEM768, and three that 0.5.0 accepts too. `*` sends
+ * a key share, `?` skips a group that the build lacks, and `/` begins less preferred ones. Before 3.5 OpenSSL
+ * has neither hybrid groups nor this syntax.
  */
 export const KEY_EXCHANGE_GROUPS: { readonly ecdhCurve?: string } =
   OPENSSL_MAJOR > 3 || (OPENSSL_MAJOR === 3 && OPENSSL_MINOR >= 5)

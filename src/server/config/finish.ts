@@ -29,13 +29,7 @@ import type {
   TracingConfig,
 } from "./server-config.ts";
 import type { Settings } from "./settings.ts";
-import {
-  cipherProblem,
-  readTls,
-  SKIPPED_CIPHERS,
-  type TlsConfig,
-  unavailableCiphers,
-} from "./tls-config.ts";
+import { cipherProblem, cipherWarning, readTls, type TlsConfig } from "./tls-config.ts";
 import { DEFAULT_NAME } from "./validate.ts";
 
 /** A request that got no answer is given up after this and two election timeouts. */
@@ -103,8 +97,8 @@ export function finishConfig(
   if (authToken.unknown.length > 0) {
     lines.push(line("warn", "unknown JWT options", { keys: authToken.unknown }));
   }
-  const skipped = unavailableCiphers(settings.list("cipher-suites"));
-  if (skipped.length > 0) lines.push(line("warn", SKIPPED_CIPHERS, { "cipher-suites": skipped }));
+  const warning = cipherWarning(settings.list("cipher-suites"));
+  if (warning !== undefined) lines.push(line("warn", ...warning));
   const given = settings.text("initial-cluster");
   const derived = advertised.peerUrls.map((url) => `${name}=${url.text}`).join(",");
   const followsName = name !== DEFAULT_NAME && given === DEFAULT_INITIAL_CLUSTER;

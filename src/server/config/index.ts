@@ -53,11 +53,10 @@ export type {
 } from "./server-config.ts";
 export {
   cipherProblem,
-  SKIPPED_CIPHERS,
+  cipherWarning,
   type TlsConfig,
   tlsCipher,
   tlsRangeProblem,
   tlsVersion,
   tlsVersionProblem,
-  unavailableCiphers,
 } from "./tls-config.ts";

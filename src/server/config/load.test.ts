@@ -483,3 +483,12 @@ test("numbers and texts of a file are read in all forms that etcd's YAML has", (
   const refused = loadFile("name: !!binary a\n").warnings.at(-1);
   expect(refused?.fields["error"]).toMatch("!!binary value contains invalid base64 data");
 });
+
+test.each([
+  ["TLS_AES_256_GCM_SHA384", [expect.stringContaining("--tls-min-version=TLS1.3")]],
+  ["TLS_AES_256_GCM_SHA384,TLS_ECDHE_RSA_WITH_AES_256_GCM_SHA384", []],
+  ["", []],
+])("--cipher-suites=%s warns only if it leaves the defaults of TLS 1.2", (suites, expected) => {
+  const messages = load([`--cipher-suites=${suites}`]).warnings.map(({ message }) => message);
+  expect(messages.filter((message) => message.includes("cipher"))).toEqual(expected);
+});

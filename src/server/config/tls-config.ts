@@ -94,10 +94,22 @@ export function tlsRangeProblem(
   return undefined;
 }
 
-export const SKIPPED_CIPHERS = "skipping TLS cipher suites that etcdx does not have";
+const SKIPPED = "skipping TLS cipher suites that etcdx does not have";
+const ONLY_TLS_13 =
+  "the TLS cipher suites have no effect, since none is for TLS 1.2, which stays enabled with its default suites; to disable TLS 1.2, replace the list with --tls-min-version=TLS1.3";
+
+/** The warning about a valid list, with the suites that it concerns. */
+export function cipherWarning(
+  suites: readonly string[],
+): [text: string, fields: { "cipher-suites": readonly string[] }] | undefined {
+  const skipped = unavailableCiphers(suites);
+  if (skipped.length > 0) return [SKIPPED, { "cipher-suites": skipped }];
+  const isIgnored = suites.length > 0 && suites.every((name) => ciphers.get(name) === "");
+  return isIgnored ? [ONLY_TLS_13, { "cipher-suites": suites }] : undefined;
+}
 
 /** Those that etcd knows and this server cannot offer. */
-export function unavailableCiphers(suites: readonly string[]): string[] {
+function unavailableCiphers(suites: readonly string[]): string[] {
   return suites.filter((name) => UNAVAILABLE.test(name));
 }
 
