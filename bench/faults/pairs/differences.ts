@@ -21,6 +21,8 @@ export interface ScheduleView extends MetricsView {
   /** How long a lease that nobody renews has lasted, up to the end of the trial. */
   readonly abandonedLeaseMs: number;
   readonly peerBytes: number;
+  /** For how long the gets of the heavy load were slow or failed; 0 without that load. */
+  readonly slowMs: number;
   /** Members that have exited without being killed. */
   readonly exits: number;
   readonly hadDiskFault: boolean;
@@ -35,6 +37,7 @@ export interface ScheduleView extends MetricsView {
 export const ABANDONED_TTL = 10;
 /** An election takes one to two timeouts, at random, and a split vote as much again. */
 const GAP_TOLERANCE_MS = 4000;
+const SLOW_TOLERANCE_MS = 3000;
 /** Clients renew three times per TTL. Whether a lease outlasts a longer outage depends on its last renewal. */
 const SAFE_OUTAGE_MS = (2 / 3) * RENEWED_TTL * 1000;
 const PEER_BYTES_FACTOR = 10;
@@ -97,6 +100,8 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
     const figures = seconds(subject.abandonedLeaseMs, reference.abandonedLeaseMs);
     found.push({ what: "an abandoned lease lasts", figures });
   }
+  if (subject.slowMs > reference.slowMs + SLOW_TOLERANCE_MS)
+    found.push({ what: "slow under load", figures: seconds(subject.slowMs, reference.slowMs) });
   if (subject.peerBytes >= PEER_BYTES_FACTOR * reference.peerBytes) {
     const megabytes = [subject, reference].map(({ peerBytes }) => (peerBytes / 1e6).toFixed(1));
     found.push({ what: "peer traffic", figures: `${megabytes.join(" / ")} MB` });

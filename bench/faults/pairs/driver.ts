@@ -4,8 +4,11 @@
 export interface Driver {
   put(key: string, value: string): Promise<unknown>;
   get(key: string): Promise<unknown>;
-  /** Calls `onResponse` when the watch is created, and for each event. Resumes as the library does. */
-  watch(key: string, onResponse: () => void): Promise<unknown>;
+  /**
+   * Calls `onResponse` when the watch is created, and for each event, with the key's version if the
+   * driver has it. Resumes as the library does.
+   */
+  watch(key: string, onResponse: (version?: number) => void): Promise<unknown>;
   /** Keeps a lease alive, calls `onRenewed` at least once, and resolves when the lease is lost. */
   holdLease(onRenewed: () => void): Promise<unknown>;
   /** Acquires a lock or wins an election, and resolves with the function that releases it. */

@@ -25,7 +25,9 @@ interface Body {
     readonly TTL?: string;
     readonly created?: boolean;
     readonly canceled?: boolean;
-    readonly events?: readonly { readonly kv: { readonly mod_revision: string } }[];
+    readonly events?: readonly {
+      readonly kv: { readonly mod_revision: string; readonly version: string };
+    }[];
   };
 }
 
@@ -85,7 +87,7 @@ export class HttpDriver implements Driver {
     return this.#call("kv/range", { key: base64(key) });
   }
 
-  async watch(key: string, onResponse: () => void): Promise<never> {
+  async watch(key: string, onResponse: (version?: number) => void): Promise<never> {
     for (let next = 0; ; await delay(RETRY_MS)) {
       const fields = { create_request: { key: base64(key), start_revision: next } };
       try {
@@ -94,7 +96,8 @@ export class HttpDriver implements Driver {
           const last = result?.events?.at(-1)?.kv.mod_revision;
           if (last === undefined && next > 0) continue;
           next = Number(last ?? result?.header?.revision) + 1;
-          onResponse();
+          if (last === undefined) onResponse();
+          for (const { kv } of result?.events ?? []) onResponse(Number(kv.version));
         }
       } catch (error) {
         if (error instanceof ResponseError) throw error;

@@ -15,7 +15,7 @@ export function libraryDriver(urls: readonly string[], cleanup: AsyncDisposableS
       const watch = etcd.watch(key);
       await watch.started;
       onResponse();
-      for await (const _ of watch) onResponse();
+      for await (const event of watch) onResponse(event.type === "put" ? event.version : undefined);
     },
     async holdLease(onRenewed) {
       const { signal } = await etcd.lease(RENEWED_TTL);

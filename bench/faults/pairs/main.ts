@@ -75,8 +75,26 @@ interface SeedResult {
 async function runSeed(name: string, options: Options): Promise<SeedResult | string> {
   const [subject, reference] = options.commands;
   if (subject === undefined || reference === undefined) throw new Error("pairs need a reference");
+  const [subjects, references] = [variantsOf(subject), variantsOf(reference)];
+  if (references.length !== subjects.length) return compare(name, reference, subjects, options);
+  // Another release of etcdx runs with the same flags as the subject.
+  const result: SeedResult = { failures: [], covered: "" };
+  for (const [at, server] of references.entries()) {
+    const found = await compare(name, server, subjects.slice(at, at + 1), options);
+    if (typeof found === "string") return found;
+    Object.assign(result, found, { failures: [...result.failures, ...found.failures] });
+  }
+  return result;
+}
+
+async function compare(
+  name: string,
+  reference: ServerCommand,
+  subjects: readonly ServerCommand[],
+  options: Options,
+): Promise<SeedResult | string> {
   const left = new Map<ServerCommand, Difference[] | undefined>(
-    variantsOf(subject).map((server) => [server, undefined]),
+    subjects.map((server) => [server, undefined]),
   );
   const failures: string[] = [];
   let covered = "";

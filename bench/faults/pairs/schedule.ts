@@ -11,6 +11,7 @@ export const REPEAT_MS = 6000;
 /** The second fault begins this much after the first, so that they overlap. */
 const SECOND_AFTER_MS = [0, 3000] as const;
 const SINGLE_PERCENT = 30;
+const HEAVY_PERCENT = 40;
 
 /** `disk` stops the file systems of both the WAL and the store. */
 export type FaultKind = "disk" | "wal" | "store" | "link" | "isolation" | "pause" | "kill";
@@ -34,6 +35,8 @@ export interface Schedule {
   readonly faults: readonly ScheduledFault[];
   /** With few, a member that falls behind needs a snapshot; with many, it needs entries. */
   readonly catchupEntries: number;
+  /** Whether member 1 has enough load to become busy while its requests wait. */
+  readonly isHeavy: boolean;
 }
 
 export const isDiskFault = ({ kind }: Pick<ScheduledFault, "kind">): boolean =>
@@ -58,13 +61,15 @@ export function scheduleOf(seed: number): Schedule {
   const random = new SeededRandom(seed);
   const faults = [drawFault(random, 0)];
   if (!random.chance(SINGLE_PERCENT)) faults.push(drawFault(random, random.pick(SECOND_AFTER_MS)));
-  return { faults, catchupEntries: random.pick([50, 5000]) };
+  const catchupEntries = random.pick([50, 5000]);
+  return { faults, catchupEntries, isHeavy: random.chance(HEAVY_PERCENT) };
 }
 
-export function describeSchedule({ faults }: Schedule): string {
+export function describeSchedule({ faults, catchupEntries, isHeavy }: Schedule): string {
   const describe = ({ kind, members, pattern, startMs }: ScheduledFault): string => {
     const who = members === "leader" ? "the leader" : members.join("+");
     return `${pattern} ${kind} of ${who}${startMs > 0 ? ` after ${startMs / 1000} s` : ""}`;
   };
-  return faults.map(describe).join(", ");
+  const conditions = [`${catchupEntries} catch-up entries`, ...(isHeavy ? ["heavy load"] : [])];
+  return [...faults.map(describe), ...conditions].join(", ");
 }

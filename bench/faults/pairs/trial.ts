@@ -12,6 +12,7 @@ import { ContendedLocks } from "./contended-locks.ts";
 import { ABANDONED_TTL, type ScheduleView } from "./differences.ts";
 import { type Grant, RENEWED_TTL } from "./driver.ts";
 import { goDrivers } from "./go-driver.ts";
+import { startHeavyLoad } from "./heavy-load.ts";
 import { HttpDriver } from "./http-driver.ts";
 import { Injector } from "./injector.ts";
 import { LastWrites } from "./last-writes.ts";
@@ -180,6 +181,9 @@ export async function scheduleTrial(
 
   await cluster.lead(0);
   for (const check of checks) check.start();
+  const heavy = new GrpcClient(endpoints[1] ?? "");
+  cleanup.defer(() => heavy.close());
+  const endHeavyLoad = schedule.isHeavy ? startHeavyLoad(heavy) : async () => 0;
   await delay(LEAD_MS);
   const abandonedLeaseMs = await abandonLease(cluster, cleanup);
   const bytesBefore = injector.peerBytes();
@@ -188,10 +192,11 @@ export async function scheduleTrial(
     abandonedLeaseMs: abandonedLeaseMs(),
     hadDiskFault: schedule.faults.some(isDiskFault),
   };
-  const views = await finish(cluster, clients);
+  const [views, slowMs] = await Promise.all([finish(cluster, clients), endHeavyLoad()]);
   // By now a member that was slow to return has received its entries too.
   const peerBytes = injector.peerBytes() - bytesBefore;
   const violations = (await Promise.all(checks.map((check) => check.finish()))).flat();
+  violations.push(...clients.flatMap((each) => each.violations));
   const metrics = { seededMetrics, quotaShare, totalMetrics: await totals(endpoints) };
   return {
     kind: "measured",
@@ -199,6 +204,7 @@ export async function scheduleTrial(
     ...views,
     ...metrics,
     peerBytes,
+    slowMs,
     violations,
     lists: lists.count,
   };

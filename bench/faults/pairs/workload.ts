@@ -18,6 +18,8 @@ export const QUEUE_PREFIX = "queues/";
 
 export class Workload {
   readonly name: string;
+  /** Events that a watch has skipped or repeated. */
+  readonly violations: string[] = [];
   readonly #driver: Driver;
   readonly #errors = new Set<string>();
   readonly #lastSuccessMs = new Map<string, number>();
@@ -101,8 +103,12 @@ export class Workload {
 
   async #watchBusy(onResponse: () => void): Promise<void> {
     for (; !this.#isStopped; await delay(REQUEST_INTERVAL_MS)) {
+      let last: number | undefined;
       await this.#driver
-        .watch(BUSY_KEY, () => {
+        .watch(BUSY_KEY, (version) => {
+          if (last !== undefined && version !== last + 1)
+            this.violations.push(`the watch of ${this.name} got version ${version} after ${last}`);
+          last = version;
           onResponse();
           this.#succeeded("watch");
         })

@@ -22,6 +22,7 @@ function view(client: Partial<ClientView> = {}, rest: Partial<ScheduleView> = {}
     stuckQueues: [],
     violations: [],
     lists: 1,
+    slowMs: 1500,
     ...measured,
     ...metrics,
     ...rest,
@@ -76,6 +77,7 @@ test.each([
   ["go: lost its lease", view({ isLeaseLost: true })],
   ["go: held lock is stuck", view({}, { stuckQueues: ["go: held lock"] })],
   ["an abandoned lease lasts", view({}, { abandonedLeaseMs: 20_001 })],
+  ["slow under load", view({}, { slowMs: 4501 })],
   ["peer traffic", view({}, { peerBytes: 1e7 })],
   ["a member has exited", view({}, { exits: 1 })],
 ])("%s is a difference, unless the reference has it too", (what, worse) => {
