@@ -21,7 +21,7 @@ import { importStoreRows } from "./import-rows.ts";
 /** Reads all pages of a store. Throws a `CorruptionError`, which `isDerived` only if all corruption is. */
 export function verifyPages(file: DiskFile): void {
   const found: CorruptionError[] = [];
-  readStore(file).check((problem, table) => found.push(new CorruptionError(problem, table)));
+  readStore(file).check((problem, place) => found.push(new CorruptionError(problem, place)));
   const ofRows = found.filter(({ isDerived }) => !isDerived);
   const corruption = ofRows.find(({ isInValue }) => !isInValue) ?? ofRows[0] ?? found[0];
   if (corruption !== undefined) throw corruption;

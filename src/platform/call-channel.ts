@@ -6,8 +6,8 @@ import { errorCode } from "../base/system-error.ts";
 export type CallMessage =
   | { readonly kind: "call"; readonly id: number; readonly name: string; readonly args: unknown[] }
   | { readonly kind: "result"; readonly id: number; readonly value: unknown }
-  /** A cloned error loses its `code`. */
-  | { readonly kind: "error"; readonly id: number; readonly error: Error; readonly code: unknown };
+  /** A cloned error loses its `code` and `details`. */
+  | { readonly kind: "error"; readonly id: number; readonly error: Error; readonly fields: object };
 
 export type ArgumentsOf<F> = F extends (...args: infer Args) => unknown ? Args : never;
 export type ResultOf<F> = F extends (...args: never[]) => infer Result ? Awaited<Result> : never;
@@ -73,8 +73,7 @@ export class CallChannel<Remote> {
     const waiting = this.#waiting.get(id);
     this.#waiting.delete(id);
     if (message.kind === "result") return waiting?.resolve(message.value);
-    const { error, code } = message;
-    waiting?.reject(code === undefined ? error : Object.assign(error, { code }));
+    waiting?.reject(Object.assign(message.error, message.fields));
   }
 
   /** The other end is gone: waiting and later calls reject with the first such error. */
@@ -91,7 +90,7 @@ export class CallChannel<Remote> {
       if (id !== NO_RESPONSE) this.#post({ kind: "result", id, value }, [value]);
     } catch (error) {
       if (id === NO_RESPONSE) throw error;
-      this.#post({ kind: "error", id, error: asError(error), code: errorCode(error) }, []);
+      this.#post({ kind: "error", id, error: asError(error), fields: fieldsOf(error) }, []);
     }
   }
 
@@ -100,4 +99,9 @@ export class CallChannel<Remote> {
     const buffers = values.flatMap((value) => transfers.get(value as object) ?? []);
     this.#send(message, buffers);
   }
+}
+
+function fieldsOf(error: unknown): object {
+  const code = errorCode(error);
+  return code === undefined ? {} : { code, details: Reflect.get(error as object, "details") };
 }

@@ -4,16 +4,17 @@ import { DiskError } from "../../base/contracts/disk.ts";
 import { errorCode } from "../../base/system-error.ts";
 import { ETCD_TABLES } from "./tables.ts";
 
-/** An error keeps its `code` on the way from another thread, but not its class. */
+/** An error keeps its `code` and `details` on the way from another thread, but not its class. */
 const CODE = "ERR_STORE_CORRUPT";
 
 /** The names of LMDB's own trees, where a table's name is expected. */
 export const FREE_LIST = "the free list";
 export const TABLE_LIST = "the list of tables";
 
-const IN_VALUE = "a large value: ";
-
 const IRREPLACEABLE: ReadonlySet<string> = new Set([...ETCD_TABLES, TABLE_LIST]);
+
+/** Where the corruption is. */
+export type CorruptionPlace = Partial<Pick<CorruptionError, "table" | "page" | "isInValue">>;
 
 /** Proof that the store does not have the bytes that were written. I/O errors are no such proof. */
 export class CorruptionError extends Error {
@@ -23,6 +24,8 @@ export class CorruptionError extends Error {
   table: string | undefined;
   /** The corrupt page, if it is known. */
   readonly page: number | undefined;
+  /** Whether the page has only a part of one value, so that it can be freed without being read. */
+  isInValue: boolean;
   /** Intact pages of the index and of the rows disagree. Either of the two may be wrong. */
   isMismatch = false;
   /** The message with file and remedy, once the member has reported it. */
@@ -30,22 +33,21 @@ export class CorruptionError extends Error {
   /** Set by a scan that has failed at a large value: its key, and its last bytes if those are intact. */
   row: { readonly key: Uint8Array; readonly tail: Uint8Array | undefined } | undefined;
 
-  constructor(message: string, table?: string) {
+  constructor(message: string, { table, page, isInValue = false }: CorruptionPlace = {}) {
     super(message);
     this.table = table;
-    // Only the message passes between threads.
-    const [, page] = /\bpage (\d+): /.exec(message) ?? [];
-    this.page = page === undefined ? undefined : Number(page);
+    this.page = page;
+    this.isInValue = isInValue;
+  }
+
+  /** The fields that are passed to another thread. */
+  get details(): CorruptionPlace {
+    return { table: this.table, page: this.page, isInValue: this.isInValue };
   }
 
   /** Whether the corrupt table can be rebuilt from etcd's tables. */
   get isDerived(): boolean {
     return this.table !== undefined && !IRREPLACEABLE.has(this.table);
-  }
-
-  /** Whether the page has only a part of one value, so that it can be freed without being read. */
-  get isInValue(): boolean {
-    return this.message.includes(IN_VALUE);
   }
 
   /** Names the table, unless a nested read has named another. */
@@ -59,7 +61,7 @@ export class CorruptionError extends Error {
 
 /** A page that LMDB cannot have written. */
 export function corruptPage(page: number, problem: string): CorruptionError {
-  return new CorruptionError(`page ${page}: ${problem}`);
+  return new CorruptionError(`page ${page}: ${problem}`, { page });
 }
 
 export function describeTable(table: string): string {
@@ -70,14 +72,19 @@ export function describeTable(table: string): string {
 export function corruptionIn(error: unknown): CorruptionError | undefined {
   if (error instanceof CorruptionError) return error;
   if (!(error instanceof Error)) return undefined;
-  if (errorCode(error) === CODE) return new CorruptionError(error.message);
+  if (errorCode(error) === CODE)
+    return new CorruptionError(error.message, Reflect.get(error, "details"));
   return corruptionIn(error.cause);
 }
 
 /** Whether a read has failed at a corrupt page, or at one that the disk cannot read. */
 export function isUnreadable(error: unknown): error is Error {
-  if (error instanceof CorruptionError || error instanceof DiskError) return true;
-  return error instanceof Error && "isUnreadablePage" in error;
+  return error instanceof CorruptionError || error instanceof DiskError || isUnreadablePage(error);
+}
+
+/** Whether the disk has failed to read a page of the store. */
+export function isUnreadablePage(error: unknown): error is Error {
+  return error instanceof Error && Reflect.get(error, "isUnreadablePage") === true;
 }
 
 /** Undefined if the read fails with an error that `isUnreadable`. */
@@ -95,7 +102,10 @@ export function inValue<T>(read: () => T): T {
   try {
     return read();
   } catch (error) {
-    if (error instanceof CorruptionError) error.message = IN_VALUE + error.message;
+    if (error instanceof CorruptionError) {
+      error.isInValue = true;
+      error.message = `a large value: ${error.message}`;
+    }
     throw error;
   }
 }

@@ -44,7 +44,13 @@ export {
   StoreSpaceError,
 } from "./backend.ts";
 export { BackgroundScheduler, type BackgroundWork } from "./background-scheduler.ts";
-export { CorruptionError, corruptionIn, isUnreadable, unlessUnreadable } from "./corruption.ts";
+export {
+  CorruptionError,
+  corruptionIn,
+  isUnreadable,
+  isUnreadablePage,
+  unlessUnreadable,
+} from "./corruption.ts";
 export {
   type FileRoom,
   fileBoundBytes,

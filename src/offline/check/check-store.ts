@@ -121,8 +121,8 @@ async function useLmdb(
       findings.warning(path, "a meta page is corrupt", "the member rewrites it when it starts");
     const before = findings.errors;
     if (depth === "all-pages") {
-      lmdb.check((problem, table) => {
-        findings.error(path, problem, remedyFor(new CorruptionError(problem, table)));
+      lmdb.check((problem, place) => {
+        findings.error(path, problem, remedyFor(new CorruptionError(problem, place)));
       });
     }
     if (findings.errors > before) return;

@@ -33,7 +33,16 @@ export function watchStore(assembly: Assembly): Scrubber {
   const { config, backend, member, engines, metrics, disk, paths, clock, logger } = assembly;
   backend.onCorruption((corruption) => member.fail(corruption));
   let last = lastCorruption(disk, paths);
-  const repair = storeRepair(assembly);
+  const { failedReads } = member.loop;
+  let hasFound = false;
+  const repair = storeRepair(assembly, () => {
+    failedReads.hasFailed = false;
+    if (!hasFound) return;
+    hasFound = false;
+    removeMarker(disk, paths, "corrupt");
+    logger.log("info", CALLER, "the corrupt page of the store is not used any more");
+  });
+  failedReads.onDiskError = () => repair.begin();
   assembly.cleanup.add(() => repair.stop());
   backend.onFinding((finding) => {
     const error = markCorrupt(disk, paths, finding, logger)?.message;
@@ -45,6 +54,7 @@ export function watchStore(assembly: Assembly): Scrubber {
     };
     // A start after a crash reads the rows that the index lacks, and would fail at a corrupt one.
     if (finding.table === "key") backend.wantIndex("paced");
+    hasFound = true;
     repair.begin();
   });
   const repaired = (text: string, pages: readonly number[]): void => {
@@ -62,6 +72,9 @@ export function watchStore(assembly: Assembly): Scrubber {
     backend,
     store: engines.store,
     repaired: (pages) => repaired(REWRITTEN_TEXT, pages),
+    ended: (isUnreadable) => {
+      failedReads.hasScrubFailed = isUnreadable;
+    },
     work: member.background.register(() => 0),
     clock,
     logger,
@@ -72,11 +85,13 @@ export function watchStore(assembly: Assembly): Scrubber {
   metrics.collect("etcdx_last_scrub_seconds", () => scrubber.finishedMs / 1000);
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
   metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
-  metrics.collect("etcdx_store_corrupt", () => Number(backend.finding !== undefined));
+  metrics.collect("etcdx_store_corrupt", () =>
+    Number(backend.finding !== undefined || failedReads.hasDiskError),
+  );
   return scrubber;
 }
 
-function storeRepair(assembly: Assembly): StoreRepair {
+function storeRepair(assembly: Assembly, ended: () => void): StoreRepair {
   const { config, backend, member, state, peers, client, disk, paths, clock } = assembly;
   const { memberId } = state.identity;
   const { failedReads } = member.loop;
@@ -101,11 +116,8 @@ function storeRepair(assembly: Assembly): StoreRepair {
   };
   return new StoreRepair({
     finding: () => backend.finding,
-    ended: () => {
-      failedReads.hasFailed = false;
-      removeMarker(disk, paths, "corrupt");
-      assembly.logger.log("info", CALLER, "the corrupt page of the store is not used any more");
-    },
+    hasDiskError: () => failedReads.hasDiskError,
+    ended,
     surveyed: (canOthersServe) => {
       member.diskStall.corruption =
         canOthersServe && failedReads.hasFailed ? UNHEALTHY_TEXT : undefined;

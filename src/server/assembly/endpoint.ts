@@ -83,7 +83,8 @@ export function buildEndpoint(
   const streams = streamMetrics(metrics, clock, logger);
   const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
-  const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
+  const observer = { ...streams.watch, readFailed: loop.failedReads.report };
+  const watch = buildWatchService(base, logins, hub, fanout, observer);
   const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
   const slowRequests = buildSlowRequests(base);
   const { access } = logins;

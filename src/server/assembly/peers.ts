@@ -80,7 +80,8 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     changes,
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
-    isStoreCorrupt: () => base.backend.finding !== undefined,
+    isStoreCorrupt: () =>
+      base.backend.finding !== undefined || base.member.loop.failedReads.hasDiskError,
     timeline: () => base.timeline.id,
     lastBackup: () =>
       backupStatus.isEnabled

@@ -8,6 +8,7 @@ import {
   type Backend,
   type BackgroundWork,
   corruptionIn,
+  isUnreadablePage,
   lmdbFormat,
 } from "../../core/backend/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
@@ -33,6 +34,8 @@ export interface ScrubberOptions {
   readonly store: Pick<MvccStore, "beginIndexCheck">;
   /** Called for corruption that the scrubber has repaired by itself. */
   readonly repaired: (pages: readonly number[]) => void;
+  /** Called after each attempt, with whether it has failed at a page that the disk cannot read. */
+  readonly ended: (isUnreadable: boolean) => void;
   readonly work: BackgroundWork;
   readonly clock: Clock;
   readonly logger: Logger;
@@ -60,7 +63,7 @@ export class Scrubber {
 
   /** Resolves when the scheduler stops. The backend reports the corruption that a pass finds. */
   async run(): Promise<void> {
-    const { intervalMs, backend, work, clock, logger } = this.#options;
+    const { intervalMs, backend, ended, work, clock, logger } = this.#options;
     if (!backend.hasAllChecksums) {
       const text = "page checksums are missing or out of date; computing them in the background";
       logger.log("info", CALLER, text);
@@ -75,12 +78,14 @@ export class Scrubber {
         await this.#checkPages().catch(unlessCorruption);
       } catch (error) {
         if (work.isStopped) return;
+        ended(isUnreadablePage(error));
         const text = "failed to scrub the store; check its disk";
         logger.log("warn", CALLER, text, { error: errorText(error) });
         await work.pause(RETRY_MS);
         continue;
       }
       if (work.isStopped) return;
+      ended(false);
       const tookMs = clock.monotonicMs() - beganMs;
       this.finishedMs = clock.unixMs();
       this.#beganMs = undefined;

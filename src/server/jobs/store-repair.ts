@@ -15,6 +15,8 @@ const FAILED_TRANSFER_PAUSE_MS = 60_000;
 export interface StoreRepairOptions {
   /** Undefined once a snapshot has replaced the store, or the corrupt page is free. */
   readonly finding: () => Error | undefined;
+  /** An I/O error is no proof of corruption: it continues the surveys, but causes no repair. */
+  readonly hasDiskError: () => boolean;
   readonly ended: () => void;
   /** Called after each survey. */
   readonly surveyed: (canOthersServe: boolean) => void;
@@ -70,8 +72,10 @@ export class StoreRepair {
     const step = repairStep(view);
     const finding = this.#options.finding();
     if (this.#state !== "active") return 0;
-    this.#options.surveyed(finding !== undefined && canOthersServe(view));
+    const hasDiskError = this.#options.hasDiskError();
+    this.#options.surveyed((finding !== undefined || hasDiskError) && canOthersServe(view));
     if (finding === undefined) {
+      if (hasDiskError) return PAUSE_MS;
       this.#state = "idle";
       this.#loggedReason = "";
       this.#options.ended();

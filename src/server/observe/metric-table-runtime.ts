@@ -70,7 +70,7 @@ export const runtimeMetrics = {
     "By how much the current scrub of the store has exceeded --scrub-interval.",
   ),
   etcdx_store_corrupt: gauge(
-    "1 while the member serves with a store in which it has found corruption.",
+    "1 while the member serves with a store in which it has found corruption or an unreadable page.",
   ),
   etcdx_last_scrub_seconds: gauge(
     "Unix time at which the last scrub of the store ended; 0 if none has since the start.",

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { closeSync, cpSync, existsSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
+import {
+  closeSync,
+  cpSync,
+  existsSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+  writeSync,
+} from "node:fs";
 import { dirname, join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import {
@@ -15,10 +24,11 @@ import { readStore } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
-import type { ServerProcess } from "../../support/harness/server-process.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
 import {
+  badSectorServer,
   clientOf,
   freshDataDir,
   ownServer,
@@ -280,6 +290,62 @@ test("a member whose requests fail is unhealthy only while the others can serve"
   expect((await fetch(`${server.url}/livez`)).status).toBe(200);
   await cluster.member(2).process?.kill("SIGKILL");
   await expect.poll(readiness).toBe("ok\n");
+});
+
+test.each(["a corrupt value", "a bad sector"])(
+  "a watch over %s fails the health check",
+  async (fault) => {
+    const switchFile = join(tempDir(), "bad");
+    const servers = [badSectorServer(switchFile), ownServer(), ownServer()];
+    const cluster = await TestCluster.start(servers, tempDir());
+    onTestFinished(() => cluster.dispose());
+    await cluster.lead(1);
+    const server = cluster.member(0).process as ServerProcess;
+    const client = clientOf(server);
+    await put(client, "large", `${LARGE}BAD-SECTOR`);
+    await client.unary(MaintenanceService.hash, {});
+    if (fault === "a bad sector") writeFileSync(switchFile, "");
+    else zeroSector(server.dataDir);
+    const watch = client.bidi(WatchService.watch);
+    watch.write({ createRequest: { key: Buffer.from("large"), startRevision: 1 } });
+    for await (const { canceled } of watch) if (canceled) break;
+    await expect.poll(async () => (await fetch(`${server.url}/readyz`)).status).toBe(503);
+    expect(await metricsOf(server)).toContain("\netcdx_store_corrupt 1");
+    expect(existsSync(join(server.dataDir, "member/corrupt"))).toBe(fault === "a corrupt value");
+  },
+);
+
+test("members that all have a bad sector stay healthy", async () => {
+  const switchFile = join(tempDir(), "bad");
+  const cluster = await TestCluster.start(Array(3).fill(badSectorServer(switchFile)), tempDir());
+  onTestFinished(() => cluster.dispose());
+  const key = Buffer.from("large");
+  await cluster.ask(0, (client) => put(client, "large", `${LARGE}BAD-SECTOR`));
+  const clients = cluster.processes.map(clientOf);
+  for (const client of clients) {
+    await client.unary(KVService.range, { key });
+    await client.unary(MaintenanceService.hash, {});
+  }
+  writeFileSync(switchFile, "");
+  const readiness = async () => (await fetch(`${cluster.member(0).process?.url}/readyz`)).status;
+  for (const [at, client] of clients.entries()) {
+    await expect(client.unary(KVService.range, { key })).rejects.toThrow(UNREADABLE);
+    await expect.poll(readiness).toBe(at === 0 ? 503 : 200);
+  }
+});
+
+test("a bad sector that only the scrubber has met shows in the metric", async () => {
+  const switchFile = join(tempDir(), "bad");
+  const server = await ServerProcess.start(badSectorServer(switchFile), {
+    args: ["--scrub-interval=200ms"],
+  });
+  onTestFinished(() => server.dispose());
+  const client = clientOf(server);
+  await put(client, "large", `${LARGE}BAD-SECTOR`);
+  await client.unary(MaintenanceService.hash, {});
+  writeFileSync(switchFile, "");
+  await server.logged("failed to scrub the store");
+  expect(await metricsOf(server)).toContain("\netcdx_store_corrupt 1");
 });
 
 test.each(["the scrubber", "a compaction", "a commit"])(

@@ -25,6 +25,13 @@ export function faultyServer(fault: string): ServerCommand {
   return { name: `etcdx with ${fault}`, words: [process.execPath, program, fault] };
 }
 
+/** Our server, which cannot read pages with the text `BAD-SECTOR` while `switchFile` exists. */
+export function badSectorServer(switchFile: string): ServerCommand {
+  const command = ownServer();
+  const hook = `${new URL("bad-sector.ts", import.meta.url)}?${encodeURIComponent(switchFile)}`;
+  return { ...command, words: ["env", `NODE_OPTIONS=--import=${hook}`, ...command.words] };
+}
+
 /** Our server with log segments of this size. */
 export function smallLogServer(segmentBytes: number): ServerCommand {
   const program = join(import.meta.dirname, "small-log-server.ts");

@@ -26,8 +26,8 @@ import { MessageReader } from "./message-reader.ts";
 import { hostileServer } from "./rig.ts";
 
 const hostile = hostileServer("--memory-limit=768MiB");
-/** A quarter of the limit, at 1,000 bytes and the key for each. */
-const WATCHERS_MAX = Math.floor((192 * 2 ** 20) / 1001);
+/** Eight ninths of a quarter of the limit, at 1,000 bytes and the key for each. */
+const WATCHERS_MAX = 178_778;
 const CREATES = isThorough ? 1_000_000 : 220_000;
 const RENEWALS = 20_000;
 const EVENTS = 10_000;
@@ -54,6 +54,7 @@ test(`of ${CREATES} watchers on one stream those beyond the limit are refused wi
   await reader.until(() => reader.count >= all);
   expect(refused).toBe(all - WATCHERS_MAX);
   expect(await rig.metric("etcd_debugging_mvcc_watcher_total")).toBe(WATCHERS_MAX);
+  expect(rig.server.log).toMatch(/"rejected a watcher.*:178778,"remote-addr":"127\.0\.0\.1:/);
   reader.close();
   await rig.expectServed();
 });

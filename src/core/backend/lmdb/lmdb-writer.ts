@@ -12,7 +12,7 @@ import type { ScrubProgress } from "../backend.ts";
 import type { IndexStep } from "../base-store.ts";
 import { type PackedOperations, spareOf } from "../buffer/packed-operations.ts";
 import { type RowPosition, SortedOperations } from "../buffer/sorted-operations.ts";
-import { CorruptionError } from "../corruption.ts";
+import { CorruptionError, isUnreadablePage } from "../corruption.ts";
 import { PageChecksums } from "../pages/checksums.ts";
 import { StoreCopy } from "./compaction.ts";
 import { LmdbEnvironment } from "./environment.ts";
@@ -66,15 +66,16 @@ export type WriterAnswer =
       readonly kind: "failed";
       readonly message: string;
       readonly found?: Found | undefined;
+      readonly isUnreadablePage: boolean;
       readonly isHarmless: boolean;
     };
 
 /** A `CorruptionError` on its way to the main thread. */
-export type Found = Pick<CorruptionError, "message" | "table">;
+export type Found = Pick<CorruptionError, "message" | "details">;
 
 function foundIn(error: unknown): Found | undefined {
   return error instanceof CorruptionError
-    ? { message: error.message, table: error.table }
+    ? { message: error.message, details: error.details }
     : undefined;
 }
 
@@ -132,7 +133,13 @@ class WriterThread {
   }
 
   #fail(error: unknown, isHarmless = !this.#environment.keeper.isBehind): void {
-    this.#answer({ kind: "failed", message: errorText(error), found: foundIn(error), isHarmless });
+    this.#answer({
+      kind: "failed",
+      message: errorText(error),
+      found: foundIn(error),
+      isUnreadablePage: isUnreadablePage(error),
+      isHarmless,
+    });
   }
 
   #scrub(): void {

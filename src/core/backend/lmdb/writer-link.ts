@@ -195,9 +195,13 @@ export class WriterLink {
       case "spare":
         this.#packer.takeBack(answer.memories);
         return;
-      case "failed":
-        this.#failed(revived(answer.found) ?? new BackendError(answer.message), answer.isHarmless);
+      case "failed": {
+        const { found, message, isUnreadablePage, isHarmless } = answer;
+        const error =
+          revived(found) ?? Object.assign(new BackendError(message), { isUnreadablePage });
+        this.#failed(error, isHarmless);
         break;
+      }
       default: {
         if ("dataBytes" in answer) this.dataBytes = answer.dataBytes;
         const waiting = this.#endRequest();
@@ -241,5 +245,5 @@ export class WriterLink {
 }
 
 function revived(found: Found | undefined): CorruptionError | undefined {
-  return found && new CorruptionError(found.message, found.table);
+  return found && new CorruptionError(found.message, found.details);
 }

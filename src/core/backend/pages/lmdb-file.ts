@@ -3,6 +3,7 @@
 import { compareBytes } from "../../../base/bytes.ts";
 import {
   CorruptionError,
+  type CorruptionPlace,
   corruptPage,
   describeTable,
   FREE_LIST,
@@ -114,7 +115,7 @@ export class LmdbFile {
    * and that the counts agree. Reports one line per tree, since corruption ends the walk through it.
    * Corruption of the tree itself is reported in preference to that of a large value.
    */
-  check(report: (problem: string, table: string) => void): void {
+  check(report: (problem: string, place: CorruptionPlace) => void): void {
     const used = new Uint8Array(Math.ceil(this.#source.pages / 8));
     const trees: (readonly [string, Tree])[] = [
       [FREE_LIST, this.#meta.free],
@@ -125,11 +126,12 @@ export class LmdbFile {
       const name = describeTable(table);
       try {
         const rows = this.#walk(tree, used, () => undefined);
-        if (rows !== tree.rows) report(`${name} has ${rows} rows instead of ${tree.rows}`, table);
+        if (rows !== tree.rows)
+          report(`${name} has ${rows} rows instead of ${tree.rows}`, { table });
       } catch (error) {
         if (!(error instanceof CorruptionError)) throw error;
         const worst = (error.isInValue && this.#corruptionOfPages(tree)) || error;
-        report(`${name}: ${worst.message}`, table);
+        report(`${name}: ${worst.message}`, { ...worst.details, table });
       }
     }
   }

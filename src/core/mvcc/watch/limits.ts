@@ -58,3 +58,9 @@ export const DEFAULT_WATCH_LIMITS: WatchLimits = {
   responseBytesMax: 4 * 1024 * 1024 - 1024,
   revisionBytesMax: 2 * 1024 * 1024 * 1024 - 1024,
 };
+
+/**
+ * A stream gets another watcher only if this share of its own watchers' memory stays free, so that a
+ * client that leaks watchers leaves some for the others. One stream can use eight ninths of the limit.
+ */
+export const STREAM_LEAVES_FREE = 1 / 8;

@@ -2,7 +2,7 @@
 
 import { bytesIn } from "../../../base/bytes.ts";
 import { invariant } from "../../../base/invariant.ts";
-import { unlessUnreadable } from "../../backend/index.ts";
+import { isUnreadable } from "../../backend/index.ts";
 import type { HistorySlice } from "../history.ts";
 import { type HistorySource, OutgoingEvent } from "./event.ts";
 import { LargeRevision } from "./large-revision.ts";
@@ -20,10 +20,14 @@ const ROWS_PER_INDEXED_EVENT = 8;
  */
 const TURN_STEPS = 4;
 
-const UNREADABLE = { compactRevision: 0, isUnreadable: true };
-
-function isRead(read: () => void): boolean {
-  return unlessUnreadable(() => read() ?? true) === true;
+/** The error if the read has failed at a corrupt or unreadable page. */
+function errorOf(read: () => void): Error | undefined {
+  try {
+    return void read();
+  } catch (error) {
+    if (isUnreadable(error)) return error;
+    throw error;
+  }
 }
 
 /** One watcher's events of a slice: whole revisions within a size limit, and at least one. */
@@ -95,10 +99,10 @@ export class CatchUp {
     const leader = chosen[0];
     if (leader === undefined) return;
     // Alone, the first watcher may not need the corrupt page. The others get their turn.
-    const isSent = [chosen, [leader]].some((watchers) =>
-      isRead(() => this.#sendSlice(leader, watchers, revision)),
-    );
-    if (!isSent) this.#states.cancel(leader, UNREADABLE);
+    const readError =
+      errorOf(() => this.#sendSlice(leader, chosen, revision)) &&
+      errorOf(() => this.#sendSlice(leader, [leader], revision));
+    if (readError !== undefined) this.#states.cancel(leader, { compactRevision: 0, readError });
   }
 
   #sendSlice(leader: Watcher, chosen: readonly Watcher[], revision: number): void {
@@ -163,8 +167,10 @@ export class CatchUp {
       return;
     }
     if (!large.isRead) {
-      if (isRead(() => large.read())) return;
-      for (const watcher of watchers) this.#states.cancel(watcher, UNREADABLE);
+      const readError = errorOf(() => large.read());
+      if (readError === undefined) return;
+      for (const watcher of watchers)
+        this.#states.cancel(watcher, { compactRevision: 0, readError });
       this.#large = undefined;
       return;
     }

@@ -2,7 +2,7 @@
 
 import type { StoredEvent } from "../event.ts";
 import type { HistorySource } from "./event.ts";
-import { DEFAULT_WATCH_LIMITS, type WatchLimits } from "./limits.ts";
+import { DEFAULT_WATCH_LIMITS, STREAM_LEAVES_FREE, type WatchLimits } from "./limits.ts";
 import { requestProgress, settleProgress, tickProgress } from "./progress.ts";
 import { LiveFanOut } from "./synced.ts";
 import { CatchUp } from "./unsynced.ts";
@@ -18,7 +18,12 @@ export interface WatchCreate extends Omit<WatcherOptions, "range"> {
   readonly rangeEnd: Uint8Array;
 }
 
-export type WatchRefusal = "compacted" | "empty-range" | "duplicate-id" | "too-many-watchers";
+export type WatchRefusal =
+  | "compacted"
+  | "empty-range"
+  | "duplicate-id"
+  | "stream-full"
+  | "member-full";
 
 export type WatchCreated =
   | { readonly ok: true; readonly id: bigint }
@@ -93,8 +98,10 @@ export class WatchHub {
     if (request.id !== 0n && stream.hasId(request.id)) {
       return { ok: false, refusal: "duplicate-id" };
     }
-    if (this.#states.bytes + watcherBytes(range) > this.#limits.watcherBytesMax) {
-      return { ok: false, refusal: "too-many-watchers" };
+    const freeBytes = this.#limits.watcherBytesMax - this.#states.bytes - watcherBytes(range);
+    if (freeBytes < STREAM_LEAVES_FREE * stream.bytes) {
+      const hasMost = stream.bytes > this.#states.bytes / 2;
+      return { ok: false, refusal: hasMost ? "stream-full" : "member-full" };
     }
     const id = request.id === 0n ? stream.takeId() : request.id;
     const fromHistory = request.startRevision > 0 && request.startRevision <= this.#revision;

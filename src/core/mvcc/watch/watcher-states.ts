@@ -53,7 +53,7 @@ export class WatcherStates {
   open(watcher: Watcher, state: "synced" | "unsynced"): void {
     invariant(watcher.state === "closed", "a watcher is opened once");
     this.#watcherCount++;
-    this.#bytes += watcherBytes(watcher.options.range);
+    this.#count(watcher.stream, watcherBytes(watcher.options.range));
     watcher.stream.watchers.set(watcher.id, watcher);
     this.#enter(watcher, state);
   }
@@ -77,7 +77,7 @@ export class WatcherStates {
   close(watcher: Watcher): void {
     this.#leave(watcher);
     this.#watcherCount--;
-    this.#bytes -= watcherBytes(watcher.options.range);
+    this.#count(watcher.stream, -watcherBytes(watcher.options.range));
     watcher.stream.watchers.delete(watcher.id);
     watcher.state = "closed";
     watcher.pending = undefined;
@@ -86,25 +86,30 @@ export class WatcherStates {
   /** Closes a watcher, and tells its client from which revision on it can watch again. */
   cancel(
     watcher: Watcher,
-    cause: Pick<WatchDelivery, "compactRevision" | "exceededBytes" | "isUnreadable">,
+    cause: Pick<WatchDelivery, "compactRevision" | "exceededBytes" | "readError">,
   ): void {
     const { id, stream } = watcher;
     this.close(watcher);
     stream.compactedIds.add(id);
-    this.#bytes += ID_BYTES;
+    this.#count(stream, ID_BYTES);
     stream.deliver({ watchId: id, revision: 0, fragment: false, events: [], ...cause });
   }
 
   /** Frees the ID of a cancelled watcher; false if it is not one. */
   releaseId(stream: HubStream, id: bigint): boolean {
     const wasUsed = stream.compactedIds.delete(id);
-    if (wasUsed) this.#bytes -= ID_BYTES;
+    if (wasUsed) this.#count(stream, -ID_BYTES);
     return wasUsed;
   }
 
   /** The stream has room again: its victims join the queue. */
   releaseVictims(stream: HubStream): void {
     for (const watcher of [...stream.victims]) this.toUnsynced(watcher);
+  }
+
+  #count(stream: HubStream, bytes: number): void {
+    stream.bytes += bytes;
+    this.#bytes += bytes;
   }
 
   #enter(watcher: Watcher, state: "synced" | "unsynced" | "victim"): void {

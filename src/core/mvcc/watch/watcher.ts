@@ -13,7 +13,7 @@ export interface WatchDelivery {
   /** With a cancel: its cause is not a compaction, but a revision with more bytes than this. */
   readonly exceededBytes?: number;
   /** The watcher is cancelled, because the store cannot read one of its events. */
-  readonly isUnreadable?: boolean;
+  readonly readError?: Error;
   /** The watcher accepts a response in fragments. */
   readonly fragment: boolean;
   /**
@@ -107,6 +107,8 @@ export class HubStream {
   closed = false;
   /** Watchers that are not synced. */
   laggingCount = 0;
+  /** The memory of its watchers, and of the IDs that cancelled ones still use. */
+  bytes = 0;
   /** The next automatic id to try. */
   nextId = 0n;
   /** A progress request came while there was no room; one answer is owed for any number. */

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { silentLogger } from "../../../base/contracts/logger.ts";
+import { SimClock } from "../../../../test/support/harness/sim-clock.ts";
+import { type Logger, silentLogger } from "../../../base/contracts/logger.ts";
 import { MetricRegistry } from "../../observe/index.ts";
 import { streamMetrics } from "./stream-metrics.ts";
 
@@ -64,4 +65,18 @@ test("answers, progress and streams that broke are counted; what never broke doe
     'etcd_network_server_stream_failures_total{API="lease-keepalive",Type="receive"} 2',
     'etcd_network_server_stream_failures_total{API="watch",Type="receive"} 1',
   ]);
+});
+
+test("rejected watchers are logged once a minute, with their client", () => {
+  const clock = new SimClock();
+  const logged: unknown[] = [];
+  const logger: Logger = { ...silentLogger, log: (...line) => void logged.push(line[3]) };
+  const { watch } = streamMetrics(new MetricRegistry(), clock, logger);
+  for (const [port, pauseMs] of [59_999, 1, 0].entries()) {
+    watch.tooManyWatchers(7, `host:${port}`);
+    clock.advance(pauseMs);
+  }
+  expect(logged).toEqual(
+    ["host:0", "host:2"].map((address) => ({ "watchers-on-stream": 7, "remote-addr": address })),
+  );
 });

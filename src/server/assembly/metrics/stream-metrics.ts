@@ -7,10 +7,11 @@ import type { MetricRegistry } from "../../observe/index.ts";
 import type { SendingObserver } from "../../replica/index.ts";
 
 const CALLER = "assembly/metrics/stream-metrics.ts";
+const FULL_LOG_INTERVAL_MS = 60_000;
 
 /** Observers of watch streams and lease renewals. */
 export interface StreamObservers {
-  readonly watch: StreamObserver;
+  readonly watch: Omit<StreamObserver, "readFailed">;
   readonly watchEvents: SendingObserver;
   readonly keepAliveReceiveFailed: () => void;
 }
@@ -32,6 +33,7 @@ export function streamMetrics(
   const failures = registry.labeledCounter("etcd_network_server_stream_failures_total");
   const oversized = registry.counter("etcdx_oversized_revision_cancellations_total");
   let loggedRevision = 0;
+  let loggedFullMs = Number.NEGATIVE_INFINITY;
   const nowMs = (): number => clock.monotonicMs();
   return {
     watch: {
@@ -39,6 +41,14 @@ export function streamMetrics(
       controlSent: (tookMs) => control.observe(tookMs / 1000),
       progressed: (tookMs) => progress.observe(tookMs / 1000),
       receiveFailed: () => failures.child("receive", "watch").inc(),
+      tooManyWatchers: (watcherCount, peerAddress) => {
+        if (nowMs() - loggedFullMs < FULL_LOG_INTERVAL_MS) return;
+        loggedFullMs = nowMs();
+        const message =
+          "rejected a watcher: too many watchers; fix the client that does not cancel its watches, or raise --memory-limit";
+        const fields = { "watchers-on-stream": watcherCount, "remote-addr": peerAddress ?? "" };
+        logger.log("warn", CALLER, message, fields);
+      },
       revisionTooLarge: (revision, bytesMax, peerAddress) => {
         oversized.inc();
         // One revision may cancel thousands of watchers.

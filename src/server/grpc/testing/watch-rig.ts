@@ -3,6 +3,7 @@
 import { WatchRequest, WatchResponse } from "../../../api/gen/etcdserverpb.ts";
 import type { Init } from "../../../api/message-codec.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
+import { isUnreadable } from "../../../core/backend/index.ts";
 import type { StoredEvent } from "../../../core/mvcc/watch/index.ts";
 import { WatchHub } from "../../../core/mvcc/watch/index.ts";
 import type { WatchLimits } from "../../../core/mvcc/watch/limits.ts";
@@ -157,6 +158,11 @@ export class WatchRig {
         controlSent: () => this.observed.push("control"),
         progressed: () => this.observed.push("progress"),
         receiveFailed: () => this.observed.push("receive failed"),
+        tooManyWatchers: (count) => this.observed.push(`too many watchers: ${count}`),
+        readFailed: (error) => {
+          if (!isUnreadable(error)) throw error;
+          this.observed.push(`read failed: ${error.message}`);
+        },
         revisionTooLarge: (revision, bytesMax) =>
           this.observed.push(`revision ${revision} above ${bytesMax}`),
       },

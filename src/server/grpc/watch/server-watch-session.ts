@@ -9,7 +9,6 @@ import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
 import { POSITION_WATCH_ID, WANTS_POSITION } from "../../../api/watch-position.ts";
 import { bytesIn, EMPTY_BYTES } from "../../../base/bytes.ts";
 import { NOBODY } from "../../../core/apply/index.ts";
-import { unlessUnreadable } from "../../../core/backend/index.ts";
 import type {
   HubStream,
   WatchDelivery,
@@ -62,6 +61,10 @@ export interface StreamObserver {
   receiveFailed(): void;
   /** A watcher was canceled, because the events of this revision exceed the limit. */
   revisionTooLarge(revision: number, bytesMax: number, peerAddress: string | undefined): void;
+  /** A watcher was rejected for lack of memory, on a stream that has so many. */
+  tooManyWatchers(watcherCount: number, peerAddress: string | undefined): void;
+  /** A watcher was canceled at a corrupt or unreadable page. Rethrows any other error. */
+  readFailed(error: unknown): void;
 }
 
 /** The memory for the responses to all clients. */
@@ -132,7 +135,8 @@ const REFUSAL_REASONS: Readonly<Record<WatchRefusal, string>> = {
   compacted: rpcErrors.compacted.message,
   "empty-range": "mvcc: watcher range is empty",
   "duplicate-id": "mvcc: duplicate watch ID provided on the WatchStream",
-  "too-many-watchers": "etcdserver: too many watchers on the stream",
+  "stream-full": "etcdserver: too many watchers on the stream",
+  "member-full": "etcdserver: too many watchers on the member",
 };
 
 /** One `Watch` stream of one client: its requests in, its watchers' responses out. */
@@ -242,8 +246,10 @@ export class ServerWatchSession implements WatchSink {
   deliver(delivery: WatchDelivery): boolean {
     const { encoder, observer } = this.#context;
     const { watchId, revision, compactRevision, events } = delivery;
-    if (delivery.isUnreadable === true)
+    if (delivery.readError !== undefined) {
+      observer.readFailed(delivery.readError);
       return this.#write(encoder.compacted(watchId, revision, 0, refusalStatus.unreadable.message));
+    }
     if (compactRevision > 0) {
       const { exceededBytes: bytesMax } = delivery;
       const reason = bytesMax === undefined ? "" : tooLarge(compactRevision - 1, bytesMax);
@@ -251,10 +257,9 @@ export class ServerWatchSession implements WatchSink {
         observer.revisionTooLarge(compactRevision - 1, bytesMax, this.call.peerAddress);
       return this.#write(encoder.compacted(watchId, revision, compactRevision, reason));
     }
-    const mayRead = events.length === 0 || unlessUnreadable(() => this.#mayRead(watchId));
-    if (mayRead !== true) {
-      const { message } = mayRead === false ? rpcErrors.permissionDenied : refusalStatus.unreadable;
-      this.#cancel(watchId, message);
+    const denial = events.length === 0 ? undefined : this.#denial(watchId);
+    if (denial !== undefined) {
+      this.#cancel(watchId, denial.message);
       return true;
     }
     if (!delivery.fragment || events.length < 2) {
@@ -264,6 +269,15 @@ export class ServerWatchSession implements WatchSink {
     const pieces = splitFields(events, base, this.#context.fragmentBytes);
     this.#unsent = { watchId, revision, pieces, next: 0 };
     return this.#writeUnsent();
+  }
+
+  #denial(watchId: bigint): RpcError | undefined {
+    try {
+      return this.#mayRead(watchId) ? undefined : rpcErrors.permissionDenied;
+    } catch (error) {
+      this.#context.observer.readFailed(error);
+      return refusalStatus.unreadable;
+    }
   }
 
   /** Checked only when events are due: a permission that is revoked and granted again ends nothing. */
@@ -284,7 +298,7 @@ export class ServerWatchSession implements WatchSink {
   }
 
   #create(request: WatchCreateRequest): void {
-    const { hub, access, wake } = this.#context;
+    const { hub, access, observer, wake } = this.#context;
     if (request.startRevision >= 0) {
       const { key, rangeEnd } = request;
       const denied = access.range(this.call, { key: key.length > 0 ? key : LOWEST_KEY, rangeEnd });
@@ -306,6 +320,8 @@ export class ServerWatchSession implements WatchSink {
       progressNotify: request.progressNotify,
     });
     if (!created.ok) {
+      if (created.refusal === "stream-full" || created.refusal === "member-full")
+        observer.tooManyWatchers(this.#stream.watchers.size, this.call.peerAddress);
       this.#refuse(REFUSAL_REASONS[created.refusal]);
       return;
     }

@@ -115,12 +115,27 @@ describe("creating and cancelling watchers", () => {
     one.create("a");
     one.create("b");
     other.create("c");
-    const cancelReason = "etcdserver: too many watchers on the stream";
+    const cancelReason = "etcdserver: too many watchers on the member";
     expect(other.take()).toMatchObject([{ ...refused, cancelReason }]);
     one.cancel(0n);
     expect([accepts("c".repeat(600)), accepts("c"), accepts("d")]).toEqual([false, true, false]);
     one.handler.onCancel();
     expect(accepts("d")).toBe(true);
+  });
+
+  it("leaves a ninth of the memory to other streams, and reports the stream that is full", () => {
+    const rig = new WatchRig({ limits: { ...DEFAULT_WATCH_LIMITS, watcherBytesMax: 90 * 1001 } });
+    const fill = (client = rig.connect()) => {
+      for (let count = 0; count < 90; count++) client.create("k");
+      const responses = client.take();
+      return [responses.filter(({ canceled }) => !canceled).length, responses.at(-1)?.cancelReason];
+    };
+    const leaking = rig.connect();
+    expect(fill(leaking)).toEqual([80, "etcdserver: too many watchers on the stream"]);
+    expect(rig.observed).toContain("too many watchers: 80");
+    for (let id = 0n; id < 80n; id++) leaking.cancel(id);
+    expect(fill(leaking)[0]).toBe(80);
+    expect(fill()).toEqual([9, "etcdserver: too many watchers on the member"]);
   });
 
   it("keeps no reference to the request's memory", () => {
