@@ -11,7 +11,7 @@ test("a key in the message does not decide about the place", () => {
 
 test("the place arrives in another thread", async () => {
   const handlers = {
-    read: () =>
+    read: async () =>
       inValue(() => {
         throw corruptPage(7, "does not match its checksum").inTable("key");
       }),

@@ -116,7 +116,7 @@ describe("grpc-js", () => {
         },
       });
     await using etcd = new Etcd(server.endpoint, { grpc: { interceptors: [forbidden] } });
-    await expect(etcd.put("k", "v")).rejects.toMatchObject({ code: 14 });
+    await expect(etcd.put("k", "v")).rejects.toThrow("Connection dropped");
     expect(attempts).toBe(1);
   });
 
