@@ -20,9 +20,9 @@ export function shareOf({ usedBytes, limitBytes }: Space): number {
 export class SpaceWarnings {
   readonly #told = new Map<string, number>();
 
-  /** Whether somebody should be warned now, once at each share. */
-  areDue(name: string, space: Space): boolean {
-    const levelAt = (share: number): number => WARNINGS.find((each) => share >= each) ?? 0;
+  /** Whether somebody should be warned now, once at each of the descending `shares`. */
+  areDue(name: string, space: Space, shares: readonly number[] = WARNINGS): boolean {
+    const levelAt = (share: number): number => shares.find((each) => share >= each) ?? 0;
     const share = shareOf(space);
     const level = levelAt(share);
     const told = Math.min(this.#told.get(name) ?? 0, levelAt(share + AGAIN_BELOW));
@@ -37,6 +37,14 @@ export class SpaceWarnings {
  */
 export function plannedDiskBytes(quotaBytes: number): number {
   return 5 * quotaBytes + 2 ** 30;
+}
+
+/**
+ * The free disk space that a defragmentation or a received snapshot needs, for a store whose pages in use
+ * take `pagesBytes`. The tenth is for writes meanwhile. The alert EtcdNoSpaceForCopy has the same rule.
+ */
+export function copyBytes(pagesBytes: number): number {
+  return Math.ceil(1.1 * pagesBytes);
 }
 
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */
