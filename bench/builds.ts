@@ -5,7 +5,7 @@
 import { compareWorkloads, MEASURES, workloadRow, workloadSeconds } from "./cluster/main.ts";
 import type { Options } from "./options.ts";
 import { rowsOf } from "./pages.ts";
-import { among, type Comparison, caption, comparisonTable, LEVEL } from "./report.ts";
+import { among, type Comparison, caption, comparisonTable, LEVEL, NOT_KNOWN } from "./report.ts";
 import { compareSteady, STEADY_ROWS, steadySeconds } from "./steady-state.ts";
 
 const WORKLOADS = ["list-10000", "put"];
@@ -34,7 +34,7 @@ export function buildTables(comparison: Comparison, rows: string[]): string[] {
   const last = comparison.names.length - 1;
   const itself = tableOf((at) => at === 0 || at === last);
   const ratios = rowsOf(itself).flatMap(([, , , ratio]) => (ratio ? [ratio] : []));
-  const level = ratios.filter((ratio) => ratio.endsWith(LEVEL));
+  const level = ratios.filter((ratio) => ratio.endsWith(LEVEL) || ratio.endsWith(NOT_KNOWN));
   const count = `${level.length} of ${ratios.length} intervals include the true ratio of 1`;
   return [
     ...(last > 1 ? [tableOf((at) => at < last)] : []),

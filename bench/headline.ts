@@ -5,11 +5,13 @@
 import { MEDIAN_ROW } from "./cluster/main.ts";
 import { HIGHEST_ROW, nodesText, readCurve } from "./curve.ts";
 import { type Cells, partOf, rowsOf, table } from "./pages.ts";
+import { NOT_KNOWN } from "./report.ts";
 import { STEADY_ROWS } from "./steady-state.ts";
 
 const { cpu, writeP99, failures } = STEADY_ROWS;
-const CHART =
-  "![Write p99 and CPU time of etcdx and etcd against the load. The table below has the values at both ends.](bench/curve.svg)";
+const CHART = "![Write p99 and CPU time of etcdx and etcd against the load.](bench/curve.svg)";
+
+const isKnown = ([, , , ratio = ""]: Cells): boolean => !ratio.endsWith(NOT_KNOWN);
 
 /** The row with the highest ratio if `sign` is 1, and with the lowest if it is -1. */
 function extreme(rows: readonly Cells[], sign: 1 | -1): Cells | undefined {
@@ -22,12 +24,11 @@ function named(name: string, row: Cells | undefined): Cells[] {
 }
 
 function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
-  const all = loads.flatMap(({ nodes, rows }, at) =>
-    rows.map(([name = "", ...cells]) => {
-      const isAtEnd = (at === 0 || at === loads.length - 1) && (name === cpu || name === writeP99);
+  const all = loads.flatMap(({ nodes, rows }) =>
+    rows.filter(isKnown).map(([name = "", ...cells]) => {
       // Latencies omit failed requests, so those of either server are shown.
       const hasFailures = name.endsWith(failures) && cells.slice(0, 2).some((cell) => cell !== "0");
-      const isShown = isAtEnd || hasFailures;
+      const isShown = name === cpu || name === writeP99 || hasFailures;
       return { row: [`${nodesText(nodes)}: ${name}`, ...cells], isShown };
     }),
   );
@@ -41,7 +42,7 @@ function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
 }
 
 function workloadRows(rows: readonly Cells[]): Cells[] {
-  const slowest = extreme(rows, -1);
+  const slowest = extreme(rows.filter(isKnown), -1);
   const middle = rows.find(([name]) => name === MEDIAN_ROW);
   return [
     ...named(`saturation: median throughput of ${rows.length - 1} workloads`, middle),

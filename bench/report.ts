@@ -5,6 +5,9 @@ import { type Cells, MACHINE, table } from "./pages.ts";
 import { estimate, geometricMean, isLevel, mean, SAMPLES_MIN } from "./statistics.ts";
 
 export const LEVEL = "level";
+export const NOT_KNOWN = "not known";
+/** An interval that includes 1, but also this ratio or its inverse, does not show that two servers are alike. */
+const LEVEL_RATIO_MAX = 1.5;
 
 /** One measured value of one server in one start. */
 export interface Figure {
@@ -50,7 +53,9 @@ export function ratioCell(ratios: readonly number[]): string {
   if (found === undefined) return "";
   const text = (value: number) => value.toFixed(2);
   const cell = `${text(found.ratio)} (${text(found.low)}–${text(found.high)})`;
-  return isLevel(found) ? `${cell}, ${LEVEL}` : `**${cell}**`;
+  if (!isLevel(found)) return `**${cell}**`;
+  const isWide = Math.max(found.high, 1 / found.low) > LEVEL_RATIO_MAX;
+  return `${cell}, ${isWide ? NOT_KNOWN : LEVEL}`;
 }
 
 /** The positions of the servers for which a table has a column of ratios. */

@@ -9,7 +9,13 @@ import { curveChart } from "../../../bench/curve-chart.ts";
 import { headline } from "../../../bench/headline.ts";
 import { readOptions } from "../../../bench/options.ts";
 import { MACHINE, readPage, replacePart, rowsOf, table } from "../../../bench/pages.ts";
-import { type Comparison, caption, comparisonTable, violations } from "../../../bench/report.ts";
+import {
+  type Comparison,
+  caption,
+  comparisonTable,
+  ratioCell,
+  violations,
+} from "../../../bench/report.ts";
 import { selectNames } from "../../../bench/select.ts";
 import { repeatStarts } from "../../../bench/starts.ts";
 
@@ -77,11 +83,13 @@ function pageWithCurve(): string {
   );
 }
 
-test("the README has both ends of the curve, the worst rows, and only figures of one machine", () => {
+test("the README has the known ratios of the curve, the worst rows, and only figures of one machine", () => {
   const page = pageWithCurve();
   const rows = [
     ["400 nodes: CPU time of all members, ms/s", "300", "100", "**3.00 (2.93–3.08)**"],
     ["400 nodes: write, p99, ms", "20", "10", "**2.00 (1.95–2.05)**"],
+    ["2,000 nodes: CPU time of all members, ms/s", "600", "600", "1.00 (0.98–1.03), level"],
+    ["2,000 nodes: write, p99, ms", "20", "50", "**0.40 (0.39–0.41)**"],
     ["5,000 nodes: CPU time of all members, ms/s", "1,200", "1,500", "**0.80 (0.78–0.82)**"],
     ["5,000 nodes: write, p99, ms", "50", "200", "**0.25 (0.24–0.26)**"],
     ["worst row, at 2,000 nodes: get, p99, ms", "12", "1", "**12.00 (11.71–12.30)**"],
@@ -90,7 +98,11 @@ test("the README has both ends of the curve, the worst rows, and only figures of
     ["saturation, worst row: `y`, operations/s", "1", "2", "**0.50 (0.49–0.51)**"],
   ];
   expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
-  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(6));
+  expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(8));
+  const unknown = ratioCell([0.1, 0.4, 1.2]);
+  expect(unknown).toMatch(/\), not known$/);
+  const noisy = page.replace("**3.00 (2.93–3.08)**", unknown);
+  expect(rowsOf(headline(noisy, MACHINE))).toEqual(rows.slice(1));
   const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
   const shown = rowsOf(headline(failed, MACHINE));
   expect(shown[2]).toEqual(["400 nodes: failed requests", "7", "0", ""]);
