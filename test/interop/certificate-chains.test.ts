@@ -64,7 +64,7 @@ const certificatesOf = (list: readonly string[]): X509Certificate[] =>
 const pemOf = (list: readonly string[]): Buffer => Buffer.from(certificatesOf(list).join(""));
 const labelOf = ({ number, traits }: Chain): string => `chain ${number} (${traits.join(", ")})`;
 
-/** The row in docs/compatibility.md for chains that only Go accepts. */
+/** The row in docs/dev/minor-differences.md for chains that only Go accepts. */
 const isListed = (chain: Chain): boolean => chain.traits.includes("explicit policy");
 
 /** Presents the chain as it is, however weak. */

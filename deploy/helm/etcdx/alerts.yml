@@ -108,6 +108,16 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is more than 80% full"
           runbook_url: docs/alerts.md#etcddisknearlyfull
+      # The pages in use are the file without its free pages.
+      - alert: EtcdNoSpaceForCopy
+        expr: >-
+          (etcdx_disk_limit_bytes > 0) - etcdx_disk_used_bytes
+          < 1.1 * (etcdx_store_file_bytes - etcd_mvcc_db_total_size_in_bytes + etcd_mvcc_db_total_size_in_use_in_bytes)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} has no space for a second copy of its store, so it cannot defragment or catch up by a snapshot"
+          runbook_url: docs/alerts.md#etcdnospaceforcopy
       - alert: EtcdPrefixQuotaNearlyFull
         expr: max by (job, prefix) (etcdx_prefix_used_bytes / etcdx_prefix_quota_bytes) > 0.8
         for: 5m

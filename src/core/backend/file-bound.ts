@@ -10,6 +10,7 @@ import {
   FILE_BOUND,
   FILE_DEFRAGMENT,
   FILE_INHERITED_FACTOR,
+  FREE_PAGES_COUNTED_BYTES_MAX,
   INDEX_DISK_FACTOR,
 } from "./limits.ts";
 
@@ -45,21 +46,44 @@ export interface FileRoom {
   readonly diskFreeBytes: () => number;
 }
 
-/** Whether a file that needs a defragmentation cannot wait for it: if that fails, writes must stop. */
+/** Whether a file that needs a defragmentation cannot wait for its turn. */
 export function isDefragmentUrgent(fileBytes: number, room: FileRoom): boolean {
   const quotaBytes = room.quotaBytes();
   if (quotaBytes >= 0 && fileBytes > fileBoundBytes(quotaBytes)) return true;
   return room.diskFreeBytes() < DISK_RESERVE_BYTES;
 }
 
+/** What the disk guard decides by. Sizes are in bytes. */
+export interface DiskFacts extends FileRoom {
+  readonly fileBytes: number;
+  /** The pages of the file that are in use. */
+  readonly usedBytes: number;
+  readonly indexBacklogBytes: number;
+  /** See `needsDefragment`. */
+  readonly isDefragmentDue: boolean;
+  /** Whether the member has applied an entry since the previous decision. */
+  readonly hasApplied: boolean;
+  /** Whether a defragmentation or an arriving snapshot is writing a second copy of the store. */
+  readonly isCopying: boolean;
+}
+
+/** What lacks space: a compaction can help the `store`, but not the `disk`. */
+export type Shortage = "store" | "disk";
+
 /**
- * Whether writes must stop although the file may be within its bound. A disk that was sized for etcd,
- * whose file ends at the quota, can be too small for that bound.
+ * Why writes must stop before they fill the disk; undefined if they need not. `before` is the previous
+ * result. A file that etcd could have too, within the quota and not due for a defragmentation, stops nothing.
  */
-export function fillsDisk(fileBytes: number, indexBacklogBytes: number, room: FileRoom): boolean {
-  const quotaBytes = room.quotaBytes();
-  if (quotaBytes < 0 || fileBytes <= quotaBytes) return false;
+export function diskShortage(facts: DiskFacts, before: Shortage | undefined): Shortage | undefined {
+  const { fileBytes, usedBytes, indexBacklogBytes } = facts;
+  // A second copy is temporary: it replaces the store, or is deleted. Until a received one has replaced the
+  // store, the member applies nothing.
+  if (before === undefined && (facts.isCopying || !facts.hasApplied)) return undefined;
+  const quotaBytes = facts.quotaBytes();
+  if (!facts.isDefragmentDue && (quotaBytes < 0 || fileBytes <= quotaBytes)) return undefined;
   // The buffered part of the index is still written after the alarm.
-  const dueBytes = INDEX_DISK_FACTOR * indexBacklogBytes;
-  return room.diskFreeBytes() - dueBytes < DISK_FULL_BYTES;
+  const inFileBytes = fileBytes - usedBytes - INDEX_DISK_FACTOR * indexBacklogBytes;
+  const missingBytes = DISK_FULL_BYTES - facts.diskFreeBytes();
+  if (missingBytes > FREE_PAGES_COUNTED_BYTES_MAX) return "disk";
+  return missingBytes > inFileBytes ? "store" : undefined;
 }

@@ -52,12 +52,13 @@ export {
   unlessUnreadable,
 } from "./corruption.ts";
 export {
+  diskShortage,
   type FileRoom,
   fileBoundBytes,
-  fillsDisk,
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
+  type Shortage,
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";

@@ -141,13 +141,18 @@ export const FILE_BOUND = { factor: 2, bytes: 64 * MIB } as const;
 export const FILE_DEFRAGMENT = { factor: 1.75, bytes: 48 * MIB } as const;
 /** At a start, the file is taken to be this multiple of the highest use so far. */
 export const FILE_INHERITED_FACTOR = 1.5;
-export const FILE_CHECK_MS = 500;
+/** Writes that take more than 40 MiB of the disk in this time can fill it before the alarm. */
+export const FILE_CHECK_MS = 250;
+/** A member that waits for its turn to defragment asks again after a multiple of this time. */
+export const DEFRAGMENT_TURN_MS = 500;
 /** The time between a failed defragmentation and the next attempt. */
 export const DEFRAGMENT_RETRY_MS = 10_000;
-/** With less free disk space, a file that needs a defragmentation raises NOSPACE. */
+/** With less free disk space, a file that needs a defragmentation does not wait for its turn. */
 export const DISK_RESERVE_BYTES = 256 * MIB;
-/** With less free disk space, a file beyond the quota raises NOSPACE: room for a segment of the WAL. */
+/** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
 export const DISK_FULL_BYTES = 80 * MIB;
+/** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
+export const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
 /** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
 export const INDEX_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */

@@ -29,6 +29,8 @@ export type Excess =
       readonly quota: PrefixQuota;
       readonly limitBytes: number;
       readonly addedBytes: number;
+      /** Whether the prefix is so far over its limit that it rejects the updates which delete Kubernetes objects. */
+      readonly blocksDeletions: boolean;
     };
 
 /** The first limit that any branch of these operations would exceed. */
@@ -76,8 +78,9 @@ function putExcess(put: PutRequest, admission: Admission, added: Added): Excess 
     const limitBytes = bytesOf(quota.limit, space.limitBytes);
     const usedBytes = quota.usedBytes + addedBytes;
     isOverLimit = usedBytes > limitBytes;
-    if (isOverLimit && !(usedBytes <= (1 + DELETION_MARGIN) * limitBytes && isDeletion()))
-      return { kind: "prefix", quota, limitBytes, addedBytes };
+    const blocksDeletions = usedBytes > (1 + DELETION_MARGIN) * limitBytes;
+    if (isOverLimit && (blocksDeletions || !isDeletion()))
+      return { kind: "prefix", quota, limitBytes, addedBytes, blocksDeletions };
   }
 
   added.total += bytes;

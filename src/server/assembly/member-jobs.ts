@@ -285,6 +285,8 @@ function spaceWatch({
   return new SpaceWatch({
     quota: () => engines.quota.space,
     disk: () => diskSpace(paths.member),
+    pagesBytes: () => backend.usedBytes,
+    isCopying: () => fileWatch.isCopying,
     hasAlarm: () => !fileWatch.isFull && ownOrOrphaned().length > 0,
     disarm: () => {
       for (const id of ownOrOrphaned()) member.noSpace.disarm(id);

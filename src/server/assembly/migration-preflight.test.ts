@@ -14,11 +14,14 @@ function peer(server: string | undefined, cluster = "3.5.0", isSelf = false): Pe
 }
 
 test.each([
-  [99, "problem"],
-  [299, "warning"],
-  [300, "note"],
-])("%d free bytes for a database of 100 are a %s", (free, level) => {
-  expect(spaceFindings(100, free).map((finding) => finding.level)).toEqual([level]);
+  [99, /^problem: .*the migration needs.*\nwarning: .*a second copy.*$/],
+  [299, /^warning: .*the migration needs.*\nwarning: .*a second copy.*$/],
+  [300, /^note: .*\nwarning: .*a second copy.*$/],
+  [419, /^note: .*\nwarning: .*a second copy.*$/],
+  [421, /^note: .*$/],
+])("%d free bytes for a database of 100", (free, expected) => {
+  const lines = spaceFindings(100, free).map(({ level, text }) => `${level}: ${text}`);
+  expect(lines.join("\n")).toMatch(expected);
 });
 
 test.each([

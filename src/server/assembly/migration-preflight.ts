@@ -6,7 +6,7 @@ import { statSync } from "node:fs";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { siBytes } from "../../base/si-bytes.ts";
-import { plannedDiskBytes } from "../../base/space.ts";
+import { copyBytes, plannedDiskBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
@@ -23,6 +23,8 @@ import { announcedAddress } from "./ports.ts";
 const TIMEOUT_MS = 3000;
 /** Recommended free space, in sizes of the database: the store, the import's sorted runs, an export. */
 const SPACE_FACTOR = 3;
+/** The imported store takes up to this multiple of the database, since the index repeats small pairs. */
+const STORE_FACTOR = 2;
 
 export interface Finding {
   readonly level: "note" | "warning" | "problem";
@@ -62,9 +64,16 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
 export function spaceFindings(databaseBytes: number, freeBytes: number): Finding[] {
   const sizes = `etcd's database has ${siBytes(databaseBytes)}, and ${siBytes(freeBytes)} of its disk are free`;
   const wanted = SPACE_FACTOR * databaseBytes;
-  if (freeBytes >= wanted) return [{ level: "note", text: `the start imports the data: ${sizes}` }];
   const text = `${sizes}; the migration needs up to ${siBytes(wanted)}: free space, or defragment etcd`;
-  return [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
+  const findings: Finding[] =
+    freeBytes >= wanted
+      ? [{ level: "note", text: `the start imports the data: ${sizes}` }]
+      : [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
+  const storeBytes = STORE_FACTOR * databaseBytes;
+  const withCopyBytes = storeBytes + copyBytes(storeBytes);
+  if (freeBytes >= withCopyBytes) return findings;
+  const noCopy = `the store and a second copy of it, for a defragmentation or a Raft snapshot, need up to ${siBytes(withCopyBytes)} of free space: enlarge the disk, or delete db.imported after the migration and run etcdx doctor`;
+  return [...findings, { level: "warning", text: noCopy }];
 }
 
 /** etcd's `dbSize`, which its quota counts. The file is allocated ahead. */

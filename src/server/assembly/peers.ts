@@ -66,6 +66,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     observer: observer.snapshotsReceived,
     appliedIndex: () => loop.status().appliedIndex,
   });
+  base.fileWatch.isReceiving = () => received.isReceiving;
   const leader = leaderClient(base, batches);
   const changes = memberChanges(base, links, leader);
   const port = new PeerPort({

@@ -15,6 +15,8 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
     fileMib,
     freeMib: 10_000,
     backlogMib: 0,
+    index: 0,
+    isDefragmenting: false,
     nowMs: 0,
     peers: [] as PeerDefragmentation[],
     fails: false,
@@ -25,6 +27,10 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
     backend: {
       get fileUsage() {
         return { fileBytes: state.fileMib * MIB, highestUsedBytes: 100 * MIB };
+      },
+      usedBytes: 100 * MIB,
+      get boundary() {
+        return { consistentIndex: state.index, term: 1 };
       },
       get indexBacklogBytes() {
         return state.backlogMib * MIB;
@@ -39,14 +45,17 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
     },
     askPeers: async () => state.peers,
     rank: () => 0,
-    raiseAlarm: () => state.alarms++,
+    isDefragmenting: () => state.isDefragmenting,
+    reportDisk: (isFull) => {
+      if (isFull) state.alarms++;
+    },
     clock: { monotonicMs: () => state.nowMs },
     timers: { every: () => () => {} },
     logger: silentLogger,
     ...options,
   });
   const check = (change: Partial<typeof state> = {}): Promise<void> => {
-    Object.assign(state, { nowMs: state.nowMs + FILE_CHECK_MS }, change);
+    Object.assign(state, { nowMs: state.nowMs + FILE_CHECK_MS, index: state.index + 1 }, change);
     return watch.check();
   };
   return { state, watch, check };
@@ -75,15 +84,12 @@ test.each([
   expect(state.fileMib).toBe(after);
 });
 
-test.each([
-  ["the disk is almost full", { freeMib: 255 }],
-  ["the file exceeds twice the quota", { fileMib: 1065 }],
-])("without a defragmentation, NOSPACE is raised when %s", async (_name, change) => {
+test("a failed defragmentation is repeated, and raises NOSPACE only when the disk fills", async () => {
   const { state, watch, check } = member();
-  await check({ fileMib: 1064, freeMib: 256, fails: true });
+  await check({ fileMib: 1065, freeMib: 40, fails: true });
   await check();
   expect([state.attempts, state.alarms, watch.isFull]).toEqual([1, 0, false]);
-  await check(change);
+  await check({ freeMib: 39 });
   expect([state.attempts, state.alarms, watch.isFull]).toEqual([1, 1, true]);
   await check({ nowMs: state.nowMs + DEFRAGMENT_RETRY_MS, fails: false });
   await check();
@@ -102,25 +108,30 @@ test.each([
   expect([state.fileMib, state.alarms]).toEqual([100, 0]);
 });
 
-test.each([
-  [150, 79, 0],
-  [151, 80, 0],
-  [151, 79, 1],
-])("a quota of 150 MiB, a file of %d and %d free raise %d alarms", async (fileMib, freeMib, n) => {
-  const { state, watch, check } = member({ quotaBytes: () => 150 * MIB });
-  await check({ fileMib, freeMib });
-  expect([state.attempts, state.alarms, watch.isFull]).toEqual([0, n, n > 0]);
-  await check({ freeMib: 1000 });
-  expect(watch.isFull).toBe(false);
+test("a copy raises no alarm, and each change of the remedy is logged", async () => {
+  const steps: unknown[] = [];
+  const { state, watch, check } = member({
+    quotaBytes: () => 100 * MIB,
+    logger: { ...silentLogger, log: (...line) => void steps.push(line[3]?.["next-step"]) },
+  });
+  await check({ fileMib: 101, freeMib: 0, isDefragmenting: true });
+  await check({ isDefragmenting: false, index: state.index });
+  watch.isReceiving = () => true;
+  await check();
+  expect(state.alarms).toBe(0);
+  watch.isReceiving = () => false;
+  for (const freeMib of [78, 77, 39, 38]) await check({ freeMib });
+  expect(state.alarms).toBe(4);
+  expect(steps).toEqual([
+    expect.stringContaining("delete keys and compact"),
+    expect.stringContaining("the disk itself is almost full"),
+  ]);
 });
 
-test.each([
-  [200, 0],
-  [199, 1],
-])("with 60 MiB of the index to write, %d MiB free raise %d alarms", async (freeMib, alarms) => {
-  const { state, check } = member({ quotaBytes: () => 150 * MIB });
-  await check({ fileMib: 151, backlogMib: 60, freeMib });
-  expect(state.alarms).toBe(alarms);
+test("the index that is still to be written counts", async () => {
+  const { state, check } = member({ quotaBytes: () => 100 * MIB });
+  await check({ fileMib: 101, backlogMib: 60, freeMib: 198 });
+  expect(state.alarms).toBe(1);
 });
 
 test.each([1, 2, 3, 4, 5])("five members defragment one at a time (seed %d)", async (seed) => {

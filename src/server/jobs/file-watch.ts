@@ -7,59 +7,82 @@ import { errorText } from "../../base/error-text.ts";
 import {
   type Backend,
   DEFRAGMENT_RETRY_MS,
+  DEFRAGMENT_TURN_MS,
+  diskShortage,
   FILE_CHECK_MS,
   type FileRoom,
   fileBoundBytes,
-  fillsDisk,
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
+  type Shortage,
 } from "../../core/backend/index.ts";
 
 const CALLER = "jobs/file-watch.ts";
+const NEXT_STEPS: Readonly<Record<Shortage, string>> = {
+  store: "delete keys and compact, or free disk space",
+  disk: "the disk itself is almost full, so a compaction is not enough: free disk space, or enlarge the volume",
+};
 
 /** A member is `busy` while it defragments, or asks the others whether it may. */
 export type PeerDefragmentation = "idle" | "busy" | "unreachable";
 
 /** The time before the next attempt: for another member's turn, or after a failure. */
 interface Pause {
-  readonly kind: "waiting" | "failed";
+  readonly kind: "paused";
   readonly untilMs: number;
 }
 
 type State = { readonly kind: "idle" | "asking" | "defragmenting" } | Pause;
 
 export interface FileWatchOptions extends FileRoom {
-  readonly backend: Pick<Backend, "fileUsage" | "indexBacklogBytes">;
+  readonly backend: Pick<Backend, "boundary" | "fileUsage" | "indexBacklogBytes" | "usedBytes">;
+  /** Also true for a defragmentation that a client has requested. */
+  readonly isDefragmenting: () => boolean;
   /** Rejects if it fails, after logging the reason. */
   readonly defragment: () => Promise<void>;
   readonly askPeers: () => Promise<readonly PeerDefragmentation[]>;
   /** The number of members with a lower ID. */
   readonly rank: () => number;
-  readonly raiseAlarm: () => void;
+  /** Called at each check, with whether writes must stop. */
+  readonly reportDisk: (isFull: boolean) => void;
   readonly clock: Pick<Clock, "monotonicMs">;
   readonly timers: Pick<Timers, "every">;
   readonly logger: Logger;
 }
 
 /**
- * Keeps the store's file within its bound by defragmenting it, and raises NOSPACE if that is not
- * possible in time. A member reports that it is busy before it asks the others, so of two members that
+ * Keeps the store's file within its bound by defragmenting it, and stops writes before it fills
+ * the disk. A member reports that it is busy before it asks the others, so of two members that
  * reach each other at most one defragments, unless the alternative is NOSPACE.
  */
 export class FileWatch {
-  /** Whether the file is the reason for NOSPACE. */
-  isFull = false;
+  /** Whether a snapshot of the leader is arriving. */
+  isReceiving: () => boolean = () => false;
   readonly #options: FileWatchOptions;
   readonly #inheritedBytes: number;
   #state: State = { kind: "idle" };
+  #shortage: Shortage | undefined;
+  /** The last applied entry at the previous check. */
+  #checkedIndex: number;
 
   constructor(options: FileWatchOptions) {
     this.#options = options;
+    this.#checkedIndex = options.backend.boundary.consistentIndex;
     this.#inheritedBytes = inheritedUseBytes(
       options.backend.fileUsage.fileBytes,
       options.quotaBytes(),
     );
+  }
+
+  /** Whether the disk is the reason for NOSPACE. */
+  get isFull(): boolean {
+    return this.#shortage !== undefined;
+  }
+
+  /** Whether a second copy of the store is being written. */
+  get isCopying(): boolean {
+    return this.#options.isDefragmenting() || this.isReceiving();
   }
 
   get isBusy(): boolean {
@@ -90,13 +113,12 @@ export class FileWatch {
     const state = this.#state;
     const isDue = needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes });
     const isUrgent = isDue && isDefragmentUrgent(fileBytes, options);
-    const isFilling = fillsDisk(fileBytes, options.backend.indexBacklogBytes, options);
-    this.#setFull((isUrgent && state.kind === "failed") || isFilling);
+    this.#checkDisk(fileBytes, isDue);
     if (isDue && "untilMs" in state && options.clock.monotonicMs() < state.untilMs) return;
     try {
       this.#state = isDue ? await this.#attempt(fileBytes, isUrgent) : { kind: "idle" };
     } catch (error) {
-      this.#state = this.#pause("failed", DEFRAGMENT_RETRY_MS);
+      this.#state = this.#pause(DEFRAGMENT_RETRY_MS);
       throw error;
     }
   }
@@ -106,13 +128,13 @@ export class FileWatch {
     const { rank, defragment, logger } = this.#options;
     if (!isUrgent && !(await this.#hasTurn(fileBytes))) {
       // Members that have asked at the same time must not do so again.
-      return this.#pause("waiting", (1 + rank()) * FILE_CHECK_MS);
+      return this.#pause((1 + rank()) * DEFRAGMENT_TURN_MS);
     }
     this.#state = { kind: "defragmenting" };
     logger.log("info", CALLER, "the store's file is near its bound; defragmenting", this.#sizes);
     return defragment().then(
       (): State => ({ kind: "idle" }),
-      () => this.#pause("failed", DEFRAGMENT_RETRY_MS),
+      () => this.#pause(DEFRAGMENT_RETRY_MS),
     );
   }
 
@@ -124,21 +146,27 @@ export class FileWatch {
     return !peers.includes("busy") && !isInDoubt;
   }
 
-  #pause(kind: Pause["kind"], ms: number): Pause {
-    return { kind, untilMs: this.#options.clock.monotonicMs() + ms };
+  #pause(ms: number): Pause {
+    return { kind: "paused", untilMs: this.#options.clock.monotonicMs() + ms };
   }
 
-  #setFull(isFull: boolean): void {
-    const { diskFreeBytes, raiseAlarm, logger } = this.#options;
-    if (isFull && !this.isFull) {
+  #checkDisk(fileBytes: number, isDefragmentDue: boolean): void {
+    const { backend, quotaBytes, diskFreeBytes, reportDisk, logger } = this.#options;
+    const { usedBytes, indexBacklogBytes, boundary } = backend;
+    const sizes = { fileBytes, usedBytes, indexBacklogBytes, quotaBytes, diskFreeBytes };
+    const hasApplied = boundary.consistentIndex !== this.#checkedIndex;
+    const { isCopying } = this;
+    const before = this.#shortage;
+    this.#checkedIndex = boundary.consistentIndex;
+    this.#shortage = diskShortage({ ...sizes, isDefragmentDue, hasApplied, isCopying }, before);
+    if (this.#shortage !== undefined && this.#shortage !== before) {
       logger.log("warn", CALLER, "the store's file is too large, and cannot be defragmented", {
         ...this.#sizes,
         "disk-free-bytes": diskFreeBytes(),
-        "next-step": "free disk space for a copy of the store, or delete keys and compact",
+        "next-step": NEXT_STEPS[this.#shortage],
       });
     }
-    this.isFull = isFull;
-    if (isFull) raiseAlarm();
+    reportDisk(this.isFull);
   }
 
   get #sizes(): Record<string, number> {

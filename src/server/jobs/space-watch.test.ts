@@ -10,11 +10,13 @@ import { SpaceWatch } from "./space-watch.ts";
 
 /** A watch whose checks are made by the test; returns the levels of what it logs. */
 function watched() {
-  const world = { quota: 10, disk: 10, hasAlarm: false, disarmed: 0 };
+  const world = { quota: 10, disk: 10, pages: 1, isCopying: false, hasAlarm: false, disarmed: 0 };
   const lines: string[] = [];
   const watch = new SpaceWatch({
     quota: () => ({ usedBytes: world.quota, limitBytes: 100 }),
     disk: () => ({ usedBytes: world.disk, limitBytes: 100 }),
+    pagesBytes: () => world.pages,
+    isCopying: () => world.isCopying,
     hasAlarm: () => world.hasAlarm,
     disarm: () => world.disarmed++,
     largestFolders: async () => ({ folders: ["/a/ 5 MB"], historyShare: 0 }),
@@ -22,7 +24,7 @@ function watched() {
     logger: {
       enabled: () => true,
       log: (_, __, message, fields = {}) => {
-        lines.push(`${/quota|disk|available/.exec(message)?.[0]} ${fields["used"] ?? ""}`);
+        lines.push(`${/quota|disk is|copy|available/.exec(message)?.[0]} ${fields["used"] ?? ""}`);
       },
     },
   });
@@ -39,12 +41,20 @@ test("each warning comes once, and again after there was clearly more room", asy
   const { check } = watched();
   expect(await check({ quota: 79 })).toEqual([]);
   expect(await check({ quota: 80 })).toEqual(["quota 80 %"]);
-  expect(await check({ quota: 94, disk: 96 })).toEqual(["disk 96 %"]);
+  expect(await check({ quota: 94, disk: 96 })).toEqual(["disk is 96 %"]);
   expect(await check({ quota: 96 })).toEqual(["quota 96 %"]);
   expect(await check({ quota: 78 })).toEqual([]);
   expect(await check({ quota: 82 })).toEqual([]);
   expect(await check({ quota: 70 })).toEqual([]);
   expect(await check({ quota: 81 })).toEqual(["quota 81 %"]);
+});
+
+test("a disk without space for a copy is reported once, but not because of a copy in progress", async () => {
+  const { check } = watched();
+  expect(await check({ disk: 50, pages: 44 })).toEqual([]);
+  expect(await check({ disk: 70, isCopying: true })).toEqual([]);
+  expect(await check({ disk: 50, pages: 46, isCopying: false })).toEqual(["copy "]);
+  expect(await check({ pages: 47 })).toEqual([]);
 });
 
 test("the alarm goes when a tenth of the quota is free", async () => {

@@ -3,7 +3,7 @@
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { type Space, SpaceWarnings, shareOf } from "../../base/space.ts";
+import { copyBytes, type Space, SpaceWarnings, shareOf } from "../../base/space.ts";
 import type { StoreUsage } from "./largest-folders.ts";
 
 const CALLER = "jobs/space-watch.ts";
@@ -15,6 +15,9 @@ export interface SpaceWatchOptions {
   /** Undefined without a quota. */
   readonly quota: () => Space | undefined;
   readonly disk: () => Space;
+  /** The store's pages in use. */
+  readonly pagesBytes: () => number;
+  readonly isCopying: () => boolean;
   readonly hasAlarm: () => boolean;
   readonly disarm: () => void;
   readonly largestFolders: () => Promise<StoreUsage>;
@@ -24,7 +27,8 @@ export interface SpaceWatchOptions {
 
 /**
  * Warns while there is still time: when the store has almost reached its quota, or the disk is
- * almost full. Takes back the member's alarm NOSPACE when there is room again.
+ * almost full or has no space for a copy of the store. Disarms the member's alarm NOSPACE when there
+ * is room again.
  */
 export class SpaceWatch {
   readonly #options: SpaceWatchOptions;
@@ -48,8 +52,7 @@ export class SpaceWatch {
       logger.log("info", CALLER, "space is available again; disarming alarm", { alarm: "NOSPACE" });
       disarm();
     }
-    const ofDisk = this.#due("disk", disk());
-    if (ofDisk !== undefined) logger.log("warn", CALLER, "the disk is almost full", ofDisk);
+    this.#checkDisk(disk());
     const ofQuota = store && this.#due("quota", store);
     if (ofQuota === undefined) return;
     const { folders, historyShare } = await largestFolders();
@@ -63,6 +66,23 @@ export class SpaceWatch {
     };
     const text = "the database has almost reached its quota: compact it, delete keys, or raise it";
     logger.log("warn", CALLER, text, fields);
+  }
+
+  #checkDisk(disk: Space): void {
+    const { pagesBytes, isCopying, logger } = this.#options;
+    const ofDisk = this.#due("disk", disk);
+    if (ofDisk !== undefined) logger.log("warn", CALLER, "the disk is almost full", ofDisk);
+    const copy = {
+      usedBytes: copyBytes(pagesBytes()),
+      limitBytes: disk.limitBytes - disk.usedBytes,
+    };
+    if (isCopying() || !this.#warnings.areDue("copy", copy, [1])) return;
+    logger.log("warn", CALLER, "the disk has no space for a second copy of the store", {
+      "copy-bytes": copy.usedBytes,
+      "disk-free-bytes": copy.limitBytes,
+      effect: "a defragmentation, or catching up by a Raft snapshot, can fail",
+      "next-step": "enlarge the volume, or delete keys and compact",
+    });
   }
 
   /** What to tell if a warning is due. */

@@ -82,3 +82,19 @@ test.each([
   gate.check();
   expect(state.isActive).toBe(isActive);
 });
+
+test("from an alarm for the disk until its disarm, writes are rejected before they are proposed", () => {
+  const { state, gate, outcomes, write } = full(true);
+  state.dataBytes = 0;
+  gate.reportDisk(true);
+  expect([state.isActive, gate.admits(1), gate.admits(0)]).toEqual([true, false, true]);
+  gate.reportDisk(false);
+  write(1);
+  expect(outcomes).toEqual(["1 noSpace"]);
+  state.isActive = false;
+  expect(gate.admits(1)).toBe(true);
+  gate.reportDisk(false);
+  // An alarm for the quota may already have been disarmed at another member.
+  state.isActive = true;
+  expect(gate.admits(1)).toBe(true);
+});

@@ -39,6 +39,8 @@ export class QuotaGate {
   #waitingBytes = 0;
   /** Whether an entry was applied without room, and the alarm depends on a compaction. */
   #isExceeded = false;
+  /** Whether the disk was full while the member's current alarm has been active. */
+  #wasDiskFull = false;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
@@ -50,7 +52,23 @@ export class QuotaGate {
 
   /** Whether a request of this cost in bytes may be proposed now. If not, call `wait`. */
   admits(cost: number): boolean {
-    return cost === 0 || (this.#waiting.length === 0 && this.#dependencies.quota.hasRoomFor(cost));
+    if (cost === 0) return true;
+    if (this.#waiting.length > 0 || this.#hasDiskAlarm) return false;
+    return this.#dependencies.quota.hasRoomFor(cost);
+  }
+
+  /** Raises the alarm for a full disk. Call it regularly. */
+  reportDisk(isFull: boolean): void {
+    this.#wasDiskFull = isFull || this.#hasDiskAlarm;
+    if (isFull) this.#dependencies.alarm.raise();
+  }
+
+  /**
+   * Writes would be rejected when they are applied, after they have taken space in the WAL. This lasts until
+   * the disarm, or retries would use up what a compaction has made available.
+   */
+  get #hasDiskAlarm(): boolean {
+    return this.#wasDiskFull && this.#dependencies.alarm.isActive;
   }
 
   /** Calls back with `noSpace` only after the attempt to raise the alarm. */
@@ -94,6 +112,7 @@ export class QuotaGate {
 
   #outcomeOf({ cost, untilMs }: WaitingWrite): SpaceOutcome | undefined {
     const { quota, clock } = this.#dependencies;
+    if (this.#hasDiskAlarm) return "noSpace";
     if (quota.hasRoomFor(cost)) return "room";
     if (!this.#mayGetRoom) return "noSpace";
     return clock.monotonicMs() < untilMs ? undefined : "busy";

@@ -55,6 +55,8 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
   await compact(client);
   await expect.poll(() => used(clientUrl, "/t/a/")).toBeLessThan(16_000);
   await put(client, "/t/a/k", 70_000);
+  // Within 110% of the limit, the updates that delete Kubernetes objects pass.
+  await expect(put(client, "/t/a/k", 20_000)).rejects.toThrow(/ask the operator for one$/);
 });
 
 test("--quota-reserve raises no alarm, keeps --quota-exempt-prefixes writable, and ends by itself", async () => {
@@ -121,6 +123,7 @@ test("SIGHUP adds rules for stored keys, sets --quota-mode, and removes them", a
   await reload(`-> ${RULE}`, `prefix-quotas: ["${RULE}"]`);
   await expect.poll(() => used(url, "/t/a/")).toBeGreaterThan(200_000);
   await expect(put(client, "/t/a/k")).rejects.toMatchObject(overQuota);
+  await expect(put(client, "/t/a/k", 1)).rejects.toThrow("raise the limit or set quota-mode: log");
   await reload("must end in /", 'prefix-quotas: ["prefix=/t/* bytes=1MB"]');
   await expect(put(client, "/t/a/k")).rejects.toMatchObject(overQuota);
   await reload("enforce -> log", `prefix-quotas: ["${RULE}"]`, "quota-mode: log");
@@ -128,5 +131,5 @@ test("SIGHUP adds rules for stored keys, sets --quota-mode, and removes them", a
   expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="logged"')).toBe(1);
   await reload("log -> enforce");
   await put(client, "/t/a/k");
-  expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="rejected"')).toBe(2);
+  expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="rejected"')).toBe(3);
 });

@@ -246,7 +246,7 @@ const ofSpace: readonly Incident[] = [
   {
     name: "a file beyond its bound, without room to defragment",
     members: 1,
-    alerts: ["EtcdStoreFileTooLarge", "EtcdDiskNearlyFull"],
+    alerts: ["EtcdStoreFileTooLarge", "EtcdDiskNearlyFull", "EtcdNoSpaceForCopy"],
     sideEffects: ["EtcdAlarm", "EtcdMemberDown", "EtcdQuorumLost"],
     finding: "nearly full disk",
     async setUp() {

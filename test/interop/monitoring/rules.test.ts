@@ -8,6 +8,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
+import { copyBytes } from "../../../src/base/space.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { hasHelm, render } from "../helm/helm.ts";
@@ -37,8 +38,9 @@ const HEALTHY: Series = {
   etcd_server_quota_backend_bytes: 100,
   etcd_mvcc_db_total_size_in_bytes: 200,
   etcdx_store_file_bound_bytes: 200,
-  etcdx_disk_used_bytes: 79,
-  etcdx_disk_limit_bytes: 100,
+  etcdx_store_file_bytes: 221,
+  etcdx_disk_used_bytes: 790,
+  etcdx_disk_limit_bytes: 1000,
   'etcdx_prefix_used_bytes prefix="/a/"': 79,
   'etcdx_prefix_quota_bytes prefix="/a/"': 100,
   'etcdx_quota_exceeded_requests_total action="logged"': "0+1x30",
@@ -57,6 +59,13 @@ const HEALTHY: Series = {
   etcdx_audit_dropped_records_total: 5,
   etcdx_audit_rejected_requests_total: 5,
 };
+
+/** The file of `HEALTHY` without its free pages. */
+const PAGES_BYTES = 100;
+
+function withFreeDisk(bytes: number): Series {
+  return { etcdx_disk_used_bytes: 300, etcdx_disk_limit_bytes: 300 + bytes };
+}
 
 const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["healthy", {}],
@@ -90,7 +99,9 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["quota", { etcd_mvcc_db_total_size_in_use_in_bytes: 81 }, "EtcdQuotaNearlyFull"],
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],
   ["file", { etcd_mvcc_db_total_size_in_bytes: 201 }, "EtcdStoreFileTooLarge"],
-  ["disk", { etcdx_disk_used_bytes: 81 }, "EtcdDiskNearlyFull"],
+  ["disk", { etcdx_disk_used_bytes: 810 }, "EtcdDiskNearlyFull"],
+  ["a copy just fits", withFreeDisk(copyBytes(PAGES_BYTES))],
+  ["no copy fits", withFreeDisk(copyBytes(PAGES_BYTES) - 2), "EtcdNoSpaceForCopy"],
   ["prefix", { 'etcdx_prefix_used_bytes prefix="/a/"': 81 }, "EtcdPrefixQuotaNearlyFull"],
   [
     "rejections",

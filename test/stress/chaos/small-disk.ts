@@ -29,14 +29,14 @@ export class SmallDisk {
   }
 
   /** @throws if this machine does not allow it */
-  static async mount(path: string): Promise<SmallDisk> {
+  static async mount(path: string, bytes = BYTES): Promise<SmallDisk> {
     const disk = new SmallDisk(path);
     mkdirSync(path, { recursive: true });
     writeFileSync(disk.#image, "");
-    truncateSync(disk.#image, BYTES);
+    truncateSync(disk.#image, bytes);
     try {
       // Without a reserve for root, full means full.
-      await run("mkfs.ext4", ["-q", "-m", "0", disk.#image]);
+      await run("mkfs.ext4", ["-q", "-m", "0", "-T", "default", disk.#image]);
       await run("mount", ["-o", MOUNT_OPTIONS, disk.#image, path]);
     } catch (error) {
       rmSync(disk.#image);
@@ -77,10 +77,14 @@ export class SmallDisk {
     return join(this.path, "ballast");
   }
 
+  async freeBytes(): Promise<number> {
+    const { bavail, bsize } = await statfs(this.path);
+    return bavail * bsize;
+  }
+
   /** Leaves no room, or about this much. */
   async fill(roomBytes = 0): Promise<void> {
-    const { bavail, bsize } = await statfs(this.path);
-    const bytes = bavail * bsize - roomBytes;
+    const bytes = (await this.freeBytes()) - roomBytes;
     await run("fallocate", ["--length", `${bytes}`, this.#ballast]).catch(() => {
       // The file's own administration needs some of it.
     });

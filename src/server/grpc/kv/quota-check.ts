@@ -64,11 +64,7 @@ export class QuotaCheck {
     this.#log(excess, rule, action);
     if (!rules.isEnforced) return undefined;
     if (excess.kind === "reserve") return rpcErrors.noSpace;
-    const fix =
-      excess.addedBytes > excess.limitBytes
-        ? "write less, or ask the operator for a higher limit"
-        : "delete keys, and wait for the next compaction or ask the operator for one";
-    const message = `etcdx: prefix quota exceeded (${rule}): ${usageText(excess)}; ${fix}`;
+    const message = `etcdx: prefix quota exceeded (${rule}): ${usageText(excess)}; ${remedyFor(excess)}`;
     return { code: GrpcCode.resourceExhausted, message };
   }
 
@@ -104,4 +100,13 @@ export class QuotaCheck {
 function usageText({ quota, limitBytes, addedBytes }: Extract<Excess, { kind: "prefix" }>): string {
   const sizes = `${siBytes(quota.usedBytes)} of ${siBytes(limitBytes)}`;
   return `${prefixText(quota)} uses ${sizes}, history included, and the request needs ${siBytes(addedBytes)}`;
+}
+
+function remedyFor(excess: Extract<Excess, { kind: "prefix" }>): string {
+  if (excess.addedBytes > excess.limitBytes)
+    return "write less, or ask the operator for a higher limit";
+  const remedy = "delete keys, and wait for the next compaction or ask the operator for one";
+  return excess.blocksDeletions
+    ? `${remedy}; if a deletion needs an update, as in Kubernetes, the operator must raise the limit or set quota-mode: log meanwhile`
+    : remedy;
 }

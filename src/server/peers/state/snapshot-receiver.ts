@@ -6,6 +6,7 @@ import { durationText } from "../../../base/duration-text.ts";
 import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
+import { errorCode } from "../../../base/system-error.ts";
 import type { Message } from "../../../core/raft/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import { type ArrivingState, receiveStore } from "../../bootstrap/index.ts";
@@ -13,6 +14,7 @@ import { hexId } from "../headers.ts";
 import type { SnapshotObserver } from "../peer-metrics.ts";
 
 const CALLER = "peers/state/snapshot-receiver.ts";
+const NO_SPACE: ReadonlySet<string | undefined> = new Set(["ENOSPC", "EDQUOT"]);
 
 export interface SnapshotReceiverOptions {
   readonly disk: Disk;
@@ -29,6 +31,10 @@ export class SnapshotReceiver {
 
   constructor(options: SnapshotReceiverOptions) {
     this.#options = options;
+  }
+
+  get isReceiving(): boolean {
+    return this.#isReceiving;
   }
 
   /** Resolves when the state is durable; rejects if it is not. */
@@ -55,7 +61,14 @@ export class SnapshotReceiver {
         "download-took": durationText(performance.now() - beganMs),
       });
       isDone = true;
-    } catch (error) {
+    } catch (cause) {
+      // The sender gets this error as its response, and logs it too.
+      const error = NO_SPACE.has(errorCode(cause))
+        ? new Error(
+            `${errorText(cause)}; member ${hexId(to)} has no space for a second copy of its store, and cannot catch up: give it a larger volume, or replace it with an empty one`,
+            { cause },
+          )
+        : cause;
       const text = "failed to save incoming database snapshot";
       logger.log("error", CALLER, text, { ...fields, error: errorText(error) });
       throw error;

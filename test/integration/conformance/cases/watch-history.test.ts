@@ -163,7 +163,7 @@ describeCases("large responses", () => {
 
   test("S-201 are sent whole to a watcher that does not", () =>
     withWatch(store().client, async (watch) => {
-      // Beyond 4 MiB we continue in another response, see docs/compatibility.md.
+      // Beyond 4 MiB we continue in another response, see docs/dev/minor-differences.md.
       const start = await putMegabytes(3);
       await watch.create("foo", { startRevision: start });
       const answer = await watch.next();
