@@ -61,14 +61,15 @@ export class DataSet {
   /** Sends one transaction, and returns what it counts against the quota. */
   async write(client: GrpcClient): Promise<number> {
     const length = Math.min(TXN_PUTS_MAX, Math.ceil(TXN_BYTES_MAX / this.pairBytes));
-    const success = Array.from({ length }, () => this.#put(this.#keyOf(this.#next++)));
+    const keys = new Set(Array.from({ length }, () => this.#keyOf(this.#next++)));
+    const success = [...keys].map((n) => this.#put(n));
     try {
       await client.unary(KVService.txn, { success }, DEADLINE);
     } catch (error) {
       this.#next -= length;
       throw error;
     }
-    return length * this.pairBytes;
+    return keys.size * this.pairBytes;
   }
 
   /** Deletes this share of the keys that were written, and leaves them out from now on. */
