@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { planBucket } from "./index.ts";
+import { keepsSegment, mirrorState, planBucket } from "./index.ts";
 
 /** A letter is a member, in lower case if its backup is truncated; `?` has no record. Names are indexes. */
 function files(members: string, firstIndex = 1) {
@@ -50,3 +50,30 @@ test("a record expires with its backup, or shows an unfinished upload", () => {
     unfinished: ["1"],
   });
 });
+
+test.each([
+  ["ends before the oldest kept backup", 2, 5, 10, false],
+  ["ends at that backup, and so has its time", 2, 5, 11, true],
+  ["has that backup's next entry", 2, 5, 12, true],
+  ["begins after that backup", 2, 12, 12, true],
+  ["follows the newest backup", 2, 13, 20, true],
+  ["precedes all backups, of which none expires", 4, 1, 1, true],
+])("whether a segment is kept that %s", (_, keep, firstIndex, lastIndex, isKept) => {
+  const plan = planBucket({ local: [], backups: files("AAA", 10), records: [], keep });
+  const segment = { timeline: "a", memberId: 1n, unixMs: 0, revision: 1, fingerprint: 1 };
+  expect(keepsSegment(plan, { ...segment, firstIndex, lastIndex })).toBe(isKept);
+});
+
+test.each([
+  ["mayBeFull", true, true, true],
+  ["mayBeFull", true, false, false],
+  ["uploading", false, true, true],
+  ["uploading", false, true, false],
+  ["backfilling", false, false, true],
+  ["comparing", false, false, false],
+])(
+  "the mirror is %s with a failure: %s, a missing backup: %s, a backlog: %s",
+  (state, hasNewFailure, lacksBackup, hasCurrentBacklog) => {
+    expect(mirrorState({ hasNewFailure, lacksBackup, hasCurrentBacklog })).toBe(state);
+  },
+);

@@ -52,6 +52,31 @@ export function keepsSegment({ oldest }: BucketPlan, { lastIndex }: Segment): bo
   return lastIndex >= (oldest?.index ?? 0);
 }
 
+export type MirrorState =
+  /** An upload has failed. Retention runs first, since a full bucket accepts nothing until then. */
+  | "mayBeFull"
+  /** The bucket lacks a backup or the origin's record. Nothing is deleted. */
+  | "uploading"
+  /** The bucket lacks only older segments that the last comparison has found. Nothing is deleted. */
+  | "backfilling"
+  /** The bucket has all backups, so the archives are compared, and retention runs. */
+  | "comparing";
+
+export interface MirrorProgress {
+  /** Whether an upload is failing, and retention has not run for that since the newest local backup. */
+  readonly hasNewFailure: boolean;
+  readonly lacksBackup: boolean;
+  /** Whether older segments await their upload, and the last upload was no backup, which may expire them. */
+  readonly hasCurrentBacklog: boolean;
+}
+
+/** What a member does next with its bucket. */
+export function mirrorState(progress: MirrorProgress): MirrorState {
+  if (progress.hasNewFailure) return "mayBeFull";
+  if (progress.lacksBackup) return "uploading";
+  return progress.hasCurrentBacklog ? "backfilling" : "comparing";
+}
+
 function precedes(file: PlannedFile, oldest: PlannedFile | undefined): boolean {
   return oldest !== undefined && byPosition(file, oldest) < 0;
 }

@@ -20,7 +20,7 @@ export {
   reserveBytes,
 } from "./backups.ts";
 export { BucketLag, type Restorable } from "./bucket-lag.ts";
-export { type BucketPlan, keepsSegment, planBucket } from "./bucket-plan.ts";
+export { type BucketPlan, keepsSegment, mirrorState, planBucket } from "./bucket-plan.ts";
 export {
   type Base,
   byPosition,

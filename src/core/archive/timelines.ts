@@ -1,6 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Which timeline a restore means, judged by the names of the files and the recorded origins.
+//
+// A directory or bucket can hold the files of several clusters: production, what it was before a restore,
+// a trial that was restored from it, or a copy of its disk. No file says which of them had the clients.
+// A refusal costs the operator one flag and a wrong choice costs data, so a timeline is left out only if
+// another has *replaced* it, and a restore fails if several remain.
+//
+// A timeline replaces another if it began where that one ended (`succeeds`), or if it has gone on saving
+// backups after that one stopped (`hasCarriedOn`). ADR 55 has the reasons and the limits.
 
 import { EMPTY_GENERATION, generationOf, nextTimeline, type TimelineId } from "./timeline-id.ts";
 import { isUnused, type Origin, secondOf, type TimelineSpan } from "./timeline-spans.ts";
@@ -25,37 +33,51 @@ export type Target =
 
 /** The timelines that a target could mean. A restore needs exactly one. */
 export function timelinesFor(all: readonly TimelineSpan[], target: Target, nowMs: number) {
-  // Segments without backups or a recorded origin matter only if their cluster may have run last.
-  const lastStartMs = all.findLast(({ backupsMs }) => backupsMs.length > 0)?.firstMs ?? 0;
-  const spans = all.filter(
-    (span) => span.backupsMs.length > 0 || span.origin !== undefined || span.lastMs >= lastStartMs,
-  );
+  const spans = withoutLeftovers(all);
   if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
-  const isLatest = target.kind === "latest";
-  const untilMs = isLatest ? Infinity : target.unixMs;
+  const untilMs = target.kind === "latest" ? Infinity : target.unixMs;
   const begun = spans.filter(({ firstMs }) => firstMs <= untilMs);
-  // A cluster that has lost all its data begins empty, and carries on too.
-  const original = spans.find((span) => !isUnused(span));
-  const isReplaced = (old: TimelineSpan, oldAt: number): boolean =>
-    begun.some((next, at) => {
-      if (next === old) return false;
-      const hasData = next === original || beganWithState(next);
-      if (hasData && old.lastMs < untilMs && hasCarriedOn(next, old, nowMs)) return true;
-      // A fork means that the log of the old timeline went on elsewhere.
-      if (next.timeline === nextTimeline(old.timeline)) return false;
-      if (isLatest && next.highestRevision < old.highestRevision) return false;
-      if (next.origin !== undefined && continuesEnd(next.origin, old)) return true;
-      const mayUseTimes =
-        next.origin === undefined || (!isLatest && next.origin.cause !== "forked");
-      return mayUseTimes && at > oldAt && followsInTime(next, old);
-    });
-  const remaining = begun.filter((span, at) => !isReplaced(span, at));
+  const trusted = begun.filter((span) => !mayHaveLostData(span, spans));
+  const isSucceeded = (old: TimelineSpan): boolean =>
+    begun.some((next) => succeeds(next, old, begun, target));
+  const isOutlived = (old: TimelineSpan): boolean =>
+    old.lastMs < untilMs && trusted.some((next) => hasCarriedOn(next, old, nowMs));
+  const remaining = begun.filter((span) => !isSucceeded(span) && !isOutlived(span));
+  // With wrong clocks, timelines can replace each other.
   return remaining.length > 0 ? remaining : begun;
 }
 
 /** Whether a restore of the latest state would be refused, or would use another timeline than `own`. */
 export function latestMeansOthers(spans: readonly TimelineSpan[], own: TimelineId, nowMs: number) {
   return timelinesFor(spans, { kind: "latest" }, nowMs).some(({ timeline }) => timeline !== own);
+}
+
+/** Segments without backups or a recorded origin matter only if their cluster may have run last. */
+function withoutLeftovers(spans: readonly TimelineSpan[]): TimelineSpan[] {
+  const lastStartMs = spans.findLast(({ backupsMs }) => backupsMs.length > 0)?.firstMs ?? 0;
+  return spans.filter(
+    (span) => span.backupsMs.length > 0 || span.origin !== undefined || span.lastMs >= lastStartMs,
+  );
+}
+
+/** Whether a timeline began empty after another had keys, as a cluster does that has lost all disks. */
+function mayHaveLostData(span: TimelineSpan, spans: readonly TimelineSpan[]): boolean {
+  return !beganWithState(span) && span !== spans.find((each) => !isUnused(each));
+}
+
+/** Whether a timeline began where another ended: by its recorded origin, or else by the times of the files. */
+function succeeds(
+  next: TimelineSpan,
+  old: TimelineSpan,
+  byStart: readonly TimelineSpan[],
+  { kind }: Target,
+): boolean {
+  const { origin } = next;
+  if (next === old || next.timeline === nextTimeline(old.timeline)) return false;
+  if (kind === "latest" && next.highestRevision < old.highestRevision) return false;
+  if (origin !== undefined && continuesEnd(origin, old)) return true;
+  const mayUseTimes = origin === undefined || (kind === "time" && origin.cause !== "forked");
+  return mayUseTimes && byStart.indexOf(next) > byStart.indexOf(old) && followsInTime(next, old);
 }
 
 /**

@@ -7,8 +7,9 @@
 // that run concurrently, so that a large backup never delays the segments:
 //
 // - `nextSegment` follows the segments after the newest backup, in Raft order.
-// - `nextBackup` uploads the missing backups, newest first. It then *compares* the archives, which
+// - `reconcile` uploads the missing backups, newest first. It then *compares* the archives, which
 //   finds the older segments that the bucket lacks, and deletes what `planBucket` calls expired.
+//   `MirrorState` names its states.
 //
 // For example, the directory has backups at entries 100 and 200 and segments up to 250, and the bucket
 // is new. Backup 200 and segments 201 to 250 go first, since they restore the latest state. Backup 100
@@ -30,6 +31,7 @@ import {
   generationOf,
   keepsSegment,
   latestMeansOthers,
+  mirrorState,
   planBucket,
   type Segment,
   type TimelineId,
@@ -114,6 +116,7 @@ export class BucketMirror {
   readonly #failed = new Map<string, string>();
   /** The newest backup in the directory when retention last ran because of a failed upload. */
   #freedFor = "";
+  /** The backup or origin that was uploaded since the last listing, which the next one must show. */
   #lastBackup = "";
   #forbidsDeletion = false;
 
@@ -137,7 +140,7 @@ export class BucketMirror {
     }
   }
 
-  /** The first new segment. Those before the newest backup at the first call are left to `nextBackup`. */
+  /** The first new segment. Those before the newest backup at the first call are left to `reconcile`. */
   nextSegment(own: Responsibility): Promise<MissingFile | undefined> {
     return this.#unlessForked(own, async () => {
       const { config, listNames } = this.#options;
@@ -156,33 +159,25 @@ export class BucketMirror {
     });
   }
 
-  /** The newest missing backup. Once there is none, applies retention, and returns the missing segments. */
-  nextBackup(own: Responsibility): Promise<MissingFile | undefined> {
+  /** Deletes the expired objects if that is due, and returns the next backup or older segment to upload. */
+  reconcile(own: Responsibility): Promise<MissingFile | undefined> {
     return this.#unlessForked(own, async () => {
-      const { config, disk } = this.#options;
+      const { disk } = this.#options;
       const uploaded = this.#lastBackup;
       this.#lastBackup = "";
-      const { local, hasOrigin, spans, ...stored } = await this.#listBackups(own.timeline);
-      const plan = planBucket({
-        ...stored,
-        local: local.filter((each) => this.#isToUpload(own, each, each.name)),
-        keep: config.keep,
-      });
-      const name = originRecordName(own.timeline);
-      const origin = {
-        path: join(recordsDirectory(config.directory), name),
-        name: `${RECORDS_NAME}/${name}`,
-      };
-      const next = !hasOrigin && disk.stat(origin.path) !== undefined ? origin : plan.upload;
+      const { next, newest, hasOrigin, plan, spans } = await this.#nextBackup(own);
       if (next?.name === uploaded)
         throw new Error(`the bucket does not list the uploaded ${uploaded}`);
       for (const [name, path] of this.#failed) if (!disk.stat(path)) this.#failed.delete(name);
-      const newest = local.at(-1)?.name ?? "";
-      // A full bucket accepts nothing until retention has run.
-      const mayBeFull = this.#failed.size > 0 && this.#freedFor !== newest;
-      if (mayBeFull || (next === undefined && (uploaded !== "" || this.#backlog.length === 0)))
-        await this.#carryOut(hasOrigin ? withOrigin(own) : own, plan, spans);
-      if (mayBeFull) this.#freedFor = newest;
+      const state = mirrorState({
+        hasNewFailure: this.#failed.size > 0 && this.#freedFor !== newest,
+        lacksBackup: next !== undefined,
+        hasCurrentBacklog: this.#backlog.length > 0 && uploaded === "",
+      });
+      if (state === "uploading") return next;
+      if (state === "backfilling") return this.#backlog.at(-1);
+      await this.#applyRetention(hasOrigin ? withOrigin(own) : own, plan, spans);
+      if (state === "mayBeFull") this.#freedFor = newest;
       return next ?? this.#backlog.at(-1);
     });
   }
@@ -214,6 +209,24 @@ export class BucketMirror {
     if (backup === undefined) return;
     position.uploadedBackup(backup);
     logger.log("info", CALLER, "uploaded a backup", { url });
+  }
+
+  /** Only lists and plans. `next` is the origin's record if that is missing, or the newest missing backup. */
+  async #nextBackup(own: Responsibility) {
+    const { config, disk } = this.#options;
+    const { local, hasOrigin, spans, ...stored } = await this.#listBackups(own.timeline);
+    const plan = planBucket({
+      ...stored,
+      local: local.filter((each) => this.#isToUpload(own, each, each.name)),
+      keep: config.keep,
+    });
+    const name = originRecordName(own.timeline);
+    const origin = {
+      path: join(recordsDirectory(config.directory), name),
+      name: `${RECORDS_NAME}/${name}`,
+    };
+    const next = !hasOrigin && disk.stat(origin.path) !== undefined ? origin : plan.upload;
+    return { next, newest: local.at(-1)?.name ?? "", hasOrigin, plan, spans };
   }
 
   /** The timeline's backups in the directory, oldest first, and in the bucket. */
@@ -255,7 +268,11 @@ export class BucketMirror {
   }
 
   /** Deletes the expired objects, once the comparison has shown that no segment is of another log. */
-  async #carryOut(own: Responsibility, plan: BucketPlan, spans: TimelineSpans): Promise<void> {
+  async #applyRetention(
+    own: Responsibility,
+    plan: BucketPlan,
+    spans: TimelineSpans,
+  ): Promise<void> {
     const { config, s3, clock, ambiguous } = this.#options;
     if (this.#forbidsDeletion) await this.#delete([PROBE_NAME]);
     const backups = [...plan.expired];

@@ -27,7 +27,7 @@ export interface BucketParent extends LoggingParent, OwnLogParent {
   restorable(position: Restorable): void;
 }
 
-export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "nextBackup" | "upload">;
+export type BucketCalls = Pick<BucketMirror, "continues" | "nextSegment" | "reconcile" | "upload">;
 
 function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketParent>): BucketCalls {
   // Listings produce much garbage, for which V8 would size the heap by the machine's memory.
@@ -59,7 +59,7 @@ function bucketCalls({ config, paths }: BackupJob, parent: CallChannel<BucketPar
   return {
     continues: mirror.continues.bind(mirror),
     nextSegment: mirror.nextSegment.bind(mirror),
-    nextBackup: mirror.nextBackup.bind(mirror),
+    reconcile: mirror.reconcile.bind(mirror),
     upload: mirror.upload.bind(mirror),
   };
 }

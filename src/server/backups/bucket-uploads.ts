@@ -73,7 +73,7 @@ export class BucketUploads {
         ...(config.archiveIntervalMs === undefined && { idleMs: IDLE_MS }),
       });
     const { backups, segments } = status.bucket;
-    this.#backups = this.#uploads("nextBackup", backups, config.intervalMs);
+    this.#backups = this.#uploads("reconcile", backups, config.intervalMs);
     this.#segments = this.#uploads("nextSegment", segments, config.archiveIntervalMs ?? 0);
   }
 
@@ -124,7 +124,7 @@ export class BucketUploads {
   }
 
   #uploads(
-    next: "nextBackup" | "nextSegment",
+    next: "reconcile" | "nextSegment",
     status: BackupStatus["bucket"]["backups"],
     intervalMs: number,
   ) {
