@@ -13,6 +13,9 @@ export const TIMELINE_PATTERN = String.raw`[0-9a-f]{1,16}(?:\.\d{1,9}\.[0-9a-f]{
 /** The generation of a cluster that began empty. Higher ones began with the state of another timeline. */
 export const EMPTY_GENERATION = 1;
 
+/** The forks in a row that `isForkOf` follows. A file's name can have any generation. */
+const FORKS_MAX = 1000;
+
 const TIMELINE = new RegExp(`^${TIMELINE_PATTERN}$`);
 
 export function isTimelineId(text: unknown): text is TimelineId {
@@ -38,6 +41,15 @@ export function nextTimeline(
 ): TimelineId {
   const generation = Math.max(generationOf(timeline), EMPTY_GENERATION) + 1;
   return timelineId(clusterOf(timeline), generation, tag);
+}
+
+/** Whether a member of `ancestor` reaches this ID by forks alone. It needs no record of an origin. */
+export function isForkOf(timeline: TimelineId, ancestor: TimelineId): boolean {
+  const forks = generationOf(timeline) - Math.max(generationOf(ancestor), EMPTY_GENERATION);
+  if (forks < 1 || forks > FORKS_MAX) return false;
+  let reached = ancestor;
+  for (let fork = 0; fork < forks; fork++) reached = nextTimeline(reached);
+  return reached === timeline;
 }
 
 /** The ID on which the members of one cluster converge. */

@@ -117,7 +117,7 @@ const STOPPED = saved("a.1.1", [80, 90, 100], 1n, 50);
 test.each<[string, ReturnType<typeof saved>, boolean]>([
   ["has run alone for three intervals", saved("b.2.1", [120, 130]), true],
   ["has run alone for two intervals", saved("b.2.1", [110, 120]), false],
-  ["is a fork", saved(nextTimeline("a.1.1"), [120, 130]), true],
+  ["is a fork", saved(nextTimeline("a.1.1"), [120, 130]), false],
   ["began empty", saved("b.1.1", [120, 130]), false],
   ["has a shorter interval than the idle other", saved("b.2.1", [114, 115]), false],
   [
@@ -130,7 +130,7 @@ test.each<[string, ReturnType<typeof saved>, boolean]>([
   ["has a clock that is ahead", saved("b.2.1", [2000 * DAY, 2000 * DAY + 10]), false],
 ])("a timeline that %s replaces one that has stopped: %$", (_, files, isReplaced) => {
   const timeline = files[0]?.timeline ?? "";
-  const origin = { ...RESTORED, timeline, parent: undefined, revision: 20, unixMs: 95_000 };
+  const origin = { ...RESTORED, timeline, parent: undefined, revision: 20, unixMs: 100_000 };
   const spans = new TimelineSpans([...STOPPED, ...files]).list([origin]);
   expect(timelinesFor(spans, { kind: "latest" }, NOW_MS).map((span) => span.timeline)).toEqual([
     ...(isReplaced ? [] : ["a.1.1"]),
@@ -138,6 +138,97 @@ test.each<[string, ReturnType<typeof saved>, boolean]>([
   ]);
   expect(latestMeansOthers(spans, timeline, NOW_MS)).toBe(!isReplaced);
   expect(latestMeansOthers(spans, "a.1.1", NOW_MS)).toBe(true);
+});
+
+const [FIRST, SECOND, THIRD] = ["a.1.1", "b.2.1", "c.2.1"];
+const FORK = nextTimeline(FIRST);
+
+/** A timeline with a backup every ten seconds. An origin is at its first backup, unless it has a time. */
+function ran(
+  timeline: string,
+  first: number,
+  last: number,
+  revision: number,
+  origin?: Partial<Origin>,
+) {
+  const seconds = Array.from({ length: (last - first) / 10 + 1 }, (_, at) => first + 10 * at);
+  const start = { ...RESTORED, timeline, index: 5, revision: 5, unixMs: 1000 * first };
+  return {
+    files: saved(timeline, seconds, 1n, revision),
+    origins: origin ? [{ ...start, ...origin }] : [],
+  };
+}
+
+const PRODUCTION = ran(FIRST, 0, 100, 50);
+/** It has no origin, and its first files have expired. */
+const MIGRATED = ran(FIRST, 80, 100, 50);
+const TRIAL = ran(SECOND, 50, 900, BUMP, {});
+const LAST_STATE = { index: 9, revision: 50 };
+const NO_PARENT = { parent: undefined };
+const FORKED = { cause: "forked" } as const;
+const RECOVERED = ran(THIRD, 110, 200, BUMP, NO_PARENT);
+
+test.each<[string, ReturnType<typeof ran>[], string[]]>([
+  ["nothing", [PRODUCTION], [FIRST]],
+  ["a restore to latest", [PRODUCTION, ran(SECOND, 110, 110, BUMP, LAST_STATE)], [SECOND]],
+  ["a restore without a record", [PRODUCTION, ran(SECOND, 110, 110, BUMP)], [SECOND]],
+  ["a restore without a bump", [PRODUCTION, ran(SECOND, 110, 110, 40)], [FIRST, SECOND]],
+  [
+    "a recent restore to an earlier point",
+    [PRODUCTION, ran(SECOND, 110, 130, BUMP, {})],
+    [FIRST, SECOND],
+  ],
+  ["a restore to an earlier point", [PRODUCTION, ran(SECOND, 110, 140, BUMP, {})], [SECOND]],
+  ["a recovery", [PRODUCTION, RECOVERED], [THIRD]],
+  ["a forced cluster", [PRODUCTION, ran("a.2.7", 110, 140, 40, { cause: "forced" })], ["a.2.7"]],
+  ["an empty start", [PRODUCTION, ran("b.1.1", 110, 900, 60)], [FIRST, "b.1.1"]],
+  ["a trial that has ended", [PRODUCTION, ran(SECOND, 50, 70, BUMP, {})], [FIRST]],
+  [
+    "a recovery, and a trial that has ended",
+    [PRODUCTION, RECOVERED, ran(SECOND, 120, 130, 2 * BUMP)],
+    [THIRD],
+  ],
+  [
+    "an ended trial with the oldest file, without records",
+    [ran(SECOND, 50, 90, 2 * BUMP), ran(THIRD, 80, 200, BUMP)],
+    [THIRD],
+  ],
+  ["a trial that runs on", [PRODUCTION, TRIAL], [FIRST, SECOND]],
+  ["a trial without a record", [PRODUCTION, ran(SECOND, 50, 900, BUMP)], [FIRST, SECOND]],
+  [
+    "a trial of another cluster",
+    [PRODUCTION, ran(SECOND, 50, 900, BUMP, { parent: THIRD })],
+    [FIRST, SECOND],
+  ],
+  ["a trial of a migrated cluster", [MIGRATED, TRIAL], [SECOND, FIRST]],
+  [
+    "a trial from a migrated cluster's snapshot",
+    [MIGRATED, ran(SECOND, 50, 900, BUMP, NO_PARENT)],
+    [SECOND, FIRST],
+  ],
+  ["a trial that outlives a recovery", [PRODUCTION, TRIAL, RECOVERED], [FIRST, SECOND, THIRD]],
+  ["a copy that forks late", [PRODUCTION, ran(FORK, 110, 900, 60, FORKED)], [FIRST, FORK]],
+  [
+    "a copy that keeps the timeline",
+    [ran(FIRST, 0, 900, 60), ran(FORK, 50, 100, 50, FORKED)],
+    [FIRST, FORK],
+  ],
+  [
+    "two forks in a row",
+    [PRODUCTION, ran(nextTimeline(FORK), 110, 900, 60)],
+    [FIRST, nextTimeline(FORK)],
+  ],
+  [
+    "a copy that outlives a recovery",
+    [PRODUCTION, RECOVERED, ran(FORK, 210, 900, 60, FORKED)],
+    [THIRD, FORK],
+  ],
+  ["a fork, and a recovery", [PRODUCTION, ran(FORK, 50, 90, 60, FORKED), RECOVERED], [THIRD]],
+])("what latest can mean after %s", (_, lives, expected) => {
+  const files = new TimelineSpans(lives.flatMap((each) => each.files));
+  const spans = files.list(lives.flatMap((each) => each.origins));
+  const found = timelinesFor(spans, { kind: "latest" }, NOW_MS);
+  expect(found.map(({ timeline }) => timeline)).toEqual(expected);
 });
 
 test("the first cluster replaces a trial that has ended, but not for a time when both ran", () => {

@@ -8,9 +8,14 @@
 // another has *replaced* it, and a restore fails if several remain.
 //
 // A timeline replaces another if it began where that one ended (`succeeds`), or if it has gone on saving
-// backups after that one stopped (`hasCarriedOn`). ADR 55 has the reasons and the limits.
+// backups after that one stopped (`hasCarriedOn`). A forgotten trial or copy also outlives production,
+// so carrying on does not count for a timeline that may be one (`mayBeTrialOrCopy`).
+//
+// For example, a trial is restored at 10:00, and production saves a backup at 11:00. If the trial stops,
+// production replaces it three intervals later. If production stops, both remain, however long the trial
+// runs. ADR 55 has the reasons and the limits.
 
-import { EMPTY_GENERATION, generationOf, nextTimeline, type TimelineId } from "./timeline-id.ts";
+import { EMPTY_GENERATION, generationOf, isForkOf, type TimelineId } from "./timeline-id.ts";
 import { isUnused, type Origin, secondOf, type TimelineSpan } from "./timeline-spans.ts";
 
 /** More than a cluster writes between a backup and its end. */
@@ -37,7 +42,9 @@ export function timelinesFor(all: readonly TimelineSpan[], target: Target, nowMs
   if (target.kind === "revision") return spans.filter((span) => had(span, target.revision));
   const untilMs = target.kind === "latest" ? Infinity : target.unixMs;
   const begun = spans.filter(({ firstMs }) => firstMs <= untilMs);
-  const trusted = begun.filter((span) => !mayHaveLostData(span, spans));
+  const trusted = begun.filter(
+    (span) => !mayHaveLostData(span, spans) && !mayBeTrialOrCopy(span, begun),
+  );
   const isSucceeded = (old: TimelineSpan): boolean =>
     begun.some((next) => succeeds(next, old, begun, target));
   const isOutlived = (old: TimelineSpan): boolean =>
@@ -65,6 +72,36 @@ function mayHaveLostData(span: TimelineSpan, spans: readonly TimelineSpan[]): bo
   return !beganWithState(span) && span !== spans.find((each) => !isUnused(each));
 }
 
+/** The doubt extends to all other timelines, since production may have been recovered under a new one. */
+function mayBeTrialOrCopy(span: TimelineSpan, spans: readonly TimelineSpan[]): boolean {
+  return spans.some(
+    (other) => other !== span && (areSidesOfFork(span, other) || beganBeside(span, other)),
+  );
+}
+
+/** Whichever side notices a fork first leaves the timeline, so either may be production. */
+function areSidesOfFork({ timeline: one }: TimelineSpan, { timeline: other }: TimelineSpan) {
+  return isForkOf(one, other) || isForkOf(other, one);
+}
+
+/** Whether `other` is the earlier timeline, and saved a file after `span` began. */
+function beganBeside(span: TimelineSpan, other: TimelineSpan): boolean {
+  const { origin, firstMs } = span;
+  if (origin !== undefined)
+    return (
+      other.lastMs > origin.unixMs && (other.firstMs < origin.unixMs || mayBeParent(other, origin))
+    );
+  // Retention can make production's first file later than a trial's, but only the trial has a bump.
+  const isEarlier = other.firstMs < firstMs && other.highestRevision < span.lowestRevision;
+  return isEarlier && secondOf(other.lastMs) > secondOf(firstMs);
+}
+
+/** A cluster from etcd has no origin, so once its first files have expired, only this shows it as earlier. */
+function mayBeParent(span: TimelineSpan, { cause, parent, revision }: Origin): boolean {
+  if (parent !== undefined) return parent === span.timeline;
+  return cause === "restored" && span.origin === undefined && had(span, revision);
+}
+
 /** Whether a timeline began where another ended: by its recorded origin, or else by the times of the files. */
 function succeeds(
   next: TimelineSpan,
@@ -73,7 +110,7 @@ function succeeds(
   { kind }: Target,
 ): boolean {
   const { origin } = next;
-  if (next === old || next.timeline === nextTimeline(old.timeline)) return false;
+  if (next === old || areSidesOfFork(next, old)) return false;
   if (kind === "latest" && next.highestRevision < old.highestRevision) return false;
   if (origin !== undefined && continuesEnd(origin, old)) return true;
   const mayUseTimes = origin === undefined || (kind === "time" && origin.cause !== "forked");

@@ -12,17 +12,20 @@ test(
   "the invariants of backups hold through clones, recoveries, replaced members and outages",
   TIMEOUT,
   async () => {
-    const outcomes = { exact: 0, refused: 0, steady: 0 };
+    const outcomes = { exact: 0, refused: 0, steady: 0, pruned: 0 };
     for (let seed = 1; seed <= SEEDS; seed++) {
       const world = new World(seed);
       await expect(world.run(), `seed ${seed}`).resolves.toBeUndefined();
       outcomes.exact += world.outcomes.exact;
       outcomes.refused += world.outcomes.refused;
       outcomes.steady += world.outcomes.steady;
+      outcomes.pruned += world.outcomes.pruned;
     }
     // Refusing every restore would satisfy the invariants too.
     expect(outcomes.exact).toBeGreaterThan(outcomes.refused / 2);
     expect(outcomes.steady).toBeGreaterThanOrEqual(SEEDS / 2);
+    expect(outcomes.pruned).toBeGreaterThan(0);
+    expect(outcomes.pruned).toBeLessThan(outcomes.steady);
   },
 );
 

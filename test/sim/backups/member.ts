@@ -43,7 +43,7 @@ export interface Surroundings {
   readonly bucket: SimBucket;
   readonly defect: Defect | undefined;
   readonly peers: () => readonly SimMember[];
-  readonly uploaded: () => void;
+  readonly uploaded: (path: string) => void;
   readonly violated: (text: string) => void;
   /** Counts the calls that bucket processes are serving. */
   readonly calls: { count: number };
@@ -122,7 +122,7 @@ export class SimMember {
     const startProcess = (parent: BucketParent) => {
       const accept = (upload = ""): void => {
         if (this.isStopped) throw new Error("the process was killed");
-        if (/\.(db|seg)(\.age)?$/.test(upload)) around.uploaded();
+        if (/\.(db|seg)(\.age)?$/.test(upload)) around.uploaded(upload);
         if (settings.isEncrypted && /\.(db|seg)$/.test(upload))
           around.violated(`plaintext: ${upload}`);
         if (defect === "measures attempts" && upload)

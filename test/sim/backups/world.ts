@@ -6,10 +6,17 @@
 import { basename } from "node:path";
 import { setImmediate } from "node:timers/promises";
 import { fingerprintOf, REVISIONS_AHEAD } from "../../../src/core/archive/index.ts";
-import { originPath, positionInName, segmentAt, writeOrigin } from "../../../src/member/index.ts";
+import {
+  backupTime,
+  originPath,
+  positionInName,
+  segmentAt,
+  writeOrigin,
+} from "../../../src/member/index.ts";
 import { readCatalog } from "../../../src/offline/archive/catalog.ts";
 import { chainsTo } from "../../../src/offline/archive/choose-base.ts";
 import { chooseTimeline } from "../../../src/offline/archive/choose-timeline.ts";
+import { filesToPrune } from "../../../src/offline/archive/prune-timeline.ts";
 import { OfflineError } from "../../../src/offline/errors.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { SimClock } from "../../support/harness/sim-clock.ts";
@@ -33,13 +40,16 @@ interface Life {
   lagFromMs: number;
   hasStepped: boolean;
   uploadedMs: number;
+  readonly beganUnixMs: number;
+  /** The paths of the backups and segments that it has uploaded. */
+  readonly uploads: Set<string>;
   /** The timelines that its members have had. */
   readonly timelines: Set<string>;
 }
 
 export class World {
   readonly trace: string[] = [];
-  readonly outcomes = { exact: 0, refused: 0, steady: 0 };
+  readonly outcomes = { exact: 0, refused: 0, steady: 0, pruned: 0 };
   readonly #random: SeededRandom;
   readonly #defect: Defect | undefined;
   readonly #hasClockSteps: boolean;
@@ -164,6 +174,8 @@ export class World {
       lagFromMs: this.#time.monotonicMs(),
       hasStepped: false,
       uploadedMs: 0,
+      beganUnixMs: this.#time.unixMs(),
+      uploads: new Set<string>(),
       timelines: new Set<string>(),
     };
     this.#lives.push(life);
@@ -185,7 +197,8 @@ export class World {
           defect: this.#defect,
           calls: this.#calls,
           peers: () => life.members.filter(({ memberId }) => memberId !== machine.memberId),
-          uploaded: () => {
+          uploaded: (path) => {
+            life.uploads.add(path);
             life.uploadedMs = this.#time.monotonicMs();
           },
           violated: (text) => this.#violations.push(text),
@@ -355,6 +368,7 @@ export class World {
       !this.#bucket.paths.some((path) => path.includes(`-${file.id}-`));
     if (restored === undefined || this.#running.some(({ members }) => members.some(isUnpublished)))
       return;
+    this.#requireNoTrial(restored);
     const included = new Set<Committed>();
     for (let at: Committed | undefined = restored; at !== undefined; at = at.previous)
       included.add(at);
@@ -367,6 +381,44 @@ export class World {
         "restore: it lacks a cluster's last write",
       );
     }
+  }
+
+  /**
+   * Whether the bucket has a file that an earlier cluster saved after this one began. Files of its own
+   * timeline do not count: until one side has noticed a fork, their names can fit a single log.
+   */
+  #isTrialOrCopy(life: Life): boolean {
+    const earlier = this.#lives.slice(0, this.#lives.indexOf(life));
+    const timeline = [...life.timelines].at(-1);
+    return this.#bucket.paths
+      .filter(
+        (path) =>
+          !path.includes(`-${timeline}-`) && earlier.some(({ uploads }) => uploads.has(path)),
+      )
+      .some(
+        (path) => (segmentAt(path)?.unixMs ?? backupTime(basename(path)) ?? 0) > life.beganUnixMs,
+      );
+  }
+
+  #requireNoTrial(restored: Committed | undefined): void {
+    if (restored === undefined || this.#lives.some(({ hasStepped }) => hasStepped)) return;
+    const author = this.#lives.find(({ cluster }) => cluster.log.includes(restored));
+    this.#require(
+      author !== undefined && !this.#isTrialOrCopy(author),
+      "trial: latest means a trial or a copy",
+    );
+  }
+
+  /** As an operator does who knows that this cluster has the clients. */
+  async #pruneOthers(own: string): Promise<void> {
+    this.trace.push("prune");
+    this.outcomes.pruned++;
+    // A timeline whose interval is unknown is kept for two hours.
+    const catalog = { ...(await this.#catalog()), nowMs: this.#time.unixMs() + 2 * HOUR_MS };
+    for (const { timeline } of catalog.timelines.filter((each) => each.timeline !== own))
+      for (const path of filesToPrune(catalog, timeline, 0)) this.#bucket.disk.removeTree(path);
+    for (const life of this.#lives) if (life.members.length === 0) life.safeIndex = 0;
+    for (let ms = 0; ms < 3 * INTERVAL_MS; ms += TICK_MS) await this.#tick();
   }
 
   async #checkResumption(): Promise<void> {
@@ -421,6 +473,15 @@ export class World {
     this.#require(left.length === 0, `growth: ${left.join()} never expires`);
     if (this.#lives.some(({ hasStepped }) => hasStepped)) return;
     this.outcomes.steady++;
+    const restored = await this.#restore("");
+    this.#requireNoTrial(restored);
+    if (restored === undefined && (this.#isTrialOrCopy(life) || this.#hasCopy(life))) {
+      const isReported = life.members.some(({ status }) => status.isAmbiguous.bucket);
+      // Members that have joined do not know when their timeline began.
+      const hasFounder = life.members.some(({ file }) => file.origin !== undefined);
+      this.#require(isReported || !hasFounder, "alert: no member reports the refusal");
+      await this.#pruneOthers(timeline);
+    }
     this.#require((await this.#restore("")) === cluster.last, "latest: it is not the only cluster");
     const isPublished = life.members.some(({ status }) => status.isAmbiguous.bucket);
     this.#require(!isPublished, "latest: a member reports a refusal");
