@@ -27,7 +27,7 @@ import type { Entry } from "../../core/raft/index.ts";
 import type { SegmentFile } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
-import type { ChosenTimeline } from "./choose-timeline.ts";
+import type { ArchiveSource } from "./choose-timeline.ts";
 import { SegmentCache } from "./segment-cache.ts";
 import { pointText } from "./target.ts";
 
@@ -60,12 +60,20 @@ export class ChainReader {
   readonly #all: Catalog["segments"];
   readonly #branch: number | undefined;
   readonly #isLegacy: boolean;
+  readonly #hasFork: boolean;
   readonly #cache: SegmentCache;
   #own: Catalog["segments"];
   /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
   #isInBranch = false;
 
-  constructor(disk: Disk, catalog: ChosenTimeline, base: ChainBase, identities: readonly string[]) {
+  /** @param hasFork whether two logs are known to share the timeline, so that all overlaps must be compared */
+  constructor(
+    disk: Disk,
+    { catalog, identities }: ArchiveSource,
+    base: ChainBase,
+    hasFork: boolean,
+  ) {
+    this.#hasFork = hasFork;
     this.#base = base;
     this.#all = catalog.segments;
     this.#branch = catalog.branch;
@@ -135,6 +143,7 @@ export class ChainReader {
       lastIndex === at.index && unixMs >= untilMs;
     if (later.length > 0 || at.unixMs >= untilMs || this.#own.some(endsThen))
       return { kind: "later" };
+    for (const file of following) this.#cache.requireNotRejected(file);
     return problem === undefined ? this.lacking(at) : { kind: "broken", reason: problem };
   }
 
@@ -170,6 +179,7 @@ export class ChainReader {
       )
         continue;
       const body = await this.#cache.read(rival);
+      if (this.#hasFork) this.#cache.requireNotRejected(rival);
       if (typeof body === "string") continue;
       const theirs = ({ index }: Entry): Entry | undefined =>
         body.entries[index - rival.firstIndex];

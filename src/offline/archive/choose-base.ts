@@ -27,16 +27,18 @@ export interface Chain {
  * corrupt backup. Throws if it is known that the archive does not reach the target.
  */
 export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerator<Chain> {
-  const { catalog, target, identities } = source;
-  const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
+  const { catalog, target } = source;
   const newest = newestBackup(
     catalog.backups,
     catalog.location,
     target.kind === "latest" ? Infinity : Number.MAX_VALUE,
     "set --to to a revision or a time",
   );
+  const beforeFork = await baseBeforeFork(disk, source);
+  const readerOf = (base: ChainBase) =>
+    new ChainReader(disk, source, base, beforeFork !== undefined);
   const bases =
-    (await baseBeforeFork(disk, source)) ??
+    beforeFork ??
     (target.kind === "latest"
       ? basesForEndOf(newest, catalog)
       : target.kind === "time"

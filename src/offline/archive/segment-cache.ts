@@ -5,6 +5,7 @@ import { isBucketUrl } from "../../base/bucket-url.ts";
 import { type Disk, DiskError } from "../../base/contracts/disk.ts";
 import { decodeSegment, type SegmentBody, SegmentError } from "../../core/archive/index.ts";
 import { ENCRYPTED_SUFFIX, type SegmentFile } from "../../member/index.ts";
+import { BucketError } from "../../platform/s3-error.ts";
 import { createSha256 } from "../../platform/sha256.ts";
 import { BucketFailure, OfflineError } from "../errors.ts";
 import { plainBytes } from "./decryption.ts";
@@ -18,6 +19,7 @@ export class SegmentCache {
   readonly #segments: readonly SegmentFile[];
   readonly #identities: readonly string[];
   readonly #bodies = new Map<SegmentFile, Promise<SegmentBody | string>>();
+  readonly #rejections = new Map<string, BucketFailure>();
 
   /** @param segments by their first index */
   constructor(disk: Disk, segments: readonly SegmentFile[], identities: readonly string[]) {
@@ -26,7 +28,7 @@ export class SegmentCache {
     this.#identities = identities;
   }
 
-  /** The contents of a segment, or why it is unusable. */
+  /** The contents of a segment, or why it is unusable. Throws if the bucket is unavailable. */
   read(file: SegmentFile): Promise<SegmentBody | string> {
     const body = this.#start(file);
     if (!isBucketUrl(file.path)) return body;
@@ -35,6 +37,12 @@ export class SegmentCache {
     for (const ahead of this.#segments.slice(next, next + READ_AHEAD))
       this.#start(ahead).catch(() => {});
     return body;
+  }
+
+  /** Throws if the bucket has rejected the read of a segment that the caller cannot do without. */
+  requireNotRejected({ path }: SegmentFile): void {
+    const rejection = this.#rejections.get(path);
+    if (rejection !== undefined) throw rejection;
   }
 
   dropBefore(index: number): void {
@@ -53,7 +61,11 @@ export class SegmentCache {
       for await (const chunk of plainBytes(this.#disk, path, this.#identities)) chunks.push(chunk);
       return decodeSegment(basename(path, ENCRYPTED_SUFFIX), Buffer.concat(chunks), createSha256);
     } catch (error) {
-      if (error instanceof BucketFailure) throw error;
+      if (error instanceof BucketFailure) {
+        if (!(error.cause instanceof BucketError && error.cause.isRejected)) throw error;
+        // The segment may be in cold storage, or have expired since the listing.
+        this.#rejections.set(path, error);
+      }
       if (error instanceof SegmentError) return `${path} is corrupt: ${error.message}`;
       if (error instanceof OfflineError || error instanceof DiskError) return error.message;
       throw error;

@@ -23,6 +23,7 @@ import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import {
   ACCESS_KEY,
+  type BucketFault,
   findRclone,
   NO_RCLONE,
   S3Server,
@@ -260,6 +261,40 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     );
     const next = [...stderr.matchAll(/--history (\S+)/g)][1]?.[1];
     expect(await restored(...to, `--history=${next}`), s3.keys(URL).join("\n")).toBe("k=current");
+  });
+
+  test("that rejects the read of a segment fails only the restores that need it", async () => {
+    const { s3, backups, uploaded } = await bucket();
+    const segments = () =>
+      s3
+        .keys(URL)
+        .filter((key) => key.endsWith(".seg"))
+        .map((key) => basename(key));
+    const first = await archivedMember(TO_BUCKET);
+    await uploaded(await first.etcd.put("k", "old"));
+    await first.stop();
+    const old = segments();
+    // With an empty directory, the member archives its WAL again, so the segments overlap.
+    const second = await archivedMember(`--data-dir=${first.dataDir}`, TO_BUCKET);
+    await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
+    await uploaded(await second.etcd.put("k", "last"));
+    await second.stop();
+    const fail = (names: readonly string[], fault: BucketFault): void => {
+      s3.fault = ({ url = "" }) => (names.some((name) => url.includes(name)) ? fault : undefined);
+    };
+    const failure = () =>
+      etcdx("util", "snapshot", "restore", "--from", URL, "--to=latest", "--data-dir", tempDir());
+
+    fail(old, "deny");
+    expect(await restored("--from", URL, "--to=latest")).toBe("k=last");
+    expect(await restored("--from", URL, "--to=2")).toBe("k=old");
+    fail(old, "throttle");
+    expect(await failure()).toMatchObject({ code: 1, stderr: expect.stringContaining("SlowDown") });
+    fail(segments(), "deny");
+    expect(await failure()).toMatchObject({
+      code: 1,
+      stderr: expect.stringMatching(/Error: cannot read .*AccessDenied/),
+    });
   });
 
   const slow = test.runIf(orLeftOut(isThorough, "THOROUGH=1 restores a recovered cluster"));
