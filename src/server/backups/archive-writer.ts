@@ -39,7 +39,7 @@ import {
   type SegmentFile,
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
-import { mayUpload, pendingDirectory, requireRecipients } from "./own-files.ts";
+import { mayUpload, pendingDirectory, requireRecipients, spaceAdvice } from "./own-files.ts";
 import type { Retention } from "./retention.ts";
 import type { PendingUpload } from "./uploads.ts";
 
@@ -209,13 +209,13 @@ export class ArchiveWriter {
   }
 
   async #store(plainName: string, bytes: Uint8Array): Promise<void> {
-    const { disk, config, retention, encrypt } = this.#options;
+    const { disk, config, retention, encrypt, timeline } = this.#options;
     const space = await retention.makeSpaceForSegment(bytes.length);
     this.awaitsBackup = space === "afterBackup";
     if (space !== "fits") {
       throw new Error(
         `${this.#path} lacks space for ${bytes.length} bytes, after the reserve for the store, the ` +
-          "WAL and the next backup: delete files that are not needed, or use a larger or separate volume",
+          `WAL and the next backup: ${spaceAdvice(disk, config.directory, timeline())}`,
       );
     }
     const isPlain = config.recipients.length === 0;

@@ -39,7 +39,14 @@ import {
 } from "../../member/index.ts";
 import type { BackupConfig } from "../config/index.ts";
 import type { BackupSource, BackupStore, PendingBackup } from "./backup-store.ts";
-import { allSegments, backupsOf, mayUpload, requireRecipients, segmentsOf } from "./own-files.ts";
+import {
+  allSegments,
+  backupsOf,
+  mayUpload,
+  requireRecipients,
+  segmentsOf,
+  spaceAdvice,
+} from "./own-files.ts";
 import type { OwnLog } from "./own-log.ts";
 import type { Retention } from "./retention.ts";
 
@@ -226,9 +233,10 @@ export class BackupDirectory implements BackupStore {
 
   async #requireSpace(bytes: number): Promise<void> {
     if (await this.makeSpace(bytes)) return;
+    const { disk, timeline, spareBytes } = this.#options;
     throw new Error(
-      `${this.#path} lacks ${bytes - this.#options.spareBytes()} bytes for a backup, after the reserve ` +
-        "for the store and the WAL: delete files that are not needed, or use a larger or separate volume",
+      `${this.#path} lacks ${bytes - spareBytes()} bytes for a backup, after the reserve ` +
+        `for the store and the WAL: ${spaceAdvice(disk, this.#path, timeline())}`,
     );
   }
 

@@ -90,6 +90,7 @@ class Site {
           if (command === "waited for") await uploads.check();
         }
       },
+      save: async () => directory.save(await open(), clock.unixMs(), new AbortController().signal),
       stop: () => backups.stop(),
     };
     const uploads = new Uploads({
@@ -213,6 +214,21 @@ test("when space is short, old backups go first, and the last one stays", async 
   expect(site.files).toEqual(newest);
   await member.pass(1);
   expect([site.files, member.status.isFailing]).toEqual([newest, true]);
+});
+
+test("a full volume's error names the earlier timeline, and deleting its oldest backup helps", async () => {
+  const site = new Site();
+  site.capacity = 2;
+  await site.member({ timeline: "1.1.a" }).pass(2);
+  const [oldest = "", newest = ""] = site.files;
+  const member = site.member({ timeline: "2.2.b" });
+  await expect(member.save()).rejects.toThrow("The files of timeline 1.1.a take space");
+  rmSync(join(site.path, oldest));
+  await member.pass(1);
+  expect([site.files.length, member.status.isFailing]).toEqual([2, false]);
+  rmSync(join(site.path, newest));
+  site.capacity = 1;
+  await expect(member.save()).rejects.toThrow(/separate volume$/);
 });
 
 test("a backup that cannot be deleted causes no further backups, and keeps no others", async () => {

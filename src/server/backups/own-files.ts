@@ -35,6 +35,21 @@ export function allSegments(disk: Disk, directory: string): readonly SegmentFile
   return withSuperseded(listArchive(disk, archiveDirectory(directory)), timelines);
 }
 
+/** The remedy for a full directory. Retention deletes no files of other timelines, as from before a restore. */
+export function spaceAdvice(disk: Disk, directory: string, own: TimelineId): string {
+  const records = listBackups(disk, directory).flatMap(({ record }) => record ?? []);
+  const timelines = new Set(
+    [...records, ...allSegments(disk, directory)].map((file) => file.timeline),
+  );
+  timelines.delete(own);
+  const advice = "delete files that are not needed, or use a larger or separate volume";
+  if (timelines.size === 0) return advice;
+  return (
+    `${advice}. The files of timeline ${[...timelines].join(" and ")} take space and never expire: ` +
+    "delete their oldest backups, which etcdx util snapshot list -w table shows"
+  );
+}
+
 /** Has an empty file for each segment that awaits `--backup-command`. */
 export function pendingDirectory(directory: string): string {
   return join(archiveDirectory(directory), ".pending");
