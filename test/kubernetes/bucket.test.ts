@@ -91,6 +91,16 @@ test.runIf(canRun).each(HELMS)(
       .poll(() => release.run(`${inPod} snapshot list s3://my-backups/etcd -w table`))
       .toMatch(new RegExp(`revision ${revision + 1}\\b`));
 
+    const [rehearse, endRehearsal] = procedure("Rehearse a restore");
+    await release.createCertificates("trial-etcd");
+    expect(await release.run(rehearse)).toContain(`to revision ${revision + 1}`);
+    await expect
+      .poll(() => release.run("kubectl logs trial-etcd-0 -c etcd"))
+      .toContain("made a backup");
+    await release.run(endRehearsal);
+    const records = await release.run("ls s3/my-backups/etcd/.records");
+    expect(records.match(/^timeline-/gm)).toHaveLength(1);
+
     const [uninstall, install, finish] = procedure("Restore from the bucket");
     await release.run(`${uninstall} kubectl delete pvc --all`);
     await release.run("helm install etcd deploy/helm/etcdx -f values.yaml");

@@ -141,14 +141,14 @@ export class Namespace {
   }
 
   /** The Secrets that cert-manager would create. Returns a client's side. */
-  async createCertificates(): Promise<NonNullable<ClientOptions["tls"]>> {
-    const pods = [0, 1, 2, 3, 4].map((at) => `etcd-${at}.etcd.${this.name}.svc`);
+  async createCertificates(name = "etcd"): Promise<NonNullable<ClientOptions["tls"]>> {
+    const pods = [0, 1, 2, 3, 4].map((at) => `${name}-${at}.${name}.${this.name}.svc`);
     const issue = async (role: string) => {
       const ca = await TestAuthority.create(role, this.directory);
       const { certFile, keyFile } = await ca.issue(role, {
-        hosts: [...pods, `etcd-client.${this.name}.svc`],
+        hosts: [...pods, `${name}-client.${this.name}.svc`],
       });
-      await this.run(`kubectl create secret generic etcd-${role}-tls \\
+      await this.run(`kubectl create secret generic ${name}-${role}-tls \\
         --from-file=ca.crt=${ca.caFile},tls.crt=${certFile},tls.key=${keyFile}`);
       const authorities = readFileSync(ca.caFile);
       return { authorities, certificate: readFileSync(certFile), key: readFileSync(keyFile) };

@@ -68,6 +68,13 @@ test.runIf(canRun)(
     etcdx ctl auth status | grep true
     etcdx ctl lease timetolive $lease --keys | grep -F '[leased]'
     etcdx ctl --client-config=etcdx-cluster/clients/app/client.json get /app/greeting | grep hello`);
+
+    book.follow("object-storage.md", "Rehearse a restore");
+    book.add(`etcdx ctl --client-config=trial/admin/client.json get /app/greeting | grep hello
+    until grep -q 'made a backup' $MACHINES/n4/log; do sleep 0.1; done
+    ssh root@10.0.0.4 systemctl stop etcdx
+    trial=$(cat $MACHINES/n4/var/*/etcdx/data/member/history)
+    [ -z "$(find $bucket -name "*$trial*")" ] || exit 1`);
     await book.run();
   },
 );
