@@ -18,7 +18,12 @@ import {
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-const COMMITS = { "0.2.0": "e7590667", "0.3.0": "fc5fc8e7", "0.4.0": "8d534ed7" };
+const COMMITS = {
+  "0.2.0": "e7590667",
+  "0.3.0": "fc5fc8e7",
+  "0.4.0": "8d534ed7",
+  "0.5.0": "bd6a8e6b",
+};
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
@@ -83,18 +88,25 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
     expect(await release.images()).toEqual([`etcdx:${commit}`]);
   });
 
-  test.each(["0.3.0", "0.4.0"] as const)(
-    "of %s is upgraded with its values and permissions by Helm 3, and rolled back",
-    async (version) => {
+  test.each([
+    ["0.3.0", 3],
+    ["0.4.0", 3],
+    ["0.5.0", 3],
+    ["0.5.0", 4],
+  ] as const)(
+    "of %s is upgraded with its values and permissions by Helm %i, and rolled back",
+    async (version, helm) => {
       const commit = COMMITS[version];
-      const release = await withRelease(`released-${commit}`, commit, 3);
-      await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
+      const release = await withRelease(`released-${commit}-${helm}`, commit, helm);
+      const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
+      await release.run(`${INSTALL} --set image.tag=${commit},${ignored} --wait`);
       await release.run(CREATE_INSTALLER);
       await release.useDeploy(ROOT);
       const script = `HELM_KUBEASUSER=installer ${upgrade}`;
       const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));
       expect([upgraded, await release.images()]).toEqual([EACH_ONCE, ["etcdx:latest"]]);
       expect(await release.run(GRACE_PERIOD)).toBe("600");
+      expect(await release.run("helm get notes etcd")).toContain("global.storageClass is ignored");
       const back = () => release.complete(`${rollback}${status}`, { REVISION: 1 });
       expect(await release.underWrites(back)).toEqual(EACH_ONCE);
       expect(await release.images()).toEqual([`etcdx:${commit}`]);

@@ -3,6 +3,18 @@
 # 1, 3 or 5. Change it with helm upgrade; the controller adds and removes members one at a time.
 members: 3
 
+# Objects are named RELEASE-etcd. nameOverride replaces "etcd", and fullnameOverride the whole name.
+# Never rename an installed release: the new name gets new, empty volumes.
+nameOverride: ""
+fullnameOverride: ""
+
+# For all objects except the claims. The pods get only the labels.
+commonLabels: {}
+commonAnnotations: {}
+
+# Apply global.imageRegistry, global.imagePullSecrets and global.storageClass.
+useGlobalValues: false
+
 # Who restarts ready pods: Kubernetes with RollingUpdate, the controller with OnDelete. Only RollingUpdate
 # supports kubectl rollout status; only OnDelete terminates no pod while a member is down.
 updateStrategy: RollingUpdate
@@ -12,10 +24,14 @@ updateStrategy: RollingUpdate
 terminationGracePeriodSeconds: 600
 
 image:
+  # Precedes the repository.
+  registry: ""
   # Built from deploy/Dockerfile.
   repository: etcdx
   # Defaults to the chart's appVersion.
   tag: ""
+  # Such as sha256:..., in place of the tag.
+  digest: ""
   pullPolicy: IfNotPresent
   pullSecrets: []
 
@@ -48,18 +64,27 @@ serviceAccount:
 audit:
   enabled: false
 
-# Needs up to five times the data, and 1 GB for the WAL: set 11Gi if small values may fill the default
-# quota of 2 GiB. A later change needs the manual's procedure.
+# The client Service. Clients outside the cluster also need networkPolicy.clientsFrom.
+service:
+  # ClusterIP, which is the default, NodePort or LoadBalancer.
+  type: ""
+  labels: {}
+  annotations: {}
+
+# The data volumes. The default size does not hold a full default quota: see docs/space.md#disk-space.
+# A later change needs the manual's procedure.
 storage:
   size: 8Gi
   className: ""
+  annotations: {}
 
 backups:
-  # These four are fixed at installation. Each member gets a second volume, unless existingClaim names
+  # These five are fixed at installation. Each member gets a second volume, unless existingClaim names
   # a ReadWriteMany claim for all of them.
   enabled: true
   size: 20Gi
   className: ""
+  annotations: {}
   existingClaim: ""
   interval: 1h
   keep: 48

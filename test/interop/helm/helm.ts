@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFile, spawnSync } from "node:child_process";
-import { writeFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { promisify } from "node:util";
 import { parseAllDocuments } from "yaml";
@@ -18,13 +18,28 @@ export function hasHelm(): boolean {
 }
 
 /** The objects of the release `db` in the namespace `ns`, by kind. Ignores the user's configuration. */
-export async function render(values: object): Promise<(kind: string) => Manifest[]> {
+export async function render(
+  values: object,
+  chart = CHART,
+): Promise<(kind?: string) => Manifest[]> {
   const home = tempDir();
   const file = join(home, "values.json");
   writeFileSync(file, JSON.stringify(values));
-  const words = ["template", "db", CHART, "-n", "ns", "-f", file];
+  const words = ["template", "db", chart, "-n", "ns", "-f", file];
   const env = { PATH: process.env["PATH"], HOME: home };
   const { stdout } = await promisify(execFile)("helm", words, { env });
   const all: Manifest[] = parseAllDocuments(stdout).map((document) => document.toJS());
-  return (kind) => all.filter((manifest) => manifest?.kind === kind);
+  return (kind) =>
+    all.filter((manifest) => manifest && (kind === undefined || manifest.kind === kind));
 }
+
+/** Helm prints the notes only with a cluster, so a copy of the chart renders them as an object. */
+export async function renderNotes(values: object): Promise<string> {
+  const chart = tempDir();
+  cpSync(CHART, chart, { recursive: true });
+  const object = 'kind: Notes\ntext: {{ include "etcdx/templates/NOTES.txt" . | toJson }}';
+  writeFileSync(join(chart, "templates/notes.yaml"), object);
+  return (await render(values, chart))("Notes")[0].text;
+}
+
+export const README: string = readFileSync(join(CHART, "README.md"), "utf8");

@@ -1,32 +1,96 @@
 {{/* helm upgrade --reuse-values ignores new defaults, so a value that 0.2.0 lacks may be missing. */}}
 
-{{/* Contains "etcd", which the alert rules look for in the job's name. */}}
+{{/* Takes the root and a word that the name must contain. */}}
+{{- define "etcdx.releaseNameWith" -}}
+{{- $release := (first .).Release.Name }}
+{{- if contains (last .) $release }}{{ $release }}{{ else }}{{ $release }}-{{ last . }}{{ end }}
+{{- end }}
+
+{{/*
+By default it contains "etcd", which the alert rules look for in the job's name. It can be a word
+such as "no", so it needs toYaml where it stands alone.
+*/}}
 {{- define "etcdx.name" -}}
-{{- if contains "etcd" .Release.Name }}{{ .Release.Name }}{{ else }}{{ .Release.Name }}-etcd{{ end }}
+{{ .Values.fullnameOverride | default (include "etcdx.releaseNameWith" (list . (.Values.nameOverride | default "etcd"))) }}
+{{- end }}
+
+{{/* A parent chart can embed two clusters, which must not select each other's pods. */}}
+{{- define "etcdx.appName" -}}
+{{- if eq (include "etcdx.name" .) (include "etcdx.releaseNameWith" (list . "etcd")) }}etcdx
+{{- else }}{{ .Values.fullnameOverride | default .Values.nameOverride | toYaml }}{{ end }}
+{{- end }}
+
+{{/* Unlike toString, this prints a large number without an exponent. */}}
+{{- define "etcdx.text" -}}
+{{ kindIs "string" . | ternary (toString .) (toJson .) }}
+{{- end }}
+
+{{/* The lines of labels or annotations, from a list of maps of which later ones win. */}}
+{{- define "etcdx.textMap" -}}
+{{- $merged := dict }}
+{{- range $map := . }}
+{{- range $key, $value := $map }}
+{{- $_ := set $merged $key (kindIs "invalid" $value | ternary "null" (include "etcdx.text" $value | quote)) }}
+{{- end }}
+{{- end }}
+{{- $lines := list }}
+{{- range $key, $text := $merged }}
+{{- $lines = append $lines (printf "%s: %s" (toYaml $key) $text) }}
+{{- end }}
+{{- join "\n" $lines }}
 {{- end }}
 
 {{- define "etcdx.memberLabels" -}}
-app.kubernetes.io/name: etcdx
+app.kubernetes.io/name: {{ include "etcdx.appName" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: member
 {{- end }}
 
 {{- define "etcdx.controllerLabels" -}}
-app.kubernetes.io/name: etcdx
+app.kubernetes.io/name: {{ include "etcdx.appName" . }}
 app.kubernetes.io/instance: {{ .Release.Name | quote }}
 app.kubernetes.io/component: controller
 {{- end }}
 
-{{/* Takes the root and a suffix for the name. */}}
+{{/* Takes the root, a suffix for the name, and optionally a map with "labels" and "annotations". */}}
 {{- define "etcdx.metadata" -}}
-{{- $root := first . -}}
+{{- $root := first . }}
+{{- $own := rest . | rest | first | default dict -}}
 metadata:
-  name: {{ include "etcdx.name" $root }}{{ last . }}
+  name: {{ print (include "etcdx.name" $root) (index . 1) | toYaml }}
   namespace: {{ $root.Release.Namespace | quote }}
   labels:
-    app.kubernetes.io/name: etcdx
+    app.kubernetes.io/name: {{ include "etcdx.appName" $root }}
     app.kubernetes.io/instance: {{ $root.Release.Name | quote }}
     app.kubernetes.io/managed-by: {{ $root.Release.Service }}
+    {{- with include "etcdx.textMap" (list $root.Values.commonLabels $own.labels) }}
+    {{- nindent 4 . }}
+    {{- end }}
+  {{- with include "etcdx.textMap" (list $root.Values.commonAnnotations $own.annotations) }}
+  annotations: {{- nindent 4 . }}
+  {{- end }}
+{{- end }}
+
+{{/* The global values that apply, as JSON. Earlier releases ignored them, so an upgrade must too. */}}
+{{- define "etcdx.global" -}}
+{{ and .Values.useGlobalValues .Values.global | default dict | toJson }}
+{{- end }}
+
+{{- define "etcdx.image" -}}
+{{- $image := .Values.image }}
+{{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}{{ trimSuffix "/" . }}/{{ end }}
+{{- $image.repository }}
+{{- with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
+{{- end }}
+
+{{/* Parent charts give the global ones as names or as references. */}}
+{{- define "etcdx.pullSecrets" -}}
+{{- $secrets := .Values.image.pullSecrets }}
+{{- range (include "etcdx.global" . | fromJson).imagePullSecrets }}
+{{- $secret := kindIs "map" . | ternary . (dict "name" (include "etcdx.text" .)) }}
+{{- $secrets = append ($secrets | default list) $secret | uniq }}
+{{- end }}
+{{- toJson $secrets }}
 {{- end }}
 
 {{- define "etcdx.scheme" -}}
@@ -50,13 +114,11 @@ metadata:
 
 {{/* An item of a command. The kubelet would expand $(NAME) and $$ in a user's text. */}}
 {{- define "etcdx.flag" -}}
-{{- $value := last . }}
-{{- $text := kindIs "string" $value | ternary (toString $value) (toJson $value) }}
-{{- printf "--%s=%s" (first .) ($text | replace "$" "$$") | toJson }}
+{{- printf "--%s=%s" (first .) (include "etcdx.text" (last .) | replace "$" "$$") | toJson }}
 {{- end }}
 
 {{- define "etcdx.container" -}}
-image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
+image: {{ include "etcdx.image" . | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
 terminationMessagePolicy: FallbackToLogsOnError
 securityContext:
@@ -70,7 +132,7 @@ securityContext:
 enableServiceLinks: false
 automountServiceAccountToken: false
 securityContext: {{ toJson .Values.podSecurityContext }}
-imagePullSecrets: {{ toJson .Values.image.pullSecrets }}
+imagePullSecrets: {{ include "etcdx.pullSecrets" . }}
 nodeSelector: {{ toJson .Values.nodeSelector }}
 tolerations: {{ toJson .Values.tolerations }}
 {{- with .Values.priorityClassName }}

@@ -8,13 +8,13 @@
 {{- $isRestored := or $restore.snapshot $restore.from -}}
 metadata:
   labels: {{- include "etcdx.memberLabels" . | nindent 4 }}
-    {{- range $label, $value := .Values.podLabels }}
-    {{ quote $label }}: {{ quote $value }}
+    {{- with include "etcdx.textMap" (list .Values.commonLabels .Values.podLabels) }}
+    {{- nindent 4 . }}
     {{- end }}
   annotations: {{ toJson .Values.podAnnotations }}
 spec:
   {{- include "etcdx.pod" . | nindent 2 }}
-  serviceAccountName: {{ $name }}
+  serviceAccountName: {{ toYaml $name }}
   {{- /* Values for 0.4.0 may have 0, which meant the default. */}}
   terminationGracePeriodSeconds: {{ .Values.terminationGracePeriodSeconds | default 600 | int64 }}
   topologySpreadConstraints: {{ toJson .Values.topologySpreadConstraints }}

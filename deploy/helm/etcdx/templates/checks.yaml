@@ -1,6 +1,13 @@
 {{- $name := include "etcdx.name" . }}
 {{- $tls := .Values.tls }}
-{{- if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) }}
+{{- if or .Values.fullnameOverride .Values.nameOverride }}
+{{- $source := empty .Values.fullnameOverride | ternary "nameOverride or the release name" "fullnameOverride" }}
+{{- if gt (len $name) 52 }}
+{{- fail (printf "%s is too long: it has %d characters, and Kubernetes creates no pods for a StatefulSet with more than 52; shorten %s" $name (len $name) $source) }}
+{{- else if not (regexMatch "^[a-z]([a-z0-9-]*[a-z0-9])?$" $name) }}
+{{- fail (printf "%q cannot name a StatefulSet and its Services: change %s, so that it has only lower-case letters, digits and inner dashes, and begins with a letter" $name $source) }}
+{{- end }}
+{{- else if not (regexMatch "^[a-z][a-z0-9-]{0,51}$" $name) }}
 {{- fail (printf "%s cannot name a StatefulSet and its Services: choose a release name that begins with a letter, has no dots, and has at most 47 characters" $name) }}
 {{- end }}
 {{- if ne (empty $tls.serverSecret) (empty $tls.peerSecret) }}
@@ -42,6 +49,13 @@
 {{- end }}
 {{- if hasKey ($.Values.controller.podLabels | default dict) $label }}
 {{- fail (printf "remove controller.podLabels.%s: the chart selects its pods by this label" $label) }}
+{{- end }}
+{{- end }}
+{{- range $value, $labels := dict "commonLabels" .Values.commonLabels "service.labels" (.Values.service).labels }}
+{{- range $label, $_ := $labels }}
+{{- if regexMatch "^app[.]kubernetes[.]io/(name|instance|component|managed-by)$" $label }}
+{{- fail (printf "remove %s.%s: the chart sets this label itself" $value $label) }}
+{{- end }}
 {{- end }}
 {{- end }}
 {{- /* Only an early message: lookup is empty in helm template, and the pods check this too. */}}

@@ -12,8 +12,8 @@ spec:
   template:
     metadata:
       labels: {{- include "etcdx.controllerLabels" . | nindent 8 }}
-        {{- range $label, $value := .Values.controller.podLabels }}
-        {{ quote $label }}: {{ quote $value }}
+        {{- with include "etcdx.textMap" (list .Values.commonLabels .Values.controller.podLabels) }}
+        {{- nindent 8 . }}
         {{- end }}
       annotations:
         {{- range $name, $value := omit (.Values.controller.podAnnotations | default dict) "etcdx/members" "etcdx/template" }}

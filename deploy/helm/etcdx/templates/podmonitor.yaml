@@ -1,10 +1,7 @@
 {{- if .Values.podMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
-{{ include "etcdx.metadata" (list . "") }}
-    {{- range $label, $value := .Values.podMonitor.labels }}
-    {{ quote $label }}: {{ quote $value }}
-    {{- end }}
+{{ include "etcdx.metadata" (list . "" .Values.podMonitor) }}
 spec:
   selector:
     matchLabels: {{- include "etcdx.memberLabels" . | nindent 6 }}

@@ -11,10 +11,7 @@
 {{- $missing := dict "alert" "EtcdTargetsMissing" "expr" (printf "absent(%s)" $up) "for" "3m" "labels" (dict "severity" "critical") "annotations" $annotations }}
 apiVersion: monitoring.coreos.com/v1
 kind: PrometheusRule
-{{ include "etcdx.metadata" (list $ "") }}
-    {{- range $label, $value := .labels }}
-    {{ quote $label }}: {{ quote $value }}
-    {{- end }}
+{{ include "etcdx.metadata" (list $ "" .) }}
 spec:
   groups:
     - name: etcdx

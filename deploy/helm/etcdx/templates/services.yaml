@@ -13,8 +13,11 @@ spec:
 ---
 apiVersion: v1
 kind: Service
-{{ include "etcdx.metadata" (list . "-client") }}
+{{ include "etcdx.metadata" (list . "-client" .Values.service) }}
 spec:
+  {{- with (.Values.service).type }}
+  type: {{ . }}
+  {{- end }}
   selector: {{- include "etcdx.memberLabels" . | nindent 4 }}
   ports:
     - { name: client, port: 2379 }

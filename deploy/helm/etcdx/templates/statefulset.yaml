@@ -1,12 +1,11 @@
 {{- $backups := .Values.backups }}
+{{- $annotations := dict "etcdx/template" (include "etcdx.templateHash" . | trimAll "\"") }}
 apiVersion: apps/v1
 kind: StatefulSet
-{{ include "etcdx.metadata" (list . "") }}
-  annotations:
-    etcdx/template: {{ include "etcdx.templateHash" . }}
+{{ include "etcdx.metadata" (list . "" (dict "annotations" $annotations)) }}
 spec:
   # No replicas: the controller sets them, after it has changed the members.
-  serviceName: {{ include "etcdx.name" . }}
+  serviceName: {{ include "etcdx.name" . | toYaml }}
   # No pod is ready before a quorum runs.
   podManagementPolicy: Parallel
   {{- /* RollingUpdate is not named, so that a strategy set with kubectl stays. The controller follows either. */}}
@@ -23,12 +22,19 @@ spec:
     {{- $_ := set $claims "backups" $backups }}
     {{- end }}
     {{- range $claim, $storage := $claims }}
-    - metadata:
+    {{- /* The API server adds the type, which Argo CD would report as a difference. */}}
+    - apiVersion: v1
+      kind: PersistentVolumeClaim
+      metadata:
         name: {{ $claim }}
+        {{- /* A claim template cannot be changed, so it does not get the common labels and annotations. */}}
+        {{- with include "etcdx.textMap" (list $storage.annotations) }}
+        annotations: {{- nindent 10 . }}
+        {{- end }}
       spec:
         accessModes: [ReadWriteOnce]
-        {{- with $storage.className }}
-        storageClassName: {{ quote . }}
+        {{- with $storage.className | default (include "etcdx.global" $ | fromJson).storageClass }}
+        storageClassName: {{ include "etcdx.text" . | quote }}
         {{- end }}
         resources:
           requests: { storage: {{ quote $storage.size }} }
