@@ -14,6 +14,7 @@ import { systemTimers } from "../../platform/system-timers.ts";
 import { BackupDirectory } from "./backup-directory.ts";
 import type { BackupSource } from "./backup-store.ts";
 import { BackupStatus, Backups, commandUploads, pendingBackup, Uploads } from "./index.ts";
+import { backupsOf } from "./own-files.ts";
 import { Retention } from "./retention.ts";
 
 /** At revision 35. */
@@ -80,6 +81,7 @@ class Site {
     const common = { directory, status, intervalMs: HOUR_MS, clock, logger: silentLogger };
     const member = {
       status,
+      directory,
       peers: [] as { id: bigint; lastMs: number; isFailing: boolean }[],
       run: async (_path: string, _signal: AbortSignal): Promise<void> => {},
       /** Checks after each of so many steps of the clock. */
@@ -214,6 +216,29 @@ test("when space is short, old backups go first, and the last one stays", async 
   expect(site.files).toEqual(newest);
   await member.pass(1);
   expect([site.files, member.status.isFailing]).toEqual([newest, true]);
+});
+
+test("for space, an uploaded backup goes before an older one that awaits its upload", async () => {
+  const site = new Site();
+  const member = site.member({ command: "waited for" });
+  member.run = () => Promise.reject(new Error("unreachable"));
+  await member.pass(3);
+  const [oldest, , newest] = site.files;
+  await member.directory.markUploaded(
+    backupsOf(site.disk, site.path, "1")[1] ?? expect.unreachable(),
+  );
+  site.capacity = 2;
+  await member.directory.makeSpace(0);
+  expect(site.files).toEqual([oldest, newest]);
+});
+
+test("no backup is deleted for a file that would not fit anyway", async () => {
+  const site = new Site();
+  const member = site.member();
+  await member.pass(2);
+  site.capacity = 2;
+  expect(await member.directory.makeSpace(2 * SNAPSHOT.length)).toBe(false);
+  expect(site.files).toHaveLength(2);
 });
 
 test("a full volume's error names the earlier timeline, and deleting its oldest backup helps", async () => {
