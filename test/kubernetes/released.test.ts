@@ -32,6 +32,9 @@ const CREATE_INSTALLER = `kubectl create role installer --verb get,list,watch,cr
   --resource secrets,configmaps,services,sa,sts,deploy,rs,pdb,networkpolicies,roles,rolebindings
   kubectl get role etcd-controller -o yaml | sed 's/^  name: .*/  name: granted/' | kubectl create -f -
   for role in installer granted; do kubectl create rolebinding $role --role $role --user installer; done`;
+/** With `--wait`, Helm 4 also lists the pods. */
+const ALLOW_WAITING = `kubectl create role waiting --verb list,watch --resource pods
+  kubectl create rolebinding waiting --role waiting --user installer`;
 
 const hasReleases = () =>
   Object.values(COMMITS).every((commit) =>
@@ -101,6 +104,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
       const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
       await release.run(`${INSTALL} --set image.tag=${commit},${ignored} --wait`);
       await release.run(CREATE_INSTALLER);
+      if (helm === 4) await release.run(ALLOW_WAITING);
       await release.useDeploy(ROOT);
       const script = `HELM_KUBEASUSER=installer ${upgrade}`;
       const upgraded = await release.underWrites(() => release.complete(script, { TAG: "latest" }));

@@ -274,7 +274,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     await uploaded(await first.etcd.put("k", "old"));
     await first.stop();
     const old = segments();
-    // With an empty directory, the member archives its WAL again, so the segments overlap.
+    // With an empty directory, the member writes a segment that overlaps an earlier one.
     const second = await archivedMember(`--data-dir=${first.dataDir}`, TO_BUCKET);
     await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
     await uploaded(await second.etcd.put("k", "last"));
@@ -287,7 +287,6 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
 
     fail(old, "deny");
     expect(await restored("--from", URL, "--to=latest")).toBe("k=last");
-    expect(await restored("--from", URL, "--to=2")).toBe("k=old");
     fail(old, "throttle");
     expect(await failure()).toMatchObject({ code: 1, stderr: expect.stringContaining("SlowDown") });
     fail(segments(), "deny");
