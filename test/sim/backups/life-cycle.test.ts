@@ -33,12 +33,12 @@ test(
 test.each<[Defect, number, RegExp]>([
   ["uploads plaintext", 1, /^plaintext/],
   ["checks only at its start", 3, /^deleted/],
-  ["infers the origin", 1, /^restore/],
+  ["infers the origin", 42, /^restore/],
   ["schedules by wall time", 20, /^resumption/],
   ["measures attempts", 5, /^lag/],
   ["forgets its files after a failed upload", 5, /^timeline/],
   ["keeps the files of replaced members", 17, /^growth/],
-  ["demands the last state", 1, /^latest/],
+  ["demands the last state", 10, /^latest/],
 ])("the model fails if a member %s", TIMEOUT, async (defect, firstSeed, violation) => {
   let found = "";
   for (let seed = firstSeed; seed < firstSeed + 60 && !violation.test(found); seed++)
