@@ -13,5 +13,5 @@
 {{- if eq .name "ETCD_QUOTA_BACKEND_BYTES" }}{{ $quota = $quota | default .value }}{{ end }}
 {{- end }}
 {{- $bytes := int64 $quota | default 2147483648 }}
-{{- if gt $bytes 0 }}{{ mulf 6 $bytes | addf 0x1p30 }}{{ else }}0{{ end }}
+{{- if gt $bytes 0 }}{{ mulf 7 $bytes | addf 0x1p30 }}{{ else }}0{{ end }}
 {{- end }}
