@@ -65,3 +65,15 @@ test("an unknown mode is refused in etcd's words", () => {
   );
   expect(refusal("--auto-compaction-mode=")).toContain('"undefined auto-compaction-mode"');
 });
+
+test.each([
+  ["revision", "1h", ["--auto-compaction-retention=1h keeps 3600000000000 revisions"]],
+  ["revision", "1000", []],
+  ["revision", "0s", []],
+  ["revision", "", []],
+  ["periodic", "1h", []],
+])("mode %s with the retention '%s' warns: %j", (mode, retention, expected) => {
+  const flags = [`--auto-compaction-mode=${mode}`, `--auto-compaction-retention=${retention}`];
+  const messages = load(...flags).warnings.map(({ message }) => message.split(";")[0]);
+  expect(messages.filter((text) => text?.includes("compaction"))).toEqual(expected);
+});

@@ -7,6 +7,7 @@ import type { Settings } from "./settings.ts";
 
 const HOUR_NS = 3_600_000_000_000n;
 const NS_PER_MS = 1_000_000n;
+const WHOLE = /^\+?[0-9]+$/;
 
 export type AutoCompactionResult =
   | { readonly ok: true; readonly config: AutoCompactionConfig }
@@ -20,7 +21,7 @@ export function readAutoCompaction(settings: Settings): AutoCompactionResult {
   // Templates may pass an empty value, which means the default.
   const text = settings.text("auto-compaction-retention") || "0";
   const isPeriodic = settings.text("auto-compaction-mode") === "periodic";
-  const isWhole = /^\+?[0-9]+$/.test(text);
+  const isWhole = WHOLE.test(text);
   const parsed: Parsed<bigint> = isWhole
     ? { ok: true, value: BigInt(text.replace("+", "")) * (isPeriodic ? HOUR_NS : 1n) }
     : parseGoDuration(text);
@@ -36,4 +37,13 @@ export function readAutoCompaction(settings: Settings): AutoCompactionResult {
     ? { mode: "periodic", periodMs: Math.max(1, Number(value / NS_PER_MS)) }
     : { mode: "revision", retention: Number(value) };
   return { ok: true, config };
+}
+
+/** The warning for a duration in mode revision, with which a member practically never compacts. */
+export function retentionDoubt(settings: Settings): string | undefined {
+  const text = settings.text("auto-compaction-retention");
+  if (settings.text("auto-compaction-mode") !== "revision" || WHOLE.test(text)) return undefined;
+  const read = readAutoCompaction(settings);
+  if (!read.ok || read.config.mode !== "revision") return undefined;
+  return `--auto-compaction-retention=${text} keeps ${read.config.retention} revisions; give a number of revisions, or set --auto-compaction-mode=periodic`;
 }

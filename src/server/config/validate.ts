@@ -8,6 +8,7 @@ import {
   type MemberUrl,
 } from "../../cluster-urls/index.ts";
 import { auditProblem, wildcardPrefixes } from "./audit-config.ts";
+import { retentionDoubt } from "./auto-compaction.ts";
 import { backupProblem } from "./backup-config.ts";
 import { clusterVersionMaxProblem } from "./cluster-version-max.ts";
 import type { ConfigLine } from "./config-line.ts";
@@ -136,6 +137,7 @@ export function* settingsProblems(
   yield* found(checkTimes(settings));
   if (advertiseClientUrls === undefined) yield ADVERTISE_CLIENT_URLS_MISSING;
   yield* found(checkAutoCompactionMode(settings));
+  for (const doubt of found(retentionDoubt(settings))) warn(doubt);
   yield* found(checkTracing(settings));
   yield* found(checkGates(settings.list("feature-gates")));
   yield* found(checkTlsVersions(settings));
