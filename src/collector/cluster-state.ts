@@ -35,7 +35,7 @@ export class ClusterState {
   readonly #members = new Map<bigint, MemberState>();
   #leader: MemberState | undefined;
   #hasLeader = true;
-  /** The term of the last leader. */
+  /** The term of the last leader, or the first term seen. */
   #term: number | undefined;
   /** The findings that are current and were logged, by what they concern. */
   #logged = new Set<string>();
@@ -151,11 +151,9 @@ export class ClusterState {
     if (member === undefined) return;
     this.#heard.isFailed = true;
     if (member.hasAnswered !== false) member.lostAtMs = nowMs;
-    Object.assign(member, {
-      hasAnswered: false,
-      problem,
-      isExpected: member.isExpected || isExpected,
-    });
+    member.hasAnswered = false;
+    member.problem = problem;
+    member.isExpected ||= isExpected;
   }
 
   /** Records that a load balancer now leads to another member, which says nothing about this one. */
@@ -235,12 +233,13 @@ export class ClusterState {
     const newest = answering.filter(({ status }) => status?.raftTerm === term);
     const id = newest.map(({ status }) => status?.leader ?? 0n).find((leader) => leader !== 0n);
     const leader = id === undefined ? undefined : this.#members.get(id);
+    this.#term ??= term;
     if (leader === undefined) {
       if (this.#hasLeader && id === undefined) this.events.add(nowMs, "no leader", "bad");
       this.#hasLeader = id !== undefined;
       return;
     }
-    this.newTerms = term - (this.#term ?? term);
+    this.newTerms = term - this.#term;
     this.#term = term;
     const before = this.#leader;
     if (before === undefined) this.events.add(nowMs, `${leader.name} is the leader`);

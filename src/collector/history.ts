@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import type { MemberState } from "./member-state.ts";
-import { growth, type Metrics, slowestWithin } from "./metrics.ts";
+import { growth, slowestWithin } from "./metrics.ts";
 
 /** Figures of the cluster between two readings; undefined if no member reports them. */
 export interface Figures {
@@ -44,41 +44,24 @@ export class History {
         : [{ now: measured.metrics, before: measuredBefore.metrics, seconds }];
     });
     const rates = (name: "writes" | "reads"): number[] =>
-      known(
-        rises.map((rise) => growth(rise.now[name], rise.before[name])),
-        rises,
-      );
+      rises.flatMap(({ now, before, seconds }) => {
+        const count = growth(now[name], before[name]);
+        return count === undefined ? [] : count / seconds;
+      });
     const slowest = (name: "puts" | "diskSyncs"): number | undefined =>
       most(rises.map((rise) => slowestWithin(rise.now[name], rise.before[name])));
-    const writes = rates("writes");
     const reads = rates("reads");
     const rise = ((revision - before.value) * 1000) / (nowMs - before.atMs);
-    this.#push({
+    this.#figures.push({
       atMs: nowMs,
       // Every member executes every write, but only one executes each read.
-      writes: writes.length === 0 ? rise : Math.max(...writes),
+      writes: most(rates("writes")) ?? rise,
       reads: reads.length === 0 ? undefined : reads.reduce((sum, rate) => sum + rate, 0),
       putMs: slowest("puts"),
       diskSyncMs: slowest("diskSyncs"),
     });
-  }
-
-  #push(figures: Figures): void {
-    this.#figures.push(figures);
     if (this.#figures.length > FIGURES_MAX) this.#figures.shift();
   }
-}
-
-interface Rise {
-  readonly now: Metrics;
-  readonly before: Metrics;
-  readonly seconds: number;
-}
-
-function known(growths: readonly (number | undefined)[], rises: readonly Rise[]): number[] {
-  return growths.flatMap((value, at) =>
-    value === undefined ? [] : [value / (rises[at]?.seconds ?? 1)],
-  );
 }
 
 function most(values: readonly (number | undefined)[]): number | undefined {

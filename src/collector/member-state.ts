@@ -24,6 +24,7 @@ export interface MemberState {
   isLearner: boolean;
   urls: readonly string[];
   peerUrls: readonly string[];
+  /** After each round, `up` if it `hasAnswered`; if not, `isRemote` chooses `unreachable` or `down`. */
   presence: MemberFacts["state"];
   /** Whether the last request was answered; undefined before the first. */
   hasAnswered: boolean | undefined;

@@ -61,6 +61,7 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     bucketIntervalMs: inMs(value("etcdx_bucket_interval_seconds")),
     scrubOverdueMs: inMs(value("etcdx_scrub_overdue_seconds")),
     ...listsIn(lines),
+    ...storeIn(lines),
     walSyncs: diskSyncs
       .map(([bound, count], at) => ({
         ms: bound * 1000,
@@ -80,7 +81,6 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
       .find((each) => nowMs - each.value * 1000 < CORRUPTION_SHOWN_MS)
       ?.label("file"),
     isEtcdx,
-    fileBytes: value("etcdx_store_file_bytes"),
     quotaBytes: value("etcd_server_quota_backend_bytes"),
     puts: bucketsOf(lines, PUTS),
     diskSyncs,
@@ -98,9 +98,18 @@ function valueIn(lines: readonly string[], name: string): number | undefined {
   return line !== undefined && Number.isFinite(numberIn(line)) ? numberIn(line) : undefined;
 }
 
-function resourcesIn(
-  lines: readonly string[],
-): Pick<Metrics, "disk" | "anonymousMemory" | "blockedMs" | "isAuditFailing"> {
+function storeIn(lines: readonly string[]) {
+  const fileBytes = valueIn(lines, "etcdx_store_file_bytes");
+  const sizeBytes = valueIn(lines, "etcd_mvcc_db_total_size_in_bytes");
+  const usedBytes = valueIn(lines, "etcd_mvcc_db_total_size_in_use_in_bytes");
+  const pagesBytes = fileBytes && sizeBytes && usedBytes && fileBytes - sizeBytes + usedBytes;
+  const isCopying =
+    valueIn(lines, "etcd_disk_defrag_inflight") === 1 ||
+    seriesOf(lines, "etcd_network_snapshot_receive_inflights_total").some(({ value }) => value > 0);
+  return { fileBytes, pagesBytes, isCopying };
+}
+
+function resourcesIn(lines: readonly string[]) {
   const spaceOf = (name: string) => {
     const [usedBytes, limitBytes] = ["used", "limit"].map((part) =>
       valueIn(lines, `${name}_${part}_bytes`),
@@ -124,21 +133,15 @@ function seriesOf(lines: readonly string[], name: string) {
   return lines
     .filter((line) => line.startsWith(`${name}{`) && Number.isFinite(numberIn(line)))
     .map((line) => {
-      const labels = new Map(
-        Array.from(line.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g), ([, key, text = ""]) => [
-          key,
-          text,
-        ]),
-      );
+      const pairs = line.matchAll(/(\w+)="((?:[^"\\]|\\.)*)"/g);
+      const labels = new Map(Array.from(pairs, ([, key, text]) => [key, text]));
       const label = (key: string): string =>
         escapeForScreen(labels.get(key)?.replace(/\\(.)/g, "$1") ?? "");
       return { label, value: numberIn(line) };
     });
 }
 
-function listsIn(
-  lines: readonly string[],
-): Pick<Metrics, "prefixes" | "certificates" | "settings"> {
+function listsIn(lines: readonly string[]) {
   const series = (name: string) => seriesOf(lines, name);
   const limits = new Map(
     series("etcdx_prefix_quota_bytes").map((each) => [each.label("prefix"), each.value]),

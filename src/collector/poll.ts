@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { setTimeout as delay } from "node:timers/promises";
 import {
   ClusterService,
   MaintenanceService,
@@ -9,7 +10,7 @@ import { GrpcCode } from "../api/rpc-errors.ts";
 import { withoutCredentials } from "../base/bucket-url.ts";
 import { escapeForScreen } from "../base/terminal-text.ts";
 import { diagnose } from "../cli/failures/diagnosis.ts";
-import { failureAdvice, failureText } from "../cli/failures/failure-text.ts";
+import { failureAdvice, failureText, isTimeout } from "../cli/failures/failure-text.ts";
 import { Client, type ClientOptions, parseEndpoint, RpcError } from "../client/index.ts";
 import type { EndpointFacts } from "../core/diagnosis/index.ts";
 import type { ClusterState } from "./cluster-state.ts";
@@ -31,13 +32,25 @@ const COMPARE_EVERY_MS = 600_000;
 const FIRST_METRICS_MS = 900;
 const PROXY = "the endpoint is a gRPC proxy, which hides the members: name their client URLs";
 
-/** One possible address of a member. */
+/**
+ * One possible address of a member. It is in one of these states, and each request can lead to any
+ * but the first:
+ *
+ * - new: it has neither `status` nor `problem`;
+ * - up: `status` has this cluster's ID, and names the member that the address reaches;
+ * - foreign: `status` has another cluster's ID;
+ * - failed: it has only `problem`.
+ *
+ * A server that refuses the caller's credentials sets `problem`, and leaves `status` and the members
+ * as they were. Invariant: a member `hasAnswered` exactly while an address that is up reaches it.
+ */
 interface Address {
   readonly endpoint: string;
   readonly client: Client;
-  /** The last response, if the last request got one. */
   status: StatusResponse | undefined;
   problem: string;
+  failure?: EndpointFacts["failure"];
+  /** Whether a request is in flight; there is at most one. */
   isAsked: boolean;
 }
 
@@ -117,7 +130,7 @@ export class Poll {
    */
   async round({ isPatient = false } = {}): Promise<void> {
     const asked = this.#askAll();
-    await (isPatient ? asked : Promise.race([asked, pause(ROUND_MS)]));
+    await (isPatient ? asked : Promise.race([asked, delay(ROUND_MS)]));
     const measured = this.#measure();
     const compared = this.#compare();
     if (isPatient) await Promise.all([measured, compared]);
@@ -125,21 +138,20 @@ export class Poll {
     this.#state.settle(Date.now());
   }
 
-  #factsOf(address: Address): EndpointFacts[] {
-    const { endpoint, status, problem } = address;
+  #factsOf(address: Address): EndpointFacts | [] {
+    const { endpoint, status, problem, failure } = address;
     if (status === undefined && problem === "") return [];
     const advertiser = this.#state.members.find((member) => this.#advertises(member, address));
-    return [
-      {
-        url: withoutCredentials(escapeForScreen(endpoint)),
-        isGiven: this.#given.includes(address),
-        advertiser: advertiser?.id.toString(16),
-        problem: withoutCredentials(problem),
-        clusterId: status?.header?.clusterId.toString(16),
-        memberId: status?.header?.memberId.toString(16),
-        leader: status?.leader ? status.leader.toString(16) : undefined,
-      },
-    ];
+    return {
+      url: withoutCredentials(escapeForScreen(endpoint)),
+      isGiven: this.#given.includes(address),
+      advertiser: advertiser?.id.toString(16),
+      problem: withoutCredentials(problem),
+      failure,
+      clusterId: status?.header?.clusterId.toString(16),
+      memberId: status?.header?.memberId.toString(16),
+      leader: status?.leader ? status.leader.toString(16) : undefined,
+    };
   }
 
   async #askAll(): Promise<void> {
@@ -200,11 +212,7 @@ export class Poll {
       const options = { deadlineMs: Date.now() + WAIT_MS, repeatable: true };
       // The member's own status, without a request to the others.
       const request = { linearizable: false };
-      const { header, members } = await this.client.call(
-        ClusterService.memberList,
-        request,
-        options,
-      );
+      const { header, members } = await this.call(ClusterService.memberList, request, options);
       if (!header?.clusterId) {
         // A gRPC proxy lists only itself.
         if (this.#state.members.length === 0) this.#state.problem = PROXY;
@@ -231,7 +239,7 @@ export class Poll {
       const startMs = performance.now();
       const status = await address.client.call(MaintenanceService.status, {}, { deadlineMs });
       const answerMs = performance.now() - startMs;
-      Object.assign(address, { status, problem: "" });
+      Object.assign(address, { status, problem: "", failure: undefined });
       if (!this.#up.includes(address))
         return this.#lose(address, before, "another cluster responds at its address");
       this.#state.answered(status.header?.memberId ?? 0n, status, answerMs, Date.now());
@@ -239,12 +247,13 @@ export class Poll {
       this.#lose(address, undefined, "another member responds at its address");
     } catch (error) {
       if (isRefusal(error)) {
-        address.problem = failureAdvice(error);
+        Object.assign(address, { problem: failureAdvice(error), failure: "rejection" });
         return this.#state.refused(address.problem);
       }
       // This process was stopped meanwhile, and has not heard the answer.
       if (Date.now() > deadlineMs + STOPPED_MS) return;
-      Object.assign(address, { status: undefined, problem: failureText(error) });
+      const failure = isTimeout(error) ? "timeout" : isRejection(error) ? "rejection" : undefined;
+      Object.assign(address, { status: undefined, problem: failureText(error), failure });
       this.#lose(address, before, address.problem);
     } finally {
       address.isAsked = false;
@@ -298,19 +307,13 @@ export class Poll {
   }
 }
 
+const isRejection = (error: unknown): error is RpcError =>
+  error instanceof RpcError && error.isEtcdError;
 /** Whether a member has answered that this caller may not know. */
-function isRefusal(error: unknown): boolean {
-  return error instanceof RpcError && error.isEtcdError && REFUSALS.has(error.code);
-}
+const isRefusal = (error: unknown): boolean => isRejection(error) && REFUSALS.has(error.code);
 
 const REFUSALS: ReadonlySet<number> = new Set([
   GrpcCode.invalidArgument,
   GrpcCode.unauthenticated,
   GrpcCode.permissionDenied,
 ]);
-
-function pause(ms: number): Promise<void> {
-  const { promise, resolve } = Promise.withResolvers<void>();
-  setTimeout(resolve, ms);
-  return promise;
-}

@@ -136,7 +136,7 @@ export function reportHtml(facts: Facts, diagnosis: Diagnosis): string {
 <html lang="en"><head><meta charset="utf-8"><meta name="viewport" content="width=device-width">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
 <title>etcdx doctor, ${cluster}: ${headline(diagnosis)}</title><style>${new Html(STYLE)}</style></head><body>
-<h1 class="${diagnosis.status}">${headline(diagnosis)}</h1>
+<h1 class="${diagnosis.status}">${headline(diagnosis)}</h1>${diagnosis.problem && html`<p>${diagnosis.problem}</p>`}
 <p>The state of <b>${cluster}</b>${given.size > 0 ? ` at ${[...given].join(", ")}` : ""}.<br>
 Collected by <code>etcdx doctor</code> at ${time}, at revision ${countText(facts.revision)}.</p>
 ${findings}<h2>Checks</h2><ul>${gapLines(diagnosis.checks).map((line) => html`<li>${line}</li>`)}</ul>

@@ -62,3 +62,9 @@ test("a check that has skipped something has passed only in part", () => {
     "Passed: space (in part)",
   ]);
 });
+
+test("the reason why no check could run comes before their names", () => {
+  const facts = { ...healthyFacts(), problem: "the login needs a quorum" };
+  expect(reportText(diagnose(facts))).toMatch(/^UNKNOWN: .*\n {2}the login needs a quorum\n\n/);
+  expect(reportHtml(facts, diagnose(facts))).toContain("</h1><p>the login needs a quorum</p>");
+});

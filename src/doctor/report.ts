@@ -77,7 +77,8 @@ export function reportText(diagnosis: Diagnosis): string {
     ...(remedy ? [`  ${remedy.text}`, `    ${remedy.command}`] : []),
     `  Manual: docs/${page}`,
   ]);
-  const all = [[headline(diagnosis)], ...blocks, gapLines(diagnosis.checks)];
+  const reason = diagnosis.problem === "" ? [] : [`  ${diagnosis.problem}`];
+  const all = [[headline(diagnosis), ...reason], ...blocks, gapLines(diagnosis.checks)];
   return `${all.map((lines) => lines.map((line) => printable(line)).join("\n")).join("\n\n")}\n`;
 }
 

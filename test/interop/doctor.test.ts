@@ -30,7 +30,7 @@ interface Report {
 
 /** These depend on the speed of the machine, which other tests share. */
 const TIMED_CHECKS = ["disks", "links", "clocks"];
-const TIMED_FINDINGS = /(has a slow (WAL|link)|is blocked again and again)$/;
+const TIMED_FINDINGS = /(has a slow (WAL|link|WAL or link)|is blocked again and again)$/;
 
 async function doctor(endpoints: readonly string[], ...flags: string[]) {
   const words = ["doctor", `--endpoints=${endpoints}`, "-w", "json", ...flags];
@@ -91,7 +91,7 @@ describe.each(servers)("$name", { timeout: 240_000 }, (server) => {
     expect(await topCode(one.endpoints)).toBe(1);
   });
 
-  test("three members are healthy when new, loaded and restarted, but not with many elections", async () => {
+  test("three members are healthy when new, loaded and restarted, and after transfers", async () => {
     const metricsPorts = [await freePort(), await freePort(), await freePort()];
     // As kubeadm runs them.
     const argsOf = (at: number) => [
@@ -121,10 +121,14 @@ describe.each(servers)("$name", { timeout: 240_000 }, (server) => {
 
     for (let change = 0; change < 5; change++)
       await cluster.lead(((await cluster.leader()) + 1) % 3);
-    expect((await doctor(cluster.endpoints)).problems).toEqual([
-      "the cluster has frequent leader elections",
-    ]);
+    expect(await doctor(cluster.endpoints)).toMatchObject(HEALTHY);
     expect(await topCode(cluster.endpoints)).toBe(0);
+
+    await cluster.lead(0);
+    await cluster.member(2).process?.pause();
+    expect(await topCode(cluster.endpoints)).toBe(1);
+    expect(await doctor(cluster.endpoints)).toMatchObject({ code: 2 });
+    cluster.member(2).process?.resume();
   });
 
   test("behind a load balancer, members that are out of reach are not blamed", async () => {

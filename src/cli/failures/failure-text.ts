@@ -5,6 +5,14 @@ import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { RpcError } from "../../client/index.ts";
 import { knownProblem } from "./known-problem.ts";
 
+/** The text of gRPC's status. */
+const DEADLINE_EXCEEDED = "context deadline exceeded";
+
+/** Whether a call got no response in time. The code does not tell: a refused connection has the same. */
+export function isTimeout(error: unknown): boolean {
+  return error instanceof RpcError && error.details.includes(DEADLINE_EXCEEDED);
+}
+
 /** Why a call failed, in few words: the address already stands beside them. */
 export function failureText(error: unknown): string {
   const text = error instanceof RpcError ? error.details : errorText(error);
@@ -15,7 +23,7 @@ export function failureText(error: unknown): string {
   const handshake = /(?:authentication handshake failed|server preface): (?:.*: )?(.*?)"?$/s;
   const refused = handshake.exec(text)?.[1];
   if (refused !== undefined) return escapeForTerminal(refused);
-  if (text.includes("context deadline exceeded")) return "timed out";
+  if (text.includes(DEADLINE_EXCEEDED)) return "timed out";
   return escapeForTerminal(
     text.replace(/^rpc error: code = \w+ desc = /, "").replace(/^etcdserver: /, ""),
   );

@@ -18,6 +18,7 @@ import {
   PASSED,
   type Rule,
   STATUS,
+  servesReads,
   skipped,
   spareVoters,
   unknown,
@@ -31,6 +32,7 @@ const LEADER_CHANGE_EVERY_MS = 3_600_000;
 
 const memberOf = ({ members }: Facts, id: string | undefined): MemberFacts | undefined =>
   members.find((member) => member.id === id);
+const isUnreachable = ({ state }: MemberFacts): boolean => state === "unreachable";
 const statusAt = (urls: readonly string[]): string =>
   `etcdx ctl endpoint status -w table --endpoints=${shellWord(urls.join())}`;
 
@@ -45,47 +47,78 @@ const responsesOf = (facts: Facts): EndpointFacts[] =>
       (isGiven || clusterId === facts.clusterId || memberOf(facts, advertiser)?.state === "down"),
   );
 
-/** `--force-new-cluster` keeps the cluster ID, so two leaders without a connection count too. */
+/**
+ * Whether leaders with one cluster ID lead different clusters, as after `--force-new-cluster`. A
+ * deposed leader whose disk hangs still claims to lead, so the claims alone are no evidence.
+ */
+function areSeparate(facts: Facts, ids: ReadonlySet<string | undefined>): boolean {
+  const listed = facts.members.filter(({ id }) => ids.has(id));
+  if (listed.some(({ metrics }) => metrics?.peers?.some((id) => ids.has(id)))) return false;
+  if (listed.length < ids.size || listed.some(({ metrics }) => metrics?.peers)) return true;
+  return listed.every(servesReads) && !facts.newTerms;
+}
+
 export const oneCluster: Rule = (facts) => {
   if (facts.endpoints === undefined) return skipped("the endpoints were not recorded");
   const responses = responsesOf(facts);
-  const byCluster = Map.groupBy(responses, ({ clusterId }) => `cluster ID ${clusterId}`);
   const leading = responses.filter(
     ({ memberId, leader }) => leader && (leader === memberId || !memberOf(facts, memberId)),
   );
-  const byLeader = Map.groupBy(leading, ({ leader }) => `leader ${leader}`);
-  const areConnected = leading.some(({ leader }) =>
-    leading.some((other) => memberOf(facts, leader)?.metrics?.peers?.includes(other.leader ?? "")),
-  );
-  const groups = byCluster.size > 1 || areConnected ? byCluster : byLeader;
+  let groups = Map.groupBy(responses, ({ clusterId }) => `cluster ID ${clusterId}`);
+  if (groups.size < 2 && areSeparate(facts, new Set(leading.map(({ leader }) => leader))))
+    groups = Map.groupBy(leading, ({ leader }) => `leader ${leader}`);
   if (groups.size < 2) return PASSED;
   const urlsOf = (group: readonly EndpointFacts[]): string[] => group.map(({ url }) => url);
   return {
     severity: "critical",
     summary: `the endpoints belong to ${groups.size} different clusters`,
     evidence: [...groups].map(([id, group]) => `${id} at ${urlsOf(group).join(", ")}`).join("; "),
-    advice:
-      "If they should be one cluster, this is a split brain: each accepts its own writes. Stop the clients, and compare:",
+    advice: "If they should be one cluster, this may be a split brain. To see who leads:",
     command: statusAt(urlsOf(responses)),
+    remedy: {
+      text: "Only if several lead and each accepts writes, stop the clients, and save each side:",
+      command: "etcdx ctl snapshot save FILE",
+    },
     page: "clusters.md#split-brain",
   };
 };
 
+const timeoutsOf = ({ endpoints = [] }: Facts, { id }: MemberFacts): EndpointFacts[] =>
+  endpoints.filter(({ advertiser, failure }) => advertiser === id && failure === "timeout");
+
+/**
+ * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
+ * a response is expected: the endpoint was given, or most members respond at their own URLs.
+ */
+function hangs(facts: Facts, member: MemberFacts): boolean {
+  const direct = facts.members.filter(({ id }) =>
+    facts.endpoints?.some(({ advertiser, memberId }) => advertiser === id && memberId === id),
+  );
+  const isOpen = direct.length >= majorityOf(facts.members.length);
+  return isUnreachable(member) && timeoutsOf(facts, member).some((one) => one.isGiven || isOpen);
+}
+
 export const givenEndpoints: Rule = (facts) =>
   (facts.endpoints ?? [])
     .filter(({ isGiven }) => isGiven)
-    .map(({ url, problem, advertiser, memberId, clusterId }): Outcome => {
+    .map(({ url, problem, failure, advertiser, memberId, clusterId }): Outcome => {
       const isStranger = memberId && clusterId === facts.clusterId && !memberOf(facts, memberId);
       if (!problem && !isStranger) return PASSED;
-      const member = memberOf(facts, advertiser);
-      if (problem && member && (isMissing(member) || hangs(member)))
+      const member = problem ? memberOf(facts, advertiser) : undefined;
+      if (member && (isMissing(member) || hangs(facts, member)))
         return unknown(`no status from ${member.name}`);
+      // An endpoint that nobody advertises can be another name of a member that does not respond.
+      const owners = member ? [member] : facts.members.filter(isUnreachable);
       return {
         severity: "warning",
+        // A healthy learner rejects logins.
+        degrades: problem !== "" && owners.some((one) => !one.isLearner || failure !== "rejection"),
         summary: `the endpoint ${url} ${problem ? "fails" : "leads to no member of the cluster"}`,
         evidence: problem || `ID ${memberId} responds there, which is not in the member list`,
-        advice: `Correct or remove the endpoint ${url}, also in your clients. The members' URLs:`,
-        command: MEMBER_LIST,
+        advice: member
+          ? `${member.name} advertises ${url}: look for the cause in its server log. To try again:`
+          : `Compare ${url} with the members' URLs, before you correct or remove it:`,
+        command: member ? statusAt([url]) : MEMBER_LIST,
         page: "troubleshooting.md",
       };
     });
@@ -99,8 +132,12 @@ export const quorum: Rule = (facts) => {
       severity: "critical",
       summary: "the cluster has no quorum",
       evidence: `${count}, and ${majorityOf(voters.length)} are needed; no response from ${namesOf(missing)}`,
-      advice: `No quorum: start ${namesOf(missing)}. Only if their data is lost, recover from a member that is left:`,
-      command: "etcdx util recover --help",
+      advice: `No quorum: start ${namesOf(missing)}. To confirm that the cluster does not serve:`,
+      command: "etcdx ctl endpoint health",
+      remedy: {
+        text: "Only if their data is lost, recover from a member that is left. That can lose writes:",
+        command: "etcdx util recover --help",
+      },
       page: "disaster-recovery.md#recover-from-quorum-loss",
     };
   }
@@ -114,10 +151,6 @@ export const quorum: Rule = (facts) => {
     page: "troubleshooting.md",
   };
 };
-
-/** etcd counts a peer that hangs as connected. */
-const hangs = ({ state, problem }: MemberFacts): boolean =>
-  state === "unreachable" && problem === "timed out";
 
 export const members: Rule = (facts) =>
   facts.members.map((member): Outcome => {
@@ -154,9 +187,12 @@ export const members: Rule = (facts) =>
       };
     }
     if (state === "up") return PASSED;
-    if (!hangs(member)) return unknown(`${name} does not respond here: ${problem}`);
+    if (!hangs(facts, member)) return unknown(`${name} does not respond here: ${problem}`);
+    const isGiven = timeoutsOf(facts, member).some((one) => one.isGiven);
+    const hasSpare = spareVoters(facts) > votersOf(facts).filter((one) => hangs(facts, one)).length;
     return {
-      severity: "warning",
+      severity: !isGiven || member.isLearner || hasSpare ? "warning" : "critical",
+      degrades: isGiven,
       member,
       summary: "does not respond",
       evidence: "its status has timed out, although the other members are connected to it",
@@ -166,36 +202,31 @@ export const members: Rule = (facts) =>
     };
   });
 
-const FREQUENT_ELECTIONS = {
-  severity: "warning",
-  summary: "the cluster has frequent leader elections",
-  advice: "Leaders change often: look for slow disks, CPU starvation and packet loss. Watch them:",
-  command: "etcdx top",
-  page: "alerts.md#etcdfrequentelections",
-} as const;
-
-/** A member counts leader changes since its start, and does not say when they were. */
 export const elections: Rule = (facts) => {
   const { newTerms = 0, atMs } = facts;
-  if (newTerms > 1)
-    return {
-      ...FREQUENT_ELECTIONS,
-      evidence: `the term has risen by ${newTerms} between two polls`,
-    };
+  const steps = { command: "etcdx top", page: "alerts.md#etcdfrequentelections" };
+  const advice =
+    "Unless the changes were planned, look for slow disks, CPU starvation and packet loss. Watch the leader:";
+  if (newTerms > 1) {
+    const summary = "the cluster has frequent leader elections";
+    const evidence = `the term has risen by ${newTerms} between two polls`;
+    return { severity: "warning", summary, evidence, advice, ...steps };
+  }
+  // A member counts leader changes since its start, and says neither when nor why they were.
   const outcomes = eachWith("metrics", ({ name }, { leaderChanges, startedMs }) => {
     if (leaderChanges === undefined) return skipped("leader changes were not recorded");
     if (startedMs === undefined) return skipped(`${name} does not report its start time`);
     // The first leader that a member sees counts as a change.
     const [changes, upMs] = [leaderChanges - 1, atMs - startedMs];
-    const isFew = changes <= Math.max(LEADER_CHANGES_MAX, votersOf(facts).length);
-    if (isFew) return PASSED;
+    if (changes <= Math.max(LEADER_CHANGES_MAX, votersOf(facts).length)) return PASSED;
     const evidence = `${name} has seen ${changes} leader changes in the ${spanText(upMs)} since its start`;
     if (upMs / changes > LEADER_CHANGE_EVERY_MS)
       return skipped(`${evidence}, but does not report when`);
-    return { ...FREQUENT_ELECTIONS, evidence };
+    const summary = "the cluster has had frequent leader elections";
+    return { severity: "info", summary, evidence, advice, ...steps };
   })(facts);
-  const found = outcomes.find(isFinding);
-  return found === undefined ? outcomes : { ...found, member: undefined };
+  const found = outcomes.filter(isFinding).map((one) => ({ ...one, member: undefined }));
+  return [...found.slice(0, 1), ...outcomes.filter((one) => !isFinding(one))];
 };
 
 export const learners: Rule = (facts) =>
@@ -221,7 +252,7 @@ export const voterCount: Rule = (facts) => {
     severity: "warning",
     summary: `the cluster has an even number of voters, ${length}`,
     evidence: `it tolerates no more failures than with ${length - 1}, and needs ${majorityOf(length)} for a quorum`,
-    advice: "The number of voters is even: add or remove one. The members:",
+    advice: "The number of voters is even. See the members, before you add or remove one:",
     command: MEMBER_LIST,
     page: "clusters.md#high-availability-and-fault-tolerance",
   };

@@ -44,6 +44,12 @@ const NO_RESPONSE = {
   memberId: undefined,
   leader: undefined,
 };
+const TIMEOUT = { ...NO_RESPONSE, problem: "any text", failure: "timeout" } as const;
+const UNREACHABLE: Change = { state: "unreachable", reads: undefined };
+const NOSPACE: Change = { alarms: ["NOSPACE"] };
+const FULL: Change = { ...NOSPACE, status: { usedBytes: 1e9 } };
+const FULL_OF_FREE_PAGES: Change = { metrics: ETCD, status: { usedBytes: 1e9, freeBytes: 0.97e9 } };
+const diskWith = (freeBytes: number) => ({ usedBytes: 2e8, limitBytes: 2e8 + freeBytes });
 const FLOOD = {
   name: "10.1.0.1 batch",
   reads: 0,
@@ -71,6 +77,13 @@ const withAlarm = (memberId: string, name: string): Facts =>
 const startedAgo = (ms: number, metrics: Partial<MetricFacts>): Facts =>
   factsWith(all({ metrics: { startedMs: NOW_MS - ms, ...metrics } }));
 
+const withoutMetrics = (facts: Facts, ids = ["1", "2", "3"]): Facts => ({
+  ...facts,
+  members: facts.members.map((one) =>
+    ids.includes(one.id) ? { ...one, metrics: undefined } : one,
+  ),
+});
+
 function withFourth(change: Partial<MemberFacts>): Facts {
   const facts = factsWith(all({ metrics: { peers: undefined } }));
   const fourth = { ...facts.members[2], id: "4", name: "n4", ...change } as MemberFacts;
@@ -95,9 +108,17 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     factsWith([{}, { metrics: { anonymousMemory: { usedBytes: 91, limitBytes: 100 } } }]),
   ],
   ["critical n2 is partitioned", factsWith([{}, { reads: FAILED_READS }])],
-  ["warning n2 does not respond", factsWith([{}, { state: "unreachable", problem: "timed out" }])],
+  ["critical n3 does not respond", withEndpoint("3", TIMEOUT, [{}, {}, UNREACHABLE])],
   [
-    "warning n2 has a slow WAL",
+    "warning n3 does not respond",
+    withEndpoint("3", { ...TIMEOUT, isGiven: false }, [{}, {}, UNREACHABLE]),
+  ],
+  [
+    "critical n3 is partitioned, or has a stalled disk",
+    withoutMetrics(withEndpoint("3", { leader: "3" }, [{}, {}, { reads: FAILED_READS }])),
+  ],
+  [
+    "warning n2 has a slow WAL or link",
     factsWith(
       [2, 300, 3].map((ms) => ({ metrics: ETCD, reads: { ms: [1, ms, ms], failures: 0 } })),
     ),
@@ -117,25 +138,27 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     ]),
   ],
   [
-    "critical n2 has a stalled disk",
+    "critical n2 has a stalled disk or link",
     factsWith([
       { metrics: ETCD },
       { metrics: ETCD, sample: NO_SYNCS, reads: FAILED_READS },
       { metrics: ETCD },
     ]),
   ],
+  ["critical n1 has a full store, and the cluster rejects writes", factsWith([FULL])],
+  ["critical n1 has the alarm NOSPACE, and rejects writes", factsWith([NOSPACE])],
   [
-    "critical n1 has a full store, and the cluster rejects writes",
-    factsWith([{ alarms: ["NOSPACE"] }]),
+    "critical n1 has a full disk, and the cluster rejects writes",
+    factsWith([{ ...NOSPACE, metrics: { disk: diskWith(8e7) } }]),
+  ],
+  [
+    "warning n1 has no disk space for a second copy of its store",
+    factsWith([{ metrics: { disk: diskWith(1.09e8), pagesBytes: 1e8 } }]),
   ],
   ["critical n3 may have different data", factsWith([], { diverged: ["n3"] })],
   [
     "warning n1 has nearly used up its quota",
     factsWith([{ status: { usedBytes: 0.7e9 }, metrics: { reserveBytes: 0.2e9 } }]),
-  ],
-  [
-    "warning n1 grows toward its quota",
-    factsWith([{ status: { usedBytes: 0.6e9 }, sample: { ...NO_SYNCS, grownBytes: 1e6 } }]),
   ],
   [
     "warning n1 has nearly used up the quota of /a/",
@@ -181,6 +204,10 @@ const CASES: readonly [expected: string, facts: Facts][] = [
     "critical - the endpoints belong to 2 different clusters",
     withEndpoint("3", { leader: "3" }, all({ metrics: { peers: undefined } })),
   ],
+  [
+    "critical - the endpoints belong to 2 different clusters",
+    withoutMetrics(withEndpoint("3", { leader: "3" })),
+  ],
   ["warning - the endpoint http://10.0.0.9:2379 fails", withEndpoint("9", NO_RESPONSE)],
   ["critical n3 is down", withEndpoint("3", NO_RESPONSE, [{}, {}, DOWN])],
   [
@@ -189,10 +216,6 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ],
   ["critical - the cluster has no leader", factsWith([], { leader: undefined })],
   ["warning - the cluster has frequent leader elections", factsWith([], { newTerms: 2 })],
-  [
-    "warning - the cluster has frequent leader elections",
-    startedAgo(HOUR_MS, { leaderChanges: 5 }),
-  ],
   ["warning n4 is a learner that was not promoted", withFourth({ isLearner: true })],
   ["warning n4 was added and has not started", withFourth({ isLearner: true, state: "unstarted" })],
   ["warning - the cluster has an even number of voters, 4", withFourth({})],
@@ -203,10 +226,6 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   [
     "warning n1 advertises an address that other machines cannot reach",
     factsWith([{ peerUrl: "https://[::]:2380" }]),
-  ],
-  [
-    "warning n1 has a fragmented store",
-    factsWith([{ metrics: ETCD, status: FRAGMENTED }, { metrics: ETCD }, { metrics: ETCD }]),
   ],
   ["warning - the client 10.1.0.1 batch causes most of the load", withClients(WAITING, FLOOD, APP)],
   [
@@ -285,6 +304,8 @@ test.each<[string, Facts]>([
       })),
     ),
   ],
+  ["has just the space for a copy", startedAgo(1, { disk: diskWith(1.11e8), pagesBytes: 1e8 })],
+  ["is writing a copy", startedAgo(1, { disk: diskWith(6e7), pagesBytes: 1e8, isCopying: true })],
   ["is between two leaders", withEndpoint("3", { leader: "3" })],
   [
     "advertises what is another cluster's address here",
@@ -292,6 +313,78 @@ test.each<[string, Facts]>([
   ],
 ])("a cluster is ok that %s", (_, facts) => {
   expect([diagnose(facts).status, problemsOf(facts)]).toEqual(["ok", []]);
+});
+
+test.each<[summary: string, facts: Facts]>([
+  ["the cluster has had frequent leader elections", startedAgo(60_000, { leaderChanges: 100 })],
+  [
+    "grows toward its quota",
+    factsWith([{ status: { usedBytes: 0.79e9 }, sample: { ...NO_SYNCS, grownBytes: 1e8 } }]),
+  ],
+  ["has a fragmented store", factsWith(all({ metrics: ETCD, status: FRAGMENTED }))],
+  [
+    "history has not been compacted yet",
+    startedAgo(0, { startedMs: undefined, settings: [], compactRevision: 0 }),
+  ],
+  ["the last backup is stale", withoutMetrics(startedAgo(3 * HOUR_MS, { lastBackupMs: 0 }), ["1"])],
+])("a guess is only info: %s", (summary, facts) => {
+  expect(diagnose(facts).findings[0]).toMatchObject({ severity: "info", summary });
+});
+
+test("members that a firewall hides behind a load balancer are not blamed", () => {
+  const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
+  const endpoints = [response("1", { advertiser: undefined }), ...hidden];
+  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints });
+  expect(diagnose(facts)).toMatchObject({ status: "unknown", findings: [] });
+});
+
+test.each<[string, boolean, Partial<EndpointFacts>, Change]>([
+  ["times out", true, TIMEOUT, UNREACHABLE],
+  ["refuses connections", true, NO_RESPONSE, UNREACHABLE],
+  ["may be another name of a member", true, { ...TIMEOUT, advertiser: undefined }, UNREACHABLE],
+  ["fails while all members respond", false, { ...TIMEOUT, advertiser: undefined }, {}],
+  ["was not given", false, { ...TIMEOUT, isGiven: false }, UNREACHABLE],
+  ["is a learner's, and fails", true, NO_RESPONSE, { ...UNREACHABLE, isLearner: true }],
+  [
+    "is a learner's, and rejects a login",
+    false,
+    { ...NO_RESPONSE, failure: "rejection" },
+    { ...UNREACHABLE, isLearner: true },
+  ],
+])("an endpoint that %s degrades the cluster: %s", (_, degrades, endpoint, member) => {
+  expect(problemsOf(withEndpoint("3", endpoint, [{}, {}, member]))[0]?.degrades).toBe(degrades);
+});
+
+test("the advice for a member's endpoint is its server log, and for a lost peer a ping to it", () => {
+  const [endpoint] = problemsOf(withEndpoint("3", NO_RESPONSE, [{}, {}, UNREACHABLE]));
+  expect(endpoint?.advice).toMatch(/^n3 advertises .* server log/);
+  const [link] = problemsOf(factsWith([{ metrics: { peers: ["2"] } }]));
+  expect(link?.command).toBe("ping -c 5 -- 10.0.0.3");
+});
+
+test.each<[string, string, Facts]>([
+  [
+    "critical",
+    "have no connection",
+    withEndpoint("3", { leader: "3" }, all({ metrics: { peers: [] }, reads: undefined })),
+  ],
+  [
+    "critical",
+    "have different members",
+    withoutMetrics(withEndpoint("9", { leader: "9" }, all({ reads: undefined }))),
+  ],
+  [
+    "ok",
+    "show nothing else",
+    withoutMetrics(withEndpoint("3", { leader: "3" }, all({ reads: undefined }))),
+  ],
+  [
+    "ok",
+    "have just changed",
+    { ...withoutMetrics(withEndpoint("3", { leader: "3" })), newTerms: 1 },
+  ],
+])("the endpoints are %s if two leaders %s", (status, _, facts) => {
+  expect(checkOf("endpoints", facts)?.status).toBe(status);
 });
 
 const checkOf = (name: string, facts: Facts) =>
@@ -345,12 +438,29 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   [
     "du --history --endpoints=http://10.0.0.1:2379",
     "compaction --physical --endpoints=http://10.0.0.1:2379",
-    withAlarm("2", "NOSPACE"),
+    factsWith([{}, FULL]),
+  ],
+  ...[NOSPACE, { ...NOSPACE, status: { quotaBytes: -1 } }].map(
+    (change): [string, string, Facts] => [
+      "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
+      "alarm disarm --endpoints=http://10.0.0.1:2379",
+      factsWith([change]),
+    ],
+  ),
+  [
+    "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
+    "defrag --endpoints=http://10.0.0.3:2379",
+    factsWith([NOSPACE, {}, FULL_OF_FREE_PAGES]),
+  ],
+  [
+    "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
+    "defrag --endpoints=http://10.0.0.1:2379",
+    withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 3e7, freeBytes: 0.97e9 } }])),
   ],
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
     "defrag --endpoints=http://10.0.0.2:2379",
-    factsWith([{}, { metrics: ETCD, status: FRAGMENTED, alarms: ["NOSPACE"] }]),
+    factsWith([{}, { ...FULL_OF_FREE_PAGES, ...NOSPACE }]),
   ],
   [
     "endpoint status -w table --endpoints=http://10.0.0.3:2379",
@@ -379,9 +489,10 @@ test("a leader with a slow disk can hand over, and a busy client is named withou
 });
 
 test("without a quorum, recovery comes first, and no command needs a quorum", () => {
-  const full = { alarms: ["NOSPACE"], status: { leader: undefined } };
+  const full = { alarms: ["NOSPACE"], status: { usedBytes: 1e9, leader: undefined } };
   const found = problemsOf(factsWith([full, DOWN, { state: "unstarted" }], { leader: undefined }));
-  expect(found[0]?.command).toContain("util recover");
+  expect(found[0]?.command).toContain("endpoint health");
+  expect(found[0]?.remedy?.command).toContain("util recover");
   expect(found.map(({ command, remedy }) => [command, remedy?.command]).join()).not.toMatch(
     /member re|compaction/,
   );
@@ -417,10 +528,11 @@ test("what could not be read is unknown, never ok", () => {
 
 test.each<[string, Change]>([
   ["is down", DOWN],
-  ["hangs", { state: "unreachable", problem: "timed out" }],
+  ["hangs", UNREACHABLE],
 ])("followers are not partitioned while their leader %s", (_, leader) => {
   const waiting = { reads: FAILED_READS };
-  const facts = factsWith([{ ...leader, reads: undefined }, waiting, waiting]);
+  const endpoints = [response("1", TIMEOUT), response("2"), response("3")];
+  const facts = factsWith([{ ...leader, reads: undefined }, waiting, waiting], { endpoints });
   expect(problemsOf(facts).map(({ check }) => check)).toEqual(["members"]);
 });
 

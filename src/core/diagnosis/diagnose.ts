@@ -31,7 +31,13 @@ const CHECKS: Readonly<Record<string, readonly Rule[]>> = {
   audit: [upkeep.auditLog],
   elections: [availability.elections],
   scrubs: [upkeep.corruption, upkeep.scrubAge],
-  space: [storage.quota, storage.fragmentation, storage.diskSpace, storage.prefixQuotas],
+  space: [
+    storage.quota,
+    storage.fragmentation,
+    storage.diskSpace,
+    storage.copySpace,
+    storage.prefixQuotas,
+  ],
   backups: [upkeep.backupAttempts, upkeep.archive, upkeep.timelines, upkeep.backupAge],
   certificates: [configuration.certificates],
   load: [speed.load],
@@ -58,6 +64,8 @@ export interface CheckResult {
 export interface Diagnosis {
   /** The worst status of any check. */
   readonly status: Status;
+  /** Why nothing is known about the members; empty otherwise. */
+  readonly problem: string;
   /** The most severe first. */
   readonly findings: readonly (Finding & { readonly check: string })[];
   readonly checks: readonly CheckResult[];
@@ -104,5 +112,10 @@ export function diagnose(facts: Facts): Diagnosis {
     return { check, status: isSkipped ? "skipped" : status, notChecked };
   });
   findings.sort((a, b) => SEVERITIES.indexOf(a.severity) - SEVERITIES.indexOf(b.severity));
-  return { status: worst(checks.map((each) => each.status)), findings, checks };
+  return {
+    status: worst(checks.map((each) => each.status)),
+    problem: facts.problem,
+    findings,
+    checks,
+  };
 }

@@ -51,6 +51,10 @@ const metrics = object({
   /** The time of the last compaction since its start. */
   compactedMs: maybe,
   disk: optional(object({ usedBytes: number, limitBytes: number })),
+  /** The pages in use in the store's file, with those of the key index. */
+  pagesBytes: maybe,
+  /** Whether a defragmentation or an arriving snapshot is writing a second store. */
+  isCopying: optional(bool),
   anonymousMemory: optional(object({ usedBytes: number, limitBytes: number })),
   /** For how long its main thread was blocked in about a minute: the longest time, and the p99. */
   blockedMs: optional(object({ longest: number, p99: number })),
@@ -101,6 +105,8 @@ const endpoint = object({
   /** The ID of the member that advertises it. */
   advertiser: optional(text),
   problem: text,
+  /** `timeout`: neither a response nor a connection error. `rejection`: an error of a running server. */
+  failure: optional(oneOf("timeout", "rejection")),
   clusterId: optional(text),
   memberId: optional(text),
   leader: optional(text),

@@ -23,6 +23,8 @@ export interface Finding {
   readonly page: string;
   /** Whether `top` calls the cluster degraded; by default, if this is critical. */
   readonly degrades?: boolean;
+  /** Whether it reports an alarm, which `top` also shows in its member table. */
+  readonly isAlarm?: boolean;
   /** The words for the status line of `top`, if they differ from the summary. Scripts match them. */
   readonly brief?: (memberNames: string) => string;
 }
@@ -50,6 +52,7 @@ export const MEMBER_LIST = "etcdx ctl member list --consistency=s -w table";
 
 export const isUp = ({ state }: MemberFacts): boolean => state === "up";
 export const isEtcd = ({ metrics }: MemberFacts): boolean => metrics?.isEtcdx === false;
+export const servesReads = ({ reads }: MemberFacts): boolean => Boolean(reads?.ms.length);
 export const namesOf = (members: readonly MemberFacts[]): string =>
   members.map(({ name }) => name).join(", ");
 export const titleOf = ({ member, summary }: Finding): string =>

@@ -16,6 +16,7 @@ import {
   PASSED,
   type Rule,
   STATUS,
+  servesReads,
   skipped,
   unknown,
   votersOf,
@@ -76,15 +77,16 @@ function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string |
   return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
 }
 
-export const disks = eachWith("metrics", (member, { walSyncs }, facts) => {
+export const disks = eachWith("metrics", (member, { walSyncs, stallMs }, facts) => {
   const stall = stallEvidence(member);
   if (stall !== undefined) {
+    const part = stallMs ? "disk" : "disk or link";
     return {
       severity: "critical",
-      summary: "has a stalled disk",
+      summary: `has a stalled ${part}`,
       brief: (names) => `the disk is stalled on ${names}`,
       evidence: stall,
-      advice: "Its disk is stalled; its server log has the details. On its machine:",
+      advice: `Its ${part} is stalled; its server log has the details. On its machine:`,
       command: "iostat -x 1",
       page: "troubleshooting.md#a-stalled-disk",
     };
@@ -98,19 +100,15 @@ export const disks = eachWith("metrics", (member, { walSyncs }, facts) => {
   const faster = votersOf(facts).find((other) => isUp(other) && !hasDiskProblem(other));
   const canMove = member.id === facts.leader && faster !== undefined && faster !== member;
   const text = `It is the leader. If its disk stays slow, let ${faster?.name} lead:`;
+  const move = `etcdx ctl move-leader ${shellWord(faster?.id ?? "")} ${endpointsFlag(facts, member.id)}`;
+  const orLink = hasDiskProblem(member) ? "" : " or link";
   return {
     severity: "warning",
-    summary: "has a slow WAL",
+    summary: `has a slow WAL${orLink}`,
     evidence,
-    advice: "Its disk is slow to sync the WAL. See what else writes to it. On its machine:",
+    advice: `Its disk${orLink} is slow. See what else writes to the WAL's disk. On its machine:`,
     command: "iostat -x 1",
-    remedy: canMove
-      ? ifCommits(
-          facts,
-          text,
-          `etcdx ctl move-leader ${shellWord(faster.id)} ${endpointsFlag(facts, member.id)}`,
-        )
-      : undefined,
+    remedy: canMove ? ifCommits(facts, text, move) : undefined,
     page: "troubleshooting.md#slow-requests",
   };
 });
@@ -135,7 +133,7 @@ export const links = eachWith("status", (member, status, facts) => {
   const leader = facts.members.find((one) => one.id === facts.leader && !isMissing(one));
   const isCutOff = (one: MemberFacts): boolean =>
     leader !== undefined &&
-    (one.status?.leader === undefined || (failsReads(one) && Boolean(leader.reads?.ms.length)));
+    (one.status?.leader === undefined || (failsReads(one) && servesReads(leader)));
   if (member.isLearner && !isCutOff(member)) return skipped("learners serve no linearizable reads");
   const advice = "Check its peer port and its network. From another member:";
   const found = { advice, command: ping(member), page: "troubleshooting.md" };
@@ -144,11 +142,15 @@ export const links = eachWith("status", (member, status, facts) => {
   if (isCutOff(member) && !hasDiskProblem(member)) {
     const sign = status.leader ? "serves no linearizable read" : "knows no leader";
     const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
-    const degrades = !member.isLearner;
-    return { ...found, severity: "critical", degrades, summary: "is partitioned", evidence };
+    // Only its metrics rule out the disk.
+    const summary = `is partitioned${status.leader && !member.metrics ? ", or has a stalled disk" : ""}`;
+    return { ...found, severity: "critical", degrades: !member.isLearner, summary, evidence };
   }
-  if (lost.length > 0)
-    return { ...found, severity: "warning", summary: "has a broken link", evidence: without };
+  if (lost[0] !== undefined) {
+    const advice = `Check that ${lost[0].name} is at its peer URL, ${lost[0].peerUrl}. From a member that has lost it:`;
+    const steps = { ...found, advice, command: ping(lost[0]) };
+    return { ...steps, severity: "warning", summary: "has a broken link", evidence: without };
+  }
   // A slow leader delays the reads of all members, and a slow disk those of its own.
   const isDelayed = leader !== member && leader && roundTripMs(leader) >= ROUND_TRIP_SLOW_MS;
   const isExplained = isDelayed || hasDiskProblem(member) || (leader && hasDiskProblem(leader));
@@ -156,7 +158,7 @@ export const links = eachWith("status", (member, status, facts) => {
     const evidence = `its fastest linearizable read waited ${millisecondsText(roundTripMs(member))} for other members; overload has this effect too`;
     return { ...found, severity: "warning", summary: "has a slow link", evidence };
   }
-  return member.reads?.ms.length ? PASSED : unknown(`no linearizable read from ${member.name}`);
+  return servesReads(member) ? PASSED : unknown(`no linearizable read from ${member.name}`);
 });
 
 /** A single pause, as of a virtual machine, is no warning. */
@@ -202,7 +204,7 @@ export const clocks = eachWith("metrics", ({ name }, { clockAheadMs }, { members
     evidence: `the time in its HTTP responses is ${apart}`,
     advice: `Its clock is ${apart}: turn on NTP. On its machine:`,
     command: "timedatectl status",
-    page: "troubleshooting.md",
+    page: "doctor.md#checks",
   };
 });
 
@@ -228,7 +230,7 @@ export const load: Rule = ({ load, members }) => {
       severity: isOverLimit || delaysOthers ? "warning" : "info",
       summary: `the client ${name} causes most of the load`,
       evidence: `${Math.floor(share * 100)}% of it, with ${countText(reads)} reads, ${countText(writes)} writes and ${bytesText(bytes)} a second; ${effect}`,
-      advice: "If that is not intended, stop it or set a rate limit. Key 6 shows its prefixes:",
+      advice: "See whether its load is intended, before you limit it. Key 6 shows its prefixes:",
       command: "etcdx top",
       page: "tuning.md#rate-limits",
     },

@@ -4,7 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { type Space, shareOf } from "../../base/space.ts";
+import { copyBytes, type Space, shareOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -26,8 +26,10 @@ import {
 export const QUOTA_SHORT = 0.8;
 /** From this share on, puts no longer fit. */
 const QUOTA_FULL = 0.99;
-/** A few seconds predict little, so growth is a warning only from this share on, and this soon. */
-const GROWTH = { share: 0.5, warnsMs: 86_400_000, shownMs: 7 * 86_400_000 };
+/** Growth is mentioned if it would reach the quota within this time. */
+const GROWTH_SHOWN_MS = 7 * 86_400_000;
+/** etcdx raises NOSPACE below its quota with 80 MiB of free disk space, or more if writes are buffered. */
+const DISK_FULL_BYTES = 100 * 2 ** 20;
 /** Revisions of history that suggest a missing compaction, without and with an earlier one. */
 const UNCOMPACTED = { never: 10_000, since: 1_000_000 };
 /**
@@ -35,7 +37,7 @@ const UNCOMPACTED = { never: 10_000, since: 1_000_000 };
  * not report its retention, which can be a day.
  */
 const COMPACTION_DUE_MS = { etcdx: 3_600_000, etcd: 25 * 3_600_000 };
-/** Less free space in a file is worth no defragmentation, unless the quota is short. */
+/** Less free space in a file is worth no defragmentation, unless the file takes half of the quota. */
 const FRAGMENTED_BYTES = 10_000_000;
 const PREFIXES_NAMED = 10;
 const FULL_PAGE = "space.md#recover-from-database-space-exceeded";
@@ -46,7 +48,14 @@ const DIFFERENT_DATA = {
   command: "etcdx ctl endpoint hashkv --cluster",
   page: "troubleshooting.md#data-corruption",
 } as const;
+const DISK_STEPS = {
+  advice:
+    "See what uses its disk. Then enlarge the volume, or delete keys and compact. On its machine:",
+  command: "df -h",
+  page: "space.md#disk-space",
+};
 
+const freeOf = (disk?: Space): number => (disk ? disk.limitBytes - disk.usedBytes : Infinity);
 const usageText = ({ usedBytes, limitBytes }: Space): string =>
   `${bytesText(usedBytes)} of ${bytesText(limitBytes)}`;
 const usedUp = (share: number, what: string): string =>
@@ -58,15 +67,21 @@ function du(prefix = ""): string {
   return `etcdx ctl du --history${printable ? ` -- ${shellWord(printable)}` : ""}`;
 }
 
-/** Whether more than half of what counts against the quota is free. Only etcd counts free pages. */
+/** What may count against the quota. A member without metrics may be etcd, which counts free pages. */
+const countedOf = ({ status, metrics }: MemberFacts): number =>
+  (status?.usedBytes ?? 0) + (metrics ? 0 : (status?.freeBytes ?? 0));
+
 const isFragmented = (member: MemberFacts): boolean =>
-  isEtcd(member) && 2 * (member.status?.freeBytes ?? 0) > (member.status?.usedBytes ?? 0);
+  !member.metrics?.isEtcdx && 2 * (member.status?.freeBytes ?? 0) > countedOf(member);
+
+/** A negative quota is no limit, and an unknown one may be used up. */
+function mayLackQuota(member: MemberFacts): boolean {
+  const quotaBytes = member.status?.quotaBytes ?? 0;
+  return isUp(member) && quotaBytes >= 0 && countedOf(member) >= QUOTA_SHORT * quotaBytes;
+}
 
 /** How to free space in a member's store. */
-function freeing(
-  facts: Facts,
-  member: MemberFacts,
-): Pick<Finding, "advice" | "command" | "remedy"> {
+function freeing(facts: Facts, member: MemberFacts) {
   if (isFragmented(member)) {
     return {
       advice: "Most of its file is free space, which counts against its quota. The sizes:",
@@ -80,9 +95,31 @@ function freeing(
   const text =
     "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
   const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
+  const advice = "See what uses its space, before you delete keys or raise its quota:";
   return remedy === undefined
     ? { advice: "It needs space. Restore the quorum first. The sizes:", command: STATUS }
-    : { advice: "Delete keys, or raise its quota. To see what uses it:", command: du(), remedy };
+    : { advice, command: du(), remedy };
+}
+
+/** What keeps a member's alarm NOSPACE from being disarmed; undefined if only the alarm is left. */
+function shortage(facts: Facts, member: MemberFacts) {
+  const candidates = [member, ...facts.members];
+  const short = candidates.find(mayLackQuota);
+  const full = candidates.find(({ metrics }) => freeOf(metrics?.disk) < DISK_FULL_BYTES);
+  if (full !== undefined && (short === undefined || full === member)) {
+    const evidence = `alarm NOSPACE; the disk of ${full.name} has ${bytesText(freeOf(full.metrics?.disk))} free, so the alarm would return after alarm disarm`;
+    const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
+    return { ...DISK_STEPS, member: full, summary, evidence };
+  }
+  if (short === undefined) return undefined;
+  const limitBytes = short.status?.quotaBytes;
+  const usage = limitBytes ? `; ${usageText({ usedBytes: countedOf(short), limitBytes })}` : "";
+  return {
+    summary: "has a full store, and the cluster rejects writes",
+    evidence: `alarm NOSPACE${usage}${short === member ? "" : ` on ${short.name}`}; afterwards it needs ${isEtcd(short) ? "defrag and " : ""}alarm disarm`,
+    ...freeing(facts, short),
+    page: FULL_PAGE,
+  };
 }
 
 export const alarms: Rule = (facts) => {
@@ -94,35 +131,19 @@ export const alarms: Rule = (facts) => {
   const brief = (): string => `alarm ${[...new Set(all.map(({ name }) => name))].join(" and ")}`;
   return all.map(({ memberId, name }): Finding => {
     const member = members.find(({ id }) => id === memberId);
-    if (member === undefined || (name !== "NOSPACE" && name !== "CORRUPT")) {
-      const isCorrupt = name === "CORRUPT";
-      const text = `Only if ${isCorrupt ? "all hashes are equal" : "every member has space"}, allow writes again:`;
-      return {
-        ...(isCorrupt
-          ? DIFFERENT_DATA
-          : {
-              advice: "An alarm stops writes. The members' sizes:",
-              command: STATUS,
-              page: FULL_PAGE,
-            }),
-        severity: "critical",
-        brief,
-        summary: `the cluster has the alarm ${name}, and rejects writes`,
-        evidence: `it was raised for ID ${memberId}${member ? "" : ", which is not in the member list"}`,
-        remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
-      };
-    }
-    if (name === "CORRUPT") return { ...DIFFERENT_DATA, member, brief, evidence: "alarm CORRUPT" };
-    const { usedBytes = 0, quotaBytes: limitBytes } = member.status ?? {};
-    const usage = limitBytes ? `; ${usageText({ usedBytes, limitBytes })}` : "";
+    const alarm = { severity: "critical", member, brief, isAlarm: true } as const;
+    const isCorrupt = name === "CORRUPT";
+    if (member && isCorrupt) return { ...DIFFERENT_DATA, ...alarm, evidence: "alarm CORRUPT" };
+    const cause = member && name === "NOSPACE" && shortage(facts, member);
+    if (cause) return { ...alarm, ...cause };
+    const advice = "An alarm stops writes. The members' sizes:";
+    const text = `Only if ${isCorrupt ? "all hashes are equal" : "every member has space"}, allow writes again:`;
     return {
-      severity: "critical",
-      member,
-      brief,
-      summary: "has a full store, and the cluster rejects writes",
-      evidence: `alarm NOSPACE${usage}; afterwards it needs ${isEtcd(member) ? "defrag and " : ""}alarm disarm`,
-      ...freeing(facts, member),
-      page: FULL_PAGE,
+      ...(isCorrupt ? DIFFERENT_DATA : { advice, command: STATUS, page: FULL_PAGE }),
+      ...alarm,
+      summary: `${member ? "" : "the cluster "}has the alarm ${name}, and rejects writes`,
+      evidence: `it was raised for ID ${memberId}${member ? ", and stays until it is disarmed" : ", which is not in the member list"}`,
+      remedy: ifCommits(facts, text, "etcdx ctl alarm disarm"),
     };
   });
 };
@@ -154,18 +175,15 @@ export const quota = eachWith("metrics", (member, { reserveBytes = 0 }, facts) =
   const share = shareOf(space);
   const evidence = `it uses ${usageText(space)}${reserveBytes ? " before its reserve" : ""}`;
   const growth = sample?.grownBytes ? sample.grownBytes / sample.ms : 0;
-  const leftMs = growth > 0 ? Math.max(space.limitBytes - space.usedBytes, 0) / growth : Infinity;
+  const leftMs = growth > 0 ? Math.max(freeOf(space), 0) / growth : Infinity;
   const rate = `at ${bytesText(growth * 1000)} a second, the rest lasts ${spanText(leftMs)} without a compaction`;
-  if (share < QUOTA_SHORT && leftMs >= GROWTH.shownMs) return PASSED;
+  if (share < QUOTA_SHORT && leftMs >= GROWTH_SHOWN_MS) return PASSED;
   const isShort = share >= QUOTA_SHORT;
-  const isSoon = share >= GROWTH.share && leftMs < GROWTH.warnsMs;
   return {
-    severity: share >= QUOTA_FULL ? "critical" : isShort || isSoon ? "warning" : "info",
+    severity: share >= QUOTA_FULL ? "critical" : isShort ? "warning" : "info",
     summary: isShort ? usedUp(share, "its quota") : "grows toward its quota",
     evidence: growth > 0 ? `${evidence}; ${rate}` : evidence,
-    ...(isShort || isSoon
-      ? freeing(facts, member)
-      : { advice: "To see what grows:", command: du() }),
+    ...(isShort ? freeing(facts, member) : { advice: "To see what grows:", command: du() }),
     page: FULL_PAGE,
   };
 });
@@ -173,11 +191,11 @@ export const quota = eachWith("metrics", (member, { reserveBytes = 0 }, facts) =
 export const fragmentation = eachWith("metrics", (member, _, facts) => {
   const { usedBytes = 0, freeBytes, quotaBytes = 0 } = member.status ?? {};
   if (freeBytes === undefined) return skipped("the free space in the file is not known");
-  const isShort = quotaBytes > 0 && usedBytes >= GROWTH.share * quotaBytes;
-  if (!isFragmented(member) || (!isShort && freeBytes < FRAGMENTED_BYTES)) return PASSED;
+  const share = quotaBytes > 0 ? usedBytes / quotaBytes : 0;
+  if (!isFragmented(member) || (share < 0.5 && freeBytes < FRAGMENTED_BYTES)) return PASSED;
   return {
     // Every compaction leaves free pages, which later writes use again.
-    severity: isShort ? "warning" : "info",
+    severity: share >= QUOTA_SHORT ? "warning" : "info",
     summary: "has a fragmented store",
     evidence: `its file has ${bytesText(usedBytes)}, of which ${bytesText(usedBytes - freeBytes)} are in use`,
     ...freeing(facts, member),
@@ -188,14 +206,18 @@ export const fragmentation = eachWith("metrics", (member, _, facts) => {
 export const diskSpace = eachWith("metrics", (_, { disk }) => {
   if (disk === undefined) return skipped("the size of the disk is not reported");
   if (shareOf(disk) < QUOTA_SHORT) return PASSED;
-  return {
-    severity: "warning",
-    summary: "has a nearly full disk",
-    evidence: `the disk of its data directory uses ${usageText(disk)}`,
-    advice: "Its disk is nearly full. On its machine:",
-    command: "df -h",
-    page: "space.md#disk-space",
-  };
+  const evidence = `the disk of its data directory uses ${usageText(disk)}`;
+  return { severity: "warning", summary: "has a nearly full disk", evidence, ...DISK_STEPS };
+});
+
+export const copySpace = eachWith("metrics", ({ name }, { disk, pagesBytes, isCopying }) => {
+  if (disk === undefined) return skipped("the size of the disk is not reported");
+  if (pagesBytes === undefined) return skipped("the size of the store's pages is not reported");
+  if (freeOf(disk) >= copyBytes(pagesBytes)) return PASSED;
+  if (isCopying) return skipped(`${name} is writing a second copy of its store`);
+  const summary = "has no disk space for a second copy of its store";
+  const evidence = `${bytesText(freeOf(disk))} are free, and a defragmentation or a Raft snapshot needs ${bytesText(copyBytes(pagesBytes))}`;
+  return { severity: "warning", summary, evidence, ...DISK_STEPS };
 });
 
 export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
@@ -224,7 +246,7 @@ export const compaction: Rule = (facts): Outcome => {
   const compacted = Math.max(0, ...revisions);
   const history = facts.revision - compacted;
   if (history < (compacted > 1 ? UNCOMPACTED.since : UNCOMPACTED.never)) return PASSED;
-  const sinceMs = Math.min(...known.map((each) => each.compactedMs ?? each.startedMs ?? 0));
+  const sinceMs = Math.min(...known.map((each) => each.compactedMs ?? each.startedMs ?? Infinity));
   const dueMs = COMPACTION_DUE_MS[facts.members.some(isEtcd) ? "etcd" : "etcdx"];
   const isDue = facts.atMs - sinceMs > dueMs;
   return {

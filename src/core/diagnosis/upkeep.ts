@@ -81,6 +81,8 @@ export const backupAge: Rule = ({ members, atMs }) => {
   if (!isStale(ageMs, intervalMs)) return PASSED;
   return {
     ...BACKUP_WARNING,
+    // A member whose metrics are missing may have saved a later one.
+    severity: members.every(({ metrics }) => metrics) ? "warning" : "info",
     summary: "the last backup is stale",
     evidence: `there has been none for ${spanText(ageMs)}; the interval is ${spanText(intervalMs)}`,
     advice: "Backups have stopped; the server logs have the cause. On a member's machine:",

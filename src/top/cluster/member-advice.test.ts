@@ -36,7 +36,8 @@ test("a member that is down is started or replaced, whatever its name is", () =>
 });
 
 test.each([
-  ["errors", { errors: [alarm(1, "NOSPACE")] }, "raise its quota"],
+  ["errors", { errors: [alarm(1, "NOSPACE")] }, "alarm disarm"],
+  ["errors", { errors: [alarm(1, "NOSPACE")], dbSize: 8e9, dbSizeInUse: 8e9 }, "raise its quota"],
   ["errors", { errors: [alarm(1, "CORRUPT")] }, "hashkv"],
   ["size", { dbSizeInUse: 7e9, dbSize: 7e9 }, "raise its quota"],
   ["index", { raftAppliedIndex: 12_990_000 }, "It is 10,000 entries behind"],

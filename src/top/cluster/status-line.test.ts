@@ -11,6 +11,7 @@ import {
 } from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
 import { ClusterState, type Metrics } from "../../collector/index.ts";
+import { response } from "../../core/diagnosis/testing/sample-facts.ts";
 import { statusLine } from "./status-line.ts";
 
 function stateOf(count = 3): ClusterState {
@@ -161,6 +162,15 @@ test("without metrics, a member whose given endpoint fails is down", () => {
   const state = stateOf();
   state.failed(idOf(3), "connection refused", START_MS, true);
   expect(round(state, [1, 2], 1).word).toBe("DEGRADED");
+});
+
+test.each([3, 5])("a member of %i that hangs at its given endpoint is no spare one", (count) => {
+  const state = stateOf(count);
+  state.measured(idOf(1), idleMetrics([2, 3, 4]), START_MS);
+  const silence = { problem: "timed out", failure: "timeout", memberId: undefined } as const;
+  state.endpoints = [response(idOf(3).toString(16), silence)];
+  const { word, text } = round(state, [1, 2, 4], 1);
+  expect(`${word} ${text}`).toMatch(/^DEGRADED .* 1 elsewhere, n3 does not respond$/);
 });
 
 test("a finding that affects clients makes the cluster degraded, and a warning does not", () => {

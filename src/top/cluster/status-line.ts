@@ -36,13 +36,12 @@ export function statusLine(state: ClusterState, isLive = false): { word: Word; t
   const degrading = problems.filter(
     ({ severity, degrades }) => degrades ?? severity === "critical",
   );
-  // While members are missing, the line says how many more may fail, unless the data or a disk is at fault.
+  // While members are missing, the line says how many more may fail, unless the data or a disk is at
+  // fault, or that number would count on a member that hangs.
   const cause = degrading.find(
-    (one) =>
+    ({ severity, check, isAlarm, member }) =>
       present === total ||
-      (one.severity === "critical" &&
-        one.check !== "members" &&
-        !briefOf(one).startsWith("alarm ")),
+      (check === "members" ? member?.state === "unreachable" : severity === "critical" && !isAlarm),
   );
   const spare = spareVoters(facts);
   if (cause?.check === "quorum") {

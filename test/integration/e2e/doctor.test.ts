@@ -58,7 +58,7 @@ test("it names a hung member, and the way out without a quorum", async () => {
     findings: expect.arrayContaining([
       expect.objectContaining({
         check: "quorum",
-        command: expect.stringContaining("util recover"),
+        remedy: expect.objectContaining({ command: expect.stringContaining("util recover") }),
       }),
       expect.objectContaining({ member: "n2", summary: "n2 is down" }),
     ]),

@@ -135,6 +135,7 @@ export function degradedCluster(): ClusterState {
   state.clusterId = 1n;
   const ids = {
     advertiser: undefined,
+    failure: undefined,
     clusterId: "1",
     memberId: idOf(3).toString(16),
     leader: undefined,

@@ -8,7 +8,14 @@ const IDS = ["1", "2", "3"];
 /** The response of a member at its given endpoint. */
 export function response(id: string, change: Partial<EndpointFacts> = {}): EndpointFacts {
   const ids = { advertiser: id, clusterId: "c", memberId: id, leader: "1" };
-  return { url: `http://10.0.0.${id}:2379`, isGiven: true, problem: "", ...ids, ...change };
+  return {
+    url: `http://10.0.0.${id}:2379`,
+    isGiven: true,
+    problem: "",
+    failure: undefined,
+    ...ids,
+    ...change,
+  };
 }
 
 /** Three members of etcdx with hourly backups. n1 leads. */
