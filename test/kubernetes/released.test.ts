@@ -6,6 +6,7 @@ import { spawnSync } from "node:child_process";
 import { existsSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
+import { commitOf } from "../support/harness/release-commit.ts";
 import {
   type Helm,
   INSTALL,
@@ -18,12 +19,7 @@ import {
 import { importEtcdx } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
 
-const COMMITS = {
-  "0.2.0": "e7590667",
-  "0.3.0": "fc5fc8e7",
-  "0.4.0": "8d534ed7",
-  "0.5.0": "bd6a8e6b",
-};
+const VERSIONS = ["0.2.0", "0.3.0", "0.4.0", "0.5.0"];
 const GIT = ["-C", ROOT, "-c", "safe.directory=*"];
 const EACH_ONCE = { fewest: 2, stopped: ["etcd-2", "etcd-1", "etcd-0"] };
 const GRACE_PERIOD = "kubectl get pod etcd-0 -o jsonpath={.spec.terminationGracePeriodSeconds}";
@@ -37,7 +33,7 @@ const ALLOW_WAITING = `kubectl create role waiting --verb list,watch --resource 
   kubectl create rolebinding waiting --role waiting --user installer`;
 
 const hasReleases = () =>
-  Object.values(COMMITS).every((commit) =>
+  VERSIONS.map(commitOf).every((commit) =>
     orLeftOut(
       spawnSync("git", [...GIT, "cat-file", "-e", commit]).status === 0,
       `this clone lacks the commit ${commit}`,
@@ -63,7 +59,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
   const status = "kubectl rollout status statefulset/etcd";
 
   test("of 0.2.0 is upgraded to OnDelete by Helm 4, and rolled back", async () => {
-    const commit = COMMITS["0.2.0"];
+    const commit = commitOf("0.2.0");
     const release = await withRelease("released-2", commit, 4);
     await release.run(`${INSTALL} --set image.tag=${commit} --wait`);
     const created = (name: string) =>
@@ -99,7 +95,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
   ] as const)(
     "of %s is upgraded with its values and permissions by Helm %i, and rolled back",
     async (version, helm) => {
-      const commit = COMMITS[version];
+      const commit = commitOf(version);
       const release = await withRelease(`released-${commit}-${helm}`, commit, helm);
       const ignored = "global.imageRegistry=ignored.example.com,global.storageClass=ignored";
       await release.run(`${INSTALL} --set image.tag=${commit},${ignored} --wait`);
@@ -118,7 +114,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
   );
 
   test("of the plain manifest of 0.4.0 is upgraded, and rolled back", async () => {
-    const commit = COMMITS["0.4.0"];
+    const commit = commitOf("0.4.0");
     const release = await withRelease("released-plain-4", commit, 3);
     await release.run(`sed 's/image: etcdx/&:${commit}/' deploy/kubernetes.yaml >old.yaml
       kubectl apply -f old.yaml`);
@@ -131,7 +127,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
   });
 
   test("of the plain manifest of 0.2.0 is upgraded, and deleted", async () => {
-    const commit = COMMITS["0.2.0"];
+    const commit = commitOf("0.2.0");
     const release = await withRelease("released-plain", commit, 3);
     await release.run(
       `sed 's/image: etcdx/&:${commit}/' deploy/kubernetes.yaml | kubectl apply -f -`,

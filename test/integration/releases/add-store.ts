@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// `add-store.ts COMMIT DIRECTORY` adds to `stores/` a data directory that this built checkout of a release
+// `add-store.ts VERSION DIRECTORY` adds to `stores/` a data directory that this built checkout of a release
 // has written. The member is stopped once and then killed, so its index lacks the last rows.
 
 import { execFileSync } from "node:child_process";
@@ -11,11 +11,11 @@ import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { contentsOf, writeHistory, writeRest } from "./store-contents.ts";
 
-const [commit = "", checkout = ""] = process.argv.slice(2);
-const command = { name: commit, words: [process.execPath, join(checkout, "bin/etcdx"), "server"] };
+const [version = "", checkout = ""] = process.argv.slice(2);
+const command = { name: version, words: [process.execPath, join(checkout, "bin/etcdx"), "server"] };
 const dataDir = mkdtempSync(join(tmpdir(), "etcdx-store-"));
 const options = { dataDir, args: ["--snapshot-count=50"] };
-const target = join(import.meta.dirname, "stores", commit);
+const target = join(import.meta.dirname, "stores", version);
 
 async function run(use: (client: GrpcClient) => Promise<void>, end: NodeJS.Signals): Promise<void> {
   const server = await ServerProcess.start(command, options);
@@ -30,8 +30,11 @@ async function run(use: (client: GrpcClient) => Promise<void>, end: NodeJS.Signa
 
 await run(writeHistory, "SIGTERM");
 await run(async (client) => {
-  await writeRest(client, commit);
-  writeFileSync(`${target}.json`, `${JSON.stringify(await contentsOf(client, commit), null, 2)}\n`);
+  await writeRest(client, version);
+  writeFileSync(
+    `${target}.json`,
+    `${JSON.stringify(await contentsOf(client, version), null, 2)}\n`,
+  );
 }, "SIGKILL");
 const files = ["--exclude=*.tmp", "--exclude=member/lock*", "member"];
 execFileSync("tar", ["-czSf", `${target}.tar.gz`, "-C", dataDir, ...files]);

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Each directory here has scripts and programs that worked with the release of that commit. They must
+// Each directory here has scripts and programs that worked with the release of that version. They must
 // keep working, and are not edited. `RELEASE=DIR` runs them against another built checkout.
 
 import { execFile } from "node:child_process";
@@ -40,7 +40,7 @@ function runScript(file: string): Promise<void> {
 
 test("every release has its scripts", () => {
   expect(new Set(filesOf(".sh").map(dirname))).toEqual(
-    new Set(["b85ac51", "090c88b", "9ad1287e", "e7590667", "fc5fc8e7", "8d534ed7"]),
+    new Set(["0.1.0-1", "0.1.0-2", "0.1.0-3", "0.2.0", "0.3.0", "0.4.0"]),
   );
 });
 

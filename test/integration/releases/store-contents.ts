@@ -13,7 +13,7 @@ import { KeyValue } from "../../../src/api/gen/mvccpb.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
 
 const ROOT = { name: "root", password: "secret" };
-const WITHOUT_AUTH = "b85ac51";
+const WITHOUT_AUTH = "0.1.0-1";
 const LEASE = 7n;
 const COMPACTED = 40;
 const VALUE_BYTES = [0, 10, 300, 1500, 9000];

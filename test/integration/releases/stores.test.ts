@@ -13,7 +13,7 @@ import { runOwn } from "../golden/run-ctl.ts";
 import { contentsOf } from "./store-contents.ts";
 
 const HERE = import.meta.dirname;
-const releases = readdirSync(HERE).filter((name) => /^[0-9a-f]{7,}$/.test(name));
+const releases = readdirSync(HERE).filter((name) => /^\d+\.\d+\.\d+/.test(name));
 
 test.each(releases)("the store of %s opens whole", async (release) => {
   const dataDir = tempDir();
