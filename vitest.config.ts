@@ -13,6 +13,7 @@ const WITH_PROCESSES = [
   "src/server/assembly/reconfigure.test.ts",
 ];
 const FRESH_BUILD = "test/support/harness/fresh-build.ts";
+const BENCH = "bench/tests/*.test.ts";
 const KUBEADM = "test/kubernetes/kubeadm.test.ts";
 const ON_NODE = {
   testTimeout: 900_000,
@@ -28,12 +29,12 @@ const project = (name: string, test: object) => ({
 
 /** `npm test` stays under five minutes without these. */
 const SLOW_INTEGRATION =
-  "integration/{audit,bench,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}";
+  "integration/{audit,conformance,deploy,docs,e2e,flags,golden,hostile,package,releases,top}";
 const isQuick = !isThorough && process.env["npm_lifecycle_event"] === "test";
 /** A run of single files needs no reminder of the others. */
 const notInNpmTest = isQuick
   ? [
-      `test/${SLOW_INTEGRATION}: npm run test:integration`,
+      `test/${SLOW_INTEGRATION} and bench/tests: npm run test:integration`,
       "the projects interop, stress, kubernetes, installed and release: npm run test:<project>",
       "a part of the cases wherever there are very many: THOROUGH=1 takes all",
     ]
@@ -59,8 +60,8 @@ export default defineConfig({
       // With all cases, one model takes minutes of CPU time.
       project("sim", { include: [testsIn("sim")], ...(isThorough && { testTimeout: 600_000 }) }),
       project("integration", {
-        include: [testsIn("integration"), ...WITH_PROCESSES],
-        exclude: isQuick ? [testsIn(SLOW_INTEGRATION)] : [],
+        include: [testsIn("integration"), BENCH, ...WITH_PROCESSES],
+        exclude: isQuick ? [testsIn(SLOW_INTEGRATION), BENCH] : [],
         globalSetup: [FRESH_BUILD],
       }),
       project("stress", {

@@ -2,11 +2,10 @@
 
 import { KVService } from "../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../src/api/message-codec.ts";
+import { frameHeadBytes, grpcFrame } from "../test/support/harness/grpc-frame.ts";
 
 const keyBytes = 16;
 const valueBytes = 256;
-/** A flag and the length precede each gRPC message. */
-const frameHeadBytes = 5;
 const value = new Uint8Array(valueBytes).fill(0x76);
 
 /** The `index`-th key of the key space, always 16 bytes. */
@@ -33,14 +32,6 @@ function operation<Q, R>(
   const frame = (key: Uint8Array): Uint8Array => grpcFrame(method.request.encode(request(key)));
   const answerBytesMin = isWrite ? frameHeadBytes + 1 : frameHeadBytes + keyBytes + valueBytes;
   return { name, path: method.path, answerBytesMin, frame };
-}
-
-/** A message with gRPC's prefix: no compression, and its length. */
-export function grpcFrame(message: Uint8Array): Uint8Array {
-  const framed = new Uint8Array(message.length + frameHeadBytes);
-  new DataView(framed.buffer).setUint32(1, message.length);
-  framed.set(message, frameHeadBytes);
-  return framed;
 }
 
 export const put = operation("put", true, KVService.put, (key) => ({ key, value }));

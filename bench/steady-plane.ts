@@ -6,11 +6,11 @@
 
 import { setTimeout as delay } from "node:timers/promises";
 import { TestCluster } from "../test/support/harness/cluster.ts";
+import { processCpuMicros } from "../test/support/harness/process-cpu.ts";
 import type { ServerCommand } from "../test/support/harness/server-command.ts";
 import { startGoLoad } from "./cluster/go-load.ts";
 import type { LineProcess } from "./line-process.ts";
 import type { Options } from "./options.ts";
-import { processCpuMicros } from "./process-cpu.ts";
 import { anonymousMegabytes } from "./process-memory.ts";
 import { newDirectory } from "./starts.ts";
 import { balancedOrder, median, sum } from "./statistics.ts";

@@ -2,8 +2,8 @@
 // The steady state at one load, with all clusters at the same time. See bench/README.md.
 
 import { availableParallelism } from "node:os";
+import { trackMachineLoad } from "../test/support/harness/process-cpu.ts";
 import type { Options } from "./options.ts";
-import { trackMachineLoad } from "./process-cpu.ts";
 import { caption, comparisonTable, type Figure } from "./report.ts";
 import { allEnded, repeatStarts, STARTS } from "./starts.ts";
 import { mean, median, p99, sum } from "./statistics.ts";

@@ -3,8 +3,9 @@
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService, WatchService } from "../../src/api/gen/etcdserverpb.ts";
+import { grpcFrame } from "../../test/support/harness/grpc-frame.ts";
 import { flood } from "../flood.ts";
-import { grpcFrame, keyAt } from "../rows.ts";
+import { keyAt } from "../rows.ts";
 import { evidence, type Fault } from "./fault.ts";
 
 /** For each member. */

@@ -9,7 +9,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterMember } from "../../test/support/harness/cluster.ts";
-import { run } from "../system.ts";
+import { run } from "../../test/support/harness/system.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
 
 const FIRST_GROUP_ID = 61_000;

@@ -5,7 +5,7 @@ import { basename, join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import type { TestCluster } from "../../test/support/harness/cluster.ts";
-import { createCgroup, run } from "../system.ts";
+import { createCgroup, run } from "../../test/support/harness/system.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
 
 const CPU = { quotaMicros: 2000, periodMicros: 100_000 };

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { existsSync, readFileSync, statSync } from "node:fs";
-import { processCpuMicros } from "../process-cpu.ts";
+import { processCpuMicros } from "../../test/support/harness/process-cpu.ts";
 import { anonymousMegabytes } from "../process-memory.ts";
 
 const SAMPLE_MS = 100;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { KVService } from "../../src/api/gen/etcdserverpb.ts";
-import { processCpuMicros } from "../process-cpu.ts";
+import { processCpuMicros } from "../../test/support/harness/process-cpu.ts";
 import type { Figure } from "../report.ts";
 import { get, keyAt, put } from "../rows.ts";
 import { millisOf, startMember } from "./members.ts";

@@ -7,7 +7,7 @@
 import { once } from "node:events";
 import { isMainThread, parentPort, Worker, workerData } from "node:worker_threads";
 import { invariant } from "../../src/base/invariant.ts";
-import type { LatencySummary } from "../latency.ts";
+import type { LatencySummary } from "../../test/support/harness/latency.ts";
 import { localRead } from "../rows.ts";
 import { requestsUntil } from "./steady-load.ts";
 

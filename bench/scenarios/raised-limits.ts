@@ -12,7 +12,7 @@ import {
 import { Client } from "../../src/client/index.ts";
 import { TestCluster } from "../../test/support/harness/cluster.ts";
 import { freePort } from "../../test/support/harness/free-port.ts";
-import { processCpuMicros } from "../process-cpu.ts";
+import { processCpuMicros } from "../../test/support/harness/process-cpu.ts";
 import type { Scenario, ScenarioContext } from "./scenario.ts";
 
 const MESSAGE_BYTES_MAX = 2 ** 27;

@@ -1,9 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { setTimeout as delay } from "node:timers/promises";
+import {
+  createThrottledDisk,
+  type ThrottledDisk,
+} from "../../test/support/harness/throttled-disk.ts";
 import { LoadedCluster } from "../cluster/loaded-cluster.ts";
 import type { Scenario, ScenarioContext } from "./scenario.ts";
-import { createThrottledDisk, type ThrottledDisk } from "./throttled-disk.ts";
 
 const FAST_IOPS = 3000;
 const SLOW_IOPS = 500;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { type LatencySummary, summarize } from "../../test/support/harness/latency.ts";
 import type { ServerProcess } from "../../test/support/harness/server-process.ts";
 import {
   type CallSource,
   type UnaryCall,
   UnaryConnection,
 } from "../../test/support/harness/unary-connection.ts";
-import { type LatencySummary, summarize } from "../latency.ts";
 import { keyAt, type Operation, put } from "../rows.ts";
 
 /** Number of connections, and of requests in flight on each. */

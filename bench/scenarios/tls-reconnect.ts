@@ -7,7 +7,7 @@ import { KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { encodeMessage } from "../../src/http2/encode.ts";
 import { TestAuthority } from "../../test/support/harness/certificates.ts";
 import { freePort } from "../../test/support/harness/free-port.ts";
-import { processCpuMicros } from "../process-cpu.ts";
+import { processCpuMicros } from "../../test/support/harness/process-cpu.ts";
 import { millisOf, startMember } from "./members.ts";
 import type { Scenario } from "./scenario.ts";
 

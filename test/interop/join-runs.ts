@@ -10,11 +10,11 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { summarize } from "../../bench/latency.ts";
-import { processCpuMicros } from "../../bench/process-cpu.ts";
 import { ClusterService, KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { JOINING, TestCluster } from "../support/harness/cluster.ts";
 import { ClusterLoad, fill } from "../support/harness/cluster-load.ts";
+import { summarize } from "../support/harness/latency.ts";
+import { processCpuMicros } from "../support/harness/process-cpu.ts";
 import {
   etcdxCommand,
   genuineCommand,

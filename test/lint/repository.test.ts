@@ -3,7 +3,13 @@
 import { spawnSync } from "node:child_process";
 import { describe, expect, test } from "vitest";
 import { banRules, importRules } from "./import-rules.ts";
-import { checkBans, checkCycles, checkDirections, checkDoors } from "./rules-imports.ts";
+import {
+  checkBans,
+  checkBenchImports,
+  checkCycles,
+  checkDirections,
+  checkDoors,
+} from "./rules-imports.ts";
 import { checkLinks, checkReach } from "./rules-links.ts";
 import {
   checkConnections,
@@ -33,6 +39,7 @@ describe("the repository", () => {
     expect(documents.length).toBeGreaterThan(0);
   });
   test("imports in one direction only", () => expectNone(checkDirections(files, importRules)));
+  test("imports the benchmark nowhere else", () => expectNone(checkBenchImports(files)));
   test("has no import cycles", () => expectNone(checkCycles(files)));
   test("enters folders through their index", () => expectNone(checkDoors(files)));
   test("keeps clock, chance and I/O out of the engines", () =>

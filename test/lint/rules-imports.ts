@@ -59,6 +59,21 @@ export function checkDirections(
   return violations;
 }
 
+/** Finds imports of `bench` from outside it. The benchmark builds on the tests' harness. */
+export function checkBenchImports(files: readonly ParsedFile[]): Violation[] {
+  return files
+    .filter(({ path }) => !within("bench", path))
+    .flatMap((file) =>
+      findImports(file)
+        .filter(({ specifier }) => within("bench", resolveImport(file.path, specifier)))
+        .map(({ specifier, line }) => ({
+          path: file.path,
+          line,
+          message: `move ${specifier} to test/support/harness`,
+        })),
+    );
+}
+
 function doorOf(target: string): string | undefined {
   const words = target.split("/");
   if (words[0] === doorsBelow && words.length > 2) return words.slice(0, 2).join("/");

@@ -8,7 +8,7 @@ import { promisify } from "node:util";
 import { MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { SmallDisk } from "../../../test/stress/chaos/small-disk.ts";
 import type { ClusterMember, TestCluster } from "../../../test/support/harness/cluster.ts";
-import { run } from "../../system.ts";
+import { run } from "../../../test/support/harness/system.ts";
 import { mountDisk, thaw } from "../disk-faults.ts";
 import { createFirewall, identifyLinks } from "../network-faults.ts";
 import {

@@ -6,7 +6,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../../test/support/harness/cluster.ts";
 import { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
-import { run } from "../../system.ts";
+import { run } from "../../../test/support/harness/system.ts";
 import type { TrialSetup, Unmeasured } from "../fault.ts";
 import { ContendedLocks } from "./contended-locks.ts";
 import { ABANDONED_TTL, type ScheduleView } from "./differences.ts";

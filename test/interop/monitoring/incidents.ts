@@ -7,7 +7,6 @@ import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, vi } from "vitest";
-import { createThrottledDisk } from "../../../bench/scenarios/throttled-disk.ts";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import { storeFile } from "../../integration/e2e/members.ts";
 import type { SmallDisk } from "../../stress/chaos/small-disk.ts";
@@ -15,6 +14,7 @@ import { TestAuthority } from "../../support/harness/certificates.ts";
 import type { ClusterOptions, TestCluster } from "../../support/harness/cluster.ts";
 import { S3Server } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { createThrottledDisk } from "../../support/harness/throttled-disk.ts";
 import { type MonitoredCluster, mountDisk } from "./monitored-cluster.ts";
 
 const MIB = 2 ** 20;

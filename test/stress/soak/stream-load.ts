@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { type ClientHttp2Session, type ClientHttp2Stream, connect } from "node:http2";
-import { grpcFrame } from "../../../bench/rows.ts";
 import {
   LeaseKeepAliveRequest,
   LeaseService,
@@ -9,6 +8,7 @@ import {
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Init } from "../../../src/api/message-codec.ts";
+import { grpcFrame } from "../../support/harness/grpc-frame.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { StreamConnection } from "../../support/harness/stream-connection.ts";
 import { countEvents } from "./watch-message.ts";

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { grpcFrame } from "../../../bench/rows.ts";
 import {
   Compare_CompareResult,
   Compare_CompareTarget,
@@ -8,6 +7,7 @@ import {
   LeaseService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Init, MethodDescriptor } from "../../../src/api/message-codec.ts";
+import { grpcFrame } from "../../support/harness/grpc-frame.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import type { UnaryCall } from "../../support/harness/unary-connection.ts";
 

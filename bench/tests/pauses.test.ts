@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { busyTimes } from "../../../bench/pauses.ts";
+import { busyTimes } from "../pauses.ts";
 
 function node(id: number, functionName: string, url = "", children: number[] = []) {
   const callFrame = { functionName, url, scriptId: "0", lineNumber: 0, columnNumber: 0 };

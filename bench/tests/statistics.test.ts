@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { balancedOrder, estimate, isLevel, mean, median, p99 } from "../../../bench/statistics.ts";
+import { balancedOrder, estimate, isLevel, mean, median, p99 } from "../statistics.ts";
 
 const RUNS = 4000;
 const TRUE_RATIO = 1.3;

@@ -6,8 +6,8 @@ import {
   differences,
   errorKind,
   type ScheduleView,
-} from "../../../bench/faults/pairs/differences.ts";
-import { SCHEDULE_MS, scheduleOf } from "../../../bench/faults/pairs/schedule.ts";
+} from "../faults/pairs/differences.ts";
+import { SCHEDULE_MS, scheduleOf } from "../faults/pairs/schedule.ts";
 
 const PUTS = "etcd_mvcc_put_total of member 1";
 const CHANGES = "etcd_server_leader_changes_seen_total";

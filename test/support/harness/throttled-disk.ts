@@ -12,7 +12,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { basename, join } from "node:path";
-import { createCgroup, run } from "../system.ts";
+import { createCgroup, run } from "./system.ts";
 
 /** The file is sparse. */
 const DISK_BYTES = 16 * 1024 ** 3;

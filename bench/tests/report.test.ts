@@ -2,22 +2,16 @@
 
 import { readFileSync } from "node:fs";
 import { expect, onTestFinished, test, vi } from "vitest";
-import { buildTables } from "../../../bench/builds.ts";
-import { measureTable } from "../../../bench/cluster/main.ts";
-import { HIGHEST_ROW, isTaken, loadTable, runCurve, searchHighest } from "../../../bench/curve.ts";
-import { curveChart } from "../../../bench/curve-chart.ts";
-import { headline } from "../../../bench/headline.ts";
-import { readOptions } from "../../../bench/options.ts";
-import { MACHINE, readPage, replacePart, rowsOf, table } from "../../../bench/pages.ts";
-import {
-  type Comparison,
-  caption,
-  comparisonTable,
-  ratioCell,
-  violations,
-} from "../../../bench/report.ts";
-import { selectNames } from "../../../bench/select.ts";
-import { repeatStarts } from "../../../bench/starts.ts";
+import { buildTables } from "../builds.ts";
+import { measureTable } from "../cluster/main.ts";
+import { HIGHEST_ROW, isTaken, loadTable, runCurve, searchHighest } from "../curve.ts";
+import { curveChart } from "../curve-chart.ts";
+import { headline } from "../headline.ts";
+import { readOptions } from "../options.ts";
+import { MACHINE, readPage, replacePart, rowsOf, table } from "../pages.ts";
+import { type Comparison, caption, comparisonTable, ratioCell, violations } from "../report.ts";
+import { selectNames } from "../select.ts";
+import { repeatStarts } from "../starts.ts";
 
 const { signal } = new AbortController();
 
@@ -195,7 +189,7 @@ test.each([
   ["bench/README.md", "builds"],
   ["bench/README.md", "scenarios"],
 ])("%s has a place for the %s", (path, part) => {
-  const page = readFileSync(new URL(`../../../${path}`, import.meta.url), "utf8");
+  const page = readFileSync(new URL(`../../${path}`, import.meta.url), "utf8");
   expect(replacePart(page, part, () => "new")).toContain(
     `<!-- ${part} -->\n\nnew\n\n<!-- end of ${part} -->`,
   );

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { CASES } from "../../../bench/faults/cases.ts";
-import { repeatUnsettled } from "../../../bench/faults/repeat.ts";
-import { formatResults, mergeResults, type Outcome } from "../../../bench/faults/report.ts";
-import { partOf, readPage, rowsOf } from "../../../bench/pages.ts";
+import { CASES } from "../faults/cases.ts";
+import { repeatUnsettled } from "../faults/repeat.ts";
+import { formatResults, mergeResults, type Outcome } from "../faults/report.ts";
+import { partOf, readPage, rowsOf } from "../pages.ts";
 
 const ORDER = ["kill", "pause"];
 const EMPTY_PAGE = ["summary", "healthy", "all", "causes", "runs"]
