@@ -104,12 +104,18 @@ async function writeAsEarlierRelease(path: string): Promise<void> {
   await root.close();
 }
 
-function zeroLeasePage(path: string): void {
+/** Returns a function that restores the page. */
+function zeroLeasePage(path: string): () => void {
   const file = join(path, "data.mdb");
-  const page = Math.floor(readFileSync(file).indexOf("a lease") / 4096);
-  const descriptor = openSync(file, "r+");
-  writeSync(descriptor, Buffer.alloc(4096), 0, 4096, page * 4096);
-  closeSync(descriptor);
+  const intact = readFileSync(file);
+  const start = 4096 * Math.floor(intact.indexOf("a lease") / 4096);
+  const write = (page: Buffer): void => {
+    const descriptor = openSync(file, "r+");
+    writeSync(descriptor, page, 0, 4096, start);
+    closeSync(descriptor);
+  };
+  write(Buffer.alloc(4096));
+  return () => write(intact.subarray(start));
 }
 
 test("a store is counted again after an earlier release has written to it", async () => {
@@ -131,4 +137,21 @@ test("opening reads no rows if the sum is stored, and estimates it if they are c
   expect(estimated.dataBytes).toBeGreaterThan(dataBytes);
   expect(estimated.dataBytes).toBeLessThan(1.3 * dataBytes);
   await estimated.close();
+});
+
+test("commits do not store an estimate, so the rows are counted once they can be read", async () => {
+  const { path, dataBytes } = await closedStore();
+  await writeAsEarlierRelease(path);
+  const restore = zeroLeasePage(path);
+  const estimated = await openLmdbBackend(path);
+  expect(estimated.dataBytes).toBeGreaterThan(dataBytes + 17);
+  restore();
+  for (const key of [2, 3]) {
+    estimated.put("alarm", Uint8Array.of(key), new Uint8Array(0));
+    await estimated.commit();
+  }
+  await estimated.close();
+  const counted = await openLmdbBackend(path);
+  expect(counted.dataBytes).toBe(dataBytes + 3 * 17);
+  await counted.close();
 });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { hasAllCommitted } from "./recovery-plan.ts";
+import { hasAllCommitted, planRecovery } from "./recovery-plan.ts";
 
 const END = { index: 10, term: 2 };
 const at = (id: bigint, index = 10, term = 2) => ({ id, end: { index, term } });
@@ -27,3 +27,24 @@ test.each([
     expect(hasAllCommitted(END, witnesses, voters)).toBe(isProven);
   },
 );
+
+/** The entries after `base` up to `last`, of which none is known to be committed. */
+const run = (base: number, last: number, term: number) => ({
+  base,
+  last,
+  commit: 0,
+  terms: [{ from: base, term }],
+});
+
+test.each([
+  ["continues it", [run(5, 20, 2)], ["10-20"]],
+  ["has an earlier leader's entry at its index", [run(5, 20, 1)], []],
+  ["has a later leader's entry at its index", [run(5, 20, 3)], []],
+  ["begins after a gap", [run(11, 20, 2)], []],
+  ["has a gap that another fills", [run(15, 20, 2), run(5, 16, 2)], ["10-15", "15-20"]],
+  ["disagrees with the one that fills its gap", [run(15, 20, 3), run(5, 16, 2)], ["10-16"]],
+])("the entries for the newest store, from a WAL that %s", (_name, runs, steps) => {
+  const plan = planRecovery([{ index: 7, term: 2 }, END], runs);
+  expect(plan?.store).toBe(END);
+  expect(plan?.steps.map(({ from, to }) => `${from}-${to}`)).toEqual(steps);
+});

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The cases that the model in test/sim/recovery does not have: learners, the time limit, old markers.
+// Also the decisions that protect the last copy of a cluster's data.
 
 import { expect, test } from "vitest";
 import type { Member } from "../membership/index.ts";
@@ -98,4 +99,42 @@ test("with the marker of an earlier release, the store's members identify the cl
   expect(step({ ...local, storedMemberIds: [7n, 8n, 9n] }, member(1n))).toEqual(
     waits("local data to another"),
   );
+});
+
+test("local data is not exchanged for that of another cluster", () => {
+  const stepWith = (clusterId: bigint) =>
+    step({ ...EMPTY, state: "incomplete", identity: { clusterId, memberId: 1n } }, member(1n));
+  expect(stepWith(1n).kind).toBe("remove");
+  expect(stepWith(2n)).toEqual(waits("local data to another"));
+});
+
+test("a member does not choose between two clusters that list it", () => {
+  const own = member(1n);
+  const peersOf = (clusterId: bigint, others: Member[]) =>
+    others.map(({ name, peerUrls: urls }) => ({
+      kind: "member" as const,
+      name,
+      urls,
+      clusterId,
+      own,
+      members: [own, ...others],
+      isUnused: false,
+      isOwnIdRemoved: false,
+    }));
+  const peers = [
+    ...peersOf(1n, [member(2n), member(3n)]),
+    ...peersOf(2n, [member(4n), member(5n)]),
+  ];
+  const view = { local: EMPTY, peers, initial: undefined, learnersMax: 1, unixSeconds: NOW };
+  expect(startupStep(view)).toEqual(waits("two clusters list this member"));
+});
+
+test.each([
+  [false, { kind: "bootstrap", clusterId: 9n }],
+  [true, waits("has backups of an earlier cluster")],
+  ["unknown", waits("does not respond")],
+] as const)("an empty cluster is created only without backups: %s", (hasBackups, expected) => {
+  const initial = { ownId: 1n, memberIds: [1n], isCoordinator: true, announcedId: 9n };
+  const view = { peers: [], initial, learnersMax: 1, unixSeconds: NOW };
+  expect(startupStep({ ...view, local: { ...EMPTY, hasBackups } })).toEqual(expected);
 });
