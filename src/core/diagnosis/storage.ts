@@ -95,7 +95,7 @@ function freeing(facts: Facts, member: MemberFacts) {
   const text =
     "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
   const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
-  const advice = "See what uses its space, before you delete keys or raise its quota:";
+  const advice = "Check its usage; then delete keys, or raise its quota:";
   return remedy === undefined
     ? { advice: "It needs space. Restore the quorum first. The sizes:", command: STATUS }
     : { advice, command: du(), remedy };
