@@ -6,6 +6,7 @@
 import { readFileSync } from "node:fs";
 import { describe, expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
 import { compareBytes } from "../../base/bytes.ts";
 import { type BoltCursor, BoltError, BoltReader, checkBolt } from "./index.ts";
 import { encodeMeta } from "./meta.ts";
@@ -23,6 +24,7 @@ const tree = buildFile(
 
 /** Every test here opens thousands of files. */
 const CORRUPTION_MS = 120_000;
+const PLACES = isSmallSample ? 400 : 2000;
 
 const SUBJECTS = [
   {
@@ -72,7 +74,7 @@ describe.each(SUBJECTS)("$name", { timeout: CORRUPTION_MS }, ({ bytes, pageBytes
 
   test("cut at any byte is refused", () => {
     const taken: number[] = [];
-    for (let size = 0; size < bytes.length; size++) {
+    for (let size = 0; size < bytes.length; size += isSmallSample ? 13 : 1) {
       try {
         new BoltReader(new MemoryFile(bytes.subarray(0, size)));
         taken.push(size);
@@ -90,10 +92,10 @@ describe.each(SUBJECTS)("$name", { timeout: CORRUPTION_MS }, ({ bytes, pageBytes
       expect(text).toMatch(/^the file is truncated: \d+ bytes instead/);
   });
 
-  test("with a bit flipped at any of 2,000 places is read to an end, and never out of order", () => {
+  test(`with a bit flipped at any of ${PLACES} places is read to an end, and never out of order`, () => {
     const random = new SeededRandom(17);
     let noticed = 0;
-    for (let round = 0; round < 2000; round++) {
+    for (let round = 0; round < PLACES; round++) {
       const at = random.intBelow(bytes.length);
       const corrupted = new Uint8Array(bytes);
       corrupted[at] = (corrupted[at] ?? 0) ^ (1 << random.intBelow(8));
@@ -102,7 +104,7 @@ describe.each(SUBJECTS)("$name", { timeout: CORRUPTION_MS }, ({ bytes, pageBytes
       // The checker finds every error that a reader meets.
       if (error !== undefined && !error.includes("meta")) expect(finding).toBeDefined();
     }
-    expect(noticed).toBeGreaterThan(20);
+    expect(noticed).toBeGreaterThan(PLACES / 100);
   });
 
   test("with a page of zeros is refused where the page is in use", () => {

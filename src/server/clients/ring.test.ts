@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
+import { isSmallSample } from "../../../test/support/harness/small-sample.ts";
 import { betweenAtomics } from "../../../test/support/harness/unreliable-atomics.ts";
 import { newRing, RING_BYTES, RingReader, RingWriter } from "./ring.ts";
 
@@ -64,7 +65,7 @@ test("records arrive whole and in order, many times round the ring and past its 
 });
 
 test("no record is lost or left waiting, wherever one end is paused while the other runs", async () => {
-  for (let seed = 0; seed < 60; seed++) {
+  for (let seed = 0; seed < (isSmallSample ? 10 : 60); seed++) {
     const random = new SeededRandom(seed);
     const ring = newRing();
     const got: number[] = [];

@@ -16,6 +16,7 @@ import { join } from "node:path";
 import { open } from "lmdb";
 import { describe, expect, onTestFinished, test, vi } from "vitest";
 import { SeededRandom } from "../../../../test/support/harness/seeded-random.ts";
+import { isSmallSample, smallSampleOf } from "../../../../test/support/harness/small-sample.ts";
 import { tempDir } from "../../../../test/support/harness/temp-dir.ts";
 import { NodeDisk } from "../../../platform/node-disk.ts";
 import type { Backend, SharedState } from "../backend.ts";
@@ -171,6 +172,7 @@ test("no corruption of a page in use passes the check or changes what is read", 
     const stale = pageOf(earlier, page);
     const isStale = stale.length > 0 && !stale.equals(right);
     if (isStale) stalePages++;
+    if (isSmallSample && page % 4 !== 0) continue;
     for (const wrong of [flipped, isStale ? stale : Buffer.alloc(PAGE_BYTES)]) {
       withFile(store, (file) => file.write(wrong, page * PAGE_BYTES));
       expect(problemsOf(store).join()).toContain(`page ${page}: does not match its checksum`);
@@ -437,7 +439,7 @@ describe("a start", () => {
     const intact = readFileSync(path);
     const end = intact.findLastIndex((byte) => byte !== 0);
     const positions = [0, 4, 8, end, ...[0, 1, 2, 3, 4, 5, 6].map((at) => end - 100 * at - 1)];
-    for (const position of positions) {
+    for (const position of smallSampleOf(positions, 3)) {
       for (const corrupt of [
         () => flip(path, position),
         () => writeFileSync(path, intact.subarray(0, position)),
@@ -454,42 +456,49 @@ describe("a start", () => {
     expect(hasChecksums(store)).toBe(true);
   });
 
-  test.each([0, PAGE_BYTES / 2, PAGE_BYTES])("repairs the meta at offset %i", async (offset) => {
-    const store = await filled("first", "again");
-    const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
-    for (const field of [META_MAIN_TABLE + TABLE_ROOT, META_TRANSACTION]) {
-      const copy = join(tempDir(), "copy");
-      cpSync(store, copy, { recursive: true });
-      flip(join(copy, DATA_FILE), offset + field);
-      await using(copy, async (backend) => {
-        expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([true, rows]);
-        await fill(backend, "third", 5);
-      });
-    }
-  });
+  test.each(smallSampleOf([0, PAGE_BYTES / 2, PAGE_BYTES], 2))(
+    "repairs the meta at offset %i",
+    async (offset) => {
+      const store = await filled("first", "again");
+      const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
+      for (const field of smallSampleOf([META_MAIN_TABLE + TABLE_ROOT, META_TRANSACTION], 2)) {
+        const copy = join(tempDir(), "copy");
+        cpSync(store, copy, { recursive: true });
+        flip(join(copy, DATA_FILE), offset + field);
+        await using(copy, async (backend) => {
+          expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([true, rows]);
+          await fill(backend, "third", 5);
+        });
+      }
+    },
+  );
 
-  test.each<[string, number, number, boolean]>([
+  const zeroings: [string, number, number, boolean][] = [
     ["a sector of page 0", 0, 512, true],
     ["page 0", 0, PAGE_BYTES, true],
     ["page 1", PAGE_BYTES, PAGE_BYTES, true],
     ["both pages", 0, 2 * PAGE_BYTES, true],
     ["a sector of page 0, without checksums", 0, 512, false],
     ["page 1, without checksums", PAGE_BYTES, PAGE_BYTES, false],
-  ])("loses nothing with %s zeroed", async (_name, offset, length, keepsChecksums) => {
-    // The number of the last transaction determines which page has it.
-    for (const values of [["first"], ["first", "again"]]) {
-      const store = await filled(...values);
-      const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
-      withFile(store, (file) => file.write(new Uint8Array(length), offset));
-      if (!keepsChecksums) rmSync(join(store, CHECKSUM_FILE));
-      expect(problemsOf(store)).toEqual([]);
-      await using(store, async (backend) => {
-        expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([keepsChecksums, rows]);
-        await fill(backend, "third", 5);
-      });
-      expect(problemsOf(store)).toEqual([]);
-    }
-  });
+  ];
+  test.each(smallSampleOf(zeroings, 2))(
+    "loses nothing with %s zeroed",
+    async (_name, offset, length, keepsChecksums) => {
+      // The number of the last transaction determines which page has it.
+      for (const values of smallSampleOf([["first"], ["first", "again"]], 2)) {
+        const store = await filled(...values);
+        const rows = withFile(store, (file) => rowsOf(readOnlyBackend(file)));
+        withFile(store, (file) => file.write(new Uint8Array(length), offset));
+        if (!keepsChecksums) rmSync(join(store, CHECKSUM_FILE));
+        expect(problemsOf(store)).toEqual([]);
+        await using(store, async (backend) => {
+          expect([backend.hasAllChecksums, rowsOf(backend)]).toEqual([keepsChecksums, rows]);
+          await fill(backend, "third", 5);
+        });
+        expect(problemsOf(store)).toEqual([]);
+      }
+    },
+  );
 
   test("takes the state of a stale page 0 from the checksums, but accepts an older copy of the whole file", async () => {
     const store = await filled("first");

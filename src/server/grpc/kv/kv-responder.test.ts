@@ -3,6 +3,7 @@
 // A snapshot from the leader replaces the store between two slices of a read.
 
 import { expect, test } from "vitest";
+import { smallSampleOf } from "../../../../test/support/harness/small-sample.ts";
 import {
   Compare_CompareResult as CompareResult,
   Compare_CompareTarget as CompareTarget,
@@ -86,13 +87,15 @@ async function allInterrupted(read: Parameters<typeof interrupted>[1]): Promise<
 
 const keysAt = (revision: number | undefined): number => (revision === REVISION ? KEYS : KEYS + 1);
 
-test.each<Partial<RangeRequest>>([
+const LISTS: Partial<RangeRequest>[] = [
   {},
   { keysOnly: true },
   { limit: 2050 },
   { minModRevision: 1 },
   { sortTarget: SortTarget.VERSION, sortOrder: SortOrder.DESCEND },
-])("a list %j has all keys of one revision", async (options) => {
+];
+
+test.each(smallSampleOf(LISTS, 4))("a list %j has all keys of one revision", async (options) => {
   const request = RangeRequest.create({ ...all, ...options });
   for (const call of await allInterrupted((kv, each) => kv.range(each, request, kv.atOnce(), 0))) {
     expect([call.failures, call.answers.length]).toEqual([[], 1]);
