@@ -178,9 +178,9 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         resources:
-          # Needs up to five times the data, 1 GB for the WAL, and one database per backup. Backups are
+          # Needs the space of docs/space.md#disk-space, and one database per backup. Backups are
           # deleted early to fit: this holds all 48 up to 180 MB. Small values that fill the default
-          # quota of 2 GiB need 16Gi.
+          # quota of 2 GiB need 20Gi.
           requests: { storage: 10Gi }
 ---
 apiVersion: v1

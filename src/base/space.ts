@@ -32,18 +32,18 @@ export class SpaceWarnings {
 }
 
 /**
- * The disk that a full quota can need: with small values the store's file takes three quotas, and its
- * copy during a defragmentation two. The rest is for the WAL.
+ * The disk that a full quota can need: with small values the store's file takes three and a half quotas,
+ * and a received snapshot as much again (docs/space.md). The rest is for the WAL.
  */
 export function plannedDiskBytes(quotaBytes: number): number {
-  return 5 * quotaBytes + 2 ** 30;
+  return 7 * quotaBytes + 2 ** 30;
 }
 
 /**
  * The free disk space that a defragmentation or a received snapshot needs, for a store whose pages in use
  * take `pagesBytes`. The tenth is for writes meanwhile. The alert EtcdNoSpaceForCopy has the same rule.
  */
-export function copyBytes(pagesBytes: number): number {
+export function secondCopyBytes(pagesBytes: number): number {
   return Math.ceil(1.1 * pagesBytes);
 }
 

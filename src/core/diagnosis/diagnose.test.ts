@@ -546,7 +546,7 @@ test("etcd 3.4 is not ready for a rolling migration, and 3.5 is", () => {
 test("the migration check names the disk that a full quota needs, if etcd reports its quota", () => {
   const evidenceOf = (quotaBytes: number) =>
     diagnose(factsWith(all({ metrics: ETCD, status: { quotaBytes } }))).findings.at(-1)?.evidence;
-  expect(evidenceOf(2 * 2 ** 30)).toMatch(/; a full quota can need a disk of 12 GB$/);
+  expect(evidenceOf(2 * 2 ** 30)).toMatch(/; a full quota can need a disk of 16 GB$/);
   expect(evidenceOf(0)).toMatch(/of free disk space$/);
 });
 

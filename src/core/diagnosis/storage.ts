@@ -4,7 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { copyBytes, type Space, shareOf } from "../../base/space.ts";
+import { type Space, secondCopyBytes, shareOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -213,10 +213,10 @@ export const diskSpace = eachWith("metrics", (_, { disk }) => {
 export const copySpace = eachWith("metrics", ({ name }, { disk, pagesBytes, isCopying }) => {
   if (disk === undefined) return skipped("the size of the disk is not reported");
   if (pagesBytes === undefined) return skipped("the size of the store's pages is not reported");
-  if (freeOf(disk) >= copyBytes(pagesBytes)) return PASSED;
+  if (freeOf(disk) >= secondCopyBytes(pagesBytes)) return PASSED;
   if (isCopying) return skipped(`${name} is writing a second copy of its store`);
   const summary = "has no disk space for a second copy of its store";
-  const evidence = `${bytesText(freeOf(disk))} are free, and a defragmentation or a Raft snapshot needs ${bytesText(copyBytes(pagesBytes))}`;
+  const evidence = `${bytesText(freeOf(disk))} are free, and a defragmentation or a Raft snapshot needs ${bytesText(secondCopyBytes(pagesBytes))}`;
   return { severity: "warning", summary, evidence, ...DISK_STEPS };
 });
 

@@ -83,8 +83,7 @@ export function buildEndpoint(
   const streams = streamMetrics(metrics, clock, logger);
   const hub = buildHub(base);
   const fanout = new WatchFanout(hub, (run) => timers.soon(run), streams.watchEvents);
-  const observer = { ...streams.watch, readFailed: loop.failedReads.report };
-  const watch = buildWatchService(base, logins, hub, fanout, observer);
+  const watch = buildWatchService(base, logins, hub, fanout, streams.watch);
   const keepAlive = buildKeepAlive(base, peers, logins, streams.keepAliveReceiveFailed);
   const slowRequests = buildSlowRequests(base);
   const { access } = logins;
@@ -167,7 +166,7 @@ function buildWatchService(
   { access }: Logins,
   hub: WatchHub,
   fanout: WatchFanout,
-  observer: StreamObserver,
+  observer: Omit<StreamObserver, "readFailed">,
 ): WatchService {
   const { loop } = member;
   return new WatchService({
@@ -185,7 +184,7 @@ function buildWatchService(
     random,
     startTimer: (delayMs, fire) => timers.after(timerDelay(delayMs), fire),
     access,
-    observer,
+    observer: { ...observer, readFailed: loop.failedReads.report },
     wake: () => fanout.wake(),
   });
 }

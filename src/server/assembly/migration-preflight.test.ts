@@ -25,9 +25,9 @@ test.each([
 });
 
 test.each([
-  [1.9e9, 2e9, 12e9, /^$/],
-  [3e9, 2e9, 12e9, /^warning: .*exceeds the quota of 2.0 GB[^\n]*$/],
-  [1e9, 2e9, 8e9, /^warning: the disk has 8.0 GB, .* need up to 11 GB[^\n]*$/],
+  [1.9e9, 2e9, 16e9, /^$/],
+  [3e9, 2e9, 16e9, /^warning: .*exceeds the quota of 2.0 GB[^\n]*$/],
+  [1e9, 2e9, 8e9, /^warning: the disk has 8.0 GB, .* need up to 15 GB[^\n]*$/],
   [3e9, -1, 8e9, /^$/],
 ])("a database of %d bytes, a quota of %d and a disk of %d", (database, quota, disk, expected) => {
   const lines = quotaFindings(database, quota, disk).map(({ level, text }) => `${level}: ${text}`);

@@ -6,7 +6,7 @@ import { statSync } from "node:fs";
 import { CLUSTER_VERSION, withoutPatch } from "../../api/versions.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { siBytes } from "../../base/si-bytes.ts";
-import { copyBytes, plannedDiskBytes } from "../../base/space.ts";
+import { plannedDiskBytes, secondCopyBytes } from "../../base/space.ts";
 import { escapeForTerminal } from "../../base/terminal-text.ts";
 import { BoltReader } from "../../core/bolt/index.ts";
 import { isBefore35, tooOldFor } from "../../core/membership/index.ts";
@@ -70,7 +70,7 @@ export function spaceFindings(databaseBytes: number, freeBytes: number): Finding
       ? [{ level: "note", text: `the start imports the data: ${sizes}` }]
       : [{ level: freeBytes < databaseBytes ? "problem" : "warning", text }];
   const storeBytes = STORE_FACTOR * databaseBytes;
-  const withCopyBytes = storeBytes + copyBytes(storeBytes);
+  const withCopyBytes = storeBytes + secondCopyBytes(storeBytes);
   if (freeBytes >= withCopyBytes) return findings;
   const noCopy = `the store and a second copy of it, for a defragmentation or a Raft snapshot, need up to ${siBytes(withCopyBytes)} of free space: enlarge the disk, or delete db.imported after the migration and run etcdx doctor`;
   return [...findings, { level: "warning", text: noCopy }];

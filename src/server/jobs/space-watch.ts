@@ -3,7 +3,7 @@
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
-import { copyBytes, type Space, SpaceWarnings, shareOf } from "../../base/space.ts";
+import { type Space, SpaceWarnings, secondCopyBytes, shareOf } from "../../base/space.ts";
 import type { StoreUsage } from "./largest-folders.ts";
 
 const CALLER = "jobs/space-watch.ts";
@@ -73,7 +73,7 @@ export class SpaceWatch {
     const ofDisk = this.#due("disk", disk);
     if (ofDisk !== undefined) logger.log("warn", CALLER, "the disk is almost full", ofDisk);
     const copy = {
-      usedBytes: copyBytes(pagesBytes()),
+      usedBytes: secondCopyBytes(pagesBytes()),
       limitBytes: disk.limitBytes - disk.usedBytes,
     };
     if (isCopying() || !this.#warnings.areDue("copy", copy, [1])) return;

@@ -8,7 +8,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, test } from "vitest";
 import { stringify } from "yaml";
-import { copyBytes } from "../../../src/base/space.ts";
+import { secondCopyBytes } from "../../../src/base/space.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { hasHelm, render } from "../helm/helm.ts";
@@ -100,8 +100,8 @@ const cases: readonly [name: string, change: Series, ...alerts: string[]][] = [
   ["no limits", { etcd_server_quota_backend_bytes: 0, etcdx_disk_limit_bytes: 0 }],
   ["file", { etcd_mvcc_db_total_size_in_bytes: 201 }, "EtcdStoreFileTooLarge"],
   ["disk", { etcdx_disk_used_bytes: 810 }, "EtcdDiskNearlyFull"],
-  ["a copy just fits", withFreeDisk(copyBytes(PAGES_BYTES))],
-  ["no copy fits", withFreeDisk(copyBytes(PAGES_BYTES) - 2), "EtcdNoSpaceForCopy"],
+  ["a copy just fits", withFreeDisk(secondCopyBytes(PAGES_BYTES))],
+  ["no copy fits", withFreeDisk(secondCopyBytes(PAGES_BYTES) - 2), "EtcdNoSpaceForCopy"],
   ["prefix", { 'etcdx_prefix_used_bytes prefix="/a/"': 81 }, "EtcdPrefixQuotaNearlyFull"],
   [
     "rejections",

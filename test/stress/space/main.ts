@@ -15,9 +15,9 @@ import { STEPS, type Step, type StepResult, type VolumeCase, VolumeRun } from ".
 
 /** The segment in use, the next one, and what the member keeps free. */
 const RESERVED_BYTES = 2 * SEGMENT_BYTES + DISK_FULL_BYTES;
-const PLANNED_QUOTAS = 6;
+const QUOTAS_MAX = 6;
 const CASES = (["small", "medium", "kubernetes"] as const).flatMap((data) =>
-  [2, 4, PLANNED_QUOTAS].map((quotas) => ({ name: `${data}-${quotas}`, data, quotas })),
+  [2, 4, QUOTAS_MAX].map((quotas) => ({ name: `${data}-${quotas}`, data, quotas })),
 );
 
 /** What etcdx must not do. */
@@ -36,9 +36,7 @@ function violationOf(step: Step, result: StepResult, quotas: number, logs: strin
   } else if (step !== "backup" && freeBytes > 2 * DISK_FULL_BYTES) {
     return "writes have stopped although all disks have space";
   }
-  return quotas >= PLANNED_QUOTAS && step !== "backup"
-    ? "the planned disk is too small"
-    : undefined;
+  return quotas >= QUOTAS_MAX && step !== "backup" ? "the largest volume is too small" : undefined;
 }
 
 /** Prints a row, and returns the violations. */

@@ -4,7 +4,7 @@
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
-import { copyBytes } from "../../../src/base/space.ts";
+import { secondCopyBytes } from "../../../src/base/space.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
@@ -106,7 +106,7 @@ export class VolumeRun {
 
   async take(step: Step): Promise<StepResult> {
     const before = await Promise.all(this.#cluster.processes.map(sizesOf));
-    const wasWarned = before.some((each) => each.freeBytes < copyBytes(each.pagesBytes));
+    const wasWarned = before.some((each) => each.freeBytes < secondCopyBytes(each.pagesBytes));
     const steps = {
       fill: () => this.#fill(),
       defrag: () => this.#defragment(),
