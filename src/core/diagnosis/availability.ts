@@ -58,6 +58,23 @@ function areSeparate(facts: Facts, ids: ReadonlySet<string | undefined>): boolea
   return listed.every(servesReads) && !facts.newTerms;
 }
 
+/** Without metrics or timed reads, as in `top`, a split brain looks like a deposed leader that hangs. */
+function rivalLeaders(facts: Facts, ids: ReadonlySet<string | undefined>): Outcome {
+  const rivals = facts.members.filter(
+    ({ id, metrics, reads }) => ids.has(id) && !metrics && !reads,
+  );
+  if (rivals.length < 2 || facts.newTerms) return PASSED;
+  return {
+    severity: "warning",
+    degrades: true,
+    summary: `${rivals.length} members claim to lead`,
+    evidence: `each of ${namesOf(rivals)} reports itself as the leader`,
+    advice: "One may have a stalled disk, or have formed its own cluster. To see which serve:",
+    command: "etcdx ctl endpoint health --cluster",
+    page: "troubleshooting.md",
+  };
+}
+
 export const oneCluster: Rule = (facts) => {
   if (facts.endpoints === undefined) return skipped("the endpoints were not recorded");
   const responses = responsesOf(facts);
@@ -65,9 +82,10 @@ export const oneCluster: Rule = (facts) => {
     ({ memberId, leader }) => leader && (leader === memberId || !memberOf(facts, memberId)),
   );
   let groups = Map.groupBy(responses, ({ clusterId }) => `cluster ID ${clusterId}`);
-  if (groups.size < 2 && areSeparate(facts, new Set(leading.map(({ leader }) => leader))))
+  const leaders = new Set(leading.map(({ leader }) => leader));
+  if (groups.size < 2 && areSeparate(facts, leaders))
     groups = Map.groupBy(leading, ({ leader }) => `leader ${leader}`);
-  if (groups.size < 2) return PASSED;
+  if (groups.size < 2) return rivalLeaders(facts, leaders);
   const urlsOf = (group: readonly EndpointFacts[]): string[] => group.map(({ url }) => url);
   return {
     severity: "critical",

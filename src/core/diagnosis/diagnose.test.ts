@@ -374,7 +374,7 @@ test.each<[string, string, Facts]>([
     withoutMetrics(withEndpoint("9", { leader: "9" }, all({ reads: undefined }))),
   ],
   [
-    "ok",
+    "warning",
     "show nothing else",
     withoutMetrics(withEndpoint("3", { leader: "3" }, all({ reads: undefined }))),
   ],
@@ -385,6 +385,14 @@ test.each<[string, string, Facts]>([
   ],
 ])("the endpoints are %s if two leaders %s", (status, _, facts) => {
   expect(checkOf("endpoints", facts)?.status).toBe(status);
+});
+
+test("two leaders without metrics or reads degrade top, but are not called a split brain", () => {
+  const facts = withoutMetrics(withEndpoint("3", { leader: "3" }, all({ reads: undefined })));
+  expect(diagnose(facts).findings).toMatchObject([
+    { summary: "2 members claim to lead", degrades: true, remedy: undefined },
+  ]);
+  expect(diagnose({ ...facts, newTerms: 1 }).findings).toEqual([]);
 });
 
 const checkOf = (name: string, facts: Facts) =>
