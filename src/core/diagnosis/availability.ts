@@ -106,14 +106,17 @@ const timeoutsOf = ({ endpoints = [] }: Facts, { id }: MemberFacts): EndpointFac
 
 /**
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
- * a response is expected: the endpoint was given, or most members respond at their own URLs.
+ * a response is expected: the endpoint was given, most members respond at their own URLs, or none leads.
  */
 function hangs(facts: Facts, member: MemberFacts): boolean {
   const direct = facts.members.filter(({ id }) =>
     facts.endpoints?.some(({ advertiser, memberId }) => advertiser === id && memberId === id),
   );
-  const isOpen = direct.length >= majorityOf(facts.members.length);
-  return isUnreachable(member) && timeoutsOf(facts, member).some((one) => one.isGiven || isOpen);
+  const isExpected =
+    direct.length >= majorityOf(facts.members.length) || facts.leader === undefined;
+  return (
+    isUnreachable(member) && timeoutsOf(facts, member).some((one) => one.isGiven || isExpected)
+  );
 }
 
 export const givenEndpoints: Rule = (facts) =>

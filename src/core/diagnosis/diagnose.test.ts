@@ -331,6 +331,14 @@ test.each<[summary: string, facts: Facts]>([
   expect(diagnose(facts).findings[0]).toMatchObject({ severity: "info", summary });
 });
 
+test("a majority that hangs is named, although only one endpoint was given", () => {
+  const hung = ["2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
+  const endpoints = [response("1", { leader: undefined }), ...hung];
+  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints, leader: undefined });
+  const found = diagnose(facts).findings.filter(({ check }) => check === "members");
+  expect(found.map(({ member }) => member?.name)).toEqual(["n2", "n3"]);
+});
+
 test("members that a firewall hides behind a load balancer are not blamed", () => {
   const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
   const endpoints = [response("1", { advertiser: undefined }), ...hidden];
