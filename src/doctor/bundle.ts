@@ -13,6 +13,14 @@ export function bundleText(facts: Facts): string {
   return `${JSON.stringify(factsShape(facts, "bundle"), undefined, 2)}\n`;
 }
 
+/** A bundle of 0.5.0 records a timeout only as text. */
+function withTimeouts(facts: Facts): Facts {
+  const endpoints = facts.endpoints?.map((one) =>
+    one.problem === "timed out" ? { ...one, failure: "timeout" as const } : one,
+  );
+  return { ...facts, endpoints };
+}
+
 /** @throws with the cause if the file cannot be read, or is no bundle */
 export async function readBundle(path: string): Promise<Facts> {
   const bytes = await buffer(createReadStream(path, { end: BUNDLE_BYTES_MAX }));
@@ -22,7 +30,7 @@ export async function readBundle(path: string): Promise<Facts> {
   // Editors and PowerShell add a byte order mark, which the decoder removes, or save as UTF-16.
   const encoding = bytes[0] === 0xff ? "utf-16le" : bytes[0] === 0xfe ? "utf-16be" : "utf-8";
   try {
-    return factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle");
+    return withTimeouts(factsShape(JSON.parse(new TextDecoder(encoding).decode(bytes)), "bundle"));
   } catch (error) {
     // The parser's message would quote the file, which may be one with secrets.
     throw wrong(error instanceof ShapeError ? error.message : "it is not valid JSON");

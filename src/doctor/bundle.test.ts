@@ -1,0 +1,16 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { writeFileSync } from "node:fs";
+import { join } from "node:path";
+import { expect, test } from "vitest";
+import { tempDir } from "../../test/support/harness/temp-dir.ts";
+import { healthyFacts, response } from "../core/diagnosis/testing/sample-facts.ts";
+import { bundleText, readBundle } from "./bundle.ts";
+
+test("a timeout in a bundle of 0.5.0 is still a timeout", async () => {
+  const endpoints = ["", "refused", "timed out"].map((problem) => response("1", { problem }));
+  const path = join(tempDir(), "facts.json");
+  writeFileSync(path, bundleText({ ...healthyFacts(), endpoints }));
+  const facts = await readBundle(path);
+  expect(facts.endpoints?.map(({ failure }) => failure)).toEqual([undefined, undefined, "timeout"]);
+});
