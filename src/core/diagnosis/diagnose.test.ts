@@ -488,6 +488,11 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
     undefined,
     factsWith([], { scan: { problem: "", prefixes: [{ prefix: "/a/\\xff/", bytes: 1 }] } }),
   ],
+  [
+    "du --history --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 1e9, freeBytes: 1.1e9 } }])),
+  ],
 ])("the advice is %s, and then %s", (command, remedy, facts) => {
   const [first] = diagnose(facts).findings;
   expect([first?.command, first?.remedy?.command]).toEqual([

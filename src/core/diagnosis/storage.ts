@@ -82,7 +82,10 @@ function mayLackQuota(member: MemberFacts): boolean {
 
 /** How to free space in a member's store. */
 function freeing(facts: Facts, member: MemberFacts) {
-  if (isFragmented(member)) {
+  const { usedBytes = 0, quotaBytes } = member.status ?? {};
+  // Without metrics, `usedBytes` has no free pages, so a defragmentation would not lower it.
+  const isFullOfData = !member.metrics && usedBytes >= QUOTA_SHORT * (quotaBytes || Infinity);
+  if (isFragmented(member) && !isFullOfData) {
     return {
       advice: "Most of its file is free space, which counts against its quota. The sizes:",
       command: STATUS,
