@@ -149,6 +149,12 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     expect(claims.map(({ spec }) => spec.storageClassName)).toEqual(["slow", "fast"]);
   });
 
+  test('takes the storage class "-" for none', async () => {
+    const of = await render({ global: { storageClass: "-" }, useGlobalValues: true });
+    const claims: Manifest[] = of("StatefulSet")[0].spec.volumeClaimTemplates;
+    expect(claims.map(({ spec }) => spec.storageClassName)).toEqual(["", ""]);
+  });
+
   test.each([
     [{ fullnameOverride: "a".repeat(53) }, /53 characters.*shorten fullnameOverride/],
     [{ nameOverride: "a".repeat(50) }, /53 characters.*shorten nameOverride/],

@@ -34,7 +34,8 @@ spec:
       spec:
         accessModes: [ReadWriteOnce]
         {{- with $storage.className | default (include "etcdx.global" $ | fromJson).storageClass }}
-        storageClassName: {{ include "etcdx.text" . | quote }}
+        {{- /* Parent charts write "-" for no class. */}}
+        storageClassName: {{ include "etcdx.text" . | trimPrefix "-" | quote }}
         {{- end }}
         resources:
           requests: { storage: {{ quote $storage.size }} }
