@@ -5,6 +5,7 @@
 import { once } from "node:events";
 import { createServer, type RequestListener } from "node:http";
 import { type AddressInfo, createServer as createTcpServer, type Server } from "node:net";
+import { setImmediate as nextTurn } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { rpcErrors } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
@@ -164,4 +165,28 @@ test("a snapshot whose export fails ends at once, and its receiver sees that it 
   const post = { client: new PeerClient(), own, url, signal, pace: async () => {} };
   await expect(postSnapshot(post, message, state)).rejects.toThrow("the disk is almost full");
   expect(await received.promise).toBe(false);
+});
+
+test("a snapshot that is rejected while it is being sent ends with the peer's reason", async () => {
+  const url = await urlOf(
+    createServer(async (request, response) => {
+      const chunks = request[Symbol.asyncIterator]();
+      for (let bytes = 0; bytes < 100_000; ) bytes += (await chunks.next()).value.length;
+      response.writeHead(500).end("no space");
+    }),
+  );
+  const state: StateStream = {
+    snapshot: {
+      data: new Uint8Array(),
+      metadata: { index: 5, term: 1, confState: EMPTY_CONF_STATE },
+    },
+    isPageSnapshot: false,
+    sizeBytes: 1e9,
+    next: () => nextTurn({ kind: "bytes", bytes: new Uint8Array(16_384) }),
+    close: () => {},
+  };
+  const message = createMessage({ type: MessageType.MsgSnap, from: 1n, to: 7n, term: 1 });
+  const { signal } = new AbortController();
+  const post = { client: new PeerClient(), own, url, signal, pace: async () => {} };
+  await expect(postSnapshot(post, message, state)).rejects.toThrow("status 500 no space");
 });

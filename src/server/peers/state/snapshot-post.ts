@@ -125,6 +125,13 @@ async function writeAll(
 /** Resolves once the bytes have been sent, since their memory is reused then. */
 function write(request: ClientRequest, bytes: Uint8Array): Promise<void> {
   return new Promise((resolve, reject) => {
-    request.write(bytes, (error) => (error ? reject(error) : resolve()));
+    // Node never calls back for a write to a socket that is closing, as after the peer's rejection.
+    const closed = (): void => reject(new Error("the connection has closed"));
+    request.once("close", closed);
+    request.write(bytes, (error) => {
+      request.off("close", closed);
+      if (error) reject(error);
+      else resolve();
+    });
   });
 }
