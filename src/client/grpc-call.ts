@@ -25,10 +25,11 @@ const UNSENT = new RegExp(
 );
 const TOO_LARGE = /^Received message larger than max \((\d+) vs\.? (\d+)\)/;
 /**
- * A broken socket, which grpc-js does not always report as unavailable. A stream that fails to start does not
- * count as unsent: the cause may be a forbidden header, and grpc-js drops the connection at each attempt.
+ * A broken socket, which grpc-js does not always report as unavailable. A stream that fails to start because of
+ * a forbidden header is none, and must not be repeated: grpc-js drops the connection at each attempt.
  */
-const BROKEN = /triggered by internal client error|^Write error: |^Failed to start HTTP\/2 stream/;
+const BROKEN =
+  /triggered by internal client error|^Write error: |^Failed to start HTTP\/2 stream(?!.*header)/i;
 
 const same = (message: Buffer): Buffer => message;
 

@@ -103,7 +103,7 @@ describe("grpc-js", () => {
     ]);
   });
 
-  test("does not repeat a write that cannot start", async () => {
+  test("does not repeat a call that cannot start", async () => {
     const server = await FakeServer.start();
     onTestFinished(() => server.stop());
     let attempts = 0;
@@ -116,8 +116,9 @@ describe("grpc-js", () => {
         },
       });
     await using etcd = new Etcd(server.endpoint, { grpc: { interceptors: [forbidden] } });
-    await expect(etcd.put("k", "v")).rejects.toThrow("Connection dropped");
-    expect(attempts).toBe(1);
+    await expect(etcd.put("k", "v")).rejects.toThrow("headers are forbidden");
+    await expect(etcd.get("k")).rejects.toThrow("headers are forbidden");
+    expect(attempts).toBe(2);
   });
 
   test("takes channel and call credentials", async () => {
