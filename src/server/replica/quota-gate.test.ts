@@ -98,3 +98,10 @@ test("from an alarm for the disk until its disarm, writes are rejected before th
   state.isActive = true;
   expect(gate.admits(1)).toBe(true);
 });
+
+test("an alarm from before the start also rejects writes before they are proposed", () => {
+  const { state, gate } = full(false);
+  Object.assign(state, { dataBytes: 0, isActive: true });
+  gate.reportDisk(false);
+  expect(gate.admits(1)).toBe(false);
+});

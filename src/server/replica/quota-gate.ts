@@ -39,8 +39,8 @@ export class QuotaGate {
   #waitingBytes = 0;
   /** Whether an entry was applied without room, and the alarm depends on a compaction. */
   #isExceeded = false;
-  /** Whether the disk was full while the member's current alarm has been active. */
-  #wasDiskFull = false;
+  /** Whether the disk was full while the member's current alarm has been active. It may have been before a restart. */
+  #wasDiskFull = true;
 
   constructor(dependencies: QuotaGateDependencies) {
     this.#dependencies = dependencies;
