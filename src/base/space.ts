@@ -47,6 +47,21 @@ export function secondCopyBytes(pagesBytes: number): number {
   return Math.ceil(1.1 * pagesBytes);
 }
 
+/** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
+export const DISK_FULL_BYTES = 80 * 2 ** 20;
+/** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
+const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
+
+/** What lacks space: a compaction can help the `store`, but not the `disk`. */
+export type Shortage = "store" | "disk";
+
+/** Undefined if a disk, together with the free pages of the store's file, has space for more writes. */
+export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Shortage | undefined {
+  const missingBytes = DISK_FULL_BYTES - diskFreeBytes;
+  if (missingBytes > FREE_PAGES_COUNTED_BYTES_MAX) return "disk";
+  return missingBytes > freePagesBytes ? "store" : undefined;
+}
+
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */
 export const ROW_HEADER_BYTES = 16;
 

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { expect, test } from "vitest";
-import { diskShortage, type Shortage } from "./file-bound.ts";
+import type { Shortage } from "../../base/space.ts";
+import { diskShortage } from "./file-bound.ts";
 
 const MIB = 2 ** 20;
 /** In MiB: a file above the quota, without free pages, on a disk that is 1 MiB short. */

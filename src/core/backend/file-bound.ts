@@ -4,13 +4,12 @@
 // pages that the allocator does not reuse, nor those that an open view keeps from being reused.
 // See docs/adr/0044-bounded-store-file.md.
 
+import { type Shortage, shortageOf } from "../../base/space.ts";
 import {
-  DISK_FULL_BYTES,
   DISK_RESERVE_BYTES,
   FILE_BOUND,
   FILE_DEFRAGMENT,
   FILE_INHERITED_FACTOR,
-  FREE_PAGES_COUNTED_BYTES_MAX,
   INDEX_DISK_FACTOR,
 } from "./limits.ts";
 
@@ -67,9 +66,6 @@ export interface DiskFacts extends FileRoom {
   readonly isCopying: boolean;
 }
 
-/** What lacks space: a compaction can help the `store`, but not the `disk`. */
-export type Shortage = "store" | "disk";
-
 /**
  * Why writes must stop before they fill the disk; undefined if they need not. `before` is the previous
  * result. A file that etcd could have too, within the quota and not due for a defragmentation, stops nothing.
@@ -83,7 +79,5 @@ export function diskShortage(facts: DiskFacts, before: Shortage | undefined): Sh
   if (!facts.isDefragmentDue && (quotaBytes < 0 || fileBytes <= quotaBytes)) return undefined;
   // The buffered part of the index is still written after the alarm.
   const inFileBytes = fileBytes - usedBytes - INDEX_DISK_FACTOR * indexBacklogBytes;
-  const missingBytes = DISK_FULL_BYTES - facts.diskFreeBytes();
-  if (missingBytes > FREE_PAGES_COUNTED_BYTES_MAX) return "disk";
-  return missingBytes > inFileBytes ? "store" : undefined;
+  return shortageOf(facts.diskFreeBytes(), inFileBytes);
 }

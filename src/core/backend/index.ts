@@ -58,7 +58,6 @@ export {
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
-  type Shortage,
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";

@@ -4,6 +4,7 @@
 // ADR 44 the file's bound.
 
 import { invariant } from "../../base/invariant.ts";
+import { DISK_FULL_BYTES } from "../../base/space.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -149,10 +150,6 @@ export const DEFRAGMENT_TURN_MS = 500;
 export const DEFRAGMENT_RETRY_MS = 10_000;
 /** With less free disk space, a file that needs a defragmentation does not wait for its turn. */
 export const DISK_RESERVE_BYTES = 256 * MIB;
-/** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
-export const DISK_FULL_BYTES = 80 * MIB;
-/** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
-export const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
 /** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
 export const INDEX_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */

@@ -4,7 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { type Space, secondCopyBytes, shareOf } from "../../base/space.ts";
+import { type Space, secondCopyBytes, shareOf, shortageOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -28,8 +28,6 @@ export const QUOTA_SHORT = 0.8;
 const QUOTA_FULL = 0.99;
 /** Growth is mentioned if it would reach the quota within this time. */
 const GROWTH_SHOWN_MS = 7 * 86_400_000;
-/** etcdx raises NOSPACE below its quota with 80 MiB of free disk space, or more if writes are buffered. */
-const DISK_FULL_BYTES = 100 * 2 ** 20;
 /** Revisions of history that suggest a missing compaction, without and with an earlier one. */
 const UNCOMPACTED = { never: 10_000, since: 1_000_000 };
 /**
@@ -104,13 +102,21 @@ function freeing(facts: Facts, member: MemberFacts) {
     : { advice, command: du(), remedy };
 }
 
+/** A member raises no alarm for a file within its quota, but an almost full disk would soon stop it. */
+function lacksDisk({ status, metrics }: MemberFacts): boolean {
+  const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
+  const lacking = shortageOf(freeOf(metrics?.disk), freeBytes);
+  const fileBytes = (metrics?.pagesBytes ?? Infinity) + freeBytes;
+  return lacking === "disk" || (lacking === "store" && fileBytes > quotaBytes);
+}
+
 /** What keeps a member's alarm NOSPACE from being disarmed; undefined if only the alarm is left. */
 function shortage(facts: Facts, member: MemberFacts) {
   const candidates = [member, ...facts.members];
   const short = candidates.find(mayLackQuota);
-  const full = candidates.find(({ metrics }) => freeOf(metrics?.disk) < DISK_FULL_BYTES);
+  const full = candidates.find(lacksDisk);
   if (full !== undefined && (short === undefined || full === member)) {
-    const evidence = `alarm NOSPACE; the disk of ${full.name} has ${bytesText(freeOf(full.metrics?.disk))} free, so the alarm would return after alarm disarm`;
+    const evidence = `alarm NOSPACE; the disk of ${full.name} has ${bytesText(freeOf(full.metrics?.disk))} free, so the alarm may return after alarm disarm`;
     const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
     return { ...DISK_STEPS, member: full, summary, evidence };
   }

@@ -4,6 +4,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
+import type { Shortage } from "../../base/space.ts";
 import {
   type Backend,
   DEFRAGMENT_RETRY_MS,
@@ -15,7 +16,6 @@ import {
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
-  type Shortage,
 } from "../../core/backend/index.ts";
 
 const CALLER = "jobs/file-watch.ts";

@@ -5,7 +5,7 @@ import { mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
-import { DISK_FULL_BYTES } from "../../../src/core/backend/index.ts";
+import { DISK_FULL_BYTES } from "../../../src/base/space.ts";
 import { SEGMENT_BYTES } from "../../../src/core/wal/index.ts";
 import { resolveServer, type ServerCommand } from "../../support/harness/server-command.ts";
 import { mayMount } from "../chaos/small-disk.ts";
