@@ -182,7 +182,7 @@ test("a snapshot that is rejected while it is being sent ends with the peer's re
     },
     isPageSnapshot: false,
     sizeBytes: 1e9,
-    next: () => nextTurn({ kind: "bytes", bytes: new Uint8Array(16_384) }),
+    next: () => nextTurn({ kind: "chunk", bytes: new Uint8Array(16_384) }),
     close: () => {},
   };
   const message = createMessage({ type: MessageType.MsgSnap, from: 1n, to: 7n, term: 1 });
