@@ -126,6 +126,7 @@ export class VolumeRun {
     } catch (error) {
       await delay(ALARM_MS);
       if (!hasExited()) throw error;
+      console.error(String(error).split("\n")[0]);
       return { outcome: "exit", wasWarned, freeBytes: 0, dataBytes: 0 };
     }
   }
@@ -197,7 +198,8 @@ export class VolumeRun {
 
   async #catchUp(): Promise<boolean> {
     const cluster = this.#cluster;
-    await cluster.kill(LAGGING, "SIGTERM");
+    // At full size on a busy machine, a graceful stop can take longer than the harness waits.
+    await cluster.kill(LAGGING);
     const key = Buffer.from("absent");
     for (let entry = 0; entry < 4 * SNAPSHOT_COUNT; entry++)
       await this.#client.unary(KVService.deleteRange, { key });
