@@ -50,7 +50,10 @@ const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
     "timeout or leader change",
     /timed out|no response in time|deadline exceeded|leader changed|proposal dropped/i,
   ],
-  ["lost connection", /connection (refused|reset|dropped)|error reading from server|\bEOF\b/i],
+  [
+    "lost connection",
+    /connection (refused|reset|dropped)|ECONNRESET|error reading from server|\bEOF\b/i,
+  ],
 ];
 
 export function errorKind(text: string): string {

@@ -23,6 +23,7 @@ export function listPairs(options: Options) {
   return seedsOf(options).map((seed) => ({
     name: `seed-${seed}`,
     text: describeSchedule(scheduleOf(seed)),
+    isHeavy: scheduleOf(seed).isHeavy,
   }));
 }
 
@@ -64,6 +65,8 @@ async function measure(
   }
 }
 
+type SeedRow = ReturnType<typeof listPairs>[number];
+
 interface SeedResult {
   /** Violations, differences that repeat, or why there is no result. */
   readonly failures: readonly string[];
@@ -72,15 +75,18 @@ interface SeedResult {
 }
 
 /** Returns a text if this machine cannot produce the faults. */
-async function runSeed(name: string, options: Options): Promise<SeedResult | string> {
+async function runSeed({ name, isHeavy }: SeedRow, options: Options): Promise<SeedResult | string> {
   const [subject, reference] = options.commands;
   if (subject === undefined || reference === undefined) throw new Error("pairs need a reference");
   const [subjects, references] = [variantsOf(subject), variantsOf(reference)];
-  if (references.length !== subjects.length) return compare(name, reference, subjects, options);
-  // Another release of etcdx runs with the same flags as the subject.
+  const isRelease = references.length === subjects.length;
+  // Three clusters under heavy load saturate two cores, which slows etcdx more than etcd.
+  if (!isRelease && !isHeavy) return compare(name, reference, subjects, options);
   const result: SeedResult = { failures: [], covered: "" };
-  for (const [at, server] of references.entries()) {
-    const found = await compare(name, server, subjects.slice(at, at + 1), options);
+  for (const [at, server] of subjects.entries()) {
+    // Another release of etcdx runs with the same flags as the subject.
+    const other = (isRelease && references[at]) || reference;
+    const found = await compare(name, other, [server], options);
     if (typeof found === "string") return found;
     Object.assign(result, found, { failures: [...result.failures, ...found.failures] });
   }
@@ -130,7 +136,7 @@ export async function comparePairs(names: readonly string[], options: Options): 
   let worse = 0;
   const work = async (): Promise<void> => {
     for (let row = rows.shift(); row !== undefined; row = rows.shift()) {
-      const found = await runSeed(row.name, options);
+      const found = await runSeed(row, options);
       if (typeof found === "string") return console.log(`SKIPPED: ${row.name}: ${found}`);
       const { failures, covered } = found;
       if (failures.length > 0) worse++;
