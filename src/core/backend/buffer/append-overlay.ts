@@ -54,11 +54,12 @@ export class AppendOverlay implements Overlay {
     return this.#patches.orderSome(keysMax);
   }
 
-  cursors(from: Uint8Array): OverlayCursor[] {
+  cursors(from: Uint8Array, to?: Uint8Array): OverlayCursor[] {
     const at = this.#search(from);
-    const patches = this.#patches.cursors(from);
+    const patches = this.#patches.cursors(from, to);
     if (at === this.#appended.length) return patches;
-    return [...patches, new AppendCursor(this.#appended, at)];
+    const end = to === undefined ? this.#appended.length : this.#search(to);
+    return [...patches, new AppendCursor(this.#appended, at, end)];
   }
 
   countChange(): number | undefined {
@@ -94,15 +95,17 @@ export class AppendOverlay implements Overlay {
 class AppendCursor implements OverlayCursor {
   operation = NONE;
   readonly #appended: NumberList;
+  readonly #end: number;
   #next: number;
 
-  constructor(appended: NumberList, at: number) {
+  constructor(appended: NumberList, at: number, end: number) {
     this.#appended = appended;
+    this.#end = end;
     this.#next = at;
     this.advance();
   }
 
   advance(): void {
-    this.operation = this.#next < this.#appended.length ? this.#appended.get(this.#next++) : NONE;
+    this.operation = this.#next < this.#end ? this.#appended.get(this.#next++) : NONE;
   }
 }

@@ -88,10 +88,10 @@ export class HashOverlay implements Overlay {
     return this.#operations.length - this.#orderedCount;
   }
 
-  cursors(from: Uint8Array): OverlayCursor[] {
+  cursors(from: Uint8Array, to?: Uint8Array): OverlayCursor[] {
     if (this.size === 0) return [];
     this.orderSome(this.size);
-    return [this.#ordered.cursor(from)];
+    return [this.#ordered.cursor(from, to)];
   }
 
   countChange(from: Uint8Array, to: Uint8Array | undefined): number | undefined {

@@ -49,7 +49,6 @@ class Source {
  */
 export class MergedOperations {
   readonly #sources: Source[] = [];
-  readonly #to: Uint8Array | undefined;
   #current: Source | undefined;
 
   constructor(
@@ -58,9 +57,8 @@ export class MergedOperations {
     from: Uint8Array,
     to: Uint8Array | undefined,
   ) {
-    this.#to = to;
     for (const generation of generations) {
-      const cursors = generation.overlay(table)?.cursors(from) ?? [];
+      const cursors = generation.overlay(table)?.cursors(from, to) ?? [];
       for (const cursor of cursors) this.#sources.push(new Source(cursor, generation.log));
     }
     this.#settle();
@@ -94,10 +92,7 @@ export class MergedOperations {
         least = source;
       }
     }
-    const to = this.#to;
-    const isBeyond =
-      to !== undefined && least !== undefined && least.compare(to, 0, to.length) >= 0;
-    this.#current = isBeyond ? undefined : least;
+    this.#current = least;
   }
 
   /** Passes the row at the position to the visitor, unless it is a delete; false ends the scan. */

@@ -23,7 +23,8 @@ export interface Overlay {
   find(key: Uint8Array): number;
   /** Sorts at most `keysMax` keys; returns how many are left for `cursors` to sort. */
   orderSome(keysMax: number): number;
-  cursors(from: Uint8Array): OverlayCursor[];
+  /** The keys with `from` <= key < `to`, or to the end. */
+  cursors(from: Uint8Array, to?: Uint8Array): OverlayCursor[];
   /**
    * The number of rows that the operations in a range add to those below; undefined if that is
    * unknown without reading below.

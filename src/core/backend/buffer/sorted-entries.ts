@@ -6,6 +6,14 @@ import { compareKey, NONE, type OverlayCursor } from "./overlay.ts";
 
 const BLOCK_ENTRIES_MAX = 256;
 
+/** The entries from `start` in the first block up to, but without, `end` in the last one. */
+interface Span {
+  readonly firstBlock: number;
+  readonly start: number;
+  readonly lastBlock: number;
+  readonly end: number;
+}
+
 /**
  * Entries of an overlay in the order of their keys, as a list of sorted blocks: an insertion moves
  * at most one block's entries. The keys stay in the log.
@@ -50,28 +58,32 @@ export class SortedEntries {
     this.#at -= middle;
   }
 
-  /** A cursor on the first entry whose key is not below `from`. No entry may be added meanwhile. */
-  cursor(from: Uint8Array): OverlayCursor {
-    this.#seek(from, 0, from.length);
-    return new EntryCursor(this.#blocks, this.#operations, this.#block, this.#at);
+  /** A cursor over the entries of a range. No entry may be added meanwhile. */
+  cursor(from: Uint8Array, to: Uint8Array | undefined): OverlayCursor {
+    return new EntryCursor(this.#blocks, this.#operations, this.#span(from, to));
   }
 
   /** The sum of the values of the entries in a range. It reads no keys but those of two searches. */
   sum(from: Uint8Array, to: Uint8Array | undefined, values: NumberList): number {
     const blocks = this.#blocks;
-    let [lastBlock, end] = [blocks.length - 1, Number.POSITIVE_INFINITY];
-    if (to !== undefined) {
-      this.#seek(to, 0, to.length);
-      [lastBlock, end] = [this.#block, this.#at];
-    }
-    this.#seek(from, 0, from.length);
+    const { firstBlock, start, lastBlock, end } = this.#span(from, to);
     let sum = 0;
-    for (let number = this.#block, at = this.#at; number <= lastBlock; number++, at = 0) {
+    for (let number = firstBlock, at = start; number <= lastBlock; number++, at = 0) {
       const block = blocks[number] as number[];
       const length = number === lastBlock ? Math.min(end, block.length) : block.length;
       while (at < length) sum += values.get(block[at++] as number);
     }
     return sum;
+  }
+
+  #span(from: Uint8Array, to: Uint8Array | undefined): Span {
+    let [lastBlock, end] = [this.#blocks.length - 1, BLOCK_ENTRIES_MAX];
+    if (to !== undefined) {
+      this.#seek(to, 0, to.length);
+      [lastBlock, end] = [this.#block, this.#at];
+    }
+    this.#seek(from, 0, from.length);
+    return { firstBlock: this.#block, start: this.#at, lastBlock, end };
   }
 
   #followsLast(key: Uint8Array, start: number, end: number): boolean {
@@ -110,14 +122,16 @@ class EntryCursor implements OverlayCursor {
   operation = NONE;
   readonly #blocks: readonly (readonly number[])[];
   readonly #operations: NumberList;
+  readonly #span: Span;
   #block: number;
   #at: number;
 
-  constructor(blocks: readonly number[][], operations: NumberList, block: number, at: number) {
+  constructor(blocks: readonly number[][], operations: NumberList, span: Span) {
     this.#blocks = blocks;
     this.#operations = operations;
-    this.#block = block;
-    this.#at = at - 1;
+    this.#span = span;
+    this.#block = span.firstBlock;
+    this.#at = span.start - 1;
     this.advance();
   }
 
@@ -127,6 +141,8 @@ class EntryCursor implements OverlayCursor {
       block = this.#blocks[++this.#block];
       this.#at = 0;
     }
-    this.operation = block === undefined ? NONE : this.#operations.get(block[this.#at] as number);
+    const { lastBlock, end } = this.#span;
+    const isWithin = this.#block < lastBlock || (this.#block === lastBlock && this.#at < end);
+    this.operation = isWithin ? this.#operations.get(block?.[this.#at] as number) : NONE;
   }
 }
