@@ -65,6 +65,17 @@ test("failed proposals must be counted only if a request has timed out, without 
   expect(differences(view({ errors }, { hadDiskFault: true }), reference)).toEqual([]);
 });
 
+test("the share of the quota may slightly exceed that of another release, but not etcd's", () => {
+  expect(differences(view({}, { quotaShare: 0.101 }), view())).toHaveLength(1);
+  expect(differences(view({}, { quotaShare: 0.101 }), view(), true)).toEqual([]);
+  expect(differences(view({}, { quotaShare: 0.12 }), view(), true)).toHaveLength(1);
+});
+
+test("a compacted watch is the same error for the Go client and a JSON client", () => {
+  const text = "required revision has been compacted";
+  expect(errorKind(`etcdserver: mvcc: ${text}`)).toBe(errorKind(text));
+});
+
 test("a counter may move by another amount under faults, and a listed metric may differ", () => {
   const size = "etcd_mvcc_db_total_size_in_bytes of member 0";
   const metrics = { totalMetrics: { [CHANGES]: 7 }, seededMetrics: { [PUTS]: 5, [size]: 4096 } };

@@ -43,6 +43,8 @@ const SAFE_OUTAGE_MS = (2 / 3) * RENEWED_TTL * 1000;
 const PEER_BYTES_FACTOR = 10;
 /** With less of etcd's share, its alert on size against quota would come too late. */
 const QUOTA_FACTOR_MIN = 0.5;
+/** Another release of etcdx has the same share, except for free pages, which vary from run to run. */
+const RELEASE_QUOTA_FACTOR_MAX = 1.1;
 
 /** Which of the errors in one of these groups a request gets depends on chance. */
 const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
@@ -54,6 +56,7 @@ const ERROR_KINDS: readonly (readonly [kind: string, texts: RegExp])[] = [
     "lost connection",
     /connection (refused|reset|dropped)|ECONNRESET|error reading from server|\bEOF\b/i,
   ],
+  ["compacted", /required revision has been compacted/],
 ];
 
 export function errorKind(text: string): string {
@@ -80,7 +83,12 @@ function referenceGapMs({ clients }: ScheduleView, name: string, operation: stri
   return Math.max(...names.map((each) => clients[each]?.gapsMs[operation] ?? 0));
 }
 
-export function differences(subject: ScheduleView, reference: ScheduleView): Difference[] {
+/** `isRelease`: the reference is another release of etcdx. */
+export function differences(
+  subject: ScheduleView,
+  reference: ScheduleView,
+  isRelease = false,
+): Difference[] {
   const found: Difference[] = [];
   const known = new Set(Object.values(reference.clients).flatMap(({ errors }) => errors));
   for (const [name, ours] of Object.entries(subject.clients)) {
@@ -112,7 +120,7 @@ export function differences(subject: ScheduleView, reference: ScheduleView): Dif
   if (subject.exits > reference.exits) found.push({ what: "a member has exited" });
   if (
     !(
-      subject.quotaShare <= reference.quotaShare &&
+      subject.quotaShare <= (isRelease ? RELEASE_QUOTA_FACTOR_MAX : 1) * reference.quotaShare &&
       subject.quotaShare >= QUOTA_FACTOR_MIN * reference.quotaShare
     )
   ) {

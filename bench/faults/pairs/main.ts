@@ -116,7 +116,7 @@ async function compare(
       const view = ours[at] as Measured;
       const snapshots = view.totalMetrics["etcd_network_snapshot_receive_success"] ?? 0;
       covered = `, ${view.lists} lists, ${snapshots} Raft snapshots`;
-      const found = differences(view, theirs).filter(
+      const found = differences(view, theirs, isEtcdx(reference)).filter(
         ({ what }) => earlier?.some((each) => each.what === what) ?? true,
       );
       if (found.length === 0) left.delete(server);
