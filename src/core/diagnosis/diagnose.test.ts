@@ -596,3 +596,14 @@ test.each([
     expect(first?.remedy?.command.includes("alarm disarm") ?? false).toBe(isOffered);
   },
 );
+
+test.each([
+  ["timed out", ["does not respond"]],
+  ["refused", []],
+])("in a bundle of 0.4.0, a member's problem %j gives %j", (problem, summaries) => {
+  const facts = factsWith([{}, { ...UNREACHABLE, problem }], { endpoints: undefined });
+  const found = diagnose(facts).findings.filter(({ check }) => check === "members");
+  expect(found).toMatchObject(
+    summaries.map((text) => ({ severity: "warning", summary: expect.stringContaining(text) })),
+  );
+});
