@@ -50,14 +50,17 @@ function workloadRows(rows: readonly Cells[]): Cells[] {
   ];
 }
 
-/** It has only the parts that were measured on this machine. */
+const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
+
+/** It has only the parts that were measured on this machine, with any version of Node. */
 export function headline(page: string, machine: string): string {
-  const isHere = (caption: string) => caption.endsWith(` on ${machine}.`);
+  const cpus = withoutNode(machine);
+  const isHere = (caption: string) => withoutNode(caption).endsWith(` on ${cpus}`);
   const curve = readCurve(page);
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
   const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
   const load = `The load imitates a Kubernetes control plane, on ${conditions}.`;
-  const shared = `Servers and clients share one machine (CPUs: ${machine}).`;
+  const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),
     ...(isHere(caption) ? workloadRows(rowsOf(workloads)) : []),

@@ -93,6 +93,7 @@ test("the README has the known ratios of the curve, the worst rows, and only fig
   ];
   expect(rowsOf(headline(page, MACHINE))).toEqual(rows);
   expect(rowsOf(headline(page.replace(MACHINE, "2 × Z80"), MACHINE))).toEqual(rows.slice(8));
+  expect(rowsOf(headline(page.replace(process.versions.node, "26.0.0"), MACHINE))).toEqual(rows);
   const unknown = ratioCell([0.1, 0.4, 1.2]);
   expect(unknown).toMatch(/\), not known$/);
   const noisy = page.replace("**3.00 (2.93–3.08)**", unknown);
