@@ -27,6 +27,8 @@ export interface TimelineSpan {
   readonly endMs: number;
   /** Undefined if an earlier release began it, or the files were copied without their records. */
   readonly origin: Origin | undefined;
+  /** Also true if the record of its origin is only listed, since members may not read a bucket. */
+  readonly hasOrigin: boolean;
   /** The lowest and the highest revision are 0 if no file has a revision. */
   readonly lowestRevision: number;
   readonly highestRevision: number;
@@ -46,10 +48,13 @@ export class TimelineSpans {
   readonly #backups: Map<TimelineId | undefined, Backup[]>;
   readonly #spans = new Map<
     TimelineId,
-    Omit<TimelineSpan, "origin" | "backupsMs" | "intervalMs">
+    Omit<TimelineSpan, "origin" | "hasOrigin" | "backupsMs" | "intervalMs">
   >();
+  readonly #listed: ReadonlySet<TimelineId>;
 
-  constructor(backups: readonly Backup[]) {
+  /** @param listed timelines that have a record of their origin, which `list` may not get */
+  constructor(backups: readonly Backup[], listed: ReadonlySet<TimelineId> = new Set()) {
+    this.#listed = listed;
     const byTime = backups.toSorted((a, b) => a.unixMs - b.unixMs);
     this.#backups = Map.groupBy(byTime, ({ timeline }) => timeline);
     for (const { timeline, unixMs, index, revision } of backups)
@@ -69,7 +74,8 @@ export class TimelineSpans {
       const backups = this.#backups.get(span.timeline) ?? [];
       const firstMs = Math.min(span.firstMs, origin?.unixMs ?? Infinity);
       const backupsMs = backups.map(({ unixMs }) => unixMs);
-      return { ...span, origin, firstMs, backupsMs, intervalMs: intervalOf(backups) };
+      const hasOrigin = origin !== undefined || this.#listed.has(span.timeline);
+      return { ...span, origin, hasOrigin, firstMs, backupsMs, intervalMs: intervalOf(backups) };
     });
     return spans.sort(
       (a, b) =>

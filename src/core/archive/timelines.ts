@@ -99,7 +99,7 @@ function beganBeside(span: TimelineSpan, other: TimelineSpan): boolean {
 /** A cluster from etcd has no origin, so once its first files have expired, only this shows it as earlier. */
 function mayBeParent(span: TimelineSpan, { cause, parent, revision }: Origin): boolean {
   if (parent !== undefined) return parent === span.timeline;
-  return cause === "restored" && span.origin === undefined && had(span, revision);
+  return cause === "restored" && !span.hasOrigin && had(span, revision);
 }
 
 /** Whether a timeline began where another ended: by its recorded origin, or else by the times of the files. */

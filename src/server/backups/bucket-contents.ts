@@ -58,9 +58,12 @@ export class BucketContents {
       const backup = backupIn(name);
       return backup && { ...backup, name, bytes };
     });
-    let hasOrigin = false;
+    const timelines = new Set([timeline, ...objects.map((object) => object.timeline)]);
+    const byRecord = new Map([...timelines].map((id) => [originRecordName(id), id]));
+    const withOrigin = new Set<TimelineId>();
     const allRecords = await this.#list(joinBucketUrl(config.bucket, RECORDS_NAME), (name) => {
-      hasOrigin ||= name === originRecordName(timeline);
+      const recorded = byRecord.get(name);
+      if (recorded !== undefined) withOrigin.add(recorded);
       const record = objectRecordIn(name);
       const backup = record && backupIn(record.backup);
       return backup && { ...backup, ...record, name: `${RECORDS_NAME}/${name}` };
@@ -73,7 +76,8 @@ export class BucketContents {
     const backups = allBackups.filter((each) => each.timeline === timeline);
     const records = allRecords.filter((each) => each.timeline === timeline);
     await this.#requireOwn([...records, ...backups].filter(({ name }) => !writers.has(name)));
-    return { backups, records, hasOrigin, spans: new TimelineSpans(allBackups) };
+    const spans = new TimelineSpans(allBackups, withOrigin);
+    return { backups, records, hasOrigin: withOrigin.has(timeline), spans };
   }
 
   /** The segments from this time on, one page at a time. Those of all timelines are added to `spans`. */
