@@ -76,6 +76,13 @@ test("a compacted watch is the same error for the Go client and a JSON client", 
   expect(errorKind(`etcdserver: mvcc: ${text}`)).toBe(errorKind(text));
 });
 
+test("failed sends must be counted, unless the reference had only a few", () => {
+  const failed = (count: number) =>
+    view({}, { totalMetrics: { etcd_network_peer_sent_failures_total: count } });
+  expect(differences(view(), failed(5))).toEqual([]);
+  expect(differences(view(), failed(400))).toHaveLength(1);
+});
+
 test("a counter may move by another amount under faults, and a listed metric may differ", () => {
   const size = "etcd_mvcc_db_total_size_in_bytes of member 0";
   const metrics = { totalMetrics: { [CHANGES]: 7 }, seededMetrics: { [PUTS]: 5, [size]: 4096 } };

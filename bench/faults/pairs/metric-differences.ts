@@ -46,11 +46,16 @@ export interface MetricsView {
 const OF_FAILURES =
   /^etcd_(server_(proposals_failed|slow_read_indexes|read_indexes_failed)|network_disconnected_peers|debugging_server_lease_expired)_total$/;
 
+const FAILED_SENDS = "etcd_network_peer_sent_failures_total";
+/** Whether a breaking connection has sends in flight depends on chance. A killed member causes more failures. */
+const CHANCE_FAILED_SENDS_MAX = 50;
+
 /** `mustFail`: the faults have left the subject no way to avoid failures. */
 export function metricDifferences(subject: MetricsView, reference: MetricsView, mustFail: boolean) {
   const found: { what: string; figures: string }[] = [];
   for (const [name, value] of Object.entries(reference.totalMetrics)) {
     if (!mustFail && OF_FAILURES.test(name)) continue;
+    if (name === FAILED_SENDS && value <= CHANCE_FAILED_SENDS_MAX) continue;
     if (value > 0 && !subject.totalMetrics[name] && !isIn(NEED_NOT_MOVE, name))
       found.push({ what: `${name} does not move`, figures: `0 / ${value}` });
   }
