@@ -97,8 +97,10 @@ export class Call implements LinkCall, MessageSink {
 
   /** Takes a part of the answer, `bytes[start, end)`. */
   data(bytes: Buffer, start: number, end: number): void {
-    // The body of another status is no gRPC message, but a page such as a proxy's error.
-    if ((this.#answerFields.get(":status") ?? "200") !== "200") this.complete();
+    // The body of another status is a page such as a proxy's error. After `internal`, a watch resumes
+    // and a read is not repeated, unlike after the codes that gRPC assigns to 404 and 502.
+    const http = this.#answerFields.get(":status") ?? "200";
+    if (http !== "200") this.fail(GrpcCode.internal, `Received HTTP status code ${http}`);
     if (!this.#isOver) this.#assembly.push(bytes, start, end);
   }
 
@@ -121,7 +123,7 @@ export class Call implements LinkCall, MessageSink {
     return true;
   }
 
-  /** Ends the call with the status that the server has sent. */
+  /** The server has ended the stream. */
   complete(): void {
     const status = this.#answerFields.get("grpc-status");
     if (status === undefined) {

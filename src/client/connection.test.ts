@@ -314,7 +314,7 @@ describe("on the built-in transport, with a peer of bytes", () => {
           encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, stream, trailers([":status", "502"])),
           encodeFrame(FRAME_DATA, 0, stream, Buffer.from("<html>Bad Gateway")),
         ]),
-      [14, "Received HTTP status code 502"],
+      [13, "Received HTTP status code 502"],
     ],
     [
       "an answer without a message",
