@@ -106,7 +106,7 @@ const timeoutsOf = ({ endpoints = [] }: Facts, { id }: MemberFacts): EndpointFac
 
 /**
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
- * a response is expected: the endpoint was given, most members respond at their own URLs, or none leads.
+ * a response is expected: the endpoint was given, most voters respond at their own URLs, or none leads.
  */
 function hangs(facts: Facts, member: MemberFacts): boolean {
   // A bundle of 0.4.0 has no endpoints, and records a timeout only as this text.
@@ -114,8 +114,8 @@ function hangs(facts: Facts, member: MemberFacts): boolean {
   const direct = facts.members.filter(({ id }) =>
     facts.endpoints?.some(({ advertiser, memberId }) => advertiser === id && memberId === id),
   );
-  const isExpected =
-    direct.length >= majorityOf(facts.members.length) || facts.leader === undefined;
+  const running = votersOf(facts).filter((one) => !isMissing(one));
+  const isExpected = direct.length >= majorityOf(running.length) || facts.leader === undefined;
   return (
     isUnreachable(member) && timeoutsOf(facts, member).some((one) => one.isGiven || isExpected)
   );

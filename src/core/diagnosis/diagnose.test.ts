@@ -339,6 +339,14 @@ test("a majority that hangs is named, although only one endpoint was given", () 
   expect(found.map(({ member }) => member?.name)).toEqual(["n2", "n3"]);
 });
 
+test.each([true, false])("a hung voter is named beside a new member; learner: %s", (isLearner) => {
+  const facts = withEndpoint("3", { ...TIMEOUT, isGiven: false }, [{}, {}, UNREACHABLE]);
+  const added = { ...facts.members[0], id: "4", name: "n4", state: "unstarted", isLearner };
+  const { findings } = diagnose({ ...facts, members: [...facts.members, added as MemberFacts] });
+  const ofHung = findings.filter(({ member }) => member?.name === "n3");
+  expect(ofHung).toMatchObject([{ check: "members", severity: "warning" }]);
+});
+
 test("members that a firewall hides behind a load balancer are not blamed", () => {
   const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
   const endpoints = [response("1", { advertiser: undefined }), ...hidden];
