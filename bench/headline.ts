@@ -25,15 +25,16 @@ function named(name: string, row: Cells | undefined): Cells[] {
 
 function curveRows({ loads, highest }: ReturnType<typeof readCurve>): Cells[] {
   const all = loads.flatMap(({ nodes, rows }) =>
-    rows.filter(isKnown).map(([name = "", ...cells]) => {
+    rows.map(([name = "", ...cells]) => {
       // Latencies omit failed requests, so those of either server are shown.
       const hasFailures = name.endsWith(failures) && cells.slice(0, 2).some((cell) => cell !== "0");
-      const isShown = name === cpu || name === writeP99 || hasFailures;
+      const isShown =
+        hasFailures || ((name === cpu || name === writeP99) && isKnown([name, ...cells]));
       return { row: [`${nodesText(nodes)}: ${name}`, ...cells], isShown };
     }),
   );
   const rows = all.map(({ row }) => row);
-  const worst = extreme(rows, 1);
+  const worst = extreme(rows.filter(isKnown), 1);
   return [
     ...all.flatMap(({ row, isShown }) => (isShown && row !== worst ? [row] : [])),
     ...named(`worst row, at ${worst?.[0]}`, worst),
@@ -59,7 +60,7 @@ export function headline(page: string, machine: string): string {
   const curve = readCurve(page);
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
   const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
-  const load = `The load imitates a Kubernetes control plane, on ${conditions}.`;
+  const load = `The load imitates a Kubernetes control plane, on ${conditions}. Rows whose ratio is not known are omitted.`;
   const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),

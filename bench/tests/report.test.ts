@@ -101,6 +101,16 @@ test("the README has the known ratios of the curve, the worst rows, and only fig
   const failed = page.replace("| failed requests | 0 |", "| failed requests | 7 |");
   const shown = rowsOf(headline(failed, MACHINE));
   expect(shown[2]).toEqual(["400 nodes: failed requests", "7", "0", ""]);
+  const ofBoth = page.replace(
+    "| failed requests | 0 | 0 |  |",
+    `| failed requests | 7 | 3 | ${unknown} |`,
+  );
+  expect(rowsOf(headline(ofBoth, MACHINE))[2]).toEqual([
+    "400 nodes: failed requests",
+    "7",
+    "3",
+    unknown,
+  ]);
   const ofEtcd = page.replace("| failed requests | 0 | 0 |", "| failed requests | 0 | 7 |");
   expect(rowsOf(headline(ofEtcd, MACHINE))[2]).toEqual([
     "400 nodes: failed requests",

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 // One connection with enough requests that its member is busy after a second without responses, and
-// would then slow it down. The requests are cheap, since nine members share the CPUs.
+// would then slow it down. The requests are cheap, since all members share the CPUs.
 
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
@@ -22,9 +22,13 @@ const GET = { key: Buffer.alloc(16_000, "h") };
 export function startHeavyLoad(client: GrpcClient): () => Promise<number> {
   const options = { deadlineMs: REQUEST_MS };
   const rounds: Promise<boolean>[] = [];
+  let writes = 0;
   const isSlow = async (): Promise<boolean> => {
     const beganMs = performance.now();
-    client.unary(KVService.txn, TXN, options).catch(() => {});
+    client.unary(KVService.txn, TXN, options).then(
+      () => writes++,
+      () => {},
+    );
     const get = () => client.unary(KVService.range, GET, options);
     await Promise.all(Array.from({ length: GETS_PER_ROUND }, get));
     return performance.now() - beganMs > SLOW_MS;
@@ -32,6 +36,8 @@ export function startHeavyLoad(client: GrpcClient): () => Promise<number> {
   const timer = setInterval(() => rounds.push(isSlow().catch(() => true)), ROUND_MS).unref();
   return async () => {
     clearInterval(timer);
-    return ROUND_MS * (await Promise.all(rounds)).filter(Boolean).length;
+    const slow = (await Promise.all(rounds)).filter(Boolean).length;
+    if (writes === 0 || slow === rounds.length) throw new Error("the heavy load was never served");
+    return ROUND_MS * slow;
   };
 }
