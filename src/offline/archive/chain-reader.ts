@@ -27,7 +27,7 @@ import type { Entry } from "../../core/raft/index.ts";
 import type { SegmentFile } from "../../member/index.ts";
 import { OfflineError } from "../errors.ts";
 import type { Catalog, ChainBase } from "./catalog.ts";
-import type { ArchiveSource } from "./choose-timeline.ts";
+import type { ChosenTimeline } from "./choose-timeline.ts";
 import { SegmentCache } from "./segment-cache.ts";
 import { pointText } from "./target.ts";
 
@@ -60,20 +60,12 @@ export class ChainReader {
   readonly #all: Catalog["segments"];
   readonly #branch: number | undefined;
   readonly #isLegacy: boolean;
-  readonly #hasFork: boolean;
   readonly #cache: SegmentCache;
   #own: Catalog["segments"];
   /** Whether `#branch` has been entered, so that segments of the other branch are expected. */
   #isInBranch = false;
 
-  /** @param hasFork whether two logs are known to share the timeline, so that all overlaps must be compared */
-  constructor(
-    disk: Disk,
-    { catalog, identities }: ArchiveSource,
-    base: ChainBase,
-    hasFork: boolean,
-  ) {
-    this.#hasFork = hasFork;
+  constructor(disk: Disk, catalog: ChosenTimeline, base: ChainBase, identities: readonly string[]) {
     this.#base = base;
     this.#all = catalog.segments;
     this.#branch = catalog.branch;
@@ -143,7 +135,6 @@ export class ChainReader {
       lastIndex === at.index && unixMs >= untilMs;
     if (later.length > 0 || at.unixMs >= untilMs || this.#own.some(endsThen))
       return { kind: "later" };
-    for (const file of following) this.#cache.requireNotRejected(file);
     return problem === undefined ? this.lacking(at) : { kind: "broken", reason: problem };
   }
 
@@ -179,7 +170,6 @@ export class ChainReader {
       )
         continue;
       const body = await this.#cache.read(rival);
-      if (this.#hasFork) this.#cache.requireNotRejected(rival);
       if (typeof body === "string") continue;
       const theirs = ({ index }: Entry): Entry | undefined =>
         body.entries[index - rival.firstIndex];
@@ -237,7 +227,8 @@ export class ChainReader {
 
   /** The contents of a segment, or why it cannot continue this position. */
   async #read(file: SegmentFile, at: Applied): Promise<SegmentBody | string> {
-    const body = await this.#cache.read(file);
+    const isNeeded = file.lastIndex > at.index;
+    const body = await (isNeeded ? this.#cache.read(file) : this.#cache.readOptional(file));
     if (typeof body === "string" || isOfTimeline(body, file, at)) return body;
     return `${file.path} ${OTHER_TIMELINE}`;
   }

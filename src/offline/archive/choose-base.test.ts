@@ -71,7 +71,7 @@ test("the latest backup is the one with the last entry, also if the clock went b
 test.each([
   ["precedes the backup", 3, 8, 2, true, "10-20"],
   ["ends at the backup", 3, 10, 2, true, "10-20"],
-  ["has only entries that another has", 11, 20, 2, true, "10-20"],
+  ["overlaps the replayed entries, and may be of a copy", 11, 18, 2, true, "cannot read"],
   ["alone has the last entries", 15, 25, 2, true, "cannot read"],
   ["is one side of a fork", 15, 20, 3, true, "cannot read"],
   ["may be readable at the next attempt", 3, 8, 2, false, "cannot read"],

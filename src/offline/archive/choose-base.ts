@@ -27,18 +27,16 @@ export interface Chain {
  * corrupt backup. Throws if it is known that the archive does not reach the target.
  */
 export async function* chainsTo(disk: Disk, source: ArchiveSource): AsyncGenerator<Chain> {
-  const { catalog, target } = source;
+  const { catalog, target, identities } = source;
+  const readerOf = (base: ChainBase) => new ChainReader(disk, catalog, base, identities);
   const newest = newestBackup(
     catalog.backups,
     catalog.location,
     target.kind === "latest" ? Infinity : Number.MAX_VALUE,
     "set --to to a revision or a time",
   );
-  const beforeFork = await baseBeforeFork(disk, source);
-  const readerOf = (base: ChainBase) =>
-    new ChainReader(disk, source, base, beforeFork !== undefined);
   const bases =
-    beforeFork ??
+    (await baseBeforeFork(disk, source)) ??
     (target.kind === "latest"
       ? basesForEndOf(newest, catalog)
       : target.kind === "time"
@@ -102,7 +100,7 @@ async function differingOverlap(disk: Disk, { catalog, identities }: ArchiveSour
     const index = Math.min(pair[0].lastIndex, pair[1].lastIndex);
     const fingerprints = new Set<number>();
     for (const file of pair) {
-      const body = await cache.read(file);
+      const body = await cache.readOptional(file);
       const entry = typeof body === "string" ? undefined : body.entries[index - file.firstIndex];
       if (entry !== undefined) fingerprints.add(fingerprintOf(entry));
     }

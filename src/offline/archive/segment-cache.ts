@@ -19,7 +19,6 @@ export class SegmentCache {
   readonly #segments: readonly SegmentFile[];
   readonly #identities: readonly string[];
   readonly #bodies = new Map<SegmentFile, Promise<SegmentBody | string>>();
-  readonly #rejections = new Map<string, BucketFailure>();
 
   /** @param segments by their first index */
   constructor(disk: Disk, segments: readonly SegmentFile[], identities: readonly string[]) {
@@ -28,7 +27,7 @@ export class SegmentCache {
     this.#identities = identities;
   }
 
-  /** The contents of a segment, or why it is unusable. Throws if the bucket is unavailable. */
+  /** The contents of a segment, or why it is unusable. */
   read(file: SegmentFile): Promise<SegmentBody | string> {
     const body = this.#start(file);
     if (!isBucketUrl(file.path)) return body;
@@ -39,10 +38,12 @@ export class SegmentCache {
     return body;
   }
 
-  /** Throws if the bucket has rejected the read of a segment that the caller cannot do without. */
-  requireNotRejected({ path }: SegmentFile): void {
-    const rejection = this.#rejections.get(path);
-    if (rejection !== undefined) throw rejection;
+  /** Like `read`, for a segment that a restore can do without: it may be in cold storage, or have expired. */
+  readOptional(file: SegmentFile): Promise<SegmentBody | string> {
+    return this.read(file).catch((error: Error) => {
+      if (error.cause instanceof BucketError && error.cause.isRejected) return error.message;
+      throw error;
+    });
   }
 
   dropBefore(index: number): void {
@@ -61,11 +62,7 @@ export class SegmentCache {
       for await (const chunk of plainBytes(this.#disk, path, this.#identities)) chunks.push(chunk);
       return decodeSegment(basename(path, ENCRYPTED_SUFFIX), Buffer.concat(chunks), createSha256);
     } catch (error) {
-      if (error instanceof BucketFailure) {
-        if (!(error.cause instanceof BucketError && error.cause.isRejected)) throw error;
-        // The segment may be in cold storage, or have expired since the listing.
-        this.#rejections.set(path, error);
-      }
+      if (error instanceof BucketFailure) throw error;
       if (error instanceof SegmentError) return `${path} is corrupt: ${error.message}`;
       if (error instanceof OfflineError || error instanceof DiskError) return error.message;
       throw error;
