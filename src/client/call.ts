@@ -97,16 +97,19 @@ export class Call implements LinkCall, MessageSink {
 
   /** Takes a part of the answer, `bytes[start, end)`. */
   data(bytes: Buffer, start: number, end: number): void {
-    // The body of another status is a page such as a proxy's error. After `internal`, a watch resumes
-    // and a read is not repeated, unlike after the codes that gRPC assigns to 404 and 502.
-    const http = this.#answerFields.get(":status") ?? "200";
-    if (http !== "200") this.fail(GrpcCode.internal, `Received HTTP status code ${http}`);
     if (!this.#isOver) this.#assembly.push(bytes, start, end);
   }
 
   acceptsMessage(flag: number, length: number): boolean {
     if (flag !== 0) {
-      this.fail(GrpcCode.internal, "the response is compressed, which was not requested");
+      // With another status, these bytes are a page such as a proxy's error. After `internal`, a watch
+      // resumes and a read is not repeated, unlike after the codes that gRPC assigns to 404 and 502.
+      const http = this.#answerFields.get(":status") ?? "200";
+      const compressed = "the response is compressed, which was not requested";
+      this.fail(
+        GrpcCode.internal,
+        http === "200" ? compressed : `Received HTTP status code ${http}`,
+      );
     } else if (length > this.#bytesMax) {
       const sizes = `${length} vs. ${this.#bytesMax}`;
       this.fail(GrpcCode.resourceExhausted, `grpc: received message larger than max (${sizes})`);

@@ -317,6 +317,15 @@ describe("on the built-in transport, with a peer of bytes", () => {
       [13, "Received HTTP status code 502"],
     ],
     [
+      "a proxy's empty error page",
+      (stream) =>
+        Buffer.concat([
+          encodeFrame(FRAME_HEADERS, FLAG_END_HEADERS, stream, trailers([":status", "502"])),
+          encodeFrame(FRAME_DATA, FLAG_END_STREAM, stream, Buffer.alloc(0)),
+        ]),
+      [14, "Received HTTP status code 502"],
+    ],
+    [
       "an answer without a message",
       (stream) => encodeFrame(FRAME_HEADERS, endOfStream, stream, ok),
       [13, "the server sent no response"],
