@@ -155,7 +155,7 @@ export const quorum: Rule = (facts) => {
       severity: "critical",
       summary: "the cluster has no quorum",
       evidence: `${count}, and ${majorityOf(voters.length)} are needed; no response from ${namesOf(missing)}`,
-      advice: `No quorum: start ${namesOf(missing)}. To confirm that the cluster does not serve:`,
+      advice: `No quorum: start ${namesOf(missing)}. Only if their data is lost, see etcdx util recover. To confirm the outage:`,
       command: "etcdx ctl endpoint health",
       remedy: {
         text: "Only if their data is lost, recover from a member that is left. That can lose writes:",
