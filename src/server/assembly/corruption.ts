@@ -72,9 +72,7 @@ export function watchStore(assembly: Assembly): Scrubber {
     backend,
     store: engines.store,
     repaired: (pages) => repaired(REWRITTEN_TEXT, pages),
-    ended: (isUnreadable) => {
-      failedReads.hasScrubFailed = isUnreadable;
-    },
+    ended: (isUnreadable) => failedReads.scrubEnded(isUnreadable),
     work: member.background.register(() => 0),
     clock,
     logger,
@@ -86,7 +84,7 @@ export function watchStore(assembly: Assembly): Scrubber {
   metrics.collect("etcdx_store_checksums_complete", () => Number(backend.hasAllChecksums));
   metrics.collect("etcdx_scrub_overdue_seconds", () => scrubber.overdueMs / 1000);
   metrics.collect("etcdx_store_corrupt", () =>
-    Number(backend.finding !== undefined || failedReads.hasDiskError),
+    Number(backend.finding !== undefined || failedReads.hasUnreadablePage),
   );
   return scrubber;
 }

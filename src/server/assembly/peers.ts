@@ -82,7 +82,8 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
     isStoreCorrupt: () =>
-      base.backend.finding !== undefined || base.member.loop.failedReads.hasDiskError,
+      base.backend.finding !== undefined ||
+      (loop.failedReads.hasFailed && loop.failedReads.hasDiskError),
     timeline: () => base.timeline.id,
     lastBackup: () =>
       backupStatus.isEnabled

@@ -22,3 +22,16 @@ test("an I/O error counts for a minute, and a corrupt page is no I/O error", () 
   });
   expect(hasDiskErrorAfter).toEqual([false, true, true, false]);
 });
+
+test("a page stays unreadable for over a minute only after two failed scrubs in a row", () => {
+  const clock = new SimClock();
+  const reads = new FailedReads(clock, silentLogger);
+  const seen = [true, false, true, true, false].map((hasFailed) => {
+    reads.scrubEnded(hasFailed);
+    expect(reads.hasUnreadablePage).toBe(hasFailed);
+    clock.advance(60_000);
+    expect([reads.hasDiskError, reads.hasFailed]).toEqual([false, false]);
+    return reads.hasUnreadablePage;
+  });
+  expect(seen).toEqual([false, false, false, true, false]);
+});

@@ -13,23 +13,32 @@ const DISK_ERROR_MS = 60_000;
 export class FailedReads {
   /** Whether one has failed since the store was last without corruption and disk errors. */
   hasFailed = false;
-  /** Whether the last scrub has ended at a page that the disk cannot read. */
-  hasScrubFailed = false;
   /** Called when a request has failed at a page that the disk cannot read. */
   onDiskError: () => void = () => {};
   readonly #clock: Clock;
   readonly #logger: Logger;
   #loggedMs = Number.NEGATIVE_INFINITY;
   #diskErrorMs = Number.NEGATIVE_INFINITY;
+  #failedScrubs = 0;
 
   constructor(clock: Clock, logger: Logger) {
     this.#clock = clock;
     this.#logger = logger;
   }
 
-  /** Whether the store has a page that the disk cannot read, as far as this member knows. */
+  /** Whether the disk has recently failed to read a page of the store. */
   get hasDiskError(): boolean {
-    return this.hasScrubFailed || this.#clock.monotonicMs() - this.#diskErrorMs < DISK_ERROR_MS;
+    return this.#clock.monotonicMs() - this.#diskErrorMs < DISK_ERROR_MS;
+  }
+
+  /** Also true for as long as scrubs keep failing. One failure may be transient, and the next pass takes hours. */
+  get hasUnreadablePage(): boolean {
+    return this.hasDiskError || this.#failedScrubs > 1;
+  }
+
+  scrubEnded(hasFailed: boolean): void {
+    this.#failedScrubs = hasFailed ? this.#failedScrubs + 1 : 0;
+    if (hasFailed) this.#diskErrorMs = this.#clock.monotonicMs();
   }
 
   /** For a `catch` around a request's read. Rethrows any other error. */
