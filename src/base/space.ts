@@ -50,10 +50,10 @@ export function secondCopyBytes(pagesBytes: number): number {
 /** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
 export const DISK_FULL_BYTES = 80 * 2 ** 20;
 /** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
-const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
+export const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
 
-/** What lacks space: a compaction can help the `store`, but not the `disk`. */
-export type Shortage = "store" | "disk";
+/** What lacks space: a compaction can help the `store`, a defragmentation the `wal`, and neither the `disk`. */
+export type Shortage = "store" | "wal" | "disk";
 
 /** Undefined if a disk, together with the free pages of the store's file, has space for more writes. */
 export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Shortage | undefined {

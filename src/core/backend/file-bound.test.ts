@@ -15,6 +15,7 @@ const SHORT = {
   isDefragmentDue: false,
   hasApplied: true,
   isCopying: false,
+  wasStoreShort: false,
   before: undefined as Shortage | undefined,
 };
 
@@ -34,6 +35,10 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ["too few pages are free", { disk: 70, freePages: 9 }, "store"],
   ["a compaction has freed pages", { before: "store", disk: 40, freePages: 300 }, undefined],
   ["the disk itself is almost full", { disk: 39, freePages: 300 }, "disk"],
+  ["the WAL grows while a copy still fits", { freePages: 430 }, "wal"],
+  ["that copy does not fit", { freePages: 429 }, undefined],
+  ["the WAL has space", { freePages: 430, disk: 80 }, undefined],
+  ["a compaction has made a copy fit", { freePages: 430, wasStoreShort: true }, undefined],
   ["the buffered index fits", { disk: 200, backlog: 60 }, undefined],
   ["the buffered index does not fit", { disk: 199, backlog: 60 }, "store"],
   ["the buffered index fits into free pages", { disk: 80, backlog: 60, freePages: 120 }, undefined],

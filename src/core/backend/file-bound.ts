@@ -4,8 +4,14 @@
 // pages that the allocator does not reuse, nor those that an open view keeps from being reused.
 // See docs/adr/0044-bounded-store-file.md.
 
-import { type Shortage, shortageOf } from "../../base/space.ts";
 import {
+  DISK_FULL_BYTES,
+  FREE_PAGES_COUNTED_BYTES_MAX,
+  type Shortage,
+  shortageOf,
+} from "../../base/space.ts";
+import {
+  DEFRAGMENT_SPARE,
   DISK_RESERVE_BYTES,
   FILE_BOUND,
   FILE_DEFRAGMENT,
@@ -58,12 +64,14 @@ export interface DiskFacts extends FileRoom {
   /** The pages of the file that are in use. */
   readonly usedBytes: number;
   readonly indexBacklogBytes: number;
-  /** See `needsDefragment`. */
+  /** Whether `needsDefragment` still holds after an attempt. */
   readonly isDefragmentDue: boolean;
   /** Whether the member has applied an entry since the previous decision. */
   readonly hasApplied: boolean;
   /** Whether a defragmentation or an arriving snapshot is writing a second copy of the store. */
   readonly isCopying: boolean;
+  /** Whether this file has had a shortage of the `store`. A compaction must be enough to end that one. */
+  readonly wasStoreShort: boolean;
 }
 
 /**
@@ -79,5 +87,10 @@ export function diskShortage(facts: DiskFacts, before: Shortage | undefined): Sh
   if (!facts.isDefragmentDue && (quotaBytes < 0 || fileBytes <= quotaBytes)) return undefined;
   // The buffered part of the index is still written after the alarm.
   const inFileBytes = fileBytes - usedBytes - INDEX_DISK_FACTOR * indexBacklogBytes;
-  return shortageOf(facts.diskFreeBytes(), inFileBytes);
+  const freeBytes = facts.diskFreeBytes();
+  // The WAL cannot use free pages. If they postponed the alarm, it would take the space for a defragmentation.
+  const hasOnlyPages = freeBytes < DISK_FULL_BYTES && inFileBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
+  const copyFits = usedBytes + DEFRAGMENT_SPARE.bytes <= freeBytes;
+  if (hasOnlyPages && copyFits && !facts.wasStoreShort) return "wal";
+  return shortageOf(freeBytes, inFileBytes);
 }

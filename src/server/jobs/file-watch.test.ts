@@ -14,6 +14,7 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
   const state = {
     fileMib,
     freeMib: 10_000,
+    usedMib: 100,
     backlogMib: 0,
     index: 0,
     isDefragmenting: false,
@@ -28,7 +29,9 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
       get fileUsage() {
         return { fileBytes: state.fileMib * MIB, highestUsedBytes: 100 * MIB };
       },
-      usedBytes: 100 * MIB,
+      get usedBytes() {
+        return state.usedMib * MIB;
+      },
       get boundary() {
         return { consistentIndex: state.index, term: 1 };
       },
@@ -41,7 +44,7 @@ function member(options: Partial<FileWatchOptions> = {}, fileMib = 100) {
     defragment: async () => {
       state.attempts++;
       if (state.fails) throw new Error("no space left for the copy");
-      state.fileMib = 100;
+      state.fileMib = state.usedMib;
     },
     askPeers: async () => state.peers,
     rank: () => 0,
@@ -106,6 +109,33 @@ test.each([
   await check(change);
   await check();
   expect([state.fileMib, state.alarms]).toEqual([100, 0]);
+});
+
+test("a file within the quota raises no alarm before its first defragmentation", async () => {
+  const { state, check } = member();
+  await check({ fileMib: 300, usedMib: 10, freeMib: 39 });
+  expect([state.fileMib, state.alarms]).toEqual([10, 0]);
+});
+
+test("free pages end an alarm, but do not postpone the first one while a copy fits", async () => {
+  const { watch, check } = member({ quotaBytes: () => 100 * MIB });
+  const full = { fileMib: 150, usedMib: 150, freeMib: 79 };
+  const compacted = { ...full, usedMib: 50 };
+  const defragmented = { fileMib: 50, usedMib: 50, freeMib: 179 };
+  const seen: boolean[] = [];
+  for (const change of [
+    full,
+    compacted,
+    compacted,
+    defragmented,
+    compacted,
+    compacted,
+    defragmented,
+  ]) {
+    await check(change);
+    seen.push(watch.isFull);
+  }
+  expect(seen).toEqual([true, false, false, false, true, true, false]);
 });
 
 test("a copy raises no alarm, and each change of the remedy is logged", async () => {

@@ -21,6 +21,7 @@ import {
 const CALLER = "jobs/file-watch.ts";
 const NEXT_STEPS: Readonly<Record<Shortage, string>> = {
   store: "delete keys and compact, or free disk space",
+  wal: "the disk itself is almost full, but the file has free pages: run etcdx ctl defrag, and enlarge the volume for the WAL",
   disk: "the disk itself is almost full, so a compaction is not enough: free disk space, or enlarge the volume",
 };
 
@@ -63,6 +64,8 @@ export class FileWatch {
   readonly #inheritedBytes: number;
   #state: State = { kind: "idle" };
   #shortage: Shortage | undefined;
+  /** The size of the file at the last shortage of the `store`; infinite once a smaller file has replaced it. */
+  #shortFileBytes = Infinity;
   /** The last applied entry at the previous check. */
   #checkedIndex: number;
 
@@ -113,7 +116,7 @@ export class FileWatch {
     const state = this.#state;
     const isDue = needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes });
     const isUrgent = isDue && isDefragmentUrgent(fileBytes, options);
-    this.#checkDisk(fileBytes, isDue);
+    this.#checkDisk(fileBytes, isDue && state.kind === "paused");
     if (isDue && "untilMs" in state && options.clock.monotonicMs() < state.untilMs) return;
     try {
       this.#state = isDue ? await this.#attempt(fileBytes, isUrgent) : { kind: "idle" };
@@ -158,7 +161,10 @@ export class FileWatch {
     const { isCopying } = this;
     const before = this.#shortage;
     this.#checkedIndex = boundary.consistentIndex;
-    this.#shortage = diskShortage({ ...sizes, isDefragmentDue, hasApplied, isCopying }, before);
+    const wasStoreShort = fileBytes >= this.#shortFileBytes;
+    const flags = { isDefragmentDue, hasApplied, isCopying, wasStoreShort };
+    this.#shortage = diskShortage({ ...sizes, ...flags }, before);
+    if (!wasStoreShort) this.#shortFileBytes = this.#shortage === "store" ? fileBytes : Infinity;
     if (this.#shortage !== undefined && this.#shortage !== before) {
       logger.log("warn", CALLER, "the store's file is too large, and cannot be defragmented", {
         ...this.#sizes,
