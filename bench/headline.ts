@@ -60,7 +60,7 @@ export function headline(page: string, machine: string): string {
   const curve = readCurve(page);
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
   const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
-  const load = `The load imitates a Kubernetes control plane, on ${conditions}. Rows whose ratio is not known are omitted.`;
+  const load = `The load imitates a Kubernetes control plane, on ${conditions}. Times whose ratio is not known are omitted.`;
   const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),

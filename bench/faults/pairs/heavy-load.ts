@@ -18,8 +18,11 @@ const TXN = {
 /** Together they exceed the bytes that a busy member reads from a connection. */
 const GET = { key: Buffer.alloc(16_000, "h") };
 
-/** Starts the load. The result ends it, and returns for how long its gets were slow or failed. */
-export function startHeavyLoad(client: GrpcClient): () => Promise<number> {
+/**
+ * Starts the load. The result ends it, and returns for how long its gets were slow or failed; undefined
+ * if the load was never served.
+ */
+export function startHeavyLoad(client: GrpcClient): () => Promise<number | undefined> {
   const options = { deadlineMs: REQUEST_MS };
   const rounds: Promise<boolean>[] = [];
   let writes = 0;
@@ -37,7 +40,6 @@ export function startHeavyLoad(client: GrpcClient): () => Promise<number> {
   return async () => {
     clearInterval(timer);
     const slow = (await Promise.all(rounds)).filter(Boolean).length;
-    if (writes === 0 || slow === rounds.length) throw new Error("the heavy load was never served");
-    return ROUND_MS * slow;
+    return writes === 0 || slow === rounds.length ? undefined : ROUND_MS * slow;
   };
 }

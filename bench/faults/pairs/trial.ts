@@ -197,6 +197,7 @@ export async function scheduleTrial(
   const peerBytes = injector.peerBytes() - bytesBefore;
   const violations = (await Promise.all(checks.map((check) => check.finish()))).flat();
   violations.push(...clients.flatMap((each) => each.violations));
+  if (slowMs === undefined) violations.push("the heavy load was never served");
   const metrics = { seededMetrics, quotaShare, totalMetrics: await totals(endpoints) };
   return {
     kind: "measured",
@@ -204,7 +205,7 @@ export async function scheduleTrial(
     ...views,
     ...metrics,
     peerBytes,
-    slowMs,
+    slowMs: slowMs ?? 0,
     violations,
     lists: lists.count,
   };
