@@ -50,7 +50,7 @@ export function secondCopyBytes(pagesBytes: number): number {
 /** With less space on the disk and in free pages together, a file that is too large raises NOSPACE. */
 export const DISK_FULL_BYTES = 80 * 2 ** 20;
 /** Free pages count for no more of that space: they may be scattered or pinned, and the WAL cannot use them. */
-export const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
+const FREE_PAGES_COUNTED_BYTES_MAX = DISK_FULL_BYTES / 2;
 
 /** What lacks space: a compaction can help the `store`, a defragmentation the `wal`, and neither the `disk`. */
 export type Shortage = "store" | "wal" | "disk";
@@ -60,6 +60,17 @@ export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Short
   const missingBytes = DISK_FULL_BYTES - diskFreeBytes;
   if (missingBytes > FREE_PAGES_COUNTED_BYTES_MAX) return "disk";
   return missingBytes > freePagesBytes ? "store" : undefined;
+}
+
+/** Whether only free pages, which the WAL cannot use, make up for a full disk that still has space for a copy. */
+export function isWalShort(
+  diskFreeBytes: number,
+  freePagesBytes: number,
+  copyBytes: number,
+): boolean {
+  const hasOnlyPages =
+    diskFreeBytes < DISK_FULL_BYTES && freePagesBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
+  return hasOnlyPages && copyBytes <= diskFreeBytes;
 }
 
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */

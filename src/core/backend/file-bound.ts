@@ -4,12 +4,7 @@
 // pages that the allocator does not reuse, nor those that an open view keeps from being reused.
 // See docs/adr/0044-bounded-store-file.md.
 
-import {
-  DISK_FULL_BYTES,
-  FREE_PAGES_COUNTED_BYTES_MAX,
-  type Shortage,
-  shortageOf,
-} from "../../base/space.ts";
+import { isWalShort, type Shortage, shortageOf } from "../../base/space.ts";
 import {
   DEFRAGMENT_SPARE,
   DISK_RESERVE_BYTES,
@@ -88,9 +83,8 @@ export function diskShortage(facts: DiskFacts, before: Shortage | undefined): Sh
   // The buffered part of the index is still written after the alarm.
   const inFileBytes = fileBytes - usedBytes - INDEX_DISK_FACTOR * indexBacklogBytes;
   const freeBytes = facts.diskFreeBytes();
-  // The WAL cannot use free pages. If they postponed the alarm, it would take the space for a defragmentation.
-  const hasOnlyPages = freeBytes < DISK_FULL_BYTES && inFileBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
-  const copyFits = usedBytes + DEFRAGMENT_SPARE.bytes <= freeBytes;
-  if (hasOnlyPages && copyFits && !facts.wasStoreShort) return "wal";
+  const copyBytes = usedBytes + DEFRAGMENT_SPARE.bytes;
+  // If free pages postponed this alarm, the WAL would take the space for the defragmentation that ends it.
+  if (!facts.wasStoreShort && isWalShort(freeBytes, inFileBytes, copyBytes)) return "wal";
   return shortageOf(freeBytes, inFileBytes);
 }

@@ -615,3 +615,18 @@ test.each([
     summaries.map((text) => ({ severity: "warning", summary: expect.stringContaining(text) })),
   );
 });
+
+test.each([
+  [78e6, 40e6, "defrag"],
+  [90e6, 40e6, "alarm disarm"],
+  [78e6, 79e6, "alarm disarm"],
+])(
+  "NOSPACE with free pages, %d bytes of disk and %d of pages needs %s",
+  (free, pagesBytes, step) => {
+    const status = { usedBytes: 2e7, freeBytes: 1e9 };
+    const facts = factsWith([
+      { ...NOSPACE, status, metrics: { disk: diskWith(free), pagesBytes } },
+    ]);
+    expect(problemsOf(facts)[0]?.remedy?.command).toContain(`etcdx ctl ${step}`);
+  },
+);

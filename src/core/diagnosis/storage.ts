@@ -4,7 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { type Space, secondCopyBytes, shareOf, shortageOf } from "../../base/space.ts";
+import { isWalShort, type Space, secondCopyBytes, shareOf, shortageOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -110,6 +110,25 @@ function lacksDisk({ status, metrics }: MemberFacts): boolean {
   return lacking === "disk" || (lacking === "store" && fileBytes > quotaBytes);
 }
 
+/** A member that lacks space for its WAL raises the alarm again until it is defragmented. */
+function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
+  const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
+  const { disk, pagesBytes = Infinity } = metrics ?? {};
+  if (pagesBytes + freeBytes <= quotaBytes || !isWalShort(freeOf(disk), freeBytes, pagesBytes))
+    return undefined;
+  return {
+    ...DISK_STEPS,
+    summary: "has a full disk, and the cluster rejects writes",
+    evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
+    advice:
+      "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:",
+    remedy: {
+      text: "Return the free pages to the disk, and then run etcdx ctl alarm disarm:",
+      command: `etcdx ctl defrag ${endpointsFlag(facts, id)}`,
+    },
+  };
+}
+
 /** What keeps a member's alarm NOSPACE from being disarmed; undefined if only the alarm is left. */
 function shortage(facts: Facts, member: MemberFacts) {
   const candidates = [member, ...facts.members];
@@ -120,7 +139,7 @@ function shortage(facts: Facts, member: MemberFacts) {
     const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
     return { ...DISK_STEPS, member: full, summary, evidence };
   }
-  if (short === undefined) return undefined;
+  if (short === undefined) return walShortage(facts, member);
   const limitBytes = short.status?.quotaBytes;
   const usage = limitBytes ? `; ${usageText({ usedBytes: countedOf(short), limitBytes })}` : "";
   return {
