@@ -19,7 +19,7 @@ import { LastWrites } from "./last-writes.ts";
 import { libraryDriver } from "./library-driver.ts";
 import { Lists } from "./lists.ts";
 import { scrape, seededChanges, totals } from "./metrics.ts";
-import { isDiskFault, MEMBERS, scheduleOf } from "./schedule.ts";
+import { isDiskFault, MEMBERS, SCHEDULE_MS, scheduleOf } from "./schedule.ts";
 import { QUEUE_PREFIX, QUEUES, QUIET_KEY, Workload } from "./workload.ts";
 
 export type ScheduleOutcome = ({ readonly kind: "measured" } & ScheduleView) | Unmeasured;
@@ -205,7 +205,7 @@ export async function scheduleTrial(
     ...views,
     ...metrics,
     peerBytes,
-    slowMs: slowMs ?? 0,
+    slowMs: slowMs ?? LEAD_MS + SCHEDULE_MS,
     violations,
     lists: lists.count,
   };
