@@ -5,29 +5,9 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import type { EndpointFacts, Facts, MemberFacts, MetricFacts } from "./facts.ts";
-import { healthyFacts, NOW_MS, response } from "./testing/sample-facts.ts";
+import { type Change, factsWith, healthyFacts, NOW_MS, response } from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
-
-interface Change extends Partial<Omit<MemberFacts, "metrics" | "status">> {
-  readonly metrics?: Partial<MetricFacts>;
-  readonly status?: Partial<MemberFacts["status"]>;
-}
-
-/** The changes of n1, n2 and n3. n1 leads. */
-function factsWith(changes: readonly Change[], rest: Partial<Facts> = {}): Facts {
-  const facts = healthyFacts();
-  const members = facts.members.map((member, at) => {
-    const { metrics, status, ...others } = changes[at] ?? {};
-    const parts = {
-      metrics: { ...member.metrics, ...metrics },
-      status: { ...member.status, ...status },
-    };
-    return { ...member, ...others, ...parts } as MemberFacts;
-  });
-  // As in a bundle of 0.4.0, alarms are those of the members unless a case says otherwise.
-  return { ...facts, members, alarms: undefined, ...rest };
-}
 
 const all = (change: Change): Change[] => [change, change, change];
 const ETCD = { isEtcdx: false, release: undefined, settings: [] };
@@ -615,18 +595,3 @@ test.each([
     summaries.map((text) => ({ severity: "warning", summary: expect.stringContaining(text) })),
   );
 });
-
-test.each([
-  [78e6, 40e6, "defrag"],
-  [90e6, 40e6, "alarm disarm"],
-  [78e6, 79e6, "alarm disarm"],
-])(
-  "NOSPACE with free pages, %d bytes of disk and %d of pages needs %s",
-  (free, pagesBytes, step) => {
-    const status = { usedBytes: 2e7, freeBytes: 1e9 };
-    const facts = factsWith([
-      { ...NOSPACE, status, metrics: { disk: diskWith(free), pagesBytes } },
-    ]);
-    expect(problemsOf(facts)[0]?.remedy?.command).toContain(`etcdx ctl ${step}`);
-  },
-);

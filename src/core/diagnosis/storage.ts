@@ -114,7 +114,10 @@ function lacksDisk({ status, metrics }: MemberFacts): boolean {
 function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
   const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
   const { disk, pagesBytes = Infinity } = metrics ?? {};
-  if (pagesBytes + freeBytes <= quotaBytes || !isWalShort(freeOf(disk), freeBytes, pagesBytes))
+  if (
+    pagesBytes + freeBytes <= quotaBytes ||
+    !isWalShort(freeOf(disk), freeBytes, secondCopyBytes(pagesBytes))
+  )
     return undefined;
   return {
     ...DISK_STEPS,
@@ -122,10 +125,11 @@ function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
     evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
     advice:
       "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:",
-    remedy: {
-      text: "Return the free pages to the disk, and then run etcdx ctl alarm disarm:",
-      command: `etcdx ctl defrag ${endpointsFlag(facts, id)}`,
-    },
+    remedy: ifCommits(
+      facts,
+      "Return the free pages to the disk:",
+      `etcdx ctl defrag ${endpointsFlag(facts, id)}`,
+    ),
   };
 }
 

@@ -61,3 +61,23 @@ export function healthyFacts(): Facts {
   const seen = { clusterId: "c", endpoints, alarms: [], newTerms: 0 };
   return factsShape({ format: FACTS_FORMAT, ...cluster, ...seen, members }, "facts");
 }
+
+export interface Change extends Partial<Omit<MemberFacts, "metrics" | "status">> {
+  readonly metrics?: Partial<MetricFacts>;
+  readonly status?: Partial<MemberFacts["status"]>;
+}
+
+/** The changes of n1, n2 and n3. n1 leads. */
+export function factsWith(changes: readonly Change[], rest: Partial<Facts> = {}): Facts {
+  const facts = healthyFacts();
+  const members = facts.members.map((member, at) => {
+    const { metrics, status, ...others } = changes[at] ?? {};
+    const parts = {
+      metrics: { ...member.metrics, ...metrics },
+      status: { ...member.status, ...status },
+    };
+    return { ...member, ...others, ...parts } as MemberFacts;
+  });
+  // As in a bundle of 0.4.0, alarms are those of the members unless a case says otherwise.
+  return { ...facts, members, alarms: undefined, ...rest };
+}
