@@ -81,9 +81,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     changes,
     access,
     isDefragmenting: () => base.fileWatch.isBusy || base.storage.isDefragmenting,
-    isStoreCorrupt: () =>
-      base.backend.finding !== undefined ||
-      (loop.failedReads.hasFailed && loop.failedReads.hasDiskError),
+    isStoreCorrupt: () => isStoreCorrupt(base),
     timeline: () => base.timeline.id,
     lastBackup: () =>
       backupStatus.isEnabled
@@ -147,4 +145,10 @@ function memberChanges(
     isAuthEnabled: () => engines.auth.isEnabled,
     readsLinearizably: ({ peerUrls }) => readsLinearizably(client, peerUrls),
   });
+}
+
+/** An I/O error counts only once requests fail, since other members then cannot rely on this one. */
+function isStoreCorrupt({ backend, member }: MemberBase): boolean {
+  const { hasFailed, hasDiskError } = member.loop.failedReads;
+  return backend.finding !== undefined || (hasFailed && hasDiskError);
 }
