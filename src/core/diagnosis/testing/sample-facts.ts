@@ -1,6 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { type EndpointFacts, FACTS_FORMAT, type Facts, factsShape } from "../facts.ts";
+import {
+  type EndpointFacts,
+  FACTS_FORMAT,
+  type Facts,
+  factsShape,
+  type MemberFacts,
+  type MetricFacts,
+} from "../facts.ts";
 
 export const NOW_MS = 1_800_000_000_000;
 const IDS = ["1", "2", "3"];
