@@ -79,13 +79,13 @@ async function runSeed({ name, isHeavy }: SeedRow, options: Options): Promise<Se
   const [subject, reference] = options.commands;
   if (subject === undefined || reference === undefined) throw new Error("pairs need a reference");
   const [subjects, references] = [variantsOf(subject), variantsOf(reference)];
-  const isRelease = references.length === subjects.length;
+  const hasSameVariants = references.length === subjects.length;
   // Three clusters under heavy load saturate two cores, which slows etcdx more than etcd.
-  if (!isRelease && !isHeavy) return compare(name, reference, subjects, options);
+  if (!hasSameVariants && !isHeavy) return compare(name, reference, subjects, options);
   const result: SeedResult = { failures: [], covered: "" };
   for (const [at, server] of subjects.entries()) {
     // Another release of etcdx runs with the same flags as the subject.
-    const other = (isRelease && references[at]) || reference;
+    const other = (hasSameVariants && references[at]) || reference;
     const found = await compare(name, other, [server], options);
     if (typeof found === "string") return found;
     Object.assign(result, found, { failures: [...result.failures, ...found.failures] });

@@ -64,7 +64,7 @@ export class FileWatch {
   readonly #inheritedBytes: number;
   #state: State = { kind: "idle" };
   #shortage: Shortage | undefined;
-  /** The size of the file at the last shortage of the `store`; infinite once a smaller file has replaced it. */
+  /** The size of the file at its first shortage of the `store`; infinite once a smaller file has replaced it. */
   #shortFileBytes = Infinity;
   /** The last applied entry at the previous check. */
   #checkedIndex: number;
