@@ -59,7 +59,7 @@ export interface DiskFacts extends FileRoom {
   /** The pages of the file that are in use. */
   readonly usedBytes: number;
   readonly indexBacklogBytes: number;
-  /** Whether `needsDefragment` still holds after an attempt. */
+  /** Whether `needsDefragment` still holds after a failed attempt. */
   readonly isDefragmentDue: boolean;
   /** Whether the member has applied an entry since the previous decision. */
   readonly hasApplied: boolean;

@@ -117,6 +117,15 @@ test("a file within the quota raises no alarm before its first defragmentation",
   expect([state.fileMib, state.alarms]).toEqual([10, 0]);
 });
 
+test("a file within the quota raises no alarm while it waits for its turn", async () => {
+  const { state, check } = member();
+  await check({ fileMib: 300, usedMib: 10, peers: ["busy"] });
+  await check({ freeMib: 39 });
+  expect([state.fileMib, state.alarms]).toEqual([300, 0]);
+  await check();
+  expect([state.fileMib, state.alarms]).toEqual([10, 0]);
+});
+
 test("free pages end an alarm, but do not postpone the first one while a copy fits", async () => {
   const { watch, check } = member({ quotaBytes: () => 100 * MIB });
   const full = { fileMib: 150, usedMib: 150, freeMib: 79 };

@@ -30,7 +30,7 @@ export type PeerDefragmentation = "idle" | "busy" | "unreachable";
 
 /** The time before the next attempt: for another member's turn, or after a failure. */
 interface Pause {
-  readonly kind: "paused";
+  readonly kind: "waiting" | "failed";
   readonly untilMs: number;
 }
 
@@ -116,12 +116,12 @@ export class FileWatch {
     const state = this.#state;
     const isDue = needsDefragment({ fileBytes, highestUsedBytes: this.#highestUsedBytes });
     const isUrgent = isDue && isDefragmentUrgent(fileBytes, options);
-    this.#checkDisk(fileBytes, isDue && state.kind === "paused");
+    this.#checkDisk(fileBytes, isDue && state.kind === "failed");
     if (isDue && "untilMs" in state && options.clock.monotonicMs() < state.untilMs) return;
     try {
       this.#state = isDue ? await this.#attempt(fileBytes, isUrgent) : { kind: "idle" };
     } catch (error) {
-      this.#state = this.#pause(DEFRAGMENT_RETRY_MS);
+      this.#state = this.#pause("failed", DEFRAGMENT_RETRY_MS);
       throw error;
     }
   }
@@ -131,13 +131,13 @@ export class FileWatch {
     const { rank, defragment, logger } = this.#options;
     if (!isUrgent && !(await this.#hasTurn(fileBytes))) {
       // Members that have asked at the same time must not do so again.
-      return this.#pause((1 + rank()) * DEFRAGMENT_TURN_MS);
+      return this.#pause("waiting", (1 + rank()) * DEFRAGMENT_TURN_MS);
     }
     this.#state = { kind: "defragmenting" };
     logger.log("info", CALLER, "the store's file is near its bound; defragmenting", this.#sizes);
     return defragment().then(
       (): State => ({ kind: "idle" }),
-      () => this.#pause(DEFRAGMENT_RETRY_MS),
+      () => this.#pause("failed", DEFRAGMENT_RETRY_MS),
     );
   }
 
@@ -149,8 +149,8 @@ export class FileWatch {
     return !peers.includes("busy") && !isInDoubt;
   }
 
-  #pause(ms: number): Pause {
-    return { kind: "paused", untilMs: this.#options.clock.monotonicMs() + ms };
+  #pause(kind: Pause["kind"], ms: number): Pause {
+    return { kind, untilMs: this.#options.clock.monotonicMs() + ms };
   }
 
   #checkDisk(fileBytes: number, isDefragmentDue: boolean): void {
