@@ -12,7 +12,7 @@ import { CONTAINERD, daemon, KUBERNETES_BIN, shell, untilSuccess } from "./progr
 export const KUBECONFIG = "/etc/kubernetes/super-admin.conf";
 const VOLUME_PLUGINS = "/var/lib/kubelet/volume-plugins";
 /** Volumes are not reused, so this is enough for all tests together. */
-const VOLUMES = 120;
+const VOLUMES = 200;
 
 export async function startContainerd(): Promise<void> {
   const ipam = { type: "host-local", subnet: POD_SUBNET };
