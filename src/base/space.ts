@@ -62,15 +62,18 @@ export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Short
   return missingBytes > freePagesBytes ? "store" : undefined;
 }
 
+/** A defragmentation leaves at least so much of the disk free. */
+export const DEFRAGMENT_SPARE_BYTES = 8 * 2 ** 20;
+
 /** Whether only free pages, which the WAL cannot use, make up for a full disk that still has space for a copy. */
 export function isWalShort(
   diskFreeBytes: number,
   freePagesBytes: number,
-  copyBytes: number,
+  usedPagesBytes: number,
 ): boolean {
   const hasOnlyPages =
     diskFreeBytes < DISK_FULL_BYTES && freePagesBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
-  return hasOnlyPages && copyBytes <= diskFreeBytes;
+  return hasOnlyPages && usedPagesBytes + DEFRAGMENT_SPARE_BYTES <= diskFreeBytes;
 }
 
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */

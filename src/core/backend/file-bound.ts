@@ -6,7 +6,6 @@
 
 import { isWalShort, type Shortage, shortageOf } from "../../base/space.ts";
 import {
-  DEFRAGMENT_SPARE,
   DISK_RESERVE_BYTES,
   FILE_BOUND,
   FILE_DEFRAGMENT,
@@ -83,8 +82,7 @@ export function diskShortage(facts: DiskFacts, before: Shortage | undefined): Sh
   // The buffered part of the index is still written after the alarm.
   const inFileBytes = fileBytes - usedBytes - INDEX_DISK_FACTOR * indexBacklogBytes;
   const freeBytes = facts.diskFreeBytes();
-  const copyBytes = usedBytes + DEFRAGMENT_SPARE.bytes;
   // If free pages postponed this alarm, the WAL would take the space for the defragmentation that ends it.
-  if (!facts.wasStoreShort && isWalShort(freeBytes, inFileBytes, copyBytes)) return "wal";
+  if (!facts.wasStoreShort && isWalShort(freeBytes, inFileBytes, usedBytes)) return "wal";
   return shortageOf(freeBytes, inFileBytes);
 }

@@ -4,7 +4,7 @@
 // ADR 44 the file's bound.
 
 import { invariant } from "../../base/invariant.ts";
-import { DISK_FULL_BYTES } from "../../base/space.ts";
+import { DEFRAGMENT_SPARE_BYTES, DISK_FULL_BYTES } from "../../base/space.ts";
 
 const KIB = 1024;
 const MIB = 1024 * KIB;
@@ -153,7 +153,7 @@ export const DISK_RESERVE_BYTES = 256 * MIB;
 /** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
 export const INDEX_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
-export const DEFRAGMENT_SPARE = { bytes: 8 * MIB, commits: 8 } as const;
+export const DEFRAGMENT_SPARE = { bytes: DEFRAGMENT_SPARE_BYTES, commits: 8 } as const;
 /** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */
 export const TRANSFER_FREE_SHARE_MAX = 1 / 4;
 export const TRANSFER_CHECK_MS = 100;

@@ -114,22 +114,18 @@ function lacksDisk({ status, metrics }: MemberFacts): boolean {
 function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
   const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
   const { disk, pagesBytes = Infinity } = metrics ?? {};
-  if (
-    pagesBytes + freeBytes <= quotaBytes ||
-    !isWalShort(freeOf(disk), freeBytes, secondCopyBytes(pagesBytes))
-  )
+  if (pagesBytes + freeBytes <= quotaBytes || !isWalShort(freeOf(disk), freeBytes, pagesBytes))
     return undefined;
+  const defrag = `etcdx ctl defrag ${endpointsFlag(facts, id)}`;
+  const remedy = ifCommits(facts, "Return the free pages to the disk:", defrag);
   return {
     ...DISK_STEPS,
     summary: "has a full disk, and the cluster rejects writes",
     evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
-    advice:
-      "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:",
-    remedy: ifCommits(
-      facts,
-      "Return the free pages to the disk:",
-      `etcdx ctl defrag ${endpointsFlag(facts, id)}`,
-    ),
+    advice: remedy
+      ? "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:"
+      : "It needs space. Restore the quorum first. On its machine:",
+    remedy,
   };
 }
 
