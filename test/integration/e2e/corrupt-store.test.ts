@@ -116,8 +116,13 @@ test.each<[string, (client: GrpcClient) => Promise<unknown>, string, number]>([
   },
 );
 
-const metricsOf = async ({ url }: ServerProcess): Promise<string> =>
-  (await fetch(`${url}/metrics`)).text();
+/** While the main thread waits for a CPU, a client thread responds without the store's metrics. */
+async function metricsOf({ url }: ServerProcess): Promise<string> {
+  const read = async () => (await fetch(`${url}/metrics`)).text();
+  let text = "";
+  await expect.poll(async () => (text = await read())).toContain("\netcdx_store_corrupt ");
+  return text;
+}
 
 test("a single member serves with a corrupt row that no client reads, also after a restart", async () => {
   const { dataDir } = await stoppedMember();
