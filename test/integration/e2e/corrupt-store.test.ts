@@ -110,7 +110,7 @@ test.each<[string, (client: GrpcClient) => Promise<unknown>, string, number]>([
     expect(repaired.log).toContain("rebuilt the derived tables");
     const client = clientOf(repaired);
     expect([await pairOf(client), await hashOf(client, 602)]).toEqual([{ value, version }, hash]);
-    expect(await (await fetch(`${repaired.url}/metrics`)).text()).toContain(
+    expect(await metricsOf(repaired)).toContain(
       `etcdx_corruption_detected_seconds{file="${storeFile(dataDir)}",member="`,
     );
   },

@@ -34,7 +34,7 @@ function settingsFor(hourSeconds: number): Record<string, string> {
     "scrub-interval": `${10 * hourSeconds}s`,
     "audit-log-max-size": "1MiB",
     "audit-log-max-files": "2",
-    // A segment is full after about 20 minutes. With more of them, the WAL of a short run would still grow.
+    // A segment takes up to 25 minutes to fill. With more of them, the WAL of a short run would still grow.
     "max-wals": "1",
     "snapshot-count": "1000",
     "quota-backend-bytes": String(2 ** 29),
