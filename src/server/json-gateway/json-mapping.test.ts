@@ -4,6 +4,7 @@ import fc from "fast-check";
 import { describe, expect, test } from "vitest";
 import {
   AlarmResponse,
+  AuthenticateRequest,
   Compare_CompareTarget as CompareTarget,
   LeaseTimeToLiveResponse,
   RangeResponse,
@@ -109,6 +110,17 @@ describe("from JSON to the wire", () => {
     expect(createRequest?.filters).toEqual([1, 0]);
   });
 
+  test("a string is the same whatever its length, its position and its last character", () => {
+    for (const last of ["", "é", '"', "\\"]) {
+      for (let length = 0; length < 60; length++) {
+        const request = { name: "n".repeat(length) + last, password: `p${length}` };
+        const text = JSON.stringify({ x: "x".repeat(980), ...request });
+        const read = encodeJson(AuthenticateRequest.typeName, Buffer.from(text));
+        expect(AuthenticateRequest.decode(read)).toEqual(request);
+      }
+    }
+  });
+
   test("a transaction within 2,000 others is refused, not tried", () => {
     const open = '{"success":[{"request_txn":'.repeat(2000);
     const text = `${open}{}${"}]}".repeat(2000)}`;
@@ -127,6 +139,11 @@ describe("from JSON to the wire", () => {
     [`1${"0".repeat(100_000)}1`, undefined],
   ])("the number %s", (text, value) => {
     expect(parseInteger(text, "int64")).toBe(value);
+  });
+
+  test("a number of ten digits is checked against the range of its kind", () => {
+    const values = ["2147483647", "2147483648"].map((text) => parseInteger(text, "int32"));
+    expect(values).toEqual([2n ** 31n - 1n, undefined]);
   });
 });
 

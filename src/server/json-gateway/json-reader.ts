@@ -23,6 +23,11 @@ const NUMBER = /^(-?)(0|[1-9]\d*)(?:\.(\d+))?(?:[eE]([+-]?\d+))?$/;
 const NUMBER_CHARACTERS_MAX = 1000;
 /** No 64-bit number has more digits. */
 const DIGITS_MAX = 20;
+/** A number in the usual notation that is within the range of every kind. */
+const SMALL_NUMBER = /^(?:0|[1-9]\d{0,8})$/;
+/** A native call of `Buffer` costs more than a short string, so those are cut from a decoded part of the text. */
+const SHORT_STRING_BYTES = 48;
+const PART_BYTES = 1024;
 
 const INTEGER_RANGES = {
   int32: [-(2n ** 31n), 2n ** 31n - 1n],
@@ -45,6 +50,9 @@ class JsonReader {
   readonly #text: Buffer;
   readonly #writer: WireWriter;
   #at = 0;
+  /** A part of the text, with one character for each byte, and its position. */
+  #part = "";
+  #partAt = 0;
 
   constructor(text: Buffer) {
     this.#text = text;
@@ -168,13 +176,27 @@ class JsonReader {
 
   /** `latin1` is faster for text that should be ASCII. */
   #string(encoding: "utf8" | "latin1" = "utf8"): string {
-    const from = this.#at;
-    this.#stepOverString();
     const text = this.#text;
+    const from = this.#at;
+    const quoteAt = shortStringEnd(text, from + 1);
+    if (quoteAt >= 0) {
+      this.#at = quoteAt + 1;
+      return this.#ascii(from + 1, quoteAt);
+    }
+    this.#stepOverString();
     const to = this.#at;
     const isPlain = !text.subarray(from, to).includes(BACKSLASH);
     if (isPlain) return text.toString(encoding, from + 1, to - 1);
     return JSON.parse(text.toString("utf8", from, to)) as string;
+  }
+
+  /** A short string that follows the previous one. */
+  #ascii(from: number, to: number): string {
+    if (to > this.#partAt + this.#part.length) {
+      this.#partAt = from;
+      this.#part = this.#text.toString("latin1", from, from + PART_BYTES);
+    }
+    return this.#part.slice(from - this.#partAt, to - this.#partAt);
   }
 
   #wellFormed(): string {
@@ -244,6 +266,16 @@ class JsonReader {
   }
 }
 
+/** The position of the quote that ends a short ASCII string without escapes; otherwise -1. */
+function shortStringEnd(text: Buffer, from: number): number {
+  for (let at = from; at <= from + SHORT_STRING_BYTES; at++) {
+    const code = text[at] ?? BACKSLASH;
+    if (code === QUOTE) return at;
+    if (code === BACKSLASH || code > 0x7f) break;
+  }
+  return -1;
+}
+
 /** Whether an odd number of backslashes precedes a quote. */
 function isEscaped(text: Buffer, from: number, quoteAt: number): boolean {
   let at = quoteAt;
@@ -281,6 +313,7 @@ export function decodeBase64(given: string): Uint8Array | undefined {
 
 /** A whole number in any notation, within the range of its kind. */
 export function parseInteger(text: string, kind: keyof typeof INTEGER_RANGES): bigint | undefined {
+  if (SMALL_NUMBER.test(text)) return BigInt(text);
   if (text.length > NUMBER_CHARACTERS_MAX) return undefined;
   const [, sign = "", whole = "", fraction = "", exponent = "0"] = NUMBER.exec(text) ?? [];
   if (whole === "") return undefined;
