@@ -15,7 +15,7 @@ const SHORT = {
   isDefragmentDue: false,
   hasApplied: true,
   isCopying: false,
-  wasStoreShort: false,
+  mostFree: Infinity,
   before: undefined as Shortage | undefined,
 };
 
@@ -38,7 +38,10 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ["the WAL grows while a copy still fits", { freePages: 430 }, "wal"],
   ["that copy does not fit", { freePages: 429 }, undefined],
   ["the WAL has space", { freePages: 430, disk: 80 }, undefined],
-  ["a compaction has made a copy fit", { freePages: 430, wasStoreShort: true }, undefined],
+  ["a compaction has made a copy fit", { freePages: 430, mostFree: 79 }, undefined],
+  ["the WAL then takes half of the rest", { freePages: 450, mostFree: 79, disk: 69 }, undefined],
+  ["the WAL then takes more", { freePages: 450, mostFree: 79, disk: 68 }, "wal"],
+  ["the WAL takes more, but no copy fitted", { freePages: 420, mostFree: 79, disk: 40 }, undefined],
   ["the buffered index fits", { disk: 200, backlog: 60 }, undefined],
   ["the buffered index does not fit", { disk: 199, backlog: 60 }, "store"],
   ["the buffered index fits into free pages", { disk: 80, backlog: 60, freePages: 120 }, undefined],
@@ -47,7 +50,10 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ["a full member is idle", { before: "store", hasApplied: false }, "store"],
   ["a full member tries a defragmentation", { before: "store", isCopying: true }, "store"],
 ])("%s", (_name, change, expected) => {
-  const { quota, file, freePages, backlog, disk, before, ...flags } = { ...SHORT, ...change };
+  const { quota, file, freePages, backlog, disk, mostFree, before, ...flags } = {
+    ...SHORT,
+    ...change,
+  };
   const facts = {
     ...flags,
     quotaBytes: () => quota * MIB,
@@ -55,6 +61,7 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
     fileBytes: file * MIB,
     usedBytes: (file - freePages) * MIB,
     indexBacklogBytes: backlog * MIB,
+    mostFreeBytes: mostFree * MIB,
   };
   expect(diskShortage(facts, before)).toBe(expected);
 });
