@@ -64,6 +64,9 @@ test.runIf(canRun)(
       .toContain(".db");
     expect(readdirSync("/var/lib/etcd/backups", { recursive: true }).join()).toContain("archive");
 
+    // After a restart of its store, kube-apiserver reconnects for each resource, and kubeadm does not retry.
+    await node.run("until kubectl get nodes,pods --request-timeout 10s; do sleep 1; done");
+
     // The node has no systemd, and so does not pass the checks for a machine.
     const upgrade = `${steps("Upgrade with kubeadm").join().trim()} --ignore-preflight-errors=all`;
     const KUBERNETES_VERSION = (await shell("kubeadm version -o short")).replace(/[-+].*/, "");
