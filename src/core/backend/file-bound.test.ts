@@ -15,8 +15,7 @@ const SHORT = {
   isDefragmentDue: false,
   hasApplied: true,
   isCopying: false,
-  freed: 0,
-  mostFree: undefined as number | undefined,
+  mostFree: Infinity,
   before: undefined as Shortage | undefined,
 };
 
@@ -32,21 +31,14 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ],
   ["a file without a quota is due", { quota: -1, isDefragmentDue: true }, "store"],
   ["a defragmentation is due on a disk with space", { isDefragmentDue: true, disk: 80 }, undefined],
-  ["free pages do not postpone the first alarm", { freePages: 300 }, "store"],
-  ["freed pages make up for the disk", { disk: 70, freePages: 300, freed: 10 }, undefined],
-  ["too few pages were freed", { disk: 70, freePages: 300, freed: 9 }, "store"],
-  ["all free pages count after that", { disk: 70, freePages: 10, mostFree: 79 }, undefined],
-  ["too few pages are free", { disk: 70, freePages: 9, mostFree: 79 }, "store"],
-  [
-    "a compaction has freed pages",
-    { before: "store", disk: 40, freePages: 300, freed: 300 },
-    undefined,
-  ],
-  ["the disk itself is almost full", { disk: 39, freePages: 300, freed: 300 }, "disk"],
+  ["free pages make up for the disk", { disk: 70, freePages: 10 }, undefined],
+  ["too few pages are free", { disk: 70, freePages: 9 }, "store"],
+  ["a compaction has freed pages", { before: "store", disk: 40, freePages: 300 }, undefined],
+  ["the disk itself is almost full", { disk: 39, freePages: 300 }, "disk"],
   ["the WAL grows while a copy still fits", { freePages: 430 }, "wal"],
-  ["that copy does not fit", { freePages: 429 }, "store"],
+  ["that copy does not fit", { freePages: 429 }, undefined],
   ["the WAL has space", { freePages: 430, disk: 80 }, undefined],
-  ["a compaction has made a copy fit", { freePages: 430, freed: 430 }, undefined],
+  ["a compaction has made a copy fit", { freePages: 430, mostFree: 79 }, undefined],
   ["the WAL then takes half of the rest", { freePages: 450, mostFree: 79, disk: 69 }, undefined],
   ["the WAL then takes more", { freePages: 450, mostFree: 79, disk: 68 }, "wal"],
   ["the WAL takes more, but no copy fitted", { freePages: 420, mostFree: 79, disk: 40 }, undefined],
@@ -58,7 +50,7 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ["a full member is idle", { before: "store", hasApplied: false }, "store"],
   ["a full member tries a defragmentation", { before: "store", isCopying: true }, "store"],
 ])("%s", (_name, change, expected) => {
-  const { quota, file, freePages, backlog, disk, freed, mostFree, before, ...flags } = {
+  const { quota, file, freePages, backlog, disk, mostFree, before, ...flags } = {
     ...SHORT,
     ...change,
   };
@@ -69,8 +61,7 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
     fileBytes: file * MIB,
     usedBytes: (file - freePages) * MIB,
     indexBacklogBytes: backlog * MIB,
-    freedBytes: freed * MIB,
-    mostFreeBytes: mostFree && mostFree * MIB,
+    mostFreeBytes: mostFree * MIB,
   };
   expect(diskShortage(facts, before)).toBe(expected);
 });

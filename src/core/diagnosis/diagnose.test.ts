@@ -573,7 +573,7 @@ test.each([
   ["a file within the quota", 5e7, 1e6, 0, true],
   ["a disk that is almost full", 4e7, 0.6e9, 0.5e9, false],
 ])(
-  "on a small disk, a disarm is offered only if it can hold: %s",
+  "on a small disk, a disarm is offered only if it holds: %s",
   (_, disk, pagesBytes, freeBytes, isOffered) => {
     const member = {
       ...NOSPACE,

@@ -17,5 +17,4 @@ test.each([
   const alarms = findings.filter(({ check }) => check === "alarms");
   expect(alarms.map(({ remedy }) => remedy?.command.split(" ")[2])).toEqual([step]);
   expect(alarms[0]?.advice.includes("Restore the quorum first")).toBe(leader === undefined);
-  expect(alarms[0]?.advice.includes("and compact")).toBe(step === "alarm" && free < 80e6);
 });

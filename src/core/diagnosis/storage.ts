@@ -4,14 +4,7 @@
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import {
-  DISK_FULL_BYTES,
-  isWalShort,
-  type Space,
-  secondCopyBytes,
-  shareOf,
-  shortageOf,
-} from "../../base/space.ts";
+import { isWalShort, type Space, secondCopyBytes, shareOf, shortageOf } from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -117,24 +110,18 @@ function lacksDisk({ status, metrics }: MemberFacts): boolean {
   return lacking === "disk" || (lacking === "store" && fileBytes > quotaBytes);
 }
 
-/** Free pages that are older than the alarm do not end it, and only the member knows their age. */
-function pagesShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
+/** A member that lacks space for its WAL raises the alarm again until it is defragmented. */
+function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
   const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
   const { disk, pagesBytes = Infinity } = metrics ?? {};
-  if (pagesBytes + freeBytes <= quotaBytes || freeOf(disk) >= DISK_FULL_BYTES) return undefined;
-  const finding = {
-    ...DISK_STEPS,
-    summary: "has a full disk, and the cluster rejects writes",
-    evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
-  };
-  if (!isWalShort(freeOf(disk), freeBytes, pagesBytes)) {
-    const text = "If a compaction has freed pages since the alarm, allow writes again:";
-    return { ...finding, remedy: ifCommits(facts, text, "etcdx ctl alarm disarm") };
-  }
+  if (pagesBytes + freeBytes <= quotaBytes || !isWalShort(freeOf(disk), freeBytes, pagesBytes))
+    return undefined;
   const defrag = `etcdx ctl defrag ${endpointsFlag(facts, id)}`;
   const remedy = ifCommits(facts, "Return the free pages to the disk:", defrag);
   return {
-    ...finding,
+    ...DISK_STEPS,
+    summary: "has a full disk, and the cluster rejects writes",
+    evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
     advice: remedy
       ? "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:"
       : "It needs space. Restore the quorum first. On its machine:",
@@ -152,7 +139,7 @@ function shortage(facts: Facts, member: MemberFacts) {
     const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
     return { ...DISK_STEPS, member: full, summary, evidence };
   }
-  if (short === undefined) return pagesShortage(facts, member);
+  if (short === undefined) return walShortage(facts, member);
   const limitBytes = short.status?.quotaBytes;
   const usage = limitBytes ? `; ${usageText({ usedBytes: countedOf(short), limitBytes })}` : "";
   return {
