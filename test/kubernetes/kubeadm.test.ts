@@ -65,7 +65,9 @@ test.runIf(canRun)(
     expect(readdirSync("/var/lib/etcd/backups", { recursive: true }).join()).toContain("archive");
 
     // After a restart of its store, kube-apiserver reconnects for each resource, and kubeadm does not retry.
-    await node.run("until kubectl get nodes,pods --request-timeout 10s; do sleep 1; done");
+    await node.run(
+      "timeout 60 sh -c 'until kubectl get nodes,pods --request-timeout 10s; do sleep 1; done'",
+    );
 
     // The node has no systemd, and so does not pass the checks for a machine.
     const upgrade = `${steps("Upgrade with kubeadm").join().trim()} --ignore-preflight-errors=all`;
