@@ -171,8 +171,8 @@ export const MUTATIONS: readonly Mutation[] = [
       },
       {
         file: "src/core/replica/replica.ts",
-        find: "import { confChangeOf }",
-        replace: "import { applyConfChange, confChangeOf }",
+        find: "import type { Effect }",
+        replace: 'import { applyConfChange } from "./conf-change.ts";\nimport type { Effect }',
       },
     ],
   },
@@ -225,7 +225,7 @@ export const MUTATIONS: readonly Mutation[] = [
     name: "forward the end of a lease to another leader",
     edits: [
       {
-        file: "src/core/replica/replica.ts",
+        file: "src/core/replica/proposer.ts",
         find:
           "if (proposal.isLeaders === true) this.#unproposedLeaders.push(proposal);\n" +
           "    else if (proposal.request",

@@ -15,8 +15,7 @@ import {
   type SnapshotMetadata,
   type Status,
 } from "../raft/index.ts";
-import { confChangeOf } from "./conf-change.ts";
-import type { Answer, Effect, Unserved } from "./effects.ts";
+import type { Effect } from "./effects.ts";
 import { EntryApplier, type EntryApplierOptions } from "./entry-applier.ts";
 import { HeartbeatReports } from "./heartbeat-reports.ts";
 import { APPLY_GAP_MAX, PENDING_APPENDS_MAX, PRIORITY_APPLY_GAP_MAX } from "./limits.ts";
@@ -25,7 +24,8 @@ import { LostEntries } from "./lost-entries.ts";
 import { MemoryLog, type MemoryLogOptions } from "./memory-log.ts";
 import { type PeerRules, RefusedMessages, refusalOf } from "./peer-messages.ts";
 import { PendingLeaseChanges } from "./pending-lease-changes.ts";
-import { type Proposal, ProposalQueue } from "./proposals.ts";
+import type { Proposal } from "./proposals.ts";
+import { Proposer, type ProposerOptions } from "./proposer.ts";
 import { type Stall, type StallOptions, Stalls, type Waits } from "./stalls.ts";
 
 /** The context of a read index is a 64-bit number. */
@@ -40,11 +40,10 @@ const LIVENESS_TYPES = new MessageTypeSet([
 export interface ReplicaOptions<R = unknown>
   extends MemoryLogOptions,
     EntryApplierOptions,
+    ProposerOptions,
     StallOptions {
   /** The lease that a read is made to renew, if any: it need not wait for unrelated entries. */
   renewedLease?(read: R): bigint | undefined;
-  /** Ticks after which an unanswered proposal or read fails. */
-  readonly requestTimeoutTicks: number;
   readonly readIndexRetryTicks: number;
   /** Ends of leases are still proposed when other requests are refused, up to a limit. */
   readonly priorityRequests?: boolean;
@@ -78,20 +77,14 @@ export class Replica<P extends Proposal, R> {
   #isScanning = false;
   readonly #stalls: Stalls;
   #pendingAppends = 0;
-  readonly #proposals: ProposalQueue<P>;
+  readonly #proposer: Proposer<P>;
   readonly #reads: ReadQueue<R>;
-  #unproposed: P[] = [];
-  #unproposedChanges: P[] = [];
-  #unproposedLeaders: P[] = [];
   /** When this member learned of the current leader. */
   #electedTick = Number.NEGATIVE_INFINITY;
-  /** Whether the unproposed requests have waited for a leader. */
-  #wasLeaderless = false;
   #tick = 0;
   #effects: Effect<P, R>[] = [];
   readonly #counters = {
     leaderChangesSeen: 0,
-    proposalsFailed: 0,
     messagesRefused: 0,
   };
   readonly #peerRules: PeerRules;
@@ -105,15 +98,16 @@ export class Replica<P extends Proposal, R> {
   constructor(options: ReplicaOptions<R>) {
     this.#options = options;
     const { requestIds } = options;
-    this.#proposals = new ProposalQueue(options.memory?.proposalBytesMax);
+    const emit = (effect: Effect<P, never>): void => void this.#effects.push(effect);
+    this.#proposer = new Proposer(options, emit);
     this.#reads = new ReadQueue<R>(() => requestIds.idOf(requestIds.next()));
     this.#raft = options.raft;
     this.#storage = options.storage;
     this.#memoryLog = new MemoryLog(options);
     this.#entries = new EntryApplier(options, {
-      proposals: this.#proposals,
-      emit: (effect) => this.#effects.push(effect),
-      unserved: (proposals, reason) => this.#unserved(proposals, reason),
+      proposals: this.#proposer.queue,
+      emit,
+      unserved: (proposals, reason) => this.#proposer.fail(proposals, reason),
     });
     this.#leaseChanges = new PendingLeaseChanges(options.raft);
     this.#stalls = new Stalls(options);
@@ -129,7 +123,7 @@ export class Replica<P extends Proposal, R> {
   counters(): ReplicaCounters {
     return {
       ...this.#counters,
-      proposalsFailed: this.#counters.proposalsFailed + this.#entries.abandonedProposals,
+      proposalsFailed: this.#proposer.failed + this.#entries.abandonedProposals,
       slowApplies: this.#entries.slowApplies,
       slowReadIndexes: this.#reads.slowRequests,
       failedReadIndexes: this.#reads.failedRequests,
@@ -152,11 +146,11 @@ export class Replica<P extends Proposal, R> {
   }
 
   get pendingProposalBytes(): number {
-    return this.#proposals.bytes;
+    return this.#proposer.queue.bytes;
   }
 
   get pendingProposals(): number {
-    return this.#proposals.size;
+    return this.#proposer.queue.size;
   }
 
   /**
@@ -189,12 +183,9 @@ export class Replica<P extends Proposal, R> {
   /** Accepts a proposal, which an effect will answer, or refuses it. */
   propose(proposal: P): "accepted" | "tooManyRequests" {
     const behind = this.#status.commit - this.appliedIndex;
-    if (behind > this.#gapMax(proposal) || !this.#proposals.hasRoomFor(proposal.data.length))
+    if (behind > this.#gapMax(proposal) || !this.#proposer.queue.hasRoomFor(proposal.data.length))
       return "tooManyRequests";
-    this.#proposals.push(proposal, this.#tick + this.#options.requestTimeoutTicks);
-    if (proposal.isLeaders === true) this.#unproposedLeaders.push(proposal);
-    else if (proposal.request.kind === "memberChange") this.#unproposedChanges.push(proposal);
-    else this.#unproposed.push(proposal);
+    this.#proposer.add(proposal, this.#tick);
     return "accepted";
   }
 
@@ -327,7 +318,7 @@ export class Replica<P extends Proposal, R> {
   /** Fails everything that waits: the member stops. */
   stop(): Effect<P, R>[] {
     this.#entries.stop();
-    this.#unserved(this.#proposals.takeAll(), "stopped");
+    this.#proposer.fail(this.#proposer.queue.takeAll(), "stopped");
     const reads = this.#reads.takeStartedBefore(Number.POSITIVE_INFINITY);
     if (reads.length > 0) this.#effects.push({ kind: "unread", reads, reason: "stopped" });
     return this.#takeEffects();
@@ -362,7 +353,7 @@ export class Replica<P extends Proposal, R> {
     for (;;) {
       do {
         this.#status = this.#raft.basicStatus();
-        this.#proposeWaiting();
+        this.#proposer.propose(this.#status);
         this.#askReadIndex();
       } while (this.#handleReady());
       if (!hasTime || !entries.hasWork) return;
@@ -406,52 +397,8 @@ export class Replica<P extends Proposal, R> {
     return effects;
   }
 
-  #hasLeader(): boolean {
-    return this.#status.leader !== NONE;
-  }
-
-  #proposeChanges(): void {
-    for (const proposal of this.#unproposedChanges.splice(0)) {
-      const { id, request } = proposal;
-      // It failed meanwhile, or was never a change: nothing to propose.
-      if (proposal.answered || request.kind !== "memberChange") continue;
-      const change = confChangeOf(this.#options.requestIds.idOf(id), request.change);
-      if (this.#raft.proposeConfChange(change) !== "ok") this.#drop([proposal]);
-    }
-  }
-
-  /** Only the leader proposes its own decisions. */
-  #proposeLeaders(): void {
-    const proposals = this.#unproposedLeaders.splice(0);
-    if (this.#status.role === "leader") this.#unproposed.push(...proposals);
-    else this.#drop(proposals);
-  }
-
-  #proposeWaiting(): void {
-    if (this.#unproposedLeaders.length > 0) this.#proposeLeaders();
-    if (this.#wasLeaderless && this.#hasLeader()) this.#forgetAbandoned();
-    this.#wasLeaderless = !this.#hasLeader();
-    if (this.#wasLeaderless) return;
-    if (this.#unproposedChanges.length > 0) this.#proposeChanges();
-    if (this.#unproposed.length === 0) return;
-    const batch = this.#unproposed.splice(0);
-    if (this.#raft.proposeAll(batch.map(({ data }) => data)) !== "ok") this.#drop(batch);
-  }
-
-  /** A write must not happen long after its caller has left, or was told that it failed. */
-  #forgetAbandoned(): void {
-    const isAwaited = ({ answered, waiter }: P): boolean => !answered && waiter?.isGone !== true;
-    this.#unproposed = this.#unproposed.filter(isAwaited);
-    this.#unproposedChanges = this.#unproposedChanges.filter(isAwaited);
-  }
-
-  #drop(proposals: readonly P[]): void {
-    this.#proposals.remove(new Set(proposals));
-    this.#unserved(proposals, "dropped");
-  }
-
   #askReadIndex(): void {
-    if (!this.#hasLeader()) return;
+    if (this.#status.leader === NONE) return;
     const question = this.#reads.question(this.#tick, this.#options.readIndexRetryTicks);
     if (question === undefined) return;
     const context = new Uint8Array(READ_CONTEXT_BYTES);
@@ -514,20 +461,8 @@ export class Replica<P extends Proposal, R> {
     const ticks = this.#electedTick - begun;
     const reason =
       ticks >= 0 && ticks <= 2 * this.#options.electionTicks ? "leaderFailed" : "timeout";
-    this.#unserved(this.#proposals.takeExpired(this.#tick), reason);
-    if (this.#wasLeaderless) this.#forgetAbandoned();
+    this.#proposer.expire(this.#tick, reason);
     const reads = this.#reads.takeStartedBefore(begun);
     if (reads.length > 0) this.#effects.push({ kind: "unread", reads, reason: "timeout" });
-  }
-
-  #unserved(proposals: readonly P[], reason: Unserved): void {
-    const answers: Answer<P>[] = [];
-    for (const proposal of proposals) {
-      if (proposal.answered) continue;
-      proposal.answered = true;
-      answers.push({ proposal, outcome: { kind: "unserved", reason } });
-    }
-    this.#counters.proposalsFailed += answers.length;
-    if (answers.length > 0) this.#effects.push({ kind: "answer", answers });
   }
 }

@@ -1,39 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { setMaxListeners } from "node:events";
-import { ByteArena } from "../../base/byte-arena.ts";
-import { EMPTY_BYTES } from "../../base/bytes.ts";
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
 import { failpoint } from "../../base/failpoint.ts";
 import { unreachable } from "../../base/invariant.ts";
-import { WireWriter } from "../../base/wire-writer.ts";
 import {
   type Caller,
   type MemberChange,
   NOBODY,
   type Request,
   type RequestKind,
-  readRequest,
-  writeRequest,
 } from "../../core/apply/index.ts";
 import type { AuthStore } from "../../core/auth/index.ts";
 import type { Lessor } from "../../core/lease/index.ts";
 import type { FollowedLog } from "../../core/membership/index.ts";
 import type { MvccStore, StoredEvent } from "../../core/mvcc/index.ts";
 import { type ConfState, type Message, NONE } from "../../core/raft/index.ts";
-import {
-  APPLY_GAP_MAX,
-  type DiskWaits,
-  type Effect,
-  type LostEntriesEffect,
-  type Replica,
-  type RequestIds,
-  type Stall,
-  type Unserved,
+import type {
+  DiskWaits,
+  Effect,
+  LostEntriesEffect,
+  Replica,
+  RequestIds,
+  Stall,
+  Unserved,
 } from "../../core/replica/index.ts";
 import { FailedReads } from "./failed-reads.ts";
+import { LeaderTracker } from "./leader-tracker.ts";
 import type { LogWriter } from "./log-writer.ts";
 import {
   logLateHeartbeat,
@@ -43,6 +37,7 @@ import {
   logStalledTransfer,
 } from "./loop-log.ts";
 import { Outbox } from "./outbox.ts";
+import { PendingLoad } from "./pending-load.ts";
 import type {
   PreparedRequest,
   ProposalWaiter,
@@ -52,18 +47,9 @@ import type {
   ReplicaStatus,
   WaitingProposal,
 } from "./replica-handle.ts";
+import { RequestEncoder } from "./request-encoder.ts";
 import { type Role, TurnTimes } from "./turn-times.ts";
 
-/**
- * Applying and responding to many requests together blocks the loop for about this number times 20 µs.
- * With more in progress clients have to wait: the other members expect a heartbeat every 100 ms.
- * Transactions and large requests count as several, see `costOf`.
- */
-const REQUESTS_BUSY = 2000;
-/** Unapplied entries that make clients wait, well before proposals fail with "too many requests". */
-const APPLY_GAP_BUSY = APPLY_GAP_MAX / 2;
-/** Bytes that cost about as much as one small request. */
-const BYTES_PER_REQUEST = 2048;
 const NO_WAITS: DiskWaits = { wal: 0, store: 0 };
 
 export interface LoopDependencies {
@@ -129,14 +115,14 @@ export class ReplicaLoop implements ReplicaHandle {
   readonly turns = new TurnTimes();
   readonly #replica: Replica<WaitingProposal, ReadWaiter>;
   readonly #auth: AuthStore;
-  readonly #requestIds: RequestIds;
+  readonly #encoder: RequestEncoder;
   readonly #clock: Clock;
   readonly #timers: Timers;
   readonly #logger: Logger;
   readonly #proposed: LoopDependencies["proposed"];
   readonly #options: LoopOptions;
-  readonly #entryWriter = new WireWriter(4096);
-  readonly #entries = new ByteArena();
+  readonly #leaders = new LeaderTracker(() => this.#replica.status);
+  readonly #load = new PendingLoad();
   readonly failedReads: FailedReads;
   readonly #outbox: Outbox;
   #callbacks: LoopCallbacks | undefined;
@@ -145,20 +131,12 @@ export class ReplicaLoop implements ReplicaHandle {
   #scheduled = false;
   #stopped = false;
   readonly #conditions = new Set<Condition>();
-  #leader = NONE;
-  /** The last term in which this member knew a leader; 0 before the first. */
-  #leaderTerm = 0;
-  #reelection = Promise.withResolvers<void>();
-  #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
   #lateHeartbeats = 0;
-  #pendingReads = 0;
-  /** Of the proposals since `#leaderTerm` began. Earlier ones may be lost, and only wait for their timeout. */
-  #pendingCost = 0;
 
   constructor(dependencies: LoopDependencies, options: LoopOptions) {
     this.#replica = dependencies.replica;
     this.#auth = dependencies.auth;
-    this.#requestIds = dependencies.requestIds;
+    this.#encoder = new RequestEncoder(dependencies.requestIds);
     this.#clock = dependencies.clock;
     this.#timers = dependencies.timers;
     this.#logger = dependencies.logger;
@@ -249,16 +227,12 @@ export class ReplicaLoop implements ReplicaHandle {
 
   /** Aborted when another member takes over from the current leader. */
   get leaderSignal(): AbortSignal {
-    if (this.#leadership === undefined) {
-      this.#leadership = { leader: this.#replica.status.leader, controller: new AbortController() };
-      setMaxListeners(0, this.#leadership.controller.signal);
-    }
-    return this.#leadership.controller.signal;
+    return this.#leaders.signal;
   }
 
   /** Resolves when a leader of a later term succeeds a known leader, even if it is the same member. */
   get reelection(): Promise<void> {
-    return this.#reelection.promise;
+    return this.#leaders.reelection;
   }
 
   get stall(): Stall | undefined {
@@ -283,14 +257,13 @@ export class ReplicaLoop implements ReplicaHandle {
    * or during a stall, that time is unknown, and further requests should rather fail in time.
    */
   get isBusy(): boolean {
-    const cost = this.#pendingCost + this.#pendingReads;
     const { status, appliedIndex } = this.#replica;
-    const hasEnough = cost >= REQUESTS_BUSY || status.commit - appliedIndex > APPLY_GAP_BUSY;
+    const hasEnough = this.#load.isHigh(status.commit - appliedIndex);
     return hasEnough && status.leader !== NONE && !this.isUnhealthy;
   }
 
   newId(): bigint {
-    return this.#requestIds.idOf(this.#requestIds.next());
+    return this.#encoder.newId();
   }
 
   ownCaller(): Caller {
@@ -298,18 +271,11 @@ export class ReplicaLoop implements ReplicaHandle {
   }
 
   prepare(kind: RequestKind, message: Uint8Array, caller = NOBODY): PreparedRequest {
-    const id = this.#requestIds.next();
-    const writer = this.#entryWriter;
-    writer.reset();
-    const start = writeRequest(writer, kind, message, this.#requestIds.halves(id), caller);
-    const data = this.#entries.copyOf(writer.view());
-    const request = readRequest(kind, data.subarray(start, start + message.length));
-    return { id, data, request, caller };
+    return this.#encoder.prepare(kind, message, caller);
   }
 
   prepareChange(change: MemberChange): PreparedRequest {
-    const request = { kind: "memberChange", change } as const;
-    return { id: this.#requestIds.next(), data: EMPTY_BYTES, request };
+    return this.#encoder.prepareChange(change);
   }
 
   /**
@@ -345,13 +311,13 @@ export class ReplicaLoop implements ReplicaHandle {
       answered: false,
       waiter,
       proposedMs,
-      leaderTerm: this.#leaderTerm,
+      leaderTerm: this.#leaders.term,
     };
     if (this.#stopped) return waiter.unserved("stopped");
     if (data.length > this.#options.requestBytesMax) return waiter.unserved("tooLarge");
     const outcome = this.#replica.propose(proposal);
     if (outcome !== "accepted") return waiter.unserved(outcome);
-    this.#pendingCost += costOf(proposal);
+    this.#load.proposed(proposal);
     this.wake();
   }
 
@@ -359,7 +325,7 @@ export class ReplicaLoop implements ReplicaHandle {
     if (this.#stopped) return waiter.unserved("stopped");
     const outcome = this.#replica.read(waiter);
     if (outcome !== "accepted") return waiter.unserved(outcome);
-    this.#pendingReads++;
+    this.#load.reads++;
     this.wake();
   }
 
@@ -422,22 +388,11 @@ export class ReplicaLoop implements ReplicaHandle {
   };
 
   #noteLeaderChange(): void {
-    const { leader, term } = this.#replica.status;
-    if (leader !== NONE && term !== this.#leaderTerm) {
-      if (this.#leaderTerm > 0) {
-        this.#reelection.resolve();
-        this.#reelection = Promise.withResolvers();
-      }
-      this.#leaderTerm = term;
-      this.#pendingCost = 0;
-    }
-    const before = this.#leader;
+    const before = this.#leaders.leader;
+    this.#leaders.check();
+    const { leader, term } = this.#leaders;
+    this.#load.follow(term);
     if (leader === before) return;
-    this.#leader = leader;
-    if (leader !== NONE && leader !== this.#leadership?.leader) {
-      this.#leadership?.controller.abort();
-      this.#leadership = undefined;
-    }
     if (leader !== NONE) this.turns.leaderSinceMs = this.#clock.monotonicMs();
     logLeaderChange(this.#logger, this.#replica.status, before);
   }
@@ -505,7 +460,7 @@ export class ReplicaLoop implements ReplicaHandle {
         this.turns.answersMs = this.#clock.monotonicMs();
         for (const { proposal, outcome } of effect.answers) {
           const { request, proposedMs } = proposal;
-          if (proposal.leaderTerm === this.#leaderTerm) this.#pendingCost -= costOf(proposal);
+          this.#load.answered(proposal);
           const tookMs = this.turns.answersMs - proposedMs;
           this.#proposed(request.kind, outcome.kind !== "unserved", tookMs);
           if (outcome.kind === "unserved") proposal.waiter.unserved(this.#cause(outcome.reason));
@@ -514,11 +469,11 @@ export class ReplicaLoop implements ReplicaHandle {
         return;
       case "read":
         this.turns.answersMs = this.#clock.monotonicMs();
-        this.#pendingReads -= effect.reads.length;
+        this.#load.reads -= effect.reads.length;
         for (const waiter of effect.reads) this.#serve(waiter);
         return;
       case "unread":
-        this.#pendingReads -= effect.reads.length;
+        this.#load.reads -= effect.reads.length;
         for (const waiter of effect.reads) waiter.unserved(effect.reason);
         return;
       case "overQuota":
@@ -540,11 +495,4 @@ export class ReplicaLoop implements ReplicaHandle {
         unreachable(effect);
     }
   }
-}
-
-/** The work for a proposal, in small requests. */
-function costOf({ request, data }: WaitingProposal): number {
-  const operations =
-    request.kind === "txn" ? Math.max(request.txn.success.length, request.txn.failure.length) : 1;
-  return Math.max(operations, 1) + Math.floor(data.length / BYTES_PER_REQUEST);
 }
