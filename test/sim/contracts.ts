@@ -28,6 +28,7 @@ import type { FoundLog } from "./checkers/durability.ts";
 import type { KeyHistory } from "./checkers/history.ts";
 import type { LeaseLedger } from "./checkers/leases.ts";
 import type { MemberLog } from "./checkers/member-log.ts";
+import type { ProposalChecker } from "./checkers/proposals.ts";
 import type { Coverage } from "./coverage.ts";
 import type { SimFailure } from "./failure.ts";
 import type { MachineClock, Schedule } from "./schedule.ts";
@@ -71,7 +72,13 @@ export interface SimMember {
   wake(): void;
   step(message: Message): void;
   receiveSnapshot(message: Message, state: Uint8Array): Promise<boolean>;
-  propose(kind: RequestKind, message: Uint8Array, done: (outcome: Outcome) => void): Uint8Array;
+  /** `hasLeft`: whether the member knows that the caller has left. `done` is called anyway. */
+  propose(
+    kind: RequestKind,
+    message: Uint8Array,
+    done: (outcome: Outcome) => void,
+    hasLeft?: () => boolean,
+  ): Uint8Array;
   proposeChange(change: MemberChange, done: (outcome: Outcome) => void): void;
   read(read: SimRead): void;
   readonly leases: Lessor;
@@ -132,6 +139,7 @@ export interface SimMachine {
   retire(): void;
   campaign(): void;
   forgetLeader(): void;
+  reportGone(id: bigint): void;
 }
 
 /** Whether a message between two machines, given by number, gets lost. */
@@ -163,6 +171,7 @@ export interface SimOperator {
 
 export interface SimJudge {
   readonly history: KeyHistory;
+  readonly proposals: ProposalChecker;
   readonly confState: ConfState;
   onStart(machine: SimMachine, opened: OpenedMember): void;
   onAppend(machine: SimMachine, append: AppendEffect): void;

@@ -17,6 +17,7 @@ import { ElectionChecker } from "./checkers/elections.ts";
 import { KeyHistory } from "./checkers/history.ts";
 import { checkInflights, checkLimits } from "./checkers/limits.ts";
 import { LogChecker } from "./checkers/logs.ts";
+import { ProposalChecker } from "./checkers/proposals.ts";
 import { checkMembers, historyHash, stateDigest } from "./checkers/state-digest.ts";
 import type { OpenedMember, SimJudge, SimMachine, SimMember, SimWorld } from "./contracts.ts";
 import type { Coverage } from "./coverage.ts";
@@ -41,6 +42,7 @@ const HONEST_REFUSALS: ReadonlySet<MessageRefusal> = new Set([
 export class Judge implements SimJudge {
   readonly elections: ElectionChecker;
   readonly logs: LogChecker;
+  readonly proposals: ProposalChecker;
   readonly history = new KeyHistory();
   readonly #world: SimWorld;
   readonly #coverage: Coverage;
@@ -60,8 +62,11 @@ export class Judge implements SimJudge {
     this.#world = world;
     this.#coverage = world.coverage;
     this.elections = new ElectionChecker(world.coverage);
-    this.logs = new LogChecker(world.coverage, () =>
-      world.machines.filter((machine) => machine.isUp).map((machine) => machine.log),
+    this.proposals = new ProposalChecker(world.coverage);
+    this.logs = new LogChecker(
+      world.coverage,
+      () => world.machines.filter((machine) => machine.isUp).map((machine) => machine.log),
+      (entry) => this.proposals.onCommitted(entry),
     );
   }
 
@@ -209,7 +214,9 @@ export class Judge implements SimJudge {
   }
 
   /** A member that receives a later term from a valid member must adopt it. */
-  onReceived(member: SimMember, { type, from, term }: Message): void {
+  onReceived(member: SimMember, message: Message): void {
+    const { type, from, term } = message;
+    if (type === MessageType.MsgProp) this.proposals.onReceived(member.raft.basicStatus(), message);
     if (!TERM_TYPES.has(type)) return;
     const { voters, learners } = member.replica.confState;
     if (!voters.includes(from) && !learners.includes(from)) return;

@@ -20,6 +20,8 @@ export class CrashSignal extends Error {
 
 /** A member restarts after this time, in milliseconds. */
 const RESTART_MS = 200;
+/** The others notice a killed process within this time, in milliseconds. */
+const NOTICE_MS_MAX = 60;
 /** After this many failed starts in a row a machine does not try again. */
 const START_TRIES_MAX = 20;
 
@@ -124,6 +126,12 @@ export class Machine implements SimMachine {
     this.guard(() => member.raft.forgetLeader());
   }
 
+  /** Tells the member that the process of another has ended, whether or not that is true. */
+  reportGone(id: bigint): void {
+    const { member } = this;
+    if (member?.electsEarly === true && !this.isPaused) this.guard(() => member.loop.gone(id));
+  }
+
   /** Lets the member campaign now, if possible. */
   campaign(): void {
     const { member } = this;
@@ -156,7 +164,18 @@ export class Machine implements SimMachine {
     this.#end();
     if (kind === "power") this.disk.crash({ seed: this.random.intBelow(2 ** 31) });
     else this.disk.killProcess();
+    if (kind === "kill") this.#closeConnections();
     world.schedule.after(downMs, () => this.start());
+  }
+
+  /** A connection ends after its last message, and a refusal takes a round trip. */
+  #closeConnections(): void {
+    const { machines, schedule, tuning } = this.world;
+    const { delayMs, jitterMs } = tuning.network;
+    for (const other of machines) {
+      const noticeMs = 3 * delayMs + jitterMs + this.random.intBelow(NOTICE_MS_MAX);
+      schedule.after(noticeMs, () => other.reportGone(this.id));
+    }
   }
 
   /** Stops the member for good. */

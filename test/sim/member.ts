@@ -9,7 +9,7 @@ import type { Lessor } from "../../src/core/lease/index.ts";
 import type { ClusterMembership } from "../../src/core/membership/index.ts";
 import { MvccStore, type StoredEvent } from "../../src/core/mvcc/index.ts";
 import { WatchHub } from "../../src/core/mvcc/watch/index.ts";
-import { type Message, MessageType, RawNode } from "../../src/core/raft/index.ts";
+import { type Message, MessageType, type RawNode } from "../../src/core/raft/index.ts";
 import { DEFAULT_LOG_MEMORY, RequestIds } from "../../src/core/replica/index.ts";
 import { raftLimits } from "../../src/server/assembly/engines.ts";
 import type { MemberState } from "../../src/server/bootstrap/member-state.ts";
@@ -27,6 +27,7 @@ import { LeaseWork, WatchedApplier } from "./lease-work.ts";
 import { openMember, openReceivedStore } from "./member-start.ts";
 import { copyState, importState } from "./state-copy.ts";
 import { MachineTimers } from "./timers.ts";
+import { WatchedRaft } from "./watched-raft.ts";
 import { WatchedReplica } from "./watched-replica.ts";
 
 /** Number of obsolete log and snapshot files that a member keeps. */
@@ -46,6 +47,7 @@ export class Member implements SimMember {
   readonly store: MvccStore;
   readonly leases: Lessor;
   readonly loop: ReplicaLoop;
+  readonly electsEarly: boolean;
   isDead = false;
   installedSnapshots = 0;
   /** Called when the run ends: pending requests will get no answer. */
@@ -72,8 +74,9 @@ export class Member implements SimMember {
     }
     world.judge.onStart(machine, opened);
     const { tuning } = world;
+    this.electsEarly = !random.chance(tuning.switchedOffChance);
     backend.limitBuffer(tuning.bufferBytes);
-    this.raft = new RawNode({
+    this.raft = new WatchedRaft(machine, {
       id: machine.id,
       electionTick: tuning.electionTicks,
       heartbeatTick: 1,
@@ -107,6 +110,7 @@ export class Member implements SimMember {
       catchupEntries: tuning.catchupEntries,
       spareBytes: tuning.spareBytes,
       priorityRequests: tuning.priorityRequests,
+      repeatsLostWrites: !random.chance(tuning.switchedOffChance),
       sliceMs: tuning.sliceMs,
       memory: { ...DEFAULT_LOG_MEMORY, logBytesMax: tuning.logBytes },
       renewedLease: (read) => read.renewedLease,
@@ -273,9 +277,31 @@ export class Member implements SimMember {
     return !this.isDead;
   }
 
-  propose(kind: RequestKind, message: Uint8Array, done: (outcome: Outcome) => void): Uint8Array {
+  propose(
+    kind: RequestKind,
+    message: Uint8Array,
+    done: (outcome: Outcome) => void,
+    hasLeft = (): boolean => false,
+  ): Uint8Array {
+    const { clock, world } = this.machine;
+    const { judge, tuning } = world;
     const prepared = this.loop.prepare(kind, message);
-    this.loop.propose(prepared, this.#told(done));
+    const timeoutMs = clock.monotonicMs() + tuning.requestTimeoutTicks * tuning.tickMs;
+    let isAnswered = false;
+    const isOver = (): boolean => isAnswered || hasLeft() || clock.monotonicMs() > timeoutMs;
+    judge.proposals.onRequest(prepared.data, { isOver });
+    const waiter = this.#told((outcome) => {
+      isAnswered = true;
+      if (outcome.kind === "unserved" && outcome.reason === "dropped")
+        judge.proposals.onDropped(prepared.data);
+      done(outcome);
+    });
+    this.loop.propose(prepared, {
+      ...waiter,
+      get isUnwanted() {
+        return hasLeft();
+      },
+    });
     return prepared.data;
   }
 

@@ -357,6 +357,34 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: "forward a proposal without its term",
+    edits: [
+      raft("step-follower.ts", "{ ...message, to: lead }", "{ ...message, to: lead, term: 0 }"),
+    ],
+  },
+  {
+    name: "repeat a write as soon as the term has changed",
+    edits: [replica("proposer.ts", "areBefore(appliedTerm)", "areBefore(status.term)")],
+  },
+  {
+    name: "repeat a write that a snapshot may contain",
+    edits: [replica("replica.ts", "this.#proposer.skipped(snapshot.metadata.term);", "")],
+  },
+  {
+    name: "repeat a write whose caller has left",
+    edits: [replica("proposer.ts", " && waiter?.isUnwanted !== true", "")],
+  },
+  {
+    name: "repeat writes after newer ones",
+    edits: [
+      replica(
+        "proposer.ts",
+        "this.#lost.splice(0).concat(fresh)",
+        "fresh.concat(this.#lost.splice(0))",
+      ),
+    ],
+  },
+  {
     name: "keep the leadership while stalled",
     edits: [replica("replica.ts", "this.#raft.transferLeader(to);", "")],
   },

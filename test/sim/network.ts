@@ -134,11 +134,20 @@ export class Network implements SimNetwork {
       return;
     }
     this.#carry(from, target, bytes);
-    // A transport may duplicate messages that raft recognizes; a duplicated proposal would count
-    // twice.
-    if (message.type === MessageType.MsgProp || !this.#random.chance(duplicateChance)) return;
+    if (!this.#random.chance(duplicateChance)) return;
+    if (message.type === MessageType.MsgProp) return this.#repeatAfterTerm(target, message, bytes);
     this.#world.coverage.saw("a message came twice");
     this.#carry(from, target, bytes);
+  }
+
+  /** No transport duplicates a proposal, which a leader would append twice. After its term, it must not. */
+  #repeatAfterTerm(target: SimMachine, { term }: Message, bytes: Uint8Array): void {
+    if (term === 0) return;
+    this.#world.schedule.after(this.#random.intBelow(1 + this.#tuning.lateMs), () => {
+      if ((target.member?.raft.basicStatus().term ?? 0) <= term) return;
+      this.#world.coverage.saw("a proposal arrived again after its term");
+      this.#arrive(target, bytes);
+    });
   }
 
   #encode(message: Message): Uint8Array {

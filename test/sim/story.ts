@@ -19,6 +19,7 @@ const QUIET: Omit<Tuning, "members"> = {
   tickMs: 100,
   electionTicks: 10,
   preVote: true,
+  switchedOffChance: 0,
   messageBytes: raftLimits.maxSizePerMsg,
   inflightMessages: raftLimits.maxInflightMsgs,
   uncommittedBytes: Number.POSITIVE_INFINITY,
@@ -77,6 +78,10 @@ export class Cluster {
 
   get machines(): readonly Machine[] {
     return this.world.machines;
+  }
+
+  others(...except: readonly Machine[]): Machine[] {
+    return this.machines.filter((machine) => !except.includes(machine));
   }
 
   /** Starts all members, or one. */
@@ -253,6 +258,10 @@ export class Cluster {
       }
     }
   }
+}
+
+export function termAt({ member }: Machine): number {
+  return member?.replica.status.term ?? 0;
 }
 
 /** The value in a member's store. */

@@ -23,6 +23,8 @@ export interface Tuning {
   readonly tickMs: number;
   readonly electionTicks: number;
   readonly preVote: boolean;
+  /** The chance, in percent, that a member starts without early elections, and that it repeats no writes. */
+  readonly switchedOffChance: number;
   readonly messageBytes: number;
   readonly inflightMessages: number;
   readonly uncommittedBytes: number;
@@ -85,6 +87,7 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
     slicePauseMs: pick([1, 10, 40]),
     logBytes: pick([200, 1_000_000]),
     bufferBytes: pick([20_000, 1_000_000]),
+    switchedOffChance: pick([0, 0, 0, 40]),
   };
   // With fewer entries to keep, the log is short anyway.
   return tuning.catchupEntries === 100 ? { ...tuning, spareBytes: 300 } : tuning;

@@ -21,6 +21,8 @@ const REGISTERS = ["k0", "k1", "k2"];
 /** Keys for transactions and ranges. */
 const PAIRS = ["m0", "m1", "m2", "m3"];
 const CLIENT_TIMEOUT_MS = 3500;
+/** So many percent of the writers are known to leave, within this time. */
+const LEAVING = { chance: 10, msMax: 1000 };
 /** The maximum of operations per run; the checker's work grows with them. */
 const OPERATIONS_MAX = 2000;
 
@@ -154,9 +156,11 @@ export class Workload {
     pending: Pending,
     settle: (outcome: Outcome) => void,
   ): void {
-    const { judge } = this.#world;
+    const { judge, schedule, slowness } = this.#world;
+    const leaves = slowness === undefined && this.#random.chance(LEAVING.chance);
+    const leftMs = leaves ? schedule.nowMs + this.#random.intBelow(LEAVING.msMax) : Infinity;
     member.machine.guard(() => {
-      const data = member.propose(request.kind, request.message, (outcome) => {
+      const done = (outcome: Outcome): void => {
         if (outcome.kind === "unserved") {
           this.#onUnserved(client, pending, outcome.reason);
           return;
@@ -168,7 +172,9 @@ export class Workload {
           }
         }
         settle(outcome);
-      });
+      };
+      const hasLeft = (): boolean => schedule.nowMs >= leftMs;
+      const data = member.propose(request.kind, request.message, done, hasLeft);
     });
   }
 

@@ -70,6 +70,8 @@ const LEASES_MS = 15_000;
 const COMMIT_TURNS = 24;
 /** How often the members' whole states are compared, in milliseconds. */
 const INSPECTION_MS = 2000;
+/** The longest time between two wrong suspicions of the leader, in milliseconds. */
+const SUSPICION_MS_MAX = 3000;
 
 function sha1(bytes: Uint8Array): Uint8Array {
   return createHash("sha1").update(bytes).digest();
@@ -209,6 +211,7 @@ export class World implements SimWorld {
     for (const watcher of this.#watchers) watcher.start();
     for (const fault of this.faults) this.schedule.at(fault.atMs, () => inflict(this, fault));
     this.#inspectLater();
+    if (this.slowness === undefined) this.#suspectLater();
     if (this.slowness === undefined) await this.runUntil(this.#faultsMs);
     else await this.#runSlowly(this.slowness);
     await this.recover();
@@ -275,6 +278,17 @@ export class World implements SimWorld {
   /** Compares the whole states of all running members. */
   checkStates(): void {
     for (const { member } of this.machines) if (member !== undefined) this.judge.checkState(member);
+  }
+
+  /** Wrong evidence that the leader is gone: mostly for one member, sometimes for all. */
+  #suspectLater(): void {
+    this.schedule.after(this.random.intBelow(SUSPICION_MS_MAX), () => {
+      if (this.isCalm) return;
+      const id = this.leader()?.machine.id ?? 0n;
+      const one = this.random.chance(80) ? this.anyMember()?.machine : undefined;
+      for (const machine of one === undefined ? this.machines : [one]) machine.reportGone(id);
+      this.#suspectLater();
+    });
   }
 
   #inspectLater(): void {

@@ -10,9 +10,9 @@
  * `test/sim/datadriven/raft`, and the library's own, verify that, including log lines.
  *
  * Files: `raw-node` is the interface; `step` compares terms and passes messages to `step-follower`,
- * `step-candidate` or `step-leader`; `election`, `replication`, `follow`, `proposals`,
- * `read-index`, `transfer` and `configuration` hold the actions; `raft` is the state. `log` is the
- * log over `storage` (stable) and `log-unstable`. `tracker` is a leader's knowledge of the others,
+ * `step-candidate` or `step-leader`; `election`, `early-election`, `replication`, `follow`,
+ * `proposals`, `read-index`, `transfer` and `configuration` hold the actions; `raft` is the state.
+ * `log` is the log over `storage` (stable) and `log-unstable`. `tracker` is a leader's knowledge of the others,
  * `quorum` counts majorities, `confchange` has the rules of configuration changes.
  *
  * Invariants:

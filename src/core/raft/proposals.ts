@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Proposals at the leader, and its own proposal to leave a joint configuration.
+// Proposals, their checks at the leader, and its own proposal to leave a joint configuration.
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { decodeConfChangeEntry } from "./codec.ts";
@@ -9,6 +9,26 @@ import { type ProposeResult, refusalText } from "./errors.ts";
 import type { Raft } from "./raft.ts";
 import { appendData, appendProposals, broadcastAppend } from "./replication.ts";
 import { type ConfChangeV2, type Entry, EntryType, NONE } from "./types.ts";
+
+export function proposalEntries(datas: readonly Uint8Array[]): Entry[] {
+  return datas.map((data) => ({ type: EntryType.normal, term: 0, index: 0, data }));
+}
+
+/** Consecutive parts with at most `bytesMax` of payload, or with a single entry. */
+export function splitBySize(entries: readonly Entry[], bytesMax: number): Entry[][] {
+  const parts: Entry[][] = [];
+  let bytes = 0;
+  for (const entry of entries) {
+    const last = parts.at(-1);
+    bytes += entry.data.length;
+    if (last !== undefined && bytes <= bytesMax) last.push(entry);
+    else {
+      parts.push([entry]);
+      bytes = entry.data.length;
+    }
+  }
+  return parts;
+}
 
 /** Whether this leader accepts proposals: not after its removal or during a transfer. */
 function mayPropose(raft: Raft): boolean {

@@ -74,6 +74,8 @@ export class Raft {
   /** In [electionTick, 2 * electionTick), chosen again with every role change. */
   randomizedElectionTimeout = 0;
   campaignHold: CampaignHold = "none";
+  /** Ticks until an early election ends, unless a leader is known by then. */
+  earlyTicks = 0;
 
   readOnly = new ReadOnlyQueue();
   /** Reads that arrived before the leader's first commit of its term. */
@@ -124,10 +126,12 @@ export class Raft {
     if (VOTE_TYPES.has(type)) {
       // A vote's term is not always the sender's: a pre-vote has the next one.
       invariant(term !== 0, "a message about votes needs its term");
+    } else if (type === T.MsgProp) {
+      invariant(term === 0 || term === this.term, "a proposal is for this term, or for any");
     } else {
       invariant(term === 0, "the term is set when a message is sent");
-      // Messages forwarded to a leader are treated as local there, whatever the term.
-      if (type !== T.MsgProp && type !== T.MsgReadIndex) message.term = this.term;
+      // A forwarded read is treated as local at the leader, whatever the term.
+      if (type !== T.MsgReadIndex) message.term = this.term;
     }
     if (message.from === NONE) message.from = this.id;
     if (AFTER_APPEND_TYPES.has(type)) {

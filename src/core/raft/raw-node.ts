@@ -6,8 +6,9 @@ import { type BootstrapPeer, bootstrapState } from "./bootstrap.ts";
 import { asConfChangeV2, encodeConfChange, encodeConfChangeV2, encoded } from "./codec.ts";
 import { type RaftConfig, resolveConfig } from "./config.ts";
 import { applyConfChange, restoreConfiguration } from "./configuration.ts";
+import { onMemberGone } from "./early-election.ts";
 import { isRefusal, type ProposeResult, type StepResult } from "./errors.ts";
-import { proposeData } from "./proposals.ts";
+import { proposalEntries, proposeData, splitBySize } from "./proposals.ts";
 import { type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
 import { type BasicStatus, basicStatus, type Status, status } from "./status.ts";
@@ -173,12 +174,24 @@ export class RawNode {
   proposeAll(datas: readonly Uint8Array[]): ProposeResult {
     if (datas.length === 0) return "ok";
     if (this.#raft.role === "leader") return proposeData(this.#raft, datas);
-    const { normal: type } = EntryType;
-    return this.#proposeEntries(datas.map((data) => ({ type, term: 0, index: 0, data })));
+    return this.#proposeEntries(proposalEntries(datas));
   }
 
-  #proposeEntries(entries: readonly Entry[]): ProposeResult {
-    const result = this.#stepLocal(T.MsgProp, { from: this.#raft.id, entries });
+  /**
+   * Like `proposeAll`, but the data becomes entries of the current term, or none. A follower forwards
+   * it in messages of a limited size, each of which may be lost.
+   */
+  proposeInTerm(datas: readonly Uint8Array[]): ProposeResult {
+    const { role, term, config } = this.#raft;
+    if (role === "leader") return this.proposeAll(datas);
+    // Forwarding changes no state, so all parts have the same result.
+    for (const part of splitBySize(proposalEntries(datas), config.maxSizePerMsg))
+      if (this.#proposeEntries(part, term) !== "ok") return "dropped";
+    return "ok";
+  }
+
+  #proposeEntries(entries: readonly Entry[], term = 0): ProposeResult {
+    const result = this.#stepLocal(T.MsgProp, { from: this.#raft.id, term, entries });
     return result === "ok" ? "ok" : "dropped";
   }
 
@@ -209,6 +222,16 @@ export class RawNode {
   /** A follower acts as if there were no leader: it grants votes, but does not campaign. */
   forgetLeader(): void {
     this.#stepLocal(T.MsgForgetLeader);
+  }
+
+  /** The process of the member `id` seems to have ended. Returns whether an early election begins. */
+  reportGone(id: bigint): boolean {
+    return onMemberGone(this.#raft, id);
+  }
+
+  /** Whether this member knows a leader, or would still know one without an early election. */
+  get expectsLeader(): boolean {
+    return this.#raft.lead !== NONE || this.#raft.earlyTicks > 0;
   }
 
   /** The last message to the member `id` could not be delivered. */

@@ -51,7 +51,8 @@ function forwardProposal(raft: Raft, message: Message): StepResult {
     );
     return "dropped";
   }
-  raft.send({ ...message, to: lead, term: 0 });
+  // A term stays: with it, the sender knows when the proposal can no longer be committed.
+  raft.send({ ...message, to: lead });
   return "ok";
 }
 

@@ -3,6 +3,7 @@
 // The entry point for messages: terms are compared first, then the role decides.
 
 import { hex, messageTypeName } from "./describe.ts";
+import { overrulesPreVote } from "./early-election.ts";
 import { answerVote, campaignIfAllowed, isVoteInLease, rejectVote } from "./election.ts";
 import type { StepResult } from "./errors.ts";
 import { appliedTo } from "./proposals.ts";
@@ -37,6 +38,7 @@ export function step(raft: Raft, message: Message): StepResult {
       return "ok";
     case T.MsgVote:
     case T.MsgPreVote:
+      if (message.type === T.MsgPreVote && overrulesPreVote(raft, message)) return "ok";
       // Without a term there is no requester.
       if (message.term !== 0) answerVote(raft, message);
       return "ok";

@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { tickEarlyElection } from "./early-election.ts";
 import type { Raft } from "./raft.ts";
 import { step } from "./step.ts";
 import { createMessage, NONE, MessageType as T } from "./types.ts";
 
 /** One unit of time has passed. */
 export function tick(raft: Raft): void {
+  tickEarlyElection(raft);
   if (raft.role === "leader") tickLeader(raft);
   else tickElection(raft);
 }

@@ -141,7 +141,7 @@ export interface Message {
   readonly type: MessageType;
   readonly to: bigint;
   readonly from: bigint;
-  /** 0 marks a local message, and proposals and reads that are forwarded. */
+  /** 0 marks a local message, a forwarded read, and a proposal that any leader may append. */
   readonly term: number;
   readonly logTerm: number;
   readonly index: number;

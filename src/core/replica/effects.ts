@@ -142,6 +142,12 @@ export interface StalledTransferEffect {
   readonly to: bigint;
 }
 
+/** Writes that were lost with the leader of an earlier term were proposed again: only log it. */
+export interface RepeatedWritesEffect {
+  readonly kind: "repeatedWrites";
+  readonly count: number;
+}
+
 /**
  * The work for the shell, in order. The order is a contract: an append comes before the events and
  * answers of later entries, and never after anything that depends on it.
@@ -160,4 +166,5 @@ export type Effect<P extends Proposal, R> =
   | OverQuotaEffect
   | RefusedMessageEffect
   | StalledTransferEffect
+  | RepeatedWritesEffect
   | LostEntriesEffect;

@@ -15,6 +15,9 @@
  * changes in one store transaction. Entries are applied in slices (`entry-applier.ts`): the shell
  * calls `advance` again while `hasWork`.
  *
+ * `proposer.ts` keeps a proposal until it is applied or fails. One that was lost with its leader is
+ * proposed again, once `attempts.ts` has proof that it can never be committed.
+ *
  * A member whose WAL or apply makes no progress gives up its leadership, and one that cannot store
  * entries looks to the others like one that is down (`stalls.ts`).
  *
@@ -53,7 +56,7 @@ export {
   READ_INDEX_RETRY_MS,
   SPARE_LOG_BYTES,
 } from "./limits.ts";
-export type { Proposal } from "./proposals.ts";
+export type { Proposal, ProposalCaller } from "./proposals.ts";
 export { type DiskWaits, Replica } from "./replica.ts";
 export { RequestIds } from "./request-ids.ts";
 export { SnapshotPolicy } from "./snapshot-policy.ts";

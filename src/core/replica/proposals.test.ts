@@ -6,7 +6,8 @@ import { type Proposal, ProposalQueue } from "./proposals.ts";
 
 function proposal(id: number, bytes = 1): Proposal {
   const request = { kind: "downgradeVersionTest" } as const;
-  return { id, data: new Uint8Array(bytes), request, answered: false };
+  const data = new Uint8Array(bytes);
+  return { id, data, request, proposedMs: 0, hasOpenAttempt: false, answered: false };
 }
 
 function queueOf(...proposals: readonly Proposal[]): ProposalQueue<Proposal> {

@@ -16,10 +16,21 @@ export interface Proposal {
    * never forwarded, once another member may lead.
    */
   readonly isLeaders?: boolean;
-  /** The caller that waits. If it is gone, the request need not be proposed to the next leader. */
-  readonly waiter?: { readonly isGone?: boolean };
+  readonly waiter?: ProposalCaller;
+  /** When it was made, by the monotonic clock. */
+  readonly proposedMs: number;
+  /** Whether raft has accepted it for one term, and it may still become an entry of that term. */
+  hasOpenAttempt: boolean;
   /** True once it was answered: its result is ignored. */
   answered: boolean;
+}
+
+/** The caller that waits for a proposal. */
+export interface ProposalCaller {
+  /** True if it has left: the request is not proposed any more, and needs no result. */
+  readonly isGone?: boolean;
+  /** True if the request is not to be proposed any more, although a result would still be used. */
+  readonly isUnwanted?: boolean;
 }
 
 interface Waiting<P> {
@@ -48,6 +59,10 @@ export class ProposalQueue<P extends Proposal> {
 
   get bytes(): number {
     return this.#bytes;
+  }
+
+  *[Symbol.iterator](): Generator<P> {
+    for (const waiting of this.#waiting) if (waiting !== undefined) yield waiting.proposal;
   }
 
   hasRoomFor(bytes: number): boolean {

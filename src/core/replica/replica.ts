@@ -61,6 +61,8 @@ export interface ReplicaCounters {
   readonly slowApplies: number;
   /** Messages of other members that were refused. */
   readonly messagesRefused: number;
+  readonly earlyElections: number;
+  readonly repeatedWrites: number;
 }
 
 /**
@@ -86,6 +88,7 @@ export class Replica<P extends Proposal, R> {
   readonly #counters = {
     leaderChangesSeen: 0,
     messagesRefused: 0,
+    earlyElections: 0,
   };
   readonly #peerRules: PeerRules;
   readonly #refused = new RefusedMessages();
@@ -124,6 +127,7 @@ export class Replica<P extends Proposal, R> {
     return {
       ...this.#counters,
       proposalsFailed: this.#proposer.failed + this.#entries.abandonedProposals,
+      repeatedWrites: this.#proposer.repeated,
       slowApplies: this.#entries.slowApplies,
       slowReadIndexes: this.#reads.slowRequests,
       failedReadIndexes: this.#reads.failedRequests,
@@ -159,6 +163,14 @@ export class Replica<P extends Proposal, R> {
   get isReadyLeader(): boolean {
     const { leader, id, term } = this.#status;
     return leader === id && this.#entries.appliedTerm === term;
+  }
+
+  /**
+   * Whether clients are told that there is a leader. An early election does not change that: the
+   * clients of the old leader reconnect during it, and would not see "no leader" without it.
+   */
+  get expectsLeader(): boolean {
+    return this.#raft.expectsLeader;
   }
 
   /** Undefined unless the WAL, the store or apply has made no progress for an election timeout. */
@@ -281,6 +293,11 @@ export class Replica<P extends Proposal, R> {
     this.#raft.reportUnreachable(id);
   }
 
+  /** The process of the member `id` seems to have ended. */
+  reportGone(id: bigint): void {
+    if (this.#raft.reportGone(id)) this.#counters.earlyElections++;
+  }
+
   /** Sending the state to the member `id` has succeeded or failed. */
   reportSnapshot(id: bigint, ok: boolean): void {
     this.#memoryLog.stateWasSent(id, this.#tick);
@@ -298,6 +315,7 @@ export class Replica<P extends Proposal, R> {
     const { index } = snapshot.metadata;
     const { consistentIndex } = this.#options.backend.boundary;
     invariant(consistentIndex === index, `the state of ${index} stands at ${consistentIndex}`);
+    this.#proposer.skipped(snapshot.metadata.term);
     this.#entries.restored(snapshot.metadata);
     this.#storage.applySnapshot(snapshot);
   }
@@ -353,7 +371,7 @@ export class Replica<P extends Proposal, R> {
     for (;;) {
       do {
         this.#status = this.#raft.basicStatus();
-        this.#proposer.propose(this.#status);
+        this.#proposer.propose(this.#status, entries.appliedTerm);
         this.#askReadIndex();
       } while (this.#handleReady());
       if (!hasTime || !entries.hasWork) return;

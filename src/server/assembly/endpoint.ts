@@ -226,7 +226,7 @@ function buildMethods(
   const gate = new Gate({
     access: logins.access,
     called: clientRequests(metrics),
-    hasLeader: () => loop.status().leader !== 0n,
+    hasLeader: () => loop.expectsLeader,
     isLearner: () => state.membership.isLearner(loop.memberId),
     mayHave34Members: () => mayHave34Members(state.membership),
     readFailed: loop.failedReads.report,

@@ -131,6 +131,7 @@ export function buildEngines(
     responseBytesMax: memory.writeResponseBytesMax,
     renewedLease: (read) => read.renewedLease,
     priorityRequests: config.priorityRequests,
+    repeatsLostWrites: config.repeatsLostWrites,
   });
   const { permissions } = applier;
   return { raft, store, leases, alarms, auth, permissions, quota, replica, requestIds };

@@ -8,21 +8,21 @@ import { unlessUnreadable } from "../../core/backend/index.ts";
 import type { ClusterMembership } from "../../core/membership/index.ts";
 import { refusalStatus, type Storage } from "../grpc/index.ts";
 import type { AlarmName, HealthSource, ServerVersions } from "../http/index.ts";
-import type { DiskStall, ReplicaHandle } from "../replica/index.ts";
+import type { DiskStall, ReplicaLoop } from "../replica/index.ts";
 
 /** The request of a probe: one key, as in etcd. */
 const PROBE = RangeRequest.create({ key: Uint8Array.of(0), limit: 1, keysOnly: true });
 
 /** The member as its HTTP endpoints see it. */
 export class MemberHealth implements HealthSource {
-  readonly #replica: ReplicaHandle;
+  readonly #replica: ReplicaLoop;
   readonly #membership: ClusterMembership;
   readonly #storage: Storage;
   readonly #alarms: AlarmSet;
   readonly #diskStall: DiskStall;
 
   constructor(
-    replica: ReplicaHandle,
+    replica: ReplicaLoop,
     membership: ClusterMembership,
     storage: Storage,
     alarms: AlarmSet,
@@ -44,7 +44,7 @@ export class MemberHealth implements HealthSource {
   }
 
   get leaderKnown(): boolean {
-    return this.#replica.status().leader !== 0n;
+    return this.#replica.expectsLeader;
   }
 
   get versions(): ServerVersions {

@@ -210,7 +210,7 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
   const { loop } = member;
   endpoint.activity?.begin();
   const monitor = new LeaderMonitor({
-    hasLeader: () => loop.status().leader !== 0n,
+    hasLeader: () => loop.expectsLeader,
     electionTimeoutMs: config.electionTimeoutMs,
     lost: () => endpoint.onLeaderLost(),
     timers,

@@ -60,6 +60,10 @@ export class AuditedCall implements ProposingCall {
     return this.#call.ended;
   }
 
+  get hasClientLeft(): UnaryCall["hasClientLeft"] {
+    return this.#call.hasClientLeft;
+  }
+
   observe(observer: CallObserver): void {
     this.#call.observe(observer);
   }

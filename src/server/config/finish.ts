@@ -156,6 +156,8 @@ function readClustering(settings: Settings) {
     strictReconfigCheck: settings.bool("strict-reconfig-check"),
     addsAsLearner: settings.bool("add-as-learner"),
     preVote: settings.bool("pre-vote"),
+    electsEarly: settings.bool("early-election"),
+    repeatsLostWrites: settings.bool("repeat-lost-writes"),
     forceNewCluster: settings.bool("force-new-cluster"),
     rejoin: settings.bool("rejoin"),
     bootstrapsDespiteBackups: settings.bool("bootstrap-despite-backups"),

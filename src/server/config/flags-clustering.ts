@@ -171,6 +171,22 @@ export const clusteringFlags: readonly FlagRow[] = [
   ),
   row("pre-vote", "bool", "true", "clustering", "Use the raft pre-vote phase."),
   row(
+    "early-election",
+    "bool",
+    "true",
+    "clustering",
+    "Elect a new leader at once when the leader's connections are closed and it refuses new ones. Needs --pre-vote.",
+    { isOwn: true },
+  ),
+  row(
+    "repeat-lost-writes",
+    "bool",
+    "true",
+    "clustering",
+    "Propose a write again when it is certain that it was lost with its leader, and hold writes during a leadership transfer.",
+    { isOwn: true },
+  ),
+  row(
     "auto-compaction-retention",
     "string",
     "0",

@@ -152,6 +152,10 @@ export interface ServerConfig {
   readonly initialElectionTickAdvance: boolean;
   /** Whether raft runs a pre-vote before an election. */
   readonly preVote: boolean;
+  /** Whether an election begins as soon as the leader's process is gone. */
+  readonly electsEarly: boolean;
+  /** Whether a write that was lost with its leader is proposed again. */
+  readonly repeatsLostWrites: boolean;
 
   /** Applied entries between two snapshots. */
   readonly snapshotCount: number;

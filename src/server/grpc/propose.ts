@@ -28,6 +28,9 @@ export function proposeFor(
   answer: (result: ApplyResult) => void,
 ): void {
   replica.propose(prepared, {
+    get isUnwanted() {
+      return call.ended;
+    },
     applied: (result) => {
       reportApplied(call, result, prepared.caller);
       if (call.ended) return call.release();

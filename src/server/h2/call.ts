@@ -22,6 +22,8 @@ export interface CallInfo {
   readonly deadlineMs: number | undefined;
   /** True once the call was answered, failed or cancelled; further actions are ignored. */
   readonly ended: boolean;
+  /** For a call that continues when the client for whom it was made leaves: whether that has happened. */
+  readonly hasClientLeft?: (() => boolean) | undefined;
 }
 
 /** Observes one call. Messages are valid only during the method. */

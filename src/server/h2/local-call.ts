@@ -132,6 +132,7 @@ abstract class LocalServerCall extends ServerCall {
   readonly peerAddress: string;
   readonly localAddress: string | undefined;
   readonly certificateName: string | undefined;
+  readonly hasClientLeft: (() => boolean) | undefined;
   protected readonly host: LocalCalls;
   protected readonly listener: AnswerListener;
 
@@ -148,6 +149,7 @@ abstract class LocalServerCall extends ServerCall {
     this.peerAddress = origin.peerAddress;
     this.localAddress = origin.localAddress;
     this.certificateName = origin.certificateName;
+    this.hasClientLeft = origin.hasClientLeft;
     if (origin.deadlineMs !== undefined) host.wheel.add(this, host.nowMs());
   }
 

@@ -98,6 +98,12 @@ export const runtimeMetrics = {
     "For how long the WAL, the store or apply has been stalled, in seconds; 0 if none is.",
   ),
   etcdx_connected_peers: gauge("Other members with Raft streams in both directions."),
+  etcdx_early_elections_total: counter(
+    "Times that this member did not wait for the election timeout, because the leader's process was gone.",
+  ),
+  etcdx_repeated_writes_total: counter(
+    "Writes that this member proposed again, because they were lost with a leader.",
+  ),
   etcdx_voters: gauge("Voting members that this member knows, itself included."),
   etcdx_memory_limit_bytes: gauge("Memory for which this member sizes its buffers."),
   etcdx_memory_owned_bytes: gauge("The parts of etcdx_memory_used_bytes, by owner.", ["owner"]),

@@ -58,3 +58,11 @@ export function logStalledTransfer(logger: Logger, from: bigint, to: bigint): vo
     "transferee-member-id": to.toString(16),
   });
 }
+
+export function logRepeatedWrites(logger: Logger, status: BasicStatus, count: number): void {
+  logger.log("info", CALLER, "proposed writes again that were lost with the previous leader", {
+    "local-member-id": status.id.toString(16),
+    count,
+    term: status.term,
+  });
+}

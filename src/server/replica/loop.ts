@@ -33,6 +33,7 @@ import {
   logLateHeartbeat,
   logLeaderChange,
   logRefusedMessage,
+  logRepeatedWrites,
   logSlowApply,
   logStalledTransfer,
 } from "./loop-log.ts";
@@ -179,6 +180,11 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#replica.isReadyLeader;
   }
 
+  /** See `Replica.expectsLeader`. */
+  get expectsLeader(): boolean {
+    return this.#replica.expectsLeader;
+  }
+
   /**
    * Resolves with true after the event-loop iteration in which the condition holds, with false after the timeout.
    */
@@ -309,6 +315,7 @@ export class ReplicaLoop implements ReplicaHandle {
       caller,
       isLeaders,
       answered: false,
+      hasOpenAttempt: false,
       waiter,
       proposedMs,
       leaderTerm: this.#leaders.term,
@@ -338,6 +345,12 @@ export class ReplicaLoop implements ReplicaHandle {
   /** A message to the member `id` was lost. */
   unreachable(id: bigint): void {
     this.#replica.reportUnreachable(id);
+    this.wake();
+  }
+
+  /** All connections of the member `id` are closed, and it refuses new ones. */
+  gone(id: bigint): void {
+    this.#replica.reportGone(id);
     this.wake();
   }
 
@@ -487,6 +500,9 @@ export class ReplicaLoop implements ReplicaHandle {
         return;
       case "stalledTransfer":
         logStalledTransfer(this.#logger, this.memberId, effect.to);
+        return;
+      case "repeatedWrites":
+        logRepeatedWrites(this.#logger, this.#replica.status, effect.count);
         return;
       case "lostEntries":
         this.#callbacks?.lostEntries(effect);

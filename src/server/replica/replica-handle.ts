@@ -3,7 +3,7 @@
 import type { ApplyResult, Caller, Request, RequestKind } from "../../core/apply/index.ts";
 import type { Lessor } from "../../core/lease/index.ts";
 import type { MvccStore } from "../../core/mvcc/index.ts";
-import type { Proposal, Unserved } from "../../core/replica/index.ts";
+import type { Proposal, ProposalCaller, Unserved } from "../../core/replica/index.ts";
 
 /** Why a valid request has no result. */
 export type Refusal = Unserved | "connectionLost" | "tooManyRequests" | "tooLarge" | "unreadable";
@@ -18,9 +18,7 @@ export interface ReadWaiter {
 }
 
 /** The callbacks of a proposal. Exactly one of the two is called, once. */
-export interface ProposalWaiter {
-  /** True if the caller has gone. */
-  readonly isGone?: boolean;
+export interface ProposalWaiter extends ProposalCaller {
   applied(result: ApplyResult): void;
   unserved(reason: Refusal): void;
 }
@@ -28,7 +26,6 @@ export interface ProposalWaiter {
 /** A proposal with its callbacks. */
 export interface WaitingProposal extends Proposal {
   readonly waiter: ProposalWaiter;
-  readonly proposedMs: number;
   /** The last term in which the member knew a leader when it proposed this. */
   readonly leaderTerm: number;
 }

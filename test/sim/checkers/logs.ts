@@ -10,6 +10,7 @@ import type { MemberLog } from "./member-log.ts";
 interface Known {
   readonly previousTerm: number;
   readonly content: string;
+  readonly entry: Entry;
 }
 
 /** Checks log matching, leader completeness, and that committed entries never change. */
@@ -21,8 +22,14 @@ export class LogChecker {
   /** The term of the member that first knew the entry to be committed, by index. */
   readonly #committedIn: number[] = [0];
   readonly #logs: () => Iterable<MemberLog>;
+  readonly #onCommitted: (entry: Entry) => void;
 
-  constructor(coverage: Coverage, logs: () => Iterable<MemberLog>) {
+  constructor(
+    coverage: Coverage,
+    logs: () => Iterable<MemberLog>,
+    onCommitted: (entry: Entry) => void,
+  ) {
+    this.#onCommitted = onCommitted;
     this.#coverage = coverage;
     this.#logs = logs;
   }
@@ -47,7 +54,7 @@ export class LogChecker {
       const key = `${index}/${term}`;
       const content = `${type}:${data.length}:${crc32c(data)}`;
       const known = this.#entries.get(key);
-      if (known === undefined) this.#entries.set(key, { previousTerm, content });
+      if (known === undefined) this.#entries.set(key, { previousTerm, content, entry });
       else {
         expectThat(
           known.content === content && known.previousTerm === previousTerm,
@@ -87,6 +94,8 @@ export class LogChecker {
         this.#committed[index] = term;
         this.#committedIn[index] = knownIn;
         this.#checkLaterLeaders(index, term);
+        const first = this.#entries.get(`${index}/${term}`);
+        if (first !== undefined) this.#onCommitted(first.entry);
       }
     }
   }

@@ -107,22 +107,6 @@ test("an answer to a read of an earlier run does not let a later read see old da
     expect(read.value).not.toBe("old");
   }));
 
-test("a write that was sent to a leader who is replaced waits for its timeout", () =>
-  story(3, async (cluster) => {
-    const old = await cluster.leader();
-    const asker = await cluster.follower();
-    cluster.keep(({ type }) => type === MessageType.MsgProp);
-    const lost = cluster.write(asker, "a", "lost");
-    await cluster.run(50);
-    cluster.cut(old);
-    await cluster.run(5000);
-    // The old leader could still forward it, and overwrite what the client writes next.
-    expect(asker.member?.replica.status.leader).not.toBeOneOf([old.id, 0n]);
-    expect(lost.outcome).toBeUndefined();
-    await cluster.until(() => lost.outcome !== undefined, "an answer");
-    expect(lost.outcome).toEqual({ kind: "unserved", reason: "leaderFailed" });
-  }));
-
 test("what comes back to its first sender, who leads by now, is done", () =>
   story(3, async (cluster) => {
     const old = await cluster.leader();

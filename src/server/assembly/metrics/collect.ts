@@ -66,6 +66,8 @@ function collectRaft(registry: MetricRegistry, { engines, loop, state }: Counted
     "etcd_server_read_indexes_failed_total",
     () => replica.counters().failedReadIndexes,
   );
+  registry.collect("etcdx_early_elections_total", () => replica.counters().earlyElections);
+  registry.collect("etcdx_repeated_writes_total", () => replica.counters().repeatedWrites);
   registry.collect("etcdx_voters", () => membership.members().filter((m) => !m.isLearner).length);
   registry.collectEach("etcd_network_known_peers", (emit) => {
     for (const { id } of membership.members()) emit(1, hexId(memberId), hexId(id));

@@ -20,10 +20,10 @@ export class CallerKeys implements KeyCalls {
 
   constructor(
     calls: LocalCalls,
-    { metadata, peerAddress, certificateName }: Omit<CallOrigin, "deadlineMs">,
+    { metadata, peerAddress, certificateName, hasClientLeft }: Omit<CallOrigin, "deadlineMs">,
   ) {
     this.#calls = calls;
-    this.#origin = { metadata, peerAddress, certificateName, deadlineMs: undefined };
+    this.#origin = { metadata, peerAddress, certificateName, hasClientLeft, deadlineMs: undefined };
   }
 
   get isGivenUp(): boolean {
@@ -32,7 +32,7 @@ export class CallerKeys implements KeyCalls {
 
   /** For a call that must end with a known outcome even if the caller leaves. */
   uninterrupted(): CallerKeys {
-    return new CallerKeys(this.#calls, this.#origin);
+    return new CallerKeys(this.#calls, { ...this.#origin, hasClientLeft: () => this.#isGivenUp });
   }
 
   /** Makes a call; rejects with a `CallFailure`. */

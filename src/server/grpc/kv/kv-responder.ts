@@ -368,6 +368,10 @@ abstract class WaitingCall implements RequestTimes {
     return this.call.ended;
   }
 
+  get isUnwanted(): boolean {
+    return this.call.hasClientLeft?.() === true;
+  }
+
   unserved(reason: Refusal): void {
     refuse(this.call, refusalStatus[reason]);
   }

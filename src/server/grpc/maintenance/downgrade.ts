@@ -120,6 +120,9 @@ export class DowngradeMethod {
     const { replica } = this.#options;
     const message = DowngradeInfoSetRequest.encode(change);
     replica.propose(replica.prepare("downgradeInfoSet", message), {
+      get isUnwanted() {
+        return call.ended;
+      },
       applied: () => this.#answer(call),
       unserved: (reason) => refused(refusalStatus[reason]),
     });
