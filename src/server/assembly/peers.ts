@@ -115,7 +115,7 @@ function renewalBatches(
   { transport }: PeerLinks,
 ): RenewalBatches {
   return new RenewalBatches({
-    send: (to, bytes) => transport.sendRenewals(to, bytes),
+    send: (to, bytes, isResponse) => transport.sendRenewals(to, bytes, isResponse),
     leader: () => loop.status().leader,
     newNumber: () => loop.newId(),
     renewals,

@@ -55,6 +55,7 @@ export class Ports {
     this.client = new PeerClient({
       tls: outgoingTls(peers, logger),
       readTimeoutMs: config.raftReadTimeoutMs,
+      electionTimeoutMs: config.electionTimeoutMs,
       localAddress,
     });
   }

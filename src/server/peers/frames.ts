@@ -49,6 +49,10 @@ export function renewalsMessage(context: Uint8Array): Message {
   return createMessage({ type: MessageType.MsgHeartbeat, to: NONE, context });
 }
 
+export function isLinkMessage({ type, from }: Message): boolean {
+  return type === MessageType.MsgHeartbeat && from === NONE;
+}
+
 /** The header of a message's frame; the message itself follows. */
 export function frameHead(kind: StreamKind, messageBytes: number): Uint8Array {
   const isAppend = kind === "msgapp";
@@ -69,7 +73,7 @@ function* messageFrames(
 ): Frames {
   for (;;) {
     const message = decodeMessage(new WireReader(yield lengthOf(yield LENGTH_BYTES)));
-    if (message.type !== MessageType.MsgHeartbeat || message.from !== NONE) receive(message);
+    if (!isLinkMessage(message)) receive(message);
     else if (message.context?.length) receiveRenewals(message.context);
   }
 }

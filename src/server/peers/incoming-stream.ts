@@ -92,7 +92,7 @@ export class IncomingStream {
       onread: { buffer: input, callback },
     });
     this.#request = request;
-    request.on("error", (error) => this.#failed("dial", error));
+    request.on("error", (error) => this.#dialFailed(error));
     request.on("response", (response) => {
       if (isStream(response)) takeBody = this.#read(response);
       else this.#refused(response);
@@ -103,12 +103,13 @@ export class IncomingStream {
   /** Returns the receiver of the response's body. */
   #read(response: IncomingMessage): BytesSink {
     const { status, receive, receiveRenewals, received, peerId, own } = this.#options;
-    status.activate();
+    status.streamOpened();
     this.#response = response;
     this.#log("established");
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, receive, receiveRenewals);
     const decode: BytesSink = (bytes, start, end) => {
+      status.activate();
       received(end - start);
       decoder.push(bytes, start, end);
     };
@@ -118,8 +119,10 @@ export class IncomingStream {
     response.on("error", () => {});
     response.once("close", () => {
       const error = response.errored ?? new Error("the peer closed the stream");
-      if (!this.#isStopped) this.#log("lost", error.message);
-      this.#failed("read", error);
+      if (this.#isStopped) return;
+      this.#log("lost", error.message);
+      status.streamLost(`read ${this.#kind}`, error);
+      this.#redial(REDIAL_MS);
     });
     return (bytes, start, end) => {
       if (this.#isStopped || response.destroyed) return;
@@ -147,13 +150,13 @@ export class IncomingStream {
       if (this.#isStopped) return;
       if (statusCode === 410) this.#options.removed();
       const delayMs = statusCode === 412 ? REDIAL_REFUSED_MS : REDIAL_MS;
-      this.#failed("dial", new PeerRefusedError(statusCode, text), delayMs);
+      this.#dialFailed(new PeerRefusedError(statusCode, text), delayMs);
     });
   }
 
-  #failed(action: string, error: Error, delayMs = REDIAL_MS): void {
+  #dialFailed(error: Error, delayMs = REDIAL_MS): void {
     if (this.#isStopped) return;
-    this.#options.status.deactivate(`${action} ${this.#kind}`, error);
+    this.#options.status.attemptFailed(`dial ${this.#kind}`, error);
     this.#redial(delayMs);
   }
 

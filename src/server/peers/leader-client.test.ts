@@ -24,14 +24,17 @@ async function startLeader(renew: LeaseRenewals["renew"]): Promise<string> {
 }
 
 /** Its batches decide only the lease 1, and get no response for the lease 2. */
-function follower(leaderUrl: () => string, leaderSignal = () => new AbortController().signal) {
+function follower(
+  leaderUrl: () => string | string[],
+  leaderSignal = () => new AbortController().signal,
+) {
   const renew = async (id: bigint, overdue: () => void): Promise<number | undefined> => {
     if (id === 2n) await new Promise(overdue);
     return id === 1n ? 100 : undefined;
   };
   const client = new LeaderClient({
     client: new PeerClient(),
-    leaderUrls: () => [leaderUrl()],
+    leaderUrls: () => [leaderUrl()].flat(),
     whenLed: async () => {},
     timeoutMs: 60_000,
     leaderSignal,
@@ -87,4 +90,18 @@ test("what a former leader rejects is renewed at the next", async () => {
     waiter.failed(rpcErrors.noLeader);
   });
   expect(await follower(() => url)(4n, 5n)).toEqual(answers(4, 5));
+});
+
+test("a forwarded call begins with the URL that worked", async () => {
+  let attempts = 0;
+  const broken = createServer().on("connection", (socket) => {
+    attempts++;
+    socket.destroy();
+  });
+  await once(broken.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => void broken.close());
+  const first = `http://127.0.0.1:${(broken.address() as AddressInfo).port}`;
+  const second = await startLeader((id, waiter) => waiter.renewed(Number(id)));
+  const renew = follower(() => [first, second]);
+  expect([...(await renew(4n)), ...(await renew(5n)), attempts]).toEqual([...answers(4, 5), 1]);
 });

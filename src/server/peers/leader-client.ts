@@ -114,7 +114,7 @@ export class LeaderClient implements LeaderLeases {
       }
       // A paused or stalled leader may never respond.
       const signal = leaderSignal();
-      for (const url of urls) {
+      for (const url of client.inOrder(urls)) {
         const request = { ...question, url, method: "POST", headers, timeoutMs: leftMs } as const;
         // There may be another leader by now, or another service at its URL.
         const answer = await client

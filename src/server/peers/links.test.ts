@@ -3,8 +3,9 @@
 // Members on loopback that exchange messages, and messages from strangers.
 
 import { once } from "node:events";
-import { createServer, type Server } from "node:http";
+import { createServer, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
+import { setImmediate as nextIteration } from "node:timers/promises";
 import { afterEach, expect, onTestFinished, test } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { PAGE_FORMAT } from "../../core/backend/index.ts";
@@ -18,12 +19,14 @@ import {
 } from "../../core/raft/index.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import type { ArrivingState } from "../bootstrap/index.ts";
-import { type PeerIdentity, requestHeaders } from "./headers.ts";
-import { PeerClient } from "./peer-request.ts";
+import { FrameDecoder, renewalsMessage, type StreamKind } from "./frames.ts";
+import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
+import { PeerClient, readWhole } from "./peer-request.ts";
 import { RaftRoutes } from "./raft-routes.ts";
 import { createPeerServer } from "./server.ts";
 import { PAGE_FORMAT_PATH, pageFormatRoute, takesPageSnapshots } from "./state/page-format.ts";
 import { snapshotRoute } from "./state/snapshot-route.ts";
+import { frameOf } from "./testing/frame-of.ts";
 import { Transport } from "./transport.ts";
 
 const CLUSTER_ID = 0xabcn;
@@ -210,19 +213,123 @@ test("a member that dials with etcd's headers gets no renewals", async () => {
   const request = new PeerClient().open({ ...stream, timeoutMs: 60_000 });
   onTestFinished(() => void request.on("error", () => {}).destroy());
   await once(request.end(), "response");
-  expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).not.toBe("sent");
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).toBe("unsupported");
 });
+
+test("a member that cannot dial its leader gets the responses to its renewals", async () => {
+  const leader = await Node.start(1n);
+  const follower = await Node.start(2n);
+  follower.transport.setMembers([{ id: 1n, peerUrls: ["http://127.0.0.1:1"] }, follower.address]);
+  leader.transport.setMembers([leader.address, follower.address]);
+  await eventually(() => follower.transport.sendRenewals(1n, Uint8Array.of(3)) === "sent");
+  await leader.until(() => leader.renewals.length > 0);
+  expect(leader.transport.sendRenewals(2n, Uint8Array.of(4), true)).toBe("sent");
+  await follower.until(() => follower.renewals.length > 0);
+  expect([leader.renewals, follower.renewals, follower.received]).toEqual([["2: 3"], ["1: 4"], []]);
+});
+
+test("renewals that a stranger posts are rejected", async () => {
+  const [one] = await linked();
+  const renewals = new Uint8Array(encoded(encodeMessage, renewalsMessage(Uint8Array.of(1))));
+  const response = await fetch(`${one.url}/raft`, {
+    method: "POST",
+    headers: good,
+    body: renewals,
+  });
+  expect([response.status, one.renewals]).toEqual([500, []]);
+});
+
+/** The member 2 as a server that responds to a request only when the test does. */
+async function scriptedPeer(one: Node, ...urlsBefore: string[]) {
+  const held = new Map<string, ServerResponse[]>();
+  const server = createServer(({ url = "" }, response) => {
+    held.set(url, [...(held.get(url) ?? []), response]);
+  });
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  onTestFinished(() => server.close().closeAllConnections());
+  const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  one.transport.setMembers([one.address, { id: 2n, peerUrls: [...urlsBefore, url] }]);
+  const next = async (path: string): Promise<ServerResponse> => {
+    await eventually(() => Boolean(held.get(path)?.length));
+    return held.get(path)?.shift() as ServerResponse;
+  };
+  const accept = async (kind: StreamKind): Promise<ServerResponse> => {
+    const response = await next(`/raft/stream/${kind}/1`);
+    response.writeHead(200, { [VERSION_HEADER]: "3.7.0" }).flushHeaders();
+    return response;
+  };
+  return { next, accept, isActive: () => one.transport.activeSinceMs(2n) !== undefined };
+}
+
+const append = createMessage({ type: MessageType.MsgApp, from: 1n, to: 2n, term: 1, commit: 5 });
+
+test("a post or a dial that fails after a stream has opened leaves the peer active", async () => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one);
+  one.transport.send([append]);
+  const post = await two.next("/raft");
+  await two.accept("message");
+  await eventually(two.isActive);
+  const sinceMs = one.transport.activeSinceMs(2n);
+  post.destroy();
+  await eventually(() => one.lost.length > 0);
+  (await two.next("/raft/stream/msgapp/1")).destroy();
+  await two.next("/raft/stream/msgapp/1");
+  expect(one.transport.activeSinceMs(2n)).toBe(sinceMs);
+  expect(one.transport.sendRenewals(2n, Uint8Array.of(1))).toBe("unsupported");
+});
+
+test("the loss of a stream deactivates the peer until data arrives on the other", async () => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one);
+  const appends = await two.accept("msgapp");
+  await eventually(two.isActive);
+  const messages = await two.accept("message");
+  const frame = Buffer.from(frameOf("message", append));
+  messages.write(frame);
+  await one.until(() => one.received.length === 1);
+  appends.destroy();
+  await eventually(() => !two.isActive());
+  messages.write(frame);
+  await one.until(() => one.received.length === 2);
+  expect(two.isActive()).toBe(true);
+  messages.destroy();
+  await eventually(() => !two.isActive());
+});
+
+test("without its stream, an append is posted to the URL that works, apart from heartbeats", async () => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one, "http://127.0.0.1:1");
+  await two.accept("message");
+  await eventually(two.isActive);
+  const headers = requestHeaders({ ...stranger, memberId: 2n }, 1n);
+  const stream = await fetch(`${one.url}/raft/stream/message/2`, { headers });
+  const beat = createMessage({ type: MessageType.MsgHeartbeat, from: 1n, to: 2n, term: 1 });
+  one.transport.send([append, beat]);
+  const types: number[] = [];
+  const ends = { from: 1n, to: 2n };
+  const decoder = new FrameDecoder(
+    "message",
+    ends,
+    ({ type }) => types.push(type),
+    () => {},
+  );
+  for await (const bytes of stream.body ?? []) {
+    decoder.push(bytes, 0, bytes.length);
+    if (types.length > 0) break;
+  }
+  expect(types).toEqual([MessageType.MsgHeartbeat]);
+  const posted = await readWhole((await two.next("/raft")).req, 1000);
+  expect(posted).toEqual(Buffer.from(encoded(encodeMessage, append)));
+});
+
+async function eventually(holds: () => boolean): Promise<void> {
+  while (!holds()) await nextIteration();
+}
 
 /** Resolves when both have connected to each other. */
 async function attached(one: Node, two: Node): Promise<void> {
-  while (
-    one.transport.activeSinceMs(two.transport.own.memberId) === undefined ||
-    two.transport.activeSinceMs(one.transport.own.memberId) === undefined
-  ) {
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-  }
+  await eventually(() => one.transport.connectedPeers + two.transport.connectedPeers === 2);
 }
 
 test.each([
@@ -238,11 +345,7 @@ test.each([
   one.transport.setMembers([one.address, away]);
   const ends = { from: 1n, to: 7n };
   one.transport.send([createMessage({ type: MessageType.MsgHeartbeat, ...ends, term: 1 })]);
-  while (one.lost.length === 0) {
-    await new Promise((resolve) => {
-      setImmediate(resolve);
-    });
-  }
+  await eventually(() => one.lost.length > 0);
   expect(one.lost[0]).toBe(7n);
 });
 

@@ -9,6 +9,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { TestAuthority } from "../../../test/support/harness/certificates.ts";
+import { silentPort } from "../../../test/support/harness/silent-port.ts";
 import { tlsConfigOf } from "../../../test/support/harness/tls-config.ts";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { outgoingTls } from "../tls/index.ts";
@@ -50,6 +51,17 @@ test("a timeout names the limit that the caller has set last", async () => {
   const request = new PeerClient().open({ url, path: "/", method: "POST", timeoutMs: 60_000 });
   request.end(() => request.setTimeout(1));
   await expect(answerTo(request)).rejects.toThrow("no response within 1 ms");
+});
+
+test("a dial ends a second after the election timeout, with an address or a name", async () => {
+  const port = await silentPort();
+  const client = new PeerClient({ electionTimeoutMs: 10 });
+  const dials = ["http://127.0.0.1", "https://127.0.0.1", "http://localhost"].map((origin) => {
+    const url = `${origin}:${port}`;
+    const asked = client.ask({ url, path: "/", method: "GET", timeoutMs: 60_000 });
+    return expect(asked).rejects.toThrow("no connection within 1010 ms");
+  });
+  await Promise.all(dials);
 });
 
 test("a TLS connection is kept too, and each new one has a full handshake and a check of names", async () => {

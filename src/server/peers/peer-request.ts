@@ -2,7 +2,7 @@
 
 import { Agent, type ClientRequest, type IncomingMessage, request } from "node:http";
 import { Agent as SecureAgent, request as secureRequest } from "node:https";
-import type { OnReadOpts } from "node:net";
+import type { LookupFunction, OnReadOpts, Socket } from "node:net";
 import type { Duplex } from "node:stream";
 import type { ConnectionOptions, TLSSocket } from "node:tls";
 import { isSecureUrl } from "../../base/secure-url.ts";
@@ -11,6 +11,10 @@ import { socketLookup } from "../../platform/name-resolver.ts";
 import type { OutgoingTls } from "../tls/index.ts";
 
 const READ_TIMEOUT_MS = 5000;
+/** As in etcd, a dial may take this much longer than the election timeout. */
+const DIAL_EXTRA_MS = 1000;
+/** URLs whose last success is remembered; a further one replaces the oldest. */
+const WORKING_URLS_MAX = 256;
 /** Maximum size of a buffered response; peers' responses are short. */
 const ANSWER_BYTES_MAX = 100 * 1024 * 1024;
 
@@ -39,6 +43,8 @@ export interface PeerAnswer {
 export interface PeerClientOptions {
   readonly tls?: OutgoingTls;
   readonly readTimeoutMs?: number;
+  /** Sets the time limit of a dial. Without it, the read timeout is the limit. */
+  readonly electionTimeoutMs?: number;
   /** The local address of connections; chosen by the system if absent. */
   readonly localAddress?: string | undefined;
 }
@@ -47,15 +53,34 @@ export interface PeerClientOptions {
 export class PeerClient {
   /** A stream without data for this long is dead: a live one has a heartbeat every 1.6 s. */
   readonly readTimeoutMs: number;
+  /** An address that accepts no connection in this time has failed. */
+  readonly dialTimeoutMs: number;
   readonly #tls: OutgoingTls | undefined;
   readonly #localAddress: string | undefined;
   readonly #kept = new Agent({ keepAlive: true });
   #keptSecure: SecureAgent | undefined;
+  /** The number of each URL's last successful response, oldest first. */
+  readonly #working = new Map<string, number>();
+  #successes = 0;
 
   constructor(options: PeerClientOptions = {}) {
     this.#tls = options.tls;
     this.readTimeoutMs = options.readTimeoutMs ?? READ_TIMEOUT_MS;
+    this.dialTimeoutMs = (options.electionTimeoutMs ?? this.readTimeoutMs) + DIAL_EXTRA_MS;
     this.#localAddress = options.localAddress;
+  }
+
+  /** A member's URLs, beginning with the one that worked last, for a stream or any other request. */
+  inOrder(urls: readonly string[]): readonly string[] {
+    const success = (url: string): number => this.#working.get(url) ?? 0;
+    return urls.toSorted((a, b) => success(b) - success(a));
+  }
+
+  #worked(url: string): void {
+    this.#working.delete(url);
+    this.#working.set(url, ++this.#successes);
+    const [oldest = ""] = this.#working.keys();
+    if (this.#working.size > WORKING_URLS_MAX) this.#working.delete(oldest);
   }
 
   /**
@@ -64,8 +89,18 @@ export class PeerClient {
    */
   open(options: Omit<PeerRequest, "body">): ClientRequest {
     let opened: ClientRequest;
+    // The resolver's time does not count for the dial: a slow one must not make a peer unreachable.
+    const limitDial = (): void => limitConnecting(opened, "connect", this.dialTimeoutMs);
+    let isResolving = false;
+    const lookup: LookupFunction = (host, wanted, done) => {
+      isResolving = true;
+      socketLookup(host, wanted, (...found) => {
+        limitDial();
+        done(...found);
+      });
+    };
     try {
-      opened = this.#open(options);
+      opened = this.#open(options, lookup);
     } catch (error) {
       return failedRequest(error);
     }
@@ -77,10 +112,14 @@ export class PeerClient {
     });
     const connectMs = Math.min(timeoutMs, this.readTimeoutMs);
     limitConnecting(opened, isSecureUrl(url) ? "secureConnect" : "connect", connectMs);
+    if (!isResolving) limitDial();
+    opened.once("response", ({ statusCode }) => {
+      if (statusCode === 200 || statusCode === 204) this.#worked(url);
+    });
     return opened;
   }
 
-  #open(options: Omit<PeerRequest, "body">): ClientRequest {
+  #open(options: Omit<PeerRequest, "body">, lookup: LookupFunction): ClientRequest {
     const { url, path, method, headers, signal, onread, keepsConnection = false } = options;
     const address = addressOfUrl(url);
     if (address === undefined) throw new Error(`${url} has no host`);
@@ -89,7 +128,7 @@ export class PeerClient {
       path,
       headers: { ...headers },
       ...address,
-      lookup: socketLookup,
+      lookup,
       ...(this.#localAddress === undefined ? {} : { localAddress: this.#localAddress }),
       ...(signal === undefined ? {} : { signal }),
       ...(onread === undefined ? {} : { onread }),
@@ -144,14 +183,17 @@ function failedRequest(error: unknown): ClientRequest {
 
 /** A peer may take long to respond, but not to take the connection and to secure it. */
 function limitConnecting(opened: ClientRequest, isReady: string, limitMs: number): void {
+  if (opened.destroyed) return;
   const timer = setTimeout(() => {
     opened.destroy(new Error(`no connection within ${limitMs} ms`));
   }, limitMs);
   const ready = (): void => clearTimeout(timer);
-  opened.once("socket", (socket) => {
+  const watch = (socket: Socket): void => {
     if (opened.reusedSocket) ready();
     else socket.once(isReady, ready);
-  });
+  };
+  if (opened.socket) watch(opened.socket);
+  else opened.once("socket", watch);
   opened.once("close", ready);
 }
 

@@ -23,11 +23,18 @@ export interface PeerStatusOptions {
   readonly changed: (isActive: boolean) => void;
 }
 
-/** Whether a peer is reachable, since when, and why not. Each reason is logged once. */
+/**
+ * Whether a peer is reachable, since when, and why not. Each reason is logged once.
+ *
+ * The streams that this member reads decide: data on one activates the peer, and the loss of one
+ * deactivates it. Dials and posts count only while none is open, since they may fail long after they
+ * began, or at another URL. Streams that the peer reads prove nothing: their writer notices no silence.
+ */
 export class PeerStatus {
   readonly #options: PeerStatusOptions;
   #activeSinceMs: number | undefined;
   #inactiveSinceMs: number;
+  #openStreams = 0;
   /** When each reason has last occurred while the peer is unreachable. */
   readonly #reasons = new Map<string, number>();
 
@@ -41,6 +48,25 @@ export class PeerStatus {
     return this.#activeSinceMs;
   }
 
+  get hasOpenStream(): boolean {
+    return this.#openStreams > 0;
+  }
+
+  streamOpened(): void {
+    this.#openStreams++;
+    this.activate();
+  }
+
+  streamLost(action: string, thrown: unknown): void {
+    this.#openStreams--;
+    this.#deactivate(action, thrown);
+  }
+
+  /** A dial or a post has failed. */
+  attemptFailed(action: string, thrown: unknown): void {
+    if (!this.hasOpenStream) this.#deactivate(action, thrown);
+  }
+
   activate(): void {
     if (this.#activeSinceMs !== undefined) return;
     const { id, clock, logger, changed } = this.#options;
@@ -50,8 +76,7 @@ export class PeerStatus {
     logger.log("info", CALLER, "peer became active", { "peer-id": hexId(id) });
   }
 
-  /** Something sent to the peer, or the connection from it, has failed. */
-  deactivate(action: string, thrown: unknown): void {
+  #deactivate(action: string, thrown: unknown): void {
     const { id, clock, logger, changed } = this.#options;
     const nowMs = clock.monotonicMs();
     const { error, fix } = unreachedReason(thrown);

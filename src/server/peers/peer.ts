@@ -29,7 +29,7 @@ export interface PeerOptions extends PostsOptions, ProberOptions {
 
 /**
  * The connection to one other member: two streams in each direction, so that a heartbeat never
- * waits for a large append, and single requests while there are no streams.
+ * waits for a large append, and single requests in the place of a stream that is not open.
  */
 export class Peer {
   readonly status: PeerStatus;
@@ -60,37 +60,41 @@ export class Peer {
 
   /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */
   send(messages: readonly Message[]): void {
-    const { failed, sent } = this.#options;
     const isBatch = messages.length > 1;
     if (isBatch) {
       this.appends.cork();
       this.messages.cork();
     }
-    for (const message of messages) {
-      const pieces = encode(message);
-      const stream = this.#streamFor(message);
-      const isTaken = stream?.send(pieces) ?? this.#posts.send(Buffer.concat(pieces));
-      if (isTaken) sent(bytesIn(pieces));
-      else failed();
-    }
+    for (const message of messages) if (!this.#send(message)) this.#options.failed();
     if (!isBatch) return;
     this.messages.uncork();
     this.appends.uncork();
   }
 
-  sendRenewals(bytes: Uint8Array): BatchSending {
-    if (!this.messages.acceptsRenewals) {
-      return this.status.activeSinceMs === undefined ? "unreachable" : "unsupported";
+  /**
+   * A response needs no stream: its request has shown that the peer reads batches, and a peer that
+   * cannot dial this member gets all its messages as single requests.
+   */
+  sendRenewals(bytes: Uint8Array, isResponse: boolean): BatchSending {
+    if (!isResponse && !this.messages.acceptsRenewals) {
+      const isThere = this.messages.isAttached || this.status.activeSinceMs !== undefined;
+      return isThere ? "unsupported" : "unreachable";
     }
-    const pieces = encode(renewalsMessage(bytes));
-    if (!this.messages.send(pieces)) return "unreachable";
-    this.#options.sent(bytesIn(pieces));
-    return "sent";
+    return this.#send(renewalsMessage(bytes)) ? "sent" : "unreachable";
   }
 
-  #streamFor({ type }: Message): OutgoingStream | undefined {
-    if (type === MessageType.MsgApp && this.appends.isAttached) return this.appends;
-    return this.messages.isAttached ? this.messages : undefined;
+  /**
+   * An append never uses the other stream, where it would block the heartbeats if the link loses
+   * large packets.
+   */
+  #send(message: Message): boolean {
+    const pieces = encode(message);
+    const stream = message.type === MessageType.MsgApp ? this.appends : this.messages;
+    const isTaken = stream.isAttached
+      ? stream.send(pieces)
+      : this.#posts.send(Buffer.concat(pieces));
+    if (isTaken) this.#options.sent(bytesIn(pieces));
+    return isTaken;
   }
 
   heartbeat(): void {

@@ -18,7 +18,7 @@ export interface PostsOptions {
   readonly removed: () => void;
 }
 
-/** Sends messages in one request each, to a peer that has not dialled for a stream. */
+/** Sends messages in one request each, to a peer that has not dialled for their stream. */
 export class Pipeline {
   readonly #options: PostsOptions;
   readonly #waiting: Uint8Array[] = [];
@@ -54,7 +54,8 @@ export class Pipeline {
   async #post(body: Uint8Array): Promise<void> {
     const { client, own, urls, status, failed, removed } = this.#options;
     const known = urls();
-    const url = known[this.#tries % known.length];
+    // An open stream shows which URL works.
+    const url = status.hasOpenStream ? client.inOrder(known)[0] : known[this.#tries % known.length];
     if (url === undefined) return;
     try {
       const answer = await client.ask({
@@ -72,7 +73,7 @@ export class Pipeline {
     } catch (error) {
       if (this.#stop.signal.aborted) return;
       this.#tries++;
-      status.deactivate("post", error);
+      status.attemptFailed("post", error);
       failed();
     }
   }

@@ -48,7 +48,7 @@ export class Prober {
     if (this.#isAsking) return;
     this.#isAsking = true;
     const { client, clock, logger, peerId, urls, roundTrip } = this.#options;
-    const [url = ""] = urls();
+    const [url = ""] = client.inOrder(urls());
     const beganMs = clock.monotonicMs();
     try {
       const { signal } = this.#stop;

@@ -6,7 +6,7 @@ import type { Logger } from "../../base/contracts/logger.ts";
 import { WireReader } from "../../base/wire-reader.ts";
 import { decodeMessage, type Message } from "../../core/raft/index.ts";
 import { allowOnly, type Http1Endpoint, respondError } from "../http/index.ts";
-import { plain, type StreamKind } from "./frames.ts";
+import { isLinkMessage, plain, type StreamKind } from "./frames.ts";
 import {
   addresseeOf,
   CLUSTER_ID_HEADER,
@@ -68,7 +68,7 @@ export class RaftRoutes {
     this.#posts++;
     try {
       const body = await readWhole(request, this.#messageBytesMax);
-      this.#take(body, response);
+      this.#take(body, request, response);
     } catch {
       respondError(response, 400, "error reading raft message");
     } finally {
@@ -76,7 +76,7 @@ export class RaftRoutes {
     }
   };
 
-  #take(body: Buffer, response: ServerResponse): void {
+  #take(body: Buffer, { headers }: IncomingMessage, response: ServerResponse): void {
     let message: Message;
     try {
       message = decodeMessage(new WireReader(plain(body)));
@@ -85,11 +85,15 @@ export class RaftRoutes {
       return;
     }
     const { transport, isRemoved, receive } = this.#options;
-    if (isRemoved(message.from) || message.to !== transport.own.memberId) {
+    const { from, to, context } = message;
+    const sender = isLinkMessage(message) ? senderOf(headers).id : undefined;
+    if (sender !== undefined && transport.isPeer(sender) && context?.length) {
+      transport.receiveRenewals(sender, context);
+    } else if (!isRemoved(from) && to === transport.own.memberId) receive(message);
+    else {
       respondError(response, 500, "error processing raft message");
       return;
     }
-    receive(message);
     response.statusCode = 204;
     response.end();
   }

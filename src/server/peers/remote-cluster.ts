@@ -96,7 +96,7 @@ async function ask<T>(
   question: Omit<PeerRequest, "url" | "method">,
   read: (body: string) => T | undefined,
 ): Promise<T | undefined> {
-  for (const url of urls) {
+  for (const url of client.inOrder(urls)) {
     try {
       const { status, body } = await client.ask({ ...question, url, method: "GET" });
       const answer = status === 200 ? read(body.toString()) : undefined;
@@ -143,7 +143,7 @@ export async function fetchDefragmentation(
   client: PeerClient,
   urls: readonly string[],
 ): Promise<"idle" | "busy" | "unreachable"> {
-  for (const url of urls) {
+  for (const url of client.inOrder(urls)) {
     const path = DEFRAGMENTATION_PATH;
     const asked = client.ask({ url, path, method: "GET", timeoutMs: SHORT_TIMEOUT_MS });
     const response = await asked.catch(() => undefined);
@@ -158,7 +158,7 @@ export async function fetchIsCorrupt(
   client: PeerClient,
   urls: readonly string[],
 ): Promise<boolean | undefined> {
-  for (const url of urls) {
+  for (const url of client.inOrder(urls)) {
     const asked = client.ask({ url, path: "/members", method: "GET", timeoutMs: SHORT_TIMEOUT_MS });
     const response = await asked.catch(() => undefined);
     if (response?.status === 200) return STORE_HEADER.toLowerCase() in response.headers;

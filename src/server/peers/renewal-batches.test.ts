@@ -177,6 +177,23 @@ test("a batch that was sent twice without a response is overdue", async () => {
 });
 
 test.each([
+  [2n, [4n]],
+  [0n, []],
+])(
+  "with the leader %i, batches that cannot be sent for a second leave %o overdue",
+  async (id, ids) => {
+    const members = new Members();
+    members.leader = id;
+    members.sending = "unreachable";
+    await members.renew(4n);
+    await members.advance(2 * RESEND_MS - RETRY_MS);
+    expect([...members.overdue]).toEqual([]);
+    await members.advance(RETRY_MS);
+    expect([...members.overdue]).toEqual(ids);
+  },
+);
+
+test.each([
   ["sent", "timed out"],
   ["unreachable", undefined],
 ] as const)(

@@ -125,9 +125,14 @@ export class Transport {
     for (const message of messages) remote?.posts.send(encoded(encodeMessage, message));
   }
 
-  sendRenewals(to: bigint, bytes: Uint8Array): BatchSending {
+  sendRenewals(to: bigint, bytes: Uint8Array, isResponse = false): BatchSending {
     if (to === NONE) return "unreachable";
-    return this.#peers.get(to)?.sendRenewals(bytes) ?? "unsupported";
+    return this.#peers.get(to)?.sendRenewals(bytes, isResponse) ?? "unsupported";
+  }
+
+  /** Takes renewals that came as a single request; throws a `FrameError` if they are invalid. */
+  receiveRenewals(from: bigint, bytes: Uint8Array): void {
+    this.#options.receiveRenewals(from, bytes);
   }
 
   /** A member's URLs, also for one that has only sent messages. */

@@ -22,6 +22,7 @@ test("--raft-read-timeout and --raft-write-timeout: silence between members", as
   if (loaded.kind !== "run") throw new Error(loaded.stderr);
   const ports = await Ports.open(loaded.config, silentLogger);
   expect(ports.client.readTimeoutMs).toBe(8000);
+  expect(ports.client.dialTimeoutMs).toBe(2000);
   await ports.close();
 });
 

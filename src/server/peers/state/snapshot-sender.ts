@@ -77,7 +77,7 @@ export class SnapshotSender {
     const { client, transport, logger, exportStore } = this.#options;
     const { own } = transport;
     const { to } = message;
-    const [url = ""] = transport.urlsOf(to);
+    const [url = ""] = client.inOrder(transport.urlsOf(to));
     const { signal } = this.#stop;
     const isPageSnapshot =
       !this.#failedPageSnapshots.delete(to) && (await takesPageSnapshots(client, own, url, signal));
