@@ -85,7 +85,9 @@ export function countVote(raft: Raft, message: Message): void {
     raft.becomeFollower(raft.term, NONE);
   } else if (result === "won" && raft.role === "pre-candidate") {
     campaign(raft, "election");
-  } else if (result === "won") {
+  } else if (result === "won" && raft.tracker.hasVoted(raft.id)) {
+    // The own vote stores the term. A leader that lost it in a crash could lead that term again, and
+    // write other entries at the same positions.
     becomeLeader(raft);
     broadcastAppend(raft);
   }

@@ -16,7 +16,7 @@
  * `quorum` counts majorities, `confchange` has the rules of configuration changes.
  *
  * Invariants:
- * - A term has at most one leader; `term` never falls; one vote per term.
+ * - A term has at most one leader, which has stored it; `term` never falls; one vote per term.
  * - applied <= applying <= committed <= last index. Committed entries are never replaced.
  * - Promises (votes, acknowledged entries), including those to itself, are sent only after the
  *   state behind them is stored. A leader's appends may be sent before its own log is stored.

@@ -12,6 +12,23 @@ test("a member alone leads at once", () =>
     expect(cluster.machines[0]?.member?.replica.isReadyLeader).toBe(true);
   }));
 
+test("a candidate leads only when its term is on its disk, so that it cannot lead that term twice", () =>
+  story(3, async (cluster) => {
+    const slow = await cluster.follower();
+    await cluster.run(500);
+    const votes = new Set<bigint>();
+    cluster.keep(({ type, from }) => {
+      if (type === MessageType.MsgVoteResp) votes.add(from);
+      return false;
+    });
+    slow.stallMs = 500;
+    cluster.world.operator.transfer(slow);
+    await cluster.run(400);
+    expect([votes.size, slow.member?.replica.status.role]).toEqual([2, "candidate"]);
+    await cluster.run(200);
+    expect(slow.member?.replica.status.role).toBe("leader");
+  }));
+
 test("what a leader without the others writes is not acknowledged, and goes", () =>
   story(3, async (cluster) => {
     await cluster.put("a", "1");
