@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// An election that does not wait for the timeout, because the leader's process is gone (ADR 72).
+// An election that does not wait for the timeout, because the leader's process is gone (ADR 73).
 //
 // Every voter with that evidence forgets the leader and asks for pre-votes at once. Where two such
 // requests meet, the longer log has precedence, and then the lower ID. The other member gives up, so

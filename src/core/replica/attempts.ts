@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Proves that a proposal was lost with its leader, so that it can be proposed again (ADR 72).
+// Proves that a proposal was lost with its leader, so that it can be proposed again (ADR 73).
 //
 // A forwarded proposal carries the term of the leader that it is sent to. Raft, etcd's too, ignores a
 // message of an earlier term, so an attempt becomes an entry of its own term, or none. Terms never

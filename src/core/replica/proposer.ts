@@ -23,7 +23,7 @@ export interface ProposerOptions {
 
 /**
  * Keeps this member's proposals until they are applied or fail, and decides when raft gets them.
- * ADR 72 has the invariants of repeated writes.
+ * ADR 73 has the invariants of repeated writes.
  */
 export class Proposer<P extends Proposal> {
   readonly queue: ProposalQueue<P>;

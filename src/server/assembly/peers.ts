@@ -41,6 +41,7 @@ export function buildPeers(base: MemberBase, health: HealthSource, access: Acces
     logger,
     observer,
     loop,
+    electsEarly: config.electsEarly,
     membership,
     known,
     receiveRenewals: (from, bytes): void => batches.receive(from, bytes),
@@ -114,7 +115,7 @@ function renewalBatches(
   { config, member: { loop }, renewals, clock, timers }: MemberBase,
   { transport }: PeerLinks,
 ): RenewalBatches {
-  return new RenewalBatches({
+  const batches = new RenewalBatches({
     send: (to, bytes, isResponse) => transport.sendRenewals(to, bytes, isResponse),
     leader: () => loop.status().leader,
     newNumber: () => loop.newId(),
@@ -123,6 +124,8 @@ function renewalBatches(
     clock,
     timers,
   });
+  loop.onReelection(() => batches.resend());
+  return batches;
 }
 
 function memberChanges(

@@ -2,6 +2,7 @@
 
 import type { ClientRequest, IncomingMessage } from "node:http";
 import { errorText } from "../../base/error-text.ts";
+import { errorCode } from "../../base/system-error.ts";
 import type { Message } from "../../core/raft/index.ts";
 import { type BytesSink, ChunkedBody } from "./chunked-body.ts";
 import { FrameDecoder, type StreamKind } from "./frames.ts";
@@ -13,6 +14,8 @@ import { PeerRefusedError } from "./unreached-reason.ts";
 
 /** Interval between attempts to open a stream. */
 const REDIAL_MS = 100;
+/** The first intervals after the loss of a stream. A process that ends may close its port last. */
+const QUICK_REDIALS_MS = [0, 5, 10, 20, 40];
 /** Interval between attempts after a rejection that only a configuration change can end. */
 const REDIAL_REFUSED_MS = 1000;
 const REFUSAL_BYTES_MAX = 1024;
@@ -33,6 +36,8 @@ export interface IncomingStreamOptions {
   readonly receiveFailed: () => void;
   /** The peer reports that this member was removed from the cluster. */
   readonly removed: () => void;
+  /** Each of the peer's URLs has refused its last connection. With this, a lost stream is dialled at once. */
+  readonly portsClosed?: (() => void) | undefined;
 }
 
 /**
@@ -44,6 +49,9 @@ export class IncomingStream {
   readonly #options: IncomingStreamOptions;
   readonly #log: StreamLog;
   #dials = 0;
+  /** Consecutive dials whose connection was refused. */
+  #refusedDials = 0;
+  #quickRedialsMs: number[] = [];
   #request: ClientRequest | undefined;
   #timer: NodeJS.Timeout | undefined;
   #isStopped = false;
@@ -102,10 +110,12 @@ export class IncomingStream {
 
   /** Returns the receiver of the response's body. */
   #read(response: IncomingMessage): BytesSink {
-    const { status, receive, receiveRenewals, received, peerId, own } = this.#options;
+    const { status, receive, receiveRenewals, received, portsClosed, peerId, own } = this.#options;
     status.streamOpened();
     this.#response = response;
     this.#log("established");
+    this.#refusedDials = 0;
+    const openedMs = performance.now();
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, receive, receiveRenewals);
     const decode: BytesSink = (bytes, start, end) => {
@@ -122,7 +132,10 @@ export class IncomingStream {
       if (this.#isStopped) return;
       this.#log("lost", error.message);
       status.streamLost(`read ${this.#kind}`, error);
-      this.#redial(REDIAL_MS);
+      // A peer that closes every stream at once must not cause a busy loop.
+      const hasLasted = performance.now() - openedMs >= REDIAL_MS;
+      this.#quickRedialsMs = hasLasted && portsClosed ? [...QUICK_REDIALS_MS] : [];
+      this.#redial();
     });
     return (bytes, start, end) => {
       if (this.#isStopped || response.destroyed) return;
@@ -154,13 +167,16 @@ export class IncomingStream {
     });
   }
 
-  #dialFailed(error: Error, delayMs = REDIAL_MS): void {
+  #dialFailed(error: Error, delayMs?: number): void {
     if (this.#isStopped) return;
-    this.#options.status.attemptFailed(`dial ${this.#kind}`, error);
+    const { status, urls, portsClosed } = this.#options;
+    status.attemptFailed(`dial ${this.#kind}`, error);
     this.#redial(delayMs);
+    this.#refusedDials = errorCode(error) === "ECONNREFUSED" ? this.#refusedDials + 1 : 0;
+    if (this.#refusedDials >= Math.max(urls().length, 1)) portsClosed?.();
   }
 
-  #redial(delayMs: number): void {
+  #redial(delayMs = this.#quickRedialsMs.shift() ?? REDIAL_MS): void {
     if (this.#isStopped) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.#dial(), delayMs);

@@ -55,12 +55,13 @@ export class OutgoingStream {
   }
 
   /**
-   * Whether the message was accepted: there is a connected peer, and it is not too slow. Its pieces
-   * must not change afterwards.
+   * Whether the message was accepted: there is a connected peer, and it is not too slow, or the
+   * caller has another limit. Its pieces must not change afterwards.
    */
-  send(message: readonly Uint8Array[]): boolean {
+  send(message: readonly Uint8Array[], isUnlimited = false): boolean {
     const socket = this.#socket;
-    if (socket === undefined || socket.writableLength > STREAM_BYTES_MAX) return false;
+    if (socket === undefined) return false;
+    if (socket.writableLength > STREAM_BYTES_MAX && !isUnlimited) return false;
     this.#write(socket, [frameHead(this.#kind, bytesIn(message)), ...message]);
     return true;
   }

@@ -14,7 +14,8 @@ export interface PeerLinksOptions {
   readonly clock: Clock;
   readonly logger: Logger;
   readonly observer: TransportObserver;
-  readonly loop: Pick<ReplicaLoop, "step" | "unreachable" | "status">;
+  readonly loop: Pick<ReplicaLoop, "step" | "unreachable" | "gone" | "status">;
+  readonly electsEarly: boolean;
   readonly membership: ClusterMembership;
   /** Members that the membership does not have yet: who joins learns of them from the log. */
   readonly known: readonly Member[] | undefined;
@@ -40,6 +41,7 @@ export class PeerLinks {
       receive: (message) => loop.step(message),
       receiveRenewals,
       unreachable: (id) => loop.unreachable(id),
+      gone: options.electsEarly ? (id) => loop.gone(id) : undefined,
       removed,
     });
   }

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import type { ServerResponse } from "node:http";
 import { bytesIn } from "../../base/bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { encodeMessage, type Message, MessageType, messagePieces } from "../../core/raft/index.ts";
-import { renewalsMessage } from "./frames.ts";
+import { renewalsMessage, type StreamKind } from "./frames.ts";
 import { IncomingStream } from "./incoming-stream.ts";
 import { OutgoingStream } from "./outgoing-stream.ts";
 import type { PeerStatus } from "./peer-status.ts";
@@ -25,6 +26,8 @@ export interface PeerOptions extends PostsOptions, ProberOptions {
   readonly received: (bytes: number) => void;
   readonly receiveFailed: () => void;
   readonly sent: (bytes: number) => void;
+  /** All streams to and from the peer are closed, and it refuses connections. Called once per loss. */
+  readonly gone?: (() => void) | undefined;
 }
 
 /**
@@ -39,6 +42,7 @@ export class Peer {
   readonly #posts: Pipeline;
   readonly #incoming: readonly IncomingStream[];
   readonly #prober: Prober;
+  #reportsGone = false;
 
   constructor(options: PeerOptions) {
     this.#options = options;
@@ -46,11 +50,28 @@ export class Peer {
     this.appends = new OutgoingStream("msgapp", streamLog(options, "writer", "msgapp"));
     this.messages = new OutgoingStream("message", streamLog(options, "writer", "message"));
     this.#posts = new Pipeline(options);
+    const reading = { ...options, portsClosed: options.gone && (() => this.#onPortsClosed()) };
     this.#incoming = [
-      new IncomingStream("message", options, streamLog(options, "reader", "message")),
-      new IncomingStream("msgapp", options, streamLog(options, "reader", "msgapp")),
+      new IncomingStream("message", reading, streamLog(options, "reader", "message")),
+      new IncomingStream("msgapp", reading, streamLog(options, "reader", "msgapp")),
     ];
     this.#prober = new Prober(options);
+  }
+
+  /** The peer has dialled for its messages. */
+  attach(kind: StreamKind, response: ServerResponse): void {
+    (kind === "msgapp" ? this.appends : this.messages).attach(response);
+    // As leader, etcd renews leases without asking a quorum, so it must get its election timeout.
+    if (kind === "message") this.#reportsGone = this.messages.acceptsRenewals;
+  }
+
+  /** A proxy or a firewall before the peer's port leaves the connections that the peer has opened. */
+  #onPortsClosed(): void {
+    const { messages, appends, status } = this;
+    if (!this.#reportsGone || messages.isAttached || appends.isAttached || status.hasOpenStream)
+      return;
+    this.#reportsGone = false;
+    this.#options.gone?.();
   }
 
   /** Whether each member has opened a stream to the other. One direction is enough for Raft. */
@@ -65,7 +86,13 @@ export class Peer {
       this.appends.cork();
       this.messages.cork();
     }
-    for (const message of messages) if (!this.#send(message)) this.#options.failed();
+    // Raft does not send a proposal again, so a stream that takes one takes all that have waited with it.
+    let takesProposals = false;
+    for (const message of messages) {
+      const isProposal = message.type === MessageType.MsgProp;
+      if (this.#send(message, isProposal && takesProposals)) takesProposals ||= isProposal;
+      else this.#options.failed();
+    }
     if (!isBatch) return;
     this.messages.uncork();
     this.appends.uncork();
@@ -87,11 +114,11 @@ export class Peer {
    * An append never uses the other stream, where it would block the heartbeats if the link loses
    * large packets.
    */
-  #send(message: Message): boolean {
+  #send(message: Message, isUnlimited = false): boolean {
     const pieces = encode(message);
     const stream = message.type === MessageType.MsgApp ? this.appends : this.messages;
     const isTaken = stream.isAttached
-      ? stream.send(pieces)
+      ? stream.send(pieces, isUnlimited)
       : this.#posts.send(Buffer.concat(pieces));
     if (isTaken) this.#options.sent(bytesIn(pieces));
     return isTaken;

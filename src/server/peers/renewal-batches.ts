@@ -111,6 +111,16 @@ export class RenewalBatches {
     if (this.#waiting.length > 0) this.#flush();
   }
 
+  /** After an election: batches do not wait for their next attempt to turn to the new leader. */
+  resend(): void {
+    const leader = this.#options.leader();
+    for (const batch of [...this.#inFlight.values()]) {
+      if (batch.sentTo === leader) continue;
+      batch.cancelWait?.();
+      this.#send(batch);
+    }
+  }
+
   #hasRoom(): boolean {
     const leader = this.#options.leader();
     let count = 0;

@@ -45,6 +45,8 @@ export interface TransportOptions {
   readonly receiveRenewals: (from: bigint, bytes: Uint8Array) => void;
   /** A message to the member `id` was lost. */
   readonly unreachable: (id: bigint) => void;
+  /** The process of the member `id` seems to have ended. */
+  readonly gone?: ((id: bigint) => void) | undefined;
   /** The cluster reports that this member was removed. */
   readonly removed: () => void;
 }
@@ -173,7 +175,7 @@ export class Transport {
   attach(id: bigint, kind: StreamKind, response: ServerResponse): void {
     const peer = this.#peers.get(id);
     invariant(peer !== undefined, `a stream for ${hexId(id)}, which is no peer`);
-    (kind === "msgapp" ? peer.appends : peer.messages).attach(response);
+    peer.attach(kind, response);
   }
 
   stop(): void {
@@ -185,7 +187,7 @@ export class Transport {
   }
 
   #add(id: bigint): void {
-    const { receive, receiveRenewals, observer, clock, logger } = this.#options;
+    const { receive, receiveRenewals, gone, observer, clock, logger } = this.#options;
     const peer = new Peer({
       ...this.#waysOf(id),
       peerId: id,
@@ -195,6 +197,7 @@ export class Transport {
       received: (bytes) => observer.received(id, bytes),
       receiveFailed: () => observer.receiveFailed(id),
       sent: (bytes) => observer.sent(id, bytes),
+      gone: gone && (() => gone(id)),
       clock,
       logger,
       roundTrip: (milliseconds) => observer.roundTrip(id, milliseconds),

@@ -10,6 +10,8 @@ export class LeaderTracker {
   leader = NONE;
   /** The last term in which this member knew a leader; 0 before the first. */
   term = 0;
+  /** Called whenever `reelection` resolves. */
+  readonly listeners: (() => void)[] = [];
   #reelection = Promise.withResolvers<void>();
   #leadership: { readonly leader: bigint; readonly controller: AbortController } | undefined;
 
@@ -38,6 +40,7 @@ export class LeaderTracker {
       if (this.term > 0) {
         this.#reelection.resolve();
         this.#reelection = Promise.withResolvers();
+        for (const listener of this.listeners) listener();
       }
       this.term = term;
     }

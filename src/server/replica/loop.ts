@@ -241,6 +241,11 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#leaders.reelection;
   }
 
+  /** Calls back at each such election, for as long as the member runs. */
+  onReelection(listener: () => void): void {
+    this.#leaders.listeners.push(listener);
+  }
+
   get stall(): Stall | undefined {
     return this.#replica.stall;
   }
