@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 // At each member, one client writes 1, 2, 3… to its own key, and waits for each response. Each write must
-// replace the last acknowledged one, or a later one whose outcome is unknown.
+// replace the last acknowledged one, or a later one whose outcome is unknown. The key's version counts their effects.
 
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { rpcErrors } from "../../../src/api/rpc-errors.ts";
 import { errorText } from "../../../src/base/error-text.ts";
 import type { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
 import type { Check } from "./check.ts";
@@ -38,6 +39,7 @@ export class LastWrites implements Check {
     const key = Buffer.from(`last/${member}`);
     const mayComeLate = new Set<number>();
     let acknowledged = 0;
+    const effects = { least: 0, most: 0 };
     // The write that begins after the stop checks the one before it.
     for (let number = 1, isLast = false; !isLast; number++, await delay(WRITE_MS)) {
       isLast = this.#isStopped;
@@ -51,7 +53,17 @@ export class LastWrites implements Check {
           this.#violations.push(`the client of member ${member} found its write ${found}`);
         }
         acknowledged = number;
+        const version = prevKv?.version ?? 0;
+        if (version < effects.least || version > effects.most) {
+          const expected = `${effects.least} to ${effects.most} writes`;
+          this.#violations.push(
+            `the key of member ${member} has version ${version} after ${expected}`,
+          );
+        }
+        effects.least++;
+        effects.most++;
       } catch (error) {
+        if (!errorText(error).endsWith(rpcErrors.leaderChanged.message)) effects.most++;
         const isLate = performance.now() - beganMs >= LATE_MS;
         if (isLate || errorKind(errorText(error)) === "lost connection") mayComeLate.add(number);
       }

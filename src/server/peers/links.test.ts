@@ -6,7 +6,7 @@ import { once } from "node:events";
 import { createServer, type Server, type ServerResponse } from "node:http";
 import { type AddressInfo, connect } from "node:net";
 import { setImmediate as nextIteration } from "node:timers/promises";
-import { afterEach, expect, onTestFinished, test } from "vitest";
+import { afterEach, expect, onTestFinished, test, vi } from "vitest";
 import { silentLogger } from "../../base/contracts/logger.ts";
 import { PAGE_FORMAT } from "../../core/backend/index.ts";
 import {
@@ -21,6 +21,7 @@ import { systemClock } from "../../platform/system-clock.ts";
 import type { ArrivingState } from "../bootstrap/index.ts";
 import { FrameDecoder, renewalsMessage, type StreamKind } from "./frames.ts";
 import { type PeerIdentity, requestHeaders, VERSION_HEADER } from "./headers.ts";
+import { STREAM_BYTES_MAX } from "./outgoing-stream.ts";
 import { PeerClient, readWhole } from "./peer-request.ts";
 import { RaftRoutes } from "./raft-routes.ts";
 import { createPeerServer } from "./server.ts";
@@ -43,6 +44,7 @@ class Node {
   readonly received: Message[] = [];
   readonly renewals: string[] = [];
   readonly lost: bigint[] = [];
+  readonly gone: bigint[] = [];
   readonly logged: string[] = [];
   readonly transport: Transport;
   readonly url: string;
@@ -76,6 +78,7 @@ class Node {
         for (const look of this.#waiting) look();
       },
       unreachable: (id) => this.lost.push(id),
+      gone: (id) => this.gone.push(id),
       removed: () => {},
     });
     const isRemoved = (id: bigint): boolean => id === REMOVED_ID;
@@ -258,7 +261,8 @@ async function scriptedPeer(one: Node, ...urlsBefore: string[]) {
     response.writeHead(200, { [VERSION_HEADER]: "3.7.0" }).flushHeaders();
     return response;
   };
-  return { next, accept, isActive: () => one.transport.activeSinceMs(2n) !== undefined };
+  const close = (): void => server.close().closeAllConnections();
+  return { next, accept, close, isActive: () => one.transport.activeSinceMs(2n) !== undefined };
 }
 
 const append = createMessage({ type: MessageType.MsgApp, from: 1n, to: 2n, term: 1, commit: 5 });
@@ -321,6 +325,69 @@ test("without its stream, an append is posted to the URL that works, apart from 
   expect(types).toEqual([MessageType.MsgHeartbeat]);
   const posted = await readWhole((await two.next("/raft")).req, 1000);
   expect(posted).toEqual(Buffer.from(encoded(encodeMessage, append)));
+});
+
+test("a member whose streams and port are closed is reported as gone", async () => {
+  const [one, two] = await linked();
+  await attached(one, two);
+  two.stop();
+  await eventually(() => one.gone.length > 0);
+  expect(one.gone).toEqual([2n]);
+});
+
+/** Opens the stream of member 2 at `one`. Returns a function that closes it. */
+async function dialAsTwo(one: Node, headers: Record<string, string>): Promise<() => void> {
+  const stream = { url: one.url, path: "/raft/stream/message/2", method: "GET", headers } as const;
+  const request = new PeerClient().open({ ...stream, timeoutMs: 60_000 }).on("error", () => {});
+  onTestFinished(() => void request.destroy());
+  await once(request.end(), "response");
+  return () => request.destroy();
+}
+
+/** Resolves when the member has dialled its peer several more times. */
+async function moreDials(): Promise<void> {
+  const open = vi.spyOn(PeerClient.prototype, "open");
+  await eventually(() => open.mock.calls.filter(([{ method }]) => method === "GET").length > 6);
+  open.mockRestore();
+}
+
+test("a member is not gone while a stream that it has opened remains, and is reported once", async () => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one);
+  const hangUp = await dialAsTwo(one, requestHeaders({ ...stranger, memberId: 2n }, 1n));
+  two.close();
+  await moreDials();
+  expect(one.gone).toEqual([]);
+  hangUp();
+  await eventually(() => one.gone.length > 0);
+  await moreDials();
+  expect(one.gone).toEqual([2n]);
+});
+
+test.each([
+  { name: "an etcd", otherUrls: [], isEtcd: true },
+  { name: "a member with a URL that fails otherwise", otherUrls: ["https://:2380"], isEtcd: false },
+])("$name is never reported as gone", async ({ otherUrls, isEtcd }) => {
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one, ...otherUrls);
+  const own = { ...stranger, memberId: 2n };
+  const headers = isEtcd ? { ...requestHeaders(own), "X-Raft-To": "1" } : requestHeaders(own, 1n);
+  (await dialAsTwo(one, headers))();
+  two.close();
+  await moreDials();
+  expect(one.gone).toEqual([]);
+});
+
+test("a stream takes all proposals that have waited together, even beyond its limit", async () => {
+  const [one, two] = await linked();
+  await attached(one, two);
+  const data = new Uint8Array(STREAM_BYTES_MAX / 2 + 1);
+  const entries = [{ type: EntryType.normal, term: 0, index: 0, data }];
+  const proposal = createMessage({ type: MessageType.MsgProp, from: 1n, to: 2n, term: 1, entries });
+  one.transport.send([proposal, proposal, proposal]);
+  expect(one.lost).toEqual([]);
+  one.transport.send([proposal]);
+  expect(one.lost).toEqual([2n]);
 });
 
 async function eventually(holds: () => boolean): Promise<void> {

@@ -99,6 +99,18 @@ test("concurrent renewals share one message, and each gets its own TTL", async (
   expect(members.timers.pending).toBe(0);
 });
 
+test("an election sends the batches of the former leader to the new one at once", async () => {
+  const members = new Members();
+  const follower = members.start(FOLLOWER);
+  await members.renew(7n);
+  members.messages.length = 0;
+  members.leader = 3n;
+  await members.renew(8n);
+  follower.resend();
+  expect(await members.exchange()).toBe(2);
+  expect([members.results, members.timers.pending]).toEqual([[33, 33], 0]);
+});
+
 test("renewals beyond the limit of a batch form another", async () => {
   const members = new Members();
   const ids = Array.from({ length: BATCH_RENEWALS_MAX + 1 }, (_, at) => BigInt(at));

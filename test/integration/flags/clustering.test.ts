@@ -2,12 +2,14 @@
 
 import { Server } from "node:http";
 import { afterEach, expect, test, vi } from "vitest";
-import { ClusterService, KVService } from "../../../src/api/gen/etcdserverpb.ts";
+import { ClusterService, KVService, LeaseService } from "../../../src/api/gen/etcdserverpb.ts";
+import { LockService } from "../../../src/api/gen/v3lockpb.ts";
 import { silentLogger } from "../../../src/base/contracts/logger.ts";
 import { Ports } from "../../../src/server/assembly/ports.ts";
 import { loadServerConfig } from "../../../src/server/config/index.ts";
 import { ClusterVersionMonitor } from "../../../src/server/jobs/cluster-version.ts";
 import { ReplicaLoop } from "../../../src/server/replica/loop.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "./started-member.ts";
 
 afterEach(() => vi.restoreAllMocks());
@@ -48,6 +50,33 @@ test("--pre-vote asks for votes before a term begins", async () => {
     return lines.some(({ message }) => message.includes("became pre-candidate"));
   };
   expect([await asked("--pre-vote=false"), await asked("--pre-vote=true")]).toEqual([false, true]);
+});
+
+test("--repeat-lost-writes learns that the caller of a put, a grant or a lock has left", async () => {
+  const { client } = await startMember(`--audit-log=${tempDir()}/audit.log`);
+  const { ID: lease } = await client.unary(LeaseService.leaseGrant, { TTL: 60 });
+  const key = Buffer.from("k");
+  const propose = vi.spyOn(ReplicaLoop.prototype, "propose").mockImplementation(() => {});
+  const calls = [
+    (signal: AbortSignal) => client.unary(KVService.put, { key }, { signal }),
+    (signal: AbortSignal) => client.unary(LeaseService.leaseGrant, { TTL: 60 }, { signal }),
+    (signal: AbortSignal) => client.unary(LockService.lock, { name: key, lease }, { signal }),
+  ];
+  for (const call of calls) {
+    propose.mockClear();
+    const leaving = new AbortController();
+    const failed = expect(call(leaving.signal)).rejects.toThrow(/cancelled/i);
+    const proposed = () =>
+      propose.mock.calls.find(([{ request }]) => /put|grant|txn/i.test(request.kind));
+    await expect.poll(proposed).not.toBeUndefined();
+    const waiter = proposed()?.[1];
+    const hasLeft = (): boolean => waiter?.isGone === true || waiter?.isUnwanted === true;
+    expect(hasLeft()).toBe(false);
+    leaving.abort();
+    await failed;
+    await expect.poll(hasLeft).toBe(true);
+    waiter?.unserved("dropped");
+  }
 });
 
 test("--initial-cluster-state=existing wants others that know the cluster", async () => {

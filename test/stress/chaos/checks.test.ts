@@ -57,6 +57,14 @@ describe("watches", () => {
     },
   );
 
+  test("must not see two effects of one write", () => {
+    const log = new EventLog();
+    const reader = log.reader("watcher");
+    log.expectOnce("a", "v");
+    reader.saw(put("a", 2));
+    expect(() => reader.saw(put("a", 3, 2))).toThrow("a write took effect twice: 3 put a v");
+  });
+
   test("must not lose together what a writer was answered, or what a version counts", () => {
     const log = see([put("a", 2), put("c", 4)]);
     log.answered(3, "b", "v");

@@ -29,6 +29,8 @@ export class EventLog {
   readonly #living = new Map<string, Living>();
   readonly #onNew: (change: SeenChange) => void;
   readonly #readers: EventReader[] = [];
+  /** Puts that one call makes, and whether they have had their effect. */
+  readonly #single = new Map<string, boolean>();
   /** Answered writes that the log does not reach yet. */
   #answered: { readonly revision: number; readonly text: string }[] = [];
 
@@ -49,6 +51,11 @@ export class EventLog {
 
   get size(): number {
     return this.#texts.length;
+  }
+
+  /** Only one call puts this value, so it has one effect at most, whatever its response. */
+  expectOnce(key: string, value: string): void {
+    this.#single.set(`${key} ${value}`, false);
   }
 
   /** A put was answered with this revision. */
@@ -101,10 +108,17 @@ export class EventLog {
       throw new Violation(`${name} saw ${seen} after ${this.#texts.at(-1)}`);
     }
     this.#checkVersion(name, seen, change);
+    if (type === "put") this.#checkOnce(`${key} ${text}`, seen);
     this.#texts.push(seen);
     this.#keys.push(key);
     this.#revisions.push(revision);
     this.#onNew(change);
+  }
+
+  #checkOnce(put: string, seen: string): void {
+    const isDone = this.#single.get(put);
+    if (isDone === true) throw new Violation(`a write took effect twice: ${seen}`);
+    if (isDone === false) this.#single.set(put, true);
   }
 
   #checkVersion(name: string, seen: string, { type, key, ...change }: SeenChange): void {

@@ -37,12 +37,10 @@ function callsOf(stage: Stage, etcd: Etcd): KeyCalls {
     del: (key, options) => call(KVService.deleteRange, deleteRequest(key, options)),
     txn: (request) => call(KVService.txn, request),
     put: async (key, value = "", options = {}) => {
+      const written = [`${text(bytes(key))}`, `${text(bytes(value))}`] as const;
+      stage.log.expectOnce(...written);
       const answer = await call(KVService.put, putRequest(key, value, options));
-      stage.log.answered(
-        answer.header?.revision ?? 0,
-        `${text(bytes(key))}`,
-        `${text(bytes(value))}`,
-      );
+      stage.log.answered(answer.header?.revision ?? 0, ...written);
       return answer;
     },
   };
@@ -71,6 +69,7 @@ export async function pulse(stage: Stage): Promise<void> {
     let beats = 0;
     await repeat(stage, PULSE_MS, async () => {
       const value = `${++beats}`;
+      stage.log.expectOnce(key, value);
       const revision = await etcd.put(key, value, { timeoutMs: PULSE_MS_MAX });
       stage.log.answered(revision, key, value);
       stage.tally.wrote();

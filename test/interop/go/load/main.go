@@ -4,8 +4,8 @@
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
 // With -observe it is the fixed-rate load of the fault comparison instead (observe.go), with
-// -nodes that of a control plane (steady.go), with -large that of a large store (large.go), and with
-// -drive it runs single requests (driver.go).
+// -nodes that of a control plane (steady.go), with -large that of a large store (large.go), with
+// -failover that of one change of leader (failover.go), and with -drive it runs single requests (driver.go).
 package main
 
 import (
@@ -41,6 +41,10 @@ var (
 	drives    = flag.Bool("drive", false, "run the requests of the standard input")
 	isLarge   = flag.Bool("large", false, "run the orders of the standard input on a large store")
 	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
+	login     = flag.String("user", "", "name:password")
+
+	isFailover = flag.Bool("failover", false, "run the load of one change of leader")
+	reconnects = flag.Bool("reconnect", false, "with -failover: also open watches that require a leader")
 )
 
 const (
@@ -115,6 +119,7 @@ func fail(format string, values ...any) {
 
 func connect(urls ...string) *clientv3.Client {
 	config := clientv3.Config{Endpoints: urls, DialTimeout: 10 * time.Second, Logger: zap.NewNop()}
+	config.Username, config.Password, _ = strings.Cut(*login, ":")
 	if *caFile != "" {
 		files := transport.TLSInfo{TrustedCAFile: *caFile, CertFile: *certFile, KeyFile: *keyFile}
 		config.TLS = must(files.ClientConfig())
@@ -186,6 +191,10 @@ func main() {
 	}
 	if *healthy != "" {
 		observe(strings.Split(*healthy, ","))
+		return
+	}
+	if *isFailover {
+		failover()
 		return
 	}
 	if *drives {
