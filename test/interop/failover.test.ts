@@ -74,7 +74,7 @@ async function changeLeader(
   if (fault === "pause") old?.resume();
   if (fault === "pause") await cluster.leader();
   load.stdin.end();
-  const report = JSON.parse((await lines.next()).value);
+  const report = JSON.parse(String((await lines.next()).value));
   if (fault === "kill") await cluster.run(leader);
   return report;
 }
