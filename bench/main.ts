@@ -6,6 +6,7 @@ import { requireGoLoad } from "./cluster/go-load.ts";
 import { listWorkloadRows, runWorkloads, workloadSeconds } from "./cluster/main.ts";
 import { curveSeconds, listCurve, runCurve } from "./curve.ts";
 import { curveChart } from "./curve-chart.ts";
+import { distantSeconds, listDistant, runDistant } from "./distant.ts";
 import { compareFaults, listFaults } from "./faults/main.ts";
 import { comparePairs, listPairs } from "./faults/pairs/main.ts";
 import { headline } from "./headline.ts";
@@ -41,6 +42,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
   pauses: { list: listPauses, run: runPauses, seconds: (_, it) => pausesSeconds(it) },
   workloads: { list: listWorkloadRows, run: runWorkloads, seconds: workloadSeconds },
   scenarios: { list: listScenarios, run: runScenarios, seconds: scenarioSeconds },
+  distant: { list: listDistant, run: runDistant, seconds: distantSeconds },
   builds: { list: listBuilds, run: runBuilds, seconds: (_, it) => buildsSeconds(it) },
   large: { list: listLarge, run: runLarge, seconds: (_, it) => largeSeconds(it) },
   faults: { list: listFaults, run: compareFaults },

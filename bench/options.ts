@@ -15,6 +15,7 @@ Without PART, the first three run.
   scenarios      restarts, maintenance, memory, a flood
   curve          the steady state at several loads, and the highest load of each server
   pauses         the longest busy times of etcdx's main thread in the steady state, with their causes
+  distant        one caller and the steady load, with a round trip of 1, 10 and 50 ms between members
   builds         a little of the first two, against itself and the builds of --against
   large          the whole life of a large store, from its load to its restore
   faults         what clients see under one fault at a time; needs root
@@ -27,9 +28,9 @@ Without PART, the first three run.
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
-  --starts N     how often new servers are measured; a ratio needs 3 (4; curve 3; most scenarios 1)
-  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; builds 30; pauses 60)
-  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000)
+  --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; most scenarios 1)
+  --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; builds 30; pauses 60; distant 10)
+  --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000; distant 200)
   --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
   --rounds N     workloads: rounds in each start, after as many for warm-up (6); pairs: seeds
   --seconds N    length of a workload's round (0.2), or of a fault (12)
@@ -50,6 +51,7 @@ const PARTS = [
   "pauses",
   "workloads",
   "scenarios",
+  "distant",
   "builds",
   "large",
   "faults",

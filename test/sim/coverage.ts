@@ -19,6 +19,7 @@ export const NAMED_EVENTS = [
   "a proposal arrived again after its term",
   "an early election began",
   "a leader was suspected wrongly",
+  "a follower committed before its leader",
   "a read was confirmed for a follower",
   "a read timed out",
   "a serializable read was stale",

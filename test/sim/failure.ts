@@ -10,6 +10,8 @@ export type CheckName =
   | "commit never goes back"
   | "what was promised is on disk"
   | "acknowledged writes are on a quorum"
+  | "committed entries are on a quorum"
+  | "followers commit in a settled configuration"
   | "states are equal at equal index"
   | "members and configuration agree"
   | "a request is decided once"

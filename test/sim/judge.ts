@@ -7,6 +7,7 @@ import {
   type ConfState,
   EMPTY_CONF_STATE,
   type Entry,
+  EntryType,
   type Message,
   MessageType,
 } from "../../src/core/raft/index.ts";
@@ -122,6 +123,17 @@ export class Judge implements SimJudge {
 
   onSent(message: Message): void {
     this.elections.onSent(message);
+    const { type, from, rejectHint } = message;
+    const leader = type === MessageType.MsgApp ? this.#world.machineOf(from) : undefined;
+    const applied = leader?.member?.replica.appliedIndex ?? Number.POSITIVE_INFINITY;
+    for (let index = applied + 1; leader !== undefined && index <= rejectHint; index++) {
+      expectThat(
+        (this.logs.entryOf(leader.log, index)?.type ?? EntryType.normal) === EntryType.normal,
+        "followers commit in a settled configuration",
+        () =>
+          `${leader.name} announces entry ${rejectHint}, and has not applied the change ${index}`,
+      );
+    }
   }
 
   /** Called after each turn of a member. */
@@ -148,8 +160,31 @@ export class Judge implements SimJudge {
       "commit never goes back",
       () => `${machine.name} goes from ${log.commit} to ${status.commit}`,
     );
+    const isFirst = status.commit > this.logs.committedIndex;
     this.logs.onCommit(log, log.commit, status.commit, status.term);
     log.commit = status.commit;
+    if (isFirst) this.#checkStored(machine, status);
+  }
+
+  /** What any member commits, and may then apply, must be on the disks of a quorum. */
+  #checkStored({ name, log }: SimMachine, { commit, term, leader, id }: BasicStatus): void {
+    // The first entries of a cluster are committed by definition.
+    if (commit <= this.#world.founders.length) return;
+    const known = this.#world.machineOf(leader)?.member?.raft.basicStatus();
+    if (leader !== id && known?.term === term && known.commit < commit)
+      this.#coverage.saw("a follower committed before its leader");
+    const has = (voter: bigint): boolean => {
+      const other = this.#world.machineOf(voter);
+      if (other === undefined) return false;
+      // Its acknowledgement may be older than the damage.
+      if (other.isDamaged) return true;
+      return other.log.safeIndex >= commit && other.log.term(commit) === log.term(commit);
+    };
+    expectThat(
+      this.#configurationsSince(commit).some((confState) => isQuorum(confState, has)),
+      "committed entries are on a quorum",
+      () => `${name} commits entry ${commit}, which is on too few disks`,
+    );
   }
 
   #onRole({ machine }: SimMember, status: BasicStatus): void {

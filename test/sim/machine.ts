@@ -171,9 +171,9 @@ export class Machine implements SimMachine {
   /** A connection ends after its last message, and a refusal takes a round trip. */
   #closeConnections(): void {
     const { machines, schedule, tuning } = this.world;
-    const { delayMs, jitterMs } = tuning.network;
+    const { delayMs, jitterMs, unequalMs = 0 } = tuning.network;
     for (const other of machines) {
-      const noticeMs = 3 * delayMs + jitterMs + this.random.intBelow(NOTICE_MS_MAX);
+      const noticeMs = 3 * (delayMs + unequalMs) + jitterMs + this.random.intBelow(NOTICE_MS_MAX);
       schedule.after(noticeMs, () => other.reportGone(this.id));
     }
   }

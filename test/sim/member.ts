@@ -86,6 +86,7 @@ export class Member implements SimMember {
       asyncStorageWrites: true,
       checkQuorum: true,
       readerConfirms: true,
+      followerCommit: random.chance(tuning.followerCommitChance),
       preVote: tuning.preVote,
       ...raftLimits,
       maxSizePerMsg: tuning.messageBytes,

@@ -385,6 +385,42 @@ export const MUTATIONS: readonly Mutation[] = [
     ],
   },
   {
+    name: "follower commit: announce entries before the leader's sync",
+    edits: [
+      raft(
+        "follower-commit.ts",
+        "raft.leaderStored = index;",
+        "raft.leaderStored = raft.log.lastIndex();",
+      ),
+    ],
+  },
+  {
+    name: "follower commit: commit before the follower's sync",
+    edits: [raft("follower-commit.ts", "raft.log.unstable.offset - 1", "raft.log.lastIndex()")],
+  },
+  {
+    name: "follower commit: keep an announcement in a later term",
+    edits: [raft("raft.ts", "    this.leaderStored = 0;\n", "")],
+  },
+  {
+    name: "follower commit: announce during a change of the configuration",
+    edits: [raft("follower-commit.ts", "raft.pendingConfIndex > raft.log.applied || ", "")],
+  },
+  {
+    name: "follower commit: announce without a quorum",
+    edits: [raft("follower-commit.ts", "return raft.isQuorumWith(id);", "return true;")],
+  },
+  {
+    name: "follower commit: read at the leader's commit index",
+    edits: [
+      raft(
+        "follower-commit.ts",
+        "Math.max(raft.log.committed, raft.leaderStored)",
+        "raft.log.committed",
+      ),
+    ],
+  },
+  {
     name: "keep the leadership while stalled",
     edits: [replica("replica.ts", "this.#raft.transferLeader(to);", "")],
   },

@@ -52,6 +52,8 @@ export class Network implements SimNetwork {
   readonly #blocked = new Map<number, number>();
   /** An additional delay of the messages from and to each machine. */
   readonly #slow = new Map<number, number>();
+  /** The constant share of `unequalMs` that each link has, in percent. */
+  readonly #shares = new Map<number, number>();
   readonly #waiting = new Map<number, Uint8Array[]>();
   /** The last messages that each machine received. */
   readonly #saidLast = new Map<number, Uint8Array[]>();
@@ -102,7 +104,11 @@ export class Network implements SimNetwork {
   }
 
   #slowMs(from: SimMachine, to: SimMachine): number {
-    return Math.max(this.#slow.get(from.number) ?? 0, this.#slow.get(to.number) ?? 0);
+    const link = linkOf(from.number, to.number);
+    const share = this.#shares.get(link) ?? this.#random.intBelow(100);
+    this.#shares.set(link, share);
+    const ownMs = ((this.#tuning.unequalMs ?? 0) * share) / 100;
+    return ownMs + Math.max(this.#slow.get(from.number) ?? 0, this.#slow.get(to.number) ?? 0);
   }
 
   sendRenewals(from: SimMachine, to: bigint, bytes: Uint8Array): void {

@@ -56,6 +56,7 @@ export function slowTuning(drawn: Tuning): Tuning {
       ...network,
       delayMs: Math.min(network.delayMs, 5),
       jitterMs: 0,
+      unequalMs: 0,
       dropChance: 0,
       duplicateChance: 0,
       lateChance: 0,

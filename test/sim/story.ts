@@ -20,6 +20,7 @@ const QUIET: Omit<Tuning, "members"> = {
   electionTicks: 10,
   preVote: true,
   switchedOffChance: 0,
+  followerCommitChance: 0,
   messageBytes: raftLimits.maxSizePerMsg,
   inflightMessages: raftLimits.maxInflightMsgs,
   uncommittedBytes: Number.POSITIVE_INFINITY,

@@ -6,6 +6,8 @@ import type { SeededRandom } from "../support/harness/seeded-random.ts";
 export interface NetworkTuning {
   readonly delayMs: number;
   readonly jitterMs: number;
+  /** Each direction of each link has a further, constant delay of up to this. */
+  readonly unequalMs?: number;
   readonly dropChance: number;
   readonly duplicateChance: number;
   /** Arrives as from an old connection, long after later messages. */
@@ -25,6 +27,8 @@ export interface Tuning {
   readonly preVote: boolean;
   /** The chance, in percent, that a member starts without early elections, and that it repeats no writes. */
   readonly switchedOffChance: number;
+  /** The chance, in percent, that a member starts with `--follower-commit`. */
+  readonly followerCommitChance: number;
   readonly messageBytes: number;
   readonly inflightMessages: number;
   readonly uncommittedBytes: number;
@@ -82,12 +86,14 @@ export function drawTuning(random: SeededRandom, members: number | undefined): T
       lateChance: pick([0, 1, 3]),
       lateMs: 7500,
       cutChance: pick([0, 20, 50]),
+      unequalMs: pick([0, 40]),
     },
     sliceMs: pick([0, 0, 0, 5]),
     slicePauseMs: pick([1, 10, 40]),
     logBytes: pick([200, 1_000_000]),
     bufferBytes: pick([20_000, 1_000_000]),
     switchedOffChance: pick([0, 0, 0, 40]),
+    followerCommitChance: pick([0, 0, 70, 100]),
   };
   // With fewer entries to keep, the log is short anyway.
   return tuning.catchupEntries === 100 ? { ...tuning, spareBytes: 300 } : tuning;

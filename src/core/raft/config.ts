@@ -51,6 +51,8 @@ export interface RaftConfig {
   readonly readOnlyOption?: ReadOnlyOption;
   /** A leader answers a follower's read without heartbeats if the two are a quorum. */
   readonly readerConfirms?: boolean;
+  /** A follower commits by itself if it is a quorum with the leader, and both have this option. */
+  readonly followerCommit?: boolean;
   readonly logger?: RaftLogger;
   /** A follower drops proposals instead of forwarding them to the leader. */
   readonly disableProposalForwarding?: boolean;
@@ -78,6 +80,7 @@ export function resolveConfig(config: RaftConfig): ResolvedConfig {
     preVote: false,
     readOnlyOption: "safe",
     readerConfirms: false,
+    followerCommit: false,
     logger: silentRaftLogger,
     disableProposalForwarding: false,
     disableConfChangeValidation: false,

@@ -4,6 +4,7 @@
 
 import { restoreConfiguration } from "./configuration.ts";
 import { describeConfState, hex } from "./describe.ts";
+import { offerOf, readAnnouncement } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
 import {
   createMessage,
@@ -17,12 +18,17 @@ export function handleAppend(raft: Raft, message: Message): void {
   const { from: to, index, logTerm, entries, commit } = message;
   if (index < raft.log.committed) {
     // Committed entries cannot conflict: the leader only does not know how long this log is.
-    raft.send(createMessage({ type: T.MsgAppResp, to, index: raft.log.committed }));
+    acknowledge(raft, to, raft.log.committed);
     return;
   }
   const last = raft.log.maybeAppend({ term: logTerm, index }, entries, commit);
-  if (last === undefined) rejectAppend(raft, message);
-  else raft.send(createMessage({ type: T.MsgAppResp, to, index: last }));
+  if (last === undefined) return rejectAppend(raft, message);
+  acknowledge(raft, to, last);
+  readAnnouncement(raft, message, last);
+}
+
+function acknowledge(raft: Raft, to: bigint, index: number): void {
+  raft.send(createMessage({ type: T.MsgAppResp, to, index, rejectHint: offerOf(raft) }));
 }
 
 /**
@@ -61,7 +67,7 @@ export function handleSnapshot(raft: Raft, { from: to, snapshot }: Message): voi
       `snapshot [index: ${index}, term: ${term}]`,
   );
   const reached = isRestored ? raft.log.lastIndex() : raft.log.committed;
-  raft.send(createMessage({ type: T.MsgAppResp, to, index: reached }));
+  acknowledge(raft, to, reached);
 }
 
 /** Replaces log and configuration by the snapshot, unless the log has all of it. */

@@ -67,6 +67,8 @@ export class Raft {
   pendingConfIndex = 0;
   /** Payload of the entries that this leader appended and that are not applied yet. */
   uncommittedBytes = 0;
+  /** The last entry that the leader of this term has announced as stored; see `follower-commit.ts`. */
+  leaderStored = 0;
 
   /** Ticks since the last election timeout, or (follower) since the leader's last message. */
   electionElapsed = 0;
@@ -156,6 +158,7 @@ export class Raft {
     this.tracker.resetProgress(this.id, this.log.lastIndex());
     this.pendingConfIndex = 0;
     this.uncommittedBytes = 0;
+    this.leaderStored = 0;
     this.readOnly = new ReadOnlyQueue();
     this.postponedReads = [];
   }
@@ -206,6 +209,12 @@ export class Raft {
   get isPromotable(): boolean {
     const own = this.tracker.get(this.id);
     return own !== undefined && !own.isLearner && !this.log.hasPendingSnapshot();
+  }
+
+  /** Whether this member and one other are a quorum. */
+  isQuorumWith(other: bigint): boolean {
+    const agrees = (id: bigint): boolean | undefined => id === this.id || id === other || undefined;
+    return this.tracker.config.voters.voteResult(agrees) === "won";
   }
 
   /** Whether the leader has committed an entry of its own term. */

@@ -8,6 +8,7 @@ import { type RaftConfig, resolveConfig } from "./config.ts";
 import { applyConfChange, restoreConfiguration } from "./configuration.ts";
 import { onMemberGone } from "./early-election.ts";
 import { isRefusal, type ProposeResult, type StepResult } from "./errors.ts";
+import { commitBound } from "./follower-commit.ts";
 import { proposalEntries, proposeData, splitBySize } from "./proposals.ts";
 import { type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
@@ -140,10 +141,15 @@ export class RawNode {
     this.#raft.campaignHold = hold;
   }
 
-  /** Committed entries from `low` on, stored or not: at least one, up to `bytesMax`, or none. */
-  committedEntries(low: number, bytesMax: number): readonly Entry[] {
-    const { log } = this.#raft;
-    const entries = low > log.committed ? [] : log.slice(low, log.committed + 1, bytesMax);
+  /** At a leader: the last entry that any member may have committed. */
+  get commitBound(): number {
+    return commitBound(this.#raft);
+  }
+
+  /** Entries from `low` to `commitBound`, stored or not: at least one, up to `bytesMax`, or none. */
+  entriesToCommitBound(low: number, bytesMax: number): readonly Entry[] {
+    const high = this.commitBound;
+    const entries = low > high ? [] : this.#raft.log.slice(low, high + 1, bytesMax);
     return isRefusal(entries) ? [] : entries;
   }
 

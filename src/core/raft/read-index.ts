@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
+import { commitBound } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
 import { decodeReadNumber } from "./read-only-queue.ts";
 import { broadcastHeartbeat } from "./replication.ts";
@@ -33,11 +34,11 @@ function answerOrConfirm(raft: Raft, message: Message): void {
     isConfirmedByReader(raft, message) ||
     raft.config.readOnlyOption === "lease-based"
   ) {
-    respondRead(raft, message, raft.log.committed);
+    respondRead(raft, message, commitBound(raft));
     return;
   }
   if (raft.readOnly.size >= PENDING_READS_MAX) return;
-  const number = raft.readOnly.add(message, raft.log.committed);
+  const number = raft.readOnly.add(message, commitBound(raft));
   raft.readOnly.acknowledge(raft.id, number);
   broadcastHeartbeat(raft);
 }
@@ -49,8 +50,7 @@ function answerOrConfirm(raft: Raft, message: Message): void {
  */
 function isConfirmedByReader(raft: Raft, { from }: Message): boolean {
   if (!raft.config.readerConfirms || from === NONE || from === raft.id) return false;
-  const confirms = (id: bigint): boolean | undefined => id === raft.id || id === from || undefined;
-  return raft.tracker.config.voters.voteResult(confirms) === "won";
+  return raft.isQuorumWith(from);
 }
 
 /** Reads that came before the first commit of the term can go on. */

@@ -6,6 +6,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { invariant } from "../../base/invariant.ts";
 import { hex } from "./describe.ts";
 import { isRefusal } from "./errors.ts";
+import { announcementFor } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
 import { encodeReadNumber } from "./read-only-queue.ts";
 import { payloadSize } from "./storage.ts";
@@ -96,6 +97,16 @@ export function broadcastAppend(raft: Raft): void {
   for (const id of raft.tracker.ids) if (id !== raft.id) sendAppend(raft, id);
 }
 
+/** The commit index has risen. A follower that commits by itself may not need it. */
+export function broadcastCommit(raft: Raft): void {
+  for (const id of raft.tracker.ids) {
+    const progress = raft.tracker.get(id);
+    if (id === raft.id || progress === undefined) continue;
+    const needsIt = !progress.commitsByItself || progress.canBumpCommit(raft.log.committed);
+    maybeSendAppend(raft, id, needsIt);
+  }
+}
+
 /** Sends an append, possibly empty: it carries the commit index. */
 export function sendAppend(raft: Raft, to: bigint): void {
   maybeSendAppend(raft, to, true);
@@ -120,9 +131,10 @@ export function maybeSendAppend(raft: Raft, to: bigint, evenEmpty: boolean): boo
   message.logTerm = logTerm;
   message.entries = entries;
   message.commit = commit;
+  message.rejectHint = announcementFor(raft, to);
   raft.send(message);
   progress.sentEntries(entries.length, payloadSize(entries));
-  progress.sentCommit(commit);
+  progress.sentCommit(Math.max(commit, Math.min(message.rejectHint, index + entries.length)));
   return true;
 }
 

@@ -2,11 +2,12 @@
 
 import { hex } from "./describe.ts";
 import type { StepResult } from "./errors.ts";
+import { announceStored, readOffer } from "./follower-commit.ts";
 import { proposeEntries } from "./proposals.ts";
 import type { Raft } from "./raft.ts";
 import { confirmReads, leaderReadIndex, releasePostponedReads } from "./read-index.ts";
 import {
-  broadcastAppend,
+  broadcastCommit,
   broadcastHeartbeat,
   maybeCommit,
   maybeSendAppend,
@@ -100,18 +101,22 @@ function onRejection(raft: Raft, message: Message, progress: Progress): void {
 
 function onAcknowledgement(raft: Raft, message: Message, progress: Progress): void {
   const { from, index } = message;
+  readOffer(raft, message, progress);
   // A probed follower may acknowledge a known position: it matches, so probing ends.
   const isProbed = progress.state === "probe" && progress.match === index;
   if (!progress.maybeUpdate(index) && !isProbed) return;
   advanceState(raft, message, progress);
   if (maybeCommit(raft)) {
     releasePostponedReads(raft);
-    broadcastAppend(raft);
+    broadcastCommit(raft);
   } else if (from !== raft.id && progress.canBumpCommit(raft.log.committed)) {
     // The heartbeats would carry the commit index as well, only later.
     sendAppend(raft, from);
   }
-  if (from === raft.id) return;
+  if (from === raft.id) {
+    for (const id of announceStored(raft, index)) sendAppend(raft, id);
+    return;
+  }
   // The window has room again: send as much as fits.
   while (maybeSendAppend(raft, from, false));
   continueTransfer(raft, from, progress);

@@ -6,6 +6,7 @@ import { hex, messageTypeName } from "./describe.ts";
 import { overrulesPreVote } from "./early-election.ts";
 import { answerVote, campaignIfAllowed, isVoteInLease, rejectVote } from "./election.ts";
 import type { StepResult } from "./errors.ts";
+import { commitStoredByBoth } from "./follower-commit.ts";
 import { appliedTo } from "./proposals.ts";
 import type { Raft } from "./raft.ts";
 import { releaseUncommitted } from "./replication.ts";
@@ -30,6 +31,7 @@ export function step(raft: Raft, message: Message): StepResult {
     case T.MsgStorageAppendResp:
       if (message.index !== 0) {
         raft.log.unstable.stableTo({ term: message.logTerm, index: message.index });
+        commitStoredByBoth(raft);
       }
       onSnapshotStored(raft, message.snapshot);
       return "ok";

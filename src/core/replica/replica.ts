@@ -392,8 +392,7 @@ export class Replica<P extends Proposal, R> {
     const reads = this.#reads.takeEarly(renewedLease, (id, index) => {
       // A former leader renews nothing: the caller turns to the next one.
       if (!applier.leases.isPrimary) return true;
-      if (!isScanned)
-        this.#isScanning = this.#leaseChanges.scan(this.appliedIndex, this.#status.commit);
+      if (!isScanned) this.#isScanning = this.#leaseChanges.scan(this.appliedIndex);
       isScanned = true;
       return applier.leases.has(id) && this.#leaseChanges.spares(id, index);
     });
@@ -468,6 +467,7 @@ export class Replica<P extends Proposal, R> {
       this.#reads.askAgain();
     }
     this.#leader = leader;
+    this.#leaseChanges.forget();
     const { leases } = this.#options.applier;
     if (leader === this.#status.id) leases.lead();
     else leases.demote();

@@ -94,6 +94,7 @@ export function buildEngines(
     ...raftLimits,
     checkQuorum: true,
     readerConfirms: true,
+    followerCommit: config.followerCommit,
     preVote: config.preVote,
     logger: observer.raft,
   });

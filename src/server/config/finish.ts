@@ -158,6 +158,7 @@ function readClustering(settings: Settings) {
     preVote: settings.bool("pre-vote"),
     electsEarly: settings.bool("early-election"),
     repeatsLostWrites: settings.bool("repeat-lost-writes"),
+    followerCommit: settings.bool("follower-commit"),
     forceNewCluster: settings.bool("force-new-cluster"),
     rejoin: settings.bool("rejoin"),
     bootstrapsDespiteBackups: settings.bool("bootstrap-despite-backups"),

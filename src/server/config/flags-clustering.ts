@@ -187,6 +187,14 @@ export const clusteringFlags: readonly FlagRow[] = [
     { isOwn: true },
   ),
   row(
+    "follower-commit",
+    "bool",
+    "false",
+    "clustering",
+    "With three voters, let a follower commit what it and the leader have stored, so that a write through it takes one round trip instead of two. Set it on all members.",
+    { isOwn: true },
+  ),
+  row(
     "auto-compaction-retention",
     "string",
     "0",

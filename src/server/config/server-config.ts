@@ -156,6 +156,8 @@ export interface ServerConfig {
   readonly electsEarly: boolean;
   /** Whether a write that was lost with its leader is proposed again. */
   readonly repeatsLostWrites: boolean;
+  /** Whether a follower that is a quorum with the leader commits by itself. */
+  readonly followerCommit: boolean;
 
   /** Applied entries between two snapshots. */
   readonly snapshotCount: number;

@@ -49,6 +49,16 @@ function entry(index: number, bytes = 1) {
   return { type: 0, term: 1, index, data: new Uint8Array(bytes) } as const;
 }
 
+test("merged appends keep the last announcement of what the leader has stored", () => {
+  const sent: Message[] = [];
+  const timers = new ManualTimers();
+  const outbox = new Outbox(timers.clock, timers, (messages) => sent.push(...messages));
+  outbox.add(append(4, 1, 3, { rejectHint: 4 }));
+  outbox.add(append(5, 0, 3, { rejectHint: 5 }));
+  outbox.flush(false);
+  expect(sent.map(({ rejectHint }) => rejectHint)).toEqual([5]);
+});
+
 test("consecutive appends become one with the last commit index, and so do proposals", () => {
   const { turn } = bench();
   expect(turn([append(4, 1, 3), append(5, 0, 4), append(5, 2, 4)])).toEqual([

@@ -135,5 +135,6 @@ function merged(first: Message, second: Message): Message | undefined {
   const continues = type === T.MsgApp && second.index === index + first.entries.length;
   if (type !== second.type || !(continues || type === T.MsgProp)) return undefined;
   const entries = first.entries.concat(second.entries);
-  return createMessage({ type, to, from, term, logTerm, index, entries, commit: second.commit });
+  const { commit, rejectHint } = second;
+  return createMessage({ type, to, from, term, logTerm, index, entries, commit, rejectHint });
 }

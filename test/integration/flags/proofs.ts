@@ -107,6 +107,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "pre-vote": [`${ownFlags}/clustering.test.ts`, "--pre-vote"],
   "early-election": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
   "repeat-lost-writes": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
+  "follower-commit": ["test/integration/e2e/follower-commit.test.ts", "--follower-commit"],
   "auto-compaction-retention": [`${cases}/compaction.test.ts`, "S-155"],
   "auto-compaction-mode": ["src/server/config/auto-compaction.test.ts", ""],
   "cert-file": [`${cases}/tls.test.ts`, "O-tls-1 "],

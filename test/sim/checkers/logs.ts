@@ -43,6 +43,11 @@ export class LogChecker {
     return this.#committed[index];
   }
 
+  /** The entry that this log has at the index, unless a snapshot has replaced it. */
+  entryOf(log: MemberLog, index: number): Entry | undefined {
+    return this.#entries.get(`${index}/${log.term(index)}`)?.entry;
+  }
+
   /**
    * Called before a member stores entries. By induction it is enough to compare each entry and the
    * term before it: two logs with an equal entry are equal up to that entry.

@@ -40,6 +40,8 @@ export class Progress {
   /** No append until a response comes: a probe is in flight, or the window is full. */
   appendPaused = false;
   isLearner: boolean;
+  /** By its last acknowledgement; see `follower-commit.ts`. */
+  commitsByItself = false;
   /** The append messages in flight. Empty outside the state `replicate`. */
   readonly inflights: Inflights;
   /**
@@ -62,6 +64,7 @@ export class Progress {
     copy.state = this.state;
     copy.pendingSnapshot = this.pendingSnapshot;
     copy.appendPaused = this.appendPaused;
+    copy.commitsByItself = this.commitsByItself;
     copy.#sentCommit = this.#sentCommit;
     return copy;
   }

@@ -4,8 +4,9 @@
 // set and prints "ready". Then it reads one order per line, runs one round of that workload and
 // prints the result as a line of JSON. A wrong response or an error makes it exit with code 1.
 // With -observe it is the fixed-rate load of the fault comparison instead (observe.go), with
-// -nodes that of a control plane (steady.go), with -large that of a large store (large.go), with
-// -failover that of one change of leader (failover.go), and with -drive it runs single requests (driver.go).
+// -nodes that of a control plane (steady.go), with -large that of a large store (large.go), and with
+// -failover that of one change of leader (failover.go). With -drive it runs single requests (driver.go),
+// and with -relay it delays the connections between members (distant.go).
 package main
 
 import (
@@ -43,6 +44,7 @@ var (
 	nodeCount = flag.Int("nodes", 0, "run the load of a control plane with so many nodes")
 	login     = flag.String("user", "", "name:password")
 
+	relayTrip  = flag.Duration("relay", 0, "run relays with this round trip")
 	isFailover = flag.Bool("failover", false, "run the load of one change of leader")
 	reconnects = flag.Bool("reconnect", false, "with -failover: also open watches that require a leader")
 )
@@ -195,6 +197,10 @@ func main() {
 	}
 	if *isFailover {
 		failover()
+		return
+	}
+	if *relayTrip > 0 {
+		relays(*relayTrip)
 		return
 	}
 	if *drives {

@@ -47,6 +47,7 @@ type objects struct {
 type controlPlane struct {
 	heartbeats, pods      objects
 	writes, reads, events series
+	renewals              series
 	eventLease, revision  atomic.Int64
 	// Of watches, and of the requests that belong to no series.
 	failures atomic.Int64
@@ -231,17 +232,19 @@ func (c *controlPlane) start(nodes int) {
 
 // The latencies since the last call, in nanoseconds.
 func (c *controlPlane) take() map[string]any {
-	writes, reads, events := c.writes.reset(), c.reads.reset(), c.events.reset()
+	writes, reads, events, renewals := c.writes.reset(), c.reads.reset(), c.events.reset(), c.renewals.reset()
 	return map[string]any{
 		"writes":   append([]time.Duration{}, writes.latencies...),
 		"reads":    append([]time.Duration{}, reads.latencies...),
 		"events":   append([]time.Duration{}, events.latencies...),
-		"failures": writes.failures + reads.failures + int(c.failures.Swap(0)),
+		"renewals": append([]time.Duration{}, renewals.latencies...),
+		"failures": writes.failures + reads.failures + renewals.failures + int(c.failures.Swap(0)),
 	}
 }
 
 // Prints "ready" when the keys exist. Then it answers each line of input with a line of JSON: "start"
-// starts the load, "list" lists the pods at the next member, and "take" returns the latencies.
+// starts the load, "list" lists the pods at the next member, and "take" returns the latencies. "renew" adds
+// renewals to the load, and "call N" measures one caller at that member.
 func steady(nodes int) {
 	for url := range strings.SplitSeq(*endpoints, ",") {
 		clients = append(clients, connect(url))
@@ -250,7 +253,7 @@ func steady(nodes int) {
 	plane.create(nodes)
 	fmt.Println("ready")
 	for lines := bufio.NewScanner(os.Stdin); lines.Scan(); {
-		switch lines.Text() {
+		switch order, member, _ := strings.Cut(lines.Text(), " "); order {
 		case "start":
 			plane.start(nodes)
 			must(0, output.Encode("started"))
@@ -259,6 +262,11 @@ func steady(nodes int) {
 			start := time.Now()
 			plane.attempt(lists, plane.list)
 			must(0, output.Encode(time.Since(start)))
+		case "renew":
+			plane.startRenewals()
+			must(0, output.Encode("started"))
+		case "call":
+			must(0, output.Encode(oneCaller(member)))
 		case "take":
 			must(0, output.Encode(plane.take()))
 		default:
