@@ -13,7 +13,7 @@ import type { Tuning } from "./tuning.ts";
 import { World } from "./world.ts";
 
 /** A quiet network and the server's own limits; nobody but the story does anything. */
-const QUIET: Omit<Tuning, "members"> = {
+export const QUIET: Omit<Tuning, "members"> = {
   clients: 0,
   watchers: 0,
   tickMs: 100,

@@ -4,10 +4,10 @@ import { expect, test } from "vitest";
 import { LeaseRevokeRequest } from "../../../src/api/gen/etcdserverpb.ts";
 import { type Message, MessageType } from "../../../src/core/raft/index.ts";
 import type { Machine } from "../machine.ts";
-import { type Cluster, story, valueAt } from "../story.ts";
+import { type Cluster, QUIET, story, valueAt } from "../story.ts";
 
-/** Entries are applied without pauses, so that only the network delays a write. */
-const ON = { followerCommitChance: 100, sliceMs: 5 };
+/** Entries are applied without pauses, and messages keep their order, as on a connection. */
+const ON = { followerCommitChance: 100, sliceMs: 5, network: { ...QUIET.network, jitterMs: 0 } };
 const ONE_WAY_MS = 20;
 
 /** Passes all messages, and returns the list of those that are sent from now on. */
