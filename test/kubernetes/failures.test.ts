@@ -4,8 +4,9 @@
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, UPGRADE } from "./namespace.ts";
+import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, report, UPGRADE } from "./namespace.ts";
 import { servers } from "./servers.ts";
+import { Writer } from "./writer.ts";
 
 const ONLY_THE_FIRST = { fewest: 2, stopped: ["etcd-2"] };
 
@@ -50,6 +51,39 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     const [pid] = [...servers(release.name)].find(([, host]) => host.startsWith("etcd-1.")) ?? [];
     process.kill(Number(pid), "SIGSTOP");
     await release.run("kubectl delete pod etcd-1 --grace-period 10 --timeout 200s");
+    await release.settled();
+  });
+
+  test.each([
+    { fault: "crashes", script: "kill -KILL $PID" },
+    {
+      fault: "falls silent",
+      script: "nsenter --target $PID --net ip link set eth0 down; kubectl delete pod $POD --now",
+    },
+  ])("fails no write at the other pods when the leader $fault", async ({ script }) => {
+    const POD = await release.leader();
+    const [PID = ""] = [...servers(release.name)].find(([, host]) => host.startsWith(POD)) ?? [];
+    const others = ["etcd-0", "etcd-1", "etcd-2"].filter((pod) => pod !== POD);
+    const clients = others.map((pod) => release.client(`${pod}.etcd`));
+    const writers = clients.map((client, at) => new Writer(client, `key-${PID}-${at}-`));
+    const writeMore = async (): Promise<void> => {
+      for (const { acknowledged } of writers) {
+        const count = acknowledged.length;
+        await expect.poll(() => acknowledged.length, { interval: 100 }).toBeGreaterThan(count + 5);
+      }
+    };
+    try {
+      await writeMore();
+      await release.run(script, { PID, POD });
+      await writeMore();
+    } finally {
+      await Promise.all(writers.map((writer) => writer.stop()));
+      for (const client of clients) client.close();
+    }
+    expect(writers.map(({ failures }) => failures)).toEqual([0, 0]);
+    report(`writes paused for at most ${writers.map(({ pauseMs }) => pauseMs.toFixed())} ms`);
+    release.keys.push(...writers.flatMap(({ acknowledged }) => acknowledged));
+    await expect.poll(() => servers(release.name).size).toBe(3);
     await release.settled();
   });
 

@@ -28,7 +28,7 @@ export function procedure(heading: string, page = "kubernetes.md"): string[] {
   return blocks.map(({ text }) => text);
 }
 
-function report(figure: string): void {
+export function report(figure: string): void {
   const load = loadavg()[0]?.toFixed(1);
   console.log(`${expect.getState().currentTestName}: ${figure} (load average ${load})`);
 }

@@ -12,6 +12,7 @@ export class Writer {
   readonly acknowledged: string[] = [];
   /** The longest time between two acknowledgements. */
   pauseMs = 0;
+  failures = 0;
   readonly #ended: Promise<void>;
   #isStopped = false;
 
@@ -32,7 +33,10 @@ export class Writer {
       const isAcknowledged = await put.then(Boolean, () => false);
       const nowMs = performance.now();
       this.pauseMs = Math.max(this.pauseMs, nowMs - (lastMs ?? nowMs));
-      if (!isAcknowledged) continue;
+      if (!isAcknowledged) {
+        this.failures++;
+        continue;
+      }
       this.acknowledged.push(key);
       lastMs = nowMs;
     }
