@@ -245,12 +245,12 @@ function buildMethods(
   // Locks and elections are audited as the calls that they make.
   const methods = auditor?.audited(guarded) ?? guarded;
   const calls = LocalCalls.of(methods, clock);
-  const needs = { calls, access: logins.access };
+  const needs = { calls, access: logins.access, isStopping: () => watch.isStopped };
   const coordination = new Map([...electionMethods(needs), ...lockMethods(needs)]);
   const all = new Map([
     ...methods,
     ...gate.guarded(unary(timed(coordination, slowRequests))),
-    ...gate.guarded(electionStreams(calls)),
+    ...gate.guarded(electionStreams(needs)),
   ]);
   // The calls that a lock or an election makes are not limited again.
   return withRateLimits(all, base, logins, activity);

@@ -47,10 +47,10 @@ export class ProxyProcess {
     this.#child.kill(name);
   }
 
-  async close(): Promise<void> {
+  async close(signal: NodeJS.Signals = "SIGKILL"): Promise<void> {
     if (this.#child.exitCode !== null || this.#child.signalCode !== null) return;
     const ended = once(this.#child, "exit");
-    this.#child.kill("SIGKILL");
+    this.#child.kill(signal);
     await ended;
   }
 

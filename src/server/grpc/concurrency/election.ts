@@ -14,12 +14,12 @@ import {
   type ResignResponse,
 } from "../../../api/gen/v3electionpb.ts";
 import { createdAt, firstIn, leaders, untilFirst } from "../../../concurrency/key-queue.ts";
-import type { LocalCalls, StreamCall, StreamListener } from "../../h2/index.ts";
+import type { StreamCall, StreamListener } from "../../h2/index.ts";
 import type { Methods, UnaryMethods } from "../service.ts";
 import { singleRequest } from "../single-request.ts";
 import { CallFailure } from "./call-failure.ts";
 import { CallerKeys } from "./caller-keys.ts";
-import { type Coordination, forCaller, refusal } from "./for-caller.ts";
+import { type Coordination, endsByStop, forCaller, refusal } from "./for-caller.ts";
 import { inQueue } from "./queue-place.ts";
 
 type Header = ResponseHeader | undefined;
@@ -39,8 +39,8 @@ export function electionMethods(needs: Coordination): UnaryMethods {
   ]);
 }
 
-export function electionStreams(calls: LocalCalls): Methods {
-  const handler = (call: StreamCall): StreamListener => observe(calls, call);
+export function electionStreams(needs: Coordination): Methods {
+  const handler = (call: StreamCall): StreamListener => observe(needs, call);
   return new Map([[ElectionService.observe.path, { kind: "stream", handler }]]);
 }
 
@@ -92,8 +92,8 @@ function missingLeader(): Error {
 }
 
 /** Reports the current leader and its value, and every later change. */
-function observe(calls: LocalCalls, call: StreamCall): StreamListener {
-  const keys = new CallerKeys(calls, call);
+function observe(needs: Coordination, call: StreamCall): StreamListener {
+  const keys = new CallerKeys(needs.calls, call);
   let name: Uint8Array = Buffer.alloc(0);
   let room: PromiseWithResolvers<void> | undefined;
   const send = async (header: Header, kv: KeyValue): Promise<void> => {
@@ -111,7 +111,8 @@ function observe(calls: LocalCalls, call: StreamCall): StreamListener {
     begin: () => {
       follow().catch((error: unknown) => {
         if (!(error instanceof CallFailure)) throw error;
-        // As in etcd, whatever the reason.
+        if (endsByStop(needs, error)) return call.fail(error.code, error.message);
+        // As in etcd, whatever other reason it has.
         call.end();
       });
     },

@@ -11,12 +11,21 @@ import { CallerKeys } from "./caller-keys.ts";
 export interface Coordination {
   readonly calls: LocalCalls;
   readonly access: Pick<Access, "caller">;
+  readonly isStopping: () => boolean;
+}
+
+/**
+ * Whether a call keeps the code of this error, so that its client turns to another member. Clients
+ * of an etcd that stops get that code from their closed connection.
+ */
+export function endsByStop({ isStopping }: Coordination, { code }: CallFailure): boolean {
+  return code === GrpcCode.unavailable && isStopping();
 }
 
 /** Code and text of an error. In etcd these services lose the codes of the calls they make. */
-function failureOf(error: unknown): readonly [code: number, text: string] {
+function failureOf(needs: Coordination, error: unknown): readonly [code: number, text: string] {
   if (!(error instanceof CallFailure)) throw error;
-  if (error === GIVEN_UP) return [GrpcCode.canceled, error.message];
+  if (error === GIVEN_UP || endsByStop(needs, error)) return [error.code, error.message];
   return [GrpcCode.unknown, error.message];
 }
 
@@ -31,10 +40,11 @@ export function refusal(text: string): CallFailure {
  * has expired.
  */
 export function forCaller<Request, Answer>(
-  { calls, access }: Coordination,
+  needs: Coordination,
   method: MethodDescriptor<Request, Answer>,
   work: (keys: CallerKeys, request: Request, cleanup: CallerKeys) => Promise<Answer>,
 ): readonly [path: string, handler: UnaryHandler] {
+  const { calls, access } = needs;
   const handler: UnaryHandler = (call, message) => {
     // The message's memory is reused after this call.
     const request = method.request.decode(Buffer.from(message));
@@ -55,7 +65,7 @@ export function forCaller<Request, Answer>(
       },
       (error: unknown) => {
         if (call.ended) call.release();
-        else call.fail(...failureOf(error));
+        else call.fail(...failureOf(needs, error));
       },
     );
   };

@@ -114,6 +114,10 @@ export class WatchService {
     this.#stopped = true;
     for (const session of [...this.#sessions]) session.fail(rpcErrors.stopped);
   }
+
+  get isStopped(): boolean {
+    return this.#stopped;
+  }
 }
 
 function progressIntervalMs(configuredMs: number): number {

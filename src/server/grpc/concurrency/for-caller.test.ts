@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { expect, test } from "vitest";
+import { KVService } from "../../../api/gen/etcdserverpb.ts";
+import { ElectionService } from "../../../api/gen/v3electionpb.ts";
+import { LockService } from "../../../api/gen/v3lockpb.ts";
+import { GrpcCode, type RpcError, rpcErrors } from "../../../api/rpc-errors.ts";
+import { systemClock } from "../../../platform/system-clock.ts";
+import { LocalCalls, Metadata, type Method } from "../../h2/index.ts";
+import { openAccess } from "../testing/open-access.ts";
+import { electionMethods, electionStreams } from "./election.ts";
+import { lockMethods } from "./lock.ts";
+
+/** The code of a call whose first read fails with this error. */
+function codeAfter(
+  { code, message }: RpcError,
+  isStopping: boolean,
+  path: string,
+  request: Uint8Array,
+) {
+  const failing: Method = { kind: "unary", handler: (call) => call.fail(code, message) };
+  const calls = LocalCalls.of(new Map([[KVService.range.path, failing]]), systemClock);
+  const needs = { calls, access: openAccess(), isStopping: () => isStopping };
+  const methods = new Map(electionStreams(needs));
+  for (const [name, handler] of [...lockMethods(needs), ...electionMethods(needs)]) {
+    methods.set(name, { kind: "unary", handler });
+  }
+  const caller = { peerAddress: "", certificateName: undefined, deadlineMs: undefined };
+  return new Promise<number>((onEnd) => {
+    const listener = { bufferedBytes: 0, onMessage: () => true, onEnd, onReleased: () => {} };
+    const origin = { ...caller, metadata: Metadata.of([]) };
+    const call = LocalCalls.of(methods, systemClock).begin(path, origin, listener);
+    call.send(request);
+    call.halfClose();
+  });
+}
+
+const place = { name: Buffer.from("queue"), lease: 1n };
+const { campaign, observe } = ElectionService;
+
+test.each([
+  [LockService.lock.path, LockService.lock.request.encode(place), GrpcCode.unknown],
+  [campaign.path, campaign.request.encode(place), GrpcCode.unknown],
+  [observe.path, observe.request.encode(place), GrpcCode.ok],
+])("%s is unavailable only while its member stops", async (path, request, otherwise) => {
+  for (const error of [rpcErrors.stopped, rpcErrors.timeout]) {
+    expect(await codeAfter(error, true, path, request)).toBe(GrpcCode.unavailable);
+  }
+  expect(await codeAfter(rpcErrors.permissionDenied, true, path, request)).toBe(otherwise);
+  expect(await codeAfter(rpcErrors.timeout, false, path, request)).toBe(otherwise);
+});
