@@ -9,8 +9,8 @@ import {
   KVService,
   LeaseService,
 } from "../../api/gen/etcdserverpb.ts";
-import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
-import type { Method, UnaryHandler } from "../h2/index.ts";
+import { GrpcCode, type RpcError, rpcErrors } from "../../api/rpc-errors.ts";
+import type { Method, StreamHandler, UnaryHandler } from "../h2/index.ts";
 import { type Served, serve } from "../h2/testing/served-endpoint.ts";
 import { listen } from "../net/index.ts";
 import type { GrpcProxyConfig } from "./index.ts";
@@ -91,6 +91,48 @@ test("a keep-alive stream ends behind its last answer", async () => {
   const answers: bigint[] = [];
   for await (const { ID } of stream) answers.push(ID);
   expect(answers).toEqual([1n, 2n, 3n]);
+});
+
+/** A member that responds to the lease 2 on its first stream, and then ends it with `error`. */
+async function renewedDespite(error: RpcError | undefined, metadata = {}) {
+  const { path, request, response } = LeaseService.leaseKeepAlive;
+  const streams: bigint[][] = [];
+  const handler: StreamHandler = (call) => {
+    const ids: bigint[] = [];
+    const isFirst = streams.push(ids) === 1;
+    const onMessage = (message: Uint8Array): void => {
+      const { ID } = request.decode(message);
+      ids.push(ID);
+      if (!isFirst || ID === 2n) call.write(response.encode({ ID }));
+      if (!isFirst || ID !== 3n) return;
+      if (error === undefined) call.end();
+      else call.fail(error.code, error.message);
+    };
+    return { onMessage, onHalfClose: () => {}, onCancel: () => {} };
+  };
+  const client = await proxyTo((await serve({ [path]: { kind: "stream", handler } })).port);
+  const stream = client.bidi(LeaseService.leaseKeepAlive, { metadata });
+  for (const ID of [1n, 2n, 3n]) stream.write({ ID });
+  stream.end();
+  const answers: bigint[] = [];
+  for await (const { ID } of stream) answers.push(ID);
+  return { answers, repeated: streams[1] };
+}
+
+test.each([rpcErrors.stopped, rpcErrors.timeout, undefined])(
+  "unanswered renewals are repeated when a member ends its stream with %o",
+  async (error) => {
+    expect(await renewedDespite(error)).toEqual({ answers: [2n, 1n, 3n], repeated: [1n, 3n] });
+  },
+);
+
+test.each([
+  [rpcErrors.permissionDenied, {}],
+  [rpcErrors.invalidAuthToken, { token: "expired" }],
+  [rpcErrors.noLeader, { hasleader: "true" }],
+])("a keep-alive stream ends with %o, which its client must handle", async (error, metadata) => {
+  const status = { code: error.code, details: error.message };
+  await expect(renewedDespite(error, metadata)).rejects.toMatchObject(status);
 });
 
 test("the member list shows the proxy where it has an address, and members are not promoted", async () => {

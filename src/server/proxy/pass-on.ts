@@ -20,9 +20,6 @@ export interface ProxyDependencies {
   readonly clock: Clock;
 }
 
-/** Unanswered keep-alives of a stream; beyond it the client has to wait. */
-const UNANSWERED_MAX = 1000;
-
 /** Responds to a call with the result of the work, or with the status that it throws. */
 export function answer(
   call: UnaryCall,
@@ -55,7 +52,7 @@ export function passOn({ link, clock }: ProxyDependencies, path: string): Method
 }
 
 /** Writes the messages of a stream, no faster than the client accepts them. */
-class Relay {
+export class Relay {
   readonly #call: StreamCall;
   #room = Promise.withResolvers<void>();
 
@@ -67,12 +64,12 @@ class Relay {
     this.#room.resolve();
   }
 
-  async run(stream: MessageStream, answered: () => void = () => {}): Promise<void> {
+  async run(stream: MessageStream, answered?: (message: Uint8Array) => void): Promise<void> {
     try {
       for await (const message of stream) {
         this.#room = Promise.withResolvers();
         if (!this.#call.write(message) && !this.#call.ended) await this.#room.promise;
-        answered();
+        answered?.(message);
       }
     } finally {
       stream.cancel();
@@ -105,61 +102,6 @@ export function passOnStream({ link, clock }: ProxyDependencies, path: string): 
       },
       onDrain: () => relay.drained(),
     });
-  };
-  return { kind: "stream", handler };
-}
-
-/** A method with one response per request, on a stream that the client ends. */
-export function passOnDialog({ link, clock }: ProxyDependencies, path: string): Method {
-  const handler: StreamHandler = (call) => {
-    const stop = new AbortController();
-    const options = optionsFor(call, clock, stop.signal);
-    const relay = new Relay(call);
-    const early: Uint8Array[] = [];
-    let write = (message: Uint8Array): void => void early.push(message);
-    let unanswered = 0;
-    /** Ends the call after the last response: the client has sent its last valid message. */
-    let end: (() => void) | undefined;
-    const endIfDone = (): void => {
-      if (end === undefined || unanswered > 0) return;
-      end();
-      stop.abort();
-    };
-    const answered = (): void => {
-      if (unanswered-- === UNANSWERED_MAX) call.resume();
-      endIfDone();
-    };
-    link
-      .stream(options, async (connection) => {
-        // Clients reopen a keep-alive stream that fails, so it may leave an unresponsive member.
-        const stream = connection.duplexStream(path, { ...options, repeatable: true });
-        write = (message) => stream.write(message);
-        for (const message of early.splice(0)) write(message);
-        await relay.run(stream, answered);
-      })
-      .then(
-        () => call.end(),
-        (error: unknown) => fail(call, error),
-      );
-    return {
-      onMessage: (message) => {
-        if (++unanswered === UNANSWERED_MAX) call.pause();
-        write(Uint8Array.from(message));
-      },
-      onHalfClose: () => {
-        end = () => call.end();
-        endIfDone();
-      },
-      onUnreadable: (code, message) => {
-        end = () => call.fail(code, message);
-        endIfDone();
-      },
-      onCancel: () => {
-        stop.abort();
-        relay.drained();
-      },
-      onDrain: () => relay.drained(),
-    };
   };
   return { kind: "stream", handler };
 }

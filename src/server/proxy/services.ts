@@ -11,9 +11,10 @@ import { ElectionService } from "../../api/gen/v3electionpb.ts";
 import { LockService } from "../../api/gen/v3lockpb.ts";
 import { GrpcCode } from "../../api/rpc-errors.ts";
 import type { Method } from "../h2/index.ts";
+import { keepAlive } from "./keep-alive.ts";
 import { emptying, type KvDependencies } from "./kv.ts";
 import type { Namespace } from "./namespace.ts";
-import { answer, type ProxyDependencies, passOn, passOnDialog, passOnStream } from "./pass-on.ts";
+import { answer, type ProxyDependencies, passOn, passOnStream } from "./pass-on.ts";
 
 /** A proxy in the member list. */
 export interface AnnouncedProxy {
@@ -45,7 +46,7 @@ export function passedOn(dependencies: ServiceDependencies): Map<string, Method>
     ...changesOfRights.map((path) => [path, emptying(dependencies, path, changed)] as const),
     // Revoking deletes its keys.
     [leaseRevoke.path, emptying(dependencies, leaseRevoke.path)],
-    [leaseKeepAlive.path, passOnDialog(dependencies, leaseKeepAlive.path)],
+    [leaseKeepAlive.path, keepAlive(dependencies)],
     ...(dependencies.namespace === undefined
       ? []
       : [[leaseTimeToLive.path, ownKeysOfLease(dependencies, dependencies.namespace)] as const]),
