@@ -3,7 +3,8 @@
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server } from "node:net";
 import { afterEach, expect, test } from "vitest";
-import { silentLogger } from "../../base/contracts/logger.ts";
+import { freePort } from "../../../test/support/harness/free-port.ts";
+import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { systemClock } from "../../platform/system-clock.ts";
 import { Remotes } from "./remotes.ts";
 import { TcpGateway } from "./tcp-gateway.ts";
@@ -15,19 +16,19 @@ afterEach(async () => {
 });
 
 /** A server that sends its name and then echoes its input; returns its address. */
-async function speaker(name: string): Promise<string> {
+async function speaker(name: string, port = 0): Promise<string> {
   const server: Server = createServer((socket) => {
     socket.write(`${name}: `);
-    socket.pipe(socket);
+    socket.on("error", () => {}).pipe(socket);
   });
-  server.listen(0, "127.0.0.1");
+  server.listen(port, "127.0.0.1");
   await once(server, "listening");
   closers.push(() => server.close());
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
-async function gatewayTo(remotes: Remotes): Promise<number> {
-  const options = { remotes, clock: systemClock, logger: silentLogger, clientsMax: 100 };
+async function gatewayTo(remotes: Remotes, logger = silentLogger): Promise<number> {
+  const options = { remotes, clock: systemClock, logger, clientsMax: 100 };
   const gateway = new TcpGateway(options);
   closers.push(() => gateway.close());
   return gateway.listen("127.0.0.1:0");
@@ -59,11 +60,27 @@ test("clients are passed on in turn, and dead servers are left out", async () =>
   expect(new Set(answers.map((answer) => answer.slice(0, 3)))).toEqual(new Set(["one", "two"]));
 });
 
+test("a failed server gets clients again after the gateway's own probe has reached it", async () => {
+  const later = await freePort();
+  const servers = [`127.0.0.1:${later}`, await speaker("spare")];
+  const remotes = servers.map((address, priority) => ({ address, priority, weight: 0 }));
+  const activated = Promise.withResolvers<void>();
+  const logger: Logger = {
+    enabled: () => true,
+    log: (_, __, message) => void (message === "activated" && activated.resolve()),
+  };
+  const port = await gatewayTo(new Remotes(remotes, 0, () => 0), logger);
+  expect(await say(port, "a")).toBe("spare: a");
+  await speaker("first", later);
+  await activated.promise;
+  expect(await say(port, "b")).toBe("first: b");
+});
+
 test("without a server that works, a client is let go at once", async () => {
   expect(await say(await gatewayTo(equal("127.0.0.1:1")), "hello")).toBe("");
 });
 
-test("priority comes before weight, and a failed server is tried again later", () => {
+test("priority comes before weight, and clients try a failed server again only if none works", () => {
   const remote = (address: string, priority: number, weight: number) => ({
     ...{ address, priority, weight },
   });
@@ -77,7 +94,7 @@ test("priority comes before weight, and a failed server is tried again later", (
   expect([pickAt(0), pickAt(0, 0.3), pickAt(0, 0.99)]).toEqual(["light", "heavy", "heavy"]);
   expect(remotes.report("light", false, 0)).toBe(true);
   remotes.report("heavy", false, 500);
-  expect([pickAt(900), pickAt(1000), pickAt(1600, 0.5)]).toEqual(["far", "light", "heavy"]);
+  expect([pickAt(900), pickAt(1000), pickAt(1600, 0.5)]).toEqual(["far", "far", "far"]);
   remotes.report("far", false, 900);
   remotes.report("light", false, 1600);
   remotes.report("heavy", false, 1600);

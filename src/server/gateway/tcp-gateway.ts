@@ -5,6 +5,7 @@ import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { invariant } from "../../base/invariant.ts";
 import { systemErrorText } from "../../base/system-error.ts";
+import { timerDelay } from "../../base/timer-delay.ts";
 import { socketLookup } from "../../platform/name-resolver.ts";
 import { type Listener, listen } from "../net/index.ts";
 import { hostAndPort } from "./address.ts";
@@ -13,6 +14,8 @@ import type { Remotes } from "./remotes.ts";
 const CALLER = "gateway/tcp-gateway.ts";
 /** A server that does not accept a connection in this time has failed. */
 const DIAL_MS_MAX = 5000;
+/** Keeps a retry delay of 0 from becoming a busy loop. */
+const PROBE_DELAY_MS_MIN = 100;
 
 export interface TcpGatewayOptions {
   readonly remotes: Remotes;
@@ -27,6 +30,8 @@ export class TcpGateway {
   readonly #options: TcpGatewayOptions;
   /** Connections to servers, including those that are being opened. */
   readonly #servers = new Set<Socket>();
+  /** The timer of the next or the current probe, for each server that is down. */
+  readonly #probes = new Map<string, NodeJS.Timeout>();
   #listener: Listener | undefined;
 
   constructor(options: TcpGatewayOptions) {
@@ -42,6 +47,8 @@ export class TcpGateway {
   }
 
   async close(): Promise<void> {
+    for (const timer of this.#probes.values()) clearTimeout(timer);
+    this.#probes.clear();
     for (const server of this.#servers) server.destroy();
     await this.#listener?.close();
   }
@@ -67,18 +74,39 @@ export class TcpGateway {
       const { address } = remote;
       try {
         const server = await this.#open(address);
-        if (remotes.report(address, true, clock.monotonicMs())) {
-          logger.log("info", CALLER, "activated", { address });
-        }
+        this.#activate(address);
         return server;
       } catch (error) {
         const fields = { address, error: systemErrorText(error) };
         if (remotes.report(address, false, clock.monotonicMs())) {
           logger.log("warn", CALLER, "deactivated endpoint", fields);
+          this.#probeLater(address);
         }
       }
     }
     return undefined;
+  }
+
+  #activate(address: string): void {
+    const { remotes, clock, logger } = this.#options;
+    if (!remotes.report(address, true, clock.monotonicMs())) return;
+    clearTimeout(this.#probes.get(address));
+    this.#probes.delete(address);
+    logger.log("info", CALLER, "activated", { address });
+  }
+
+  /** Tests a failed server with the gateway's own connections: a client would wait for a dead host. */
+  #probeLater(address: string): void {
+    const succeeded = (server: Socket): void => {
+      server.destroy();
+      this.#activate(address);
+    };
+    const failed = (): void => {
+      if (this.#probes.get(address) === timer) this.#probeLater(address);
+    };
+    const delayMs = timerDelay(Math.max(this.#options.remotes.retryMs, PROBE_DELAY_MS_MIN));
+    const timer = setTimeout(() => void this.#open(address).then(succeeded, failed), delayMs);
+    this.#probes.set(address, timer.unref());
   }
 
   #open(address: string): Promise<Socket> {
