@@ -14,6 +14,8 @@ import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand }
 
 const FIRST_GROUP_ID = 61_000;
 const LINK_DELAY_MS = 300;
+/** Less than an append with one put of the load, and more than a heartbeat or a stream's request. */
+const PACKET_BYTES_MAX = 1000;
 
 /** Selects peer connections by the positions of the member that opens them and of the other one. */
 type Links = (from: number, to: number) => boolean;
@@ -46,7 +48,8 @@ export function identifyLinks(members: readonly ClusterMember[], links: Links) {
   });
 }
 
-function partition(fault: Omit<Fault, "prepare">, links: Links): Fault {
+/** `packets` is an nftables expression that selects among those of the links. */
+function partition(fault: Omit<Fault, "prepare">, links: Links, packets = ""): Fault {
   return {
     ...fault,
     prepare() {
@@ -58,12 +61,12 @@ function partition(fault: Omit<Fault, "prepare">, links: Links): Fault {
           }
         },
         async apply(_, ms) {
-          run("nft", "add rule ip bench drops ct mark 1 counter drop");
+          run("nft", `add rule ip bench drops ct mark 1 ${packets} counter drop`);
           await delay(ms);
           const rules = run("nft", "list chain ip bench drops");
           run("nft", "flush chain ip bench drops");
-          const packets = Number(/packets (\d+)/.exec(rules)?.[1]);
-          return evidence(packets > 0, `${packets} packets dropped`);
+          const dropped = Number(/packets (\d+)/.exec(rules)?.[1]);
+          return evidence(dropped > 0, `${dropped} packets dropped`);
         },
       };
     },
@@ -174,5 +177,14 @@ export const networkFaults: readonly Fault[] = [
       targets: ["follower"],
     },
     (from, to) => [from, to].every((at) => at === FAULTY || at === FAULTY + 1),
+  ),
+  partition(
+    {
+      name: "large-packet-loss",
+      text: `A firewall drops packets above ${PACKET_BYTES_MAX.toLocaleString("en-US")} bytes between the member and its peers, as a wrong MTU does. Heartbeats pass, and appends do not.`,
+      targets: ["follower"],
+    },
+    (from, to) => from === FAULTY || to === FAULTY,
+    `meta length gt ${PACKET_BYTES_MAX}`,
   ),
 ];
