@@ -70,3 +70,20 @@ test("renewals that a leader has not read when it crashes are decided by the nex
     ),
   );
 });
+
+test("a follower that cannot dial its leader renews leases", async () => {
+  const ours = asShipped(etcdxCommand());
+  const cluster = await TestCluster.start([ours, ours], tempDir(), { isGated: true });
+  onTestFinished(() => cluster.dispose());
+  const leader = await cluster.leader();
+  const follower = new MemberCalls(cluster.endpoints[1 - leader] ?? "");
+  onTestFinished(() => follower.client.close());
+  const { ID } = await grant(follower, TTL);
+  cluster.member(leader).gate?.shut();
+  await cluster.member(1 - leader).process?.logged("peer became inactive");
+  const renewed = await withKeepAlive(follower, (stream) => {
+    stream.send({ ID });
+    return stream.next();
+  });
+  expect(renewed.TTL).toBe(TTL);
+});
