@@ -4,11 +4,11 @@ import { type Message, MessageType } from "../../src/core/raft/index.ts";
 import { story } from "./story.ts";
 
 /** Sends entries one by one, so that an old one arrives without those of the new term. */
-const TUNING = { messageBytes: 1 };
+const TUNING = { messageBytes: 1, followerCommitChance: 100 };
 
 /**
- * The one situation in which counting replicas is not enough (Figure 8 of the Raft paper). It hardly
- * ever happens by chance.
+ * The one situation in which counting replicas is not enough, for a leader or for a follower
+ * (Figure 8 of the Raft paper). It hardly ever happens by chance.
  */
 export function figureEight(): Promise<void> {
   return story(
@@ -18,7 +18,7 @@ export function figureEight(): Promise<void> {
       const second = await cluster.follower();
       const third = cluster.machines.find((machine) => machine !== first && machine !== second);
       let isLost = (_message: Message): boolean => false;
-      cluster.keep((message) => isLost(message));
+      const lost = cluster.keep((message) => isLost(message));
 
       cluster.cut(first);
       const index = first.log.lastIndex + 1;
@@ -36,7 +36,12 @@ export function figureEight(): Promise<void> {
       await cluster.elect(first);
       const isOnMajority = () => third?.log.term(index) === first.log.term(index);
       await cluster.until(isOnMajority, "the third one has it, too");
+      cluster.write(first, "b", "makes the leader sync again");
       await cluster.run(200);
+      // An append without entries still says what the leader has stored.
+      const probe = lost.findLast((message) => message.to === third?.id && message.index === index);
+      if (probe !== undefined) cluster.deliver({ ...probe, entries: [] });
+      await cluster.run(50);
 
       isLost = () => false;
       cluster.cut(first);

@@ -399,8 +399,15 @@ export const MUTATIONS: readonly Mutation[] = [
     edits: [raft("follower-commit.ts", "raft.log.unstable.offset - 1", "raft.log.lastIndex()")],
   },
   {
-    name: "follower commit: keep an announcement in a later term",
-    edits: [raft("raft.ts", "    this.leaderStored = 0;\n", "")],
+    name: "follower commit: commit an entry of an earlier term",
+    edits: [
+      raft("follower-commit.ts", " || !raft.hasCommittedInTerm()", ""),
+      raft(
+        "follower-commit.ts",
+        "raft.log.maybeCommit({ term: raft.term, index: Math.min(raft.leaderStored, stored) });",
+        "raft.log.commitTo(Math.min(raft.leaderStored, stored));",
+      ),
+    ],
   },
   {
     name: "follower commit: announce during a change of the configuration",
