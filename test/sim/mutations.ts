@@ -401,7 +401,12 @@ export const MUTATIONS: readonly Mutation[] = [
   {
     name: "follower commit: commit an entry of an earlier term",
     edits: [
-      raft("follower-commit.ts", " || !raft.hasCommittedInTerm()", ""),
+      // A new leader also takes all earlier entries for pending changes.
+      raft(
+        "follower-commit.ts",
+        "raft.pendingConfIndex > raft.log.applied || !raft.hasCommittedInTerm()",
+        "false",
+      ),
       raft(
         "follower-commit.ts",
         "raft.log.maybeCommit({ term: raft.term, index: Math.min(raft.leaderStored, stored) });",
