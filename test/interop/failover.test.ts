@@ -7,7 +7,7 @@ import { spawn } from "node:child_process";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
 import { expect, onTestFinished, test } from "vitest";
-import { AuthService, KVService } from "../../src/api/gen/etcdserverpb.ts";
+import { AuthService, KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { TestAuthority } from "../support/harness/certificates.ts";
 import { type ClusterOptions, TestCluster } from "../support/harness/cluster.ts";
 import {
@@ -36,7 +36,13 @@ const previous = process.env["PREVIOUS_RELEASE"];
 const times = <T>(count: number, item: T): T[] => Array.from({ length: count }, () => item);
 
 async function start(commands: readonly ServerCommand[], options?: ClusterOptions) {
-  const cluster = await TestCluster.start(commands, tempDir(), options);
+  const args = [
+    "--log-level=info",
+    "--warning-apply-duration=10s",
+    "--warning-unary-request-duration=10s",
+    ...(options?.args ?? []),
+  ];
+  const cluster = await TestCluster.start(commands, tempDir(), { ...options, args });
   onTestFinished(() => cluster.dispose());
   return cluster;
 }
@@ -79,6 +85,16 @@ async function changeLeader(
   return report;
 }
 
+/** The members' last log lines about elections, in the order of their times. */
+function elections({ processes }: TestCluster): string {
+  const lines = processes.flatMap(({ log }) => log.split("\n"));
+  return lines
+    .filter((line) => /became (pre-|cand|lead|foll)|forgetting|raft\.node/.test(line))
+    .sort()
+    .slice(-40)
+    .join("\n");
+}
+
 /** A new watch that requires a leader fails in the instant of an election, unless that is an early one. */
 async function expectNoFailure(cluster: TestCluster, faults: Fault[], flags: string[], voters = 3) {
   const gaps: Record<Fault, number[]> = { kill: [], pause: [], transfer: [] };
@@ -90,7 +106,7 @@ async function expectNoFailure(cluster: TestCluster, faults: Fault[], flags: str
     );
     const more = fault === "kill" ? ["-reconnect"] : [];
     const report = await changeLeader(cluster, fault, users, [...flags, ...more]);
-    expect(report.failures, fault).toEqual({});
+    expect(report.failures, `${fault}\n${elections(cluster)}`).toEqual({});
     gaps[fault].push(Math.round(report.gapMillis));
     requests += report.requests;
   }
@@ -116,11 +132,17 @@ test("five voters and a learner, under the name etcd", OPTIONS, async () => {
 
 test("with authentication", OPTIONS, async () => {
   const cluster = await start(times(3, ours), { args: ["--bcrypt-cost=4"] });
+  const root = { name: "root", password: "secret" };
   await cluster.ask(0, async (client) => {
-    await client.unary(AuthService.userAdd, { name: "root", password: "secret" });
+    await client.unary(AuthService.userAdd, root);
     await client.unary(AuthService.userGrantRole, { user: "root", role: "root" });
     await client.unary(AuthService.authEnable, {});
   });
+  cluster.status = (at) =>
+    cluster.ask(at, async (client) => {
+      const { token } = await client.unary(AuthService.authenticate, root);
+      return client.unary(MaintenanceService.status, {}, { metadata: { token } });
+    });
   await expectNoFailure(cluster, ["kill", "pause", "kill"], ["-user=root:secret"]);
 });
 
@@ -134,8 +156,7 @@ const others = [
 
 test.for(others)("the writes that a leader of $name loses are repeated", OPTIONS, async (other) => {
   const version = /^etcd (3\.[56])$/.exec(other.name)?.[1] ?? "3.7";
-  const argsOf = (at: number) =>
-    at === 0 ? [] : [`--max-cluster-version=${version}`, "--log-level=info"];
+  const argsOf = (at: number) => (at === 0 ? [] : [`--max-cluster-version=${version}`]);
   const cluster = await start([other, ours, ours], { argsOf });
   for (const fault of ["pause", "transfer", "kill", "pause"] as const) {
     await cluster.lead(0);
