@@ -10,11 +10,19 @@ import { SpaceWatch } from "./space-watch.ts";
 
 /** A watch whose checks are made by the test; returns the levels of what it logs. */
 function watched() {
-  const world = { quota: 10, disk: 10, pages: 1, isCopying: false, hasAlarm: false, disarmed: 0 };
+  const world = {
+    quota: 10,
+    disk: 10,
+    size: 100,
+    pages: 1,
+    isCopying: false,
+    hasAlarm: false,
+    disarmed: 0,
+  };
   const lines: string[] = [];
   const watch = new SpaceWatch({
     quota: () => ({ usedBytes: world.quota, limitBytes: 100 }),
-    disk: () => ({ usedBytes: world.disk, limitBytes: 100 }),
+    disk: () => ({ usedBytes: world.disk, limitBytes: world.size }),
     pagesBytes: () => world.pages,
     isCopying: () => world.isCopying,
     hasAlarm: () => world.hasAlarm,
@@ -55,6 +63,10 @@ test("a disk without space for a copy is reported once, but not because of a cop
   expect(await check({ disk: 70, isCopying: true })).toEqual([]);
   expect(await check({ disk: 50, pages: 46, isCopying: false })).toEqual(["copy "]);
   expect(await check({ pages: 47 })).toEqual([]);
+});
+
+test("a file system that reports no size gets no warning", async () => {
+  expect(await watched().check({ disk: 0, size: 0 })).toEqual([]);
 });
 
 test("the alarm goes when a tenth of the quota is free", async () => {

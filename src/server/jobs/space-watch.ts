@@ -70,6 +70,8 @@ export class SpaceWatch {
 
   #checkDisk(disk: Space): void {
     const { pagesBytes, isCopying, logger } = this.#options;
+    // Some file systems, such as ramfs, report no size.
+    if (disk.limitBytes === 0) return;
     const ofDisk = this.#due("disk", disk);
     if (ofDisk !== undefined) logger.log("warn", CALLER, "the disk is almost full", ofDisk);
     const copy = {
