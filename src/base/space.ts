@@ -65,15 +65,23 @@ export function shortageOf(diskFreeBytes: number, freePagesBytes: number): Short
 /** A defragmentation leaves at least so much of the disk free. */
 export const DEFRAGMENT_SPARE_BYTES = 8 * 2 ** 20;
 
+/** Full pages take about this multiple of the data bytes at most: the index repeats small pairs. */
+const COPY_FACTOR = 2;
+
+/** The estimated size of a defragmentation's copy. After a compaction, the pages in use may be mostly empty. */
+export function defragmentedBytes(pagesBytes: number, dataBytes: number): number {
+  return Math.min(pagesBytes, COPY_FACTOR * dataBytes);
+}
+
 /** Whether only free pages, which the WAL cannot use, make up for a full disk that still has space for a copy. */
 export function isWalShort(
   diskFreeBytes: number,
   freePagesBytes: number,
-  usedPagesBytes: number,
+  copyBytes: number,
 ): boolean {
   const hasOnlyPages =
     diskFreeBytes < DISK_FULL_BYTES && freePagesBytes >= FREE_PAGES_COUNTED_BYTES_MAX;
-  return hasOnlyPages && usedPagesBytes + DEFRAGMENT_SPARE_BYTES <= diskFreeBytes;
+  return hasOnlyPages && copyBytes + DEFRAGMENT_SPARE_BYTES <= diskFreeBytes;
 }
 
 /** What each row counts against a quota besides its key and value: bbolt's element header (ADR 66). */

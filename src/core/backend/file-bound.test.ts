@@ -2,7 +2,7 @@
 
 import { expect, test } from "vitest";
 import type { Shortage } from "../../base/space.ts";
-import { diskShortage } from "./file-bound.ts";
+import { nextDiskGuard } from "./file-bound.ts";
 
 const MIB = 2 ** 20;
 /** In MiB: a file above the quota, without free pages, on a disk that is 1 MiB short. */
@@ -10,12 +10,14 @@ const SHORT = {
   quota: 500,
   file: 501,
   freePages: 0,
+  data: 500,
+  rows: 0,
   backlog: 0,
   disk: 79,
   isDefragmentDue: false,
   hasApplied: true,
   isCopying: false,
-  mostFree: Infinity,
+  mostFree: undefined as number | undefined,
   before: undefined as Shortage | undefined,
 };
 
@@ -45,12 +47,20 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
   ["the buffered index fits", { disk: 200, backlog: 60 }, undefined],
   ["the buffered index does not fit", { disk: 199, backlog: 60 }, "store"],
   ["the buffered index fits into free pages", { disk: 80, backlog: 60, freePages: 120 }, undefined],
+  ["a copy of sparse pages fits", { freePages: 400, data: 35 }, "wal"],
+  ["that copy does not fit either", { freePages: 400, data: 36 }, undefined],
+  ["the rows of a hanging commit fit", { disk: 200, rows: 60 }, undefined],
+  ["those rows do not fit", { disk: 199, rows: 60 }, "store"],
+  ["rows and index do not fit together", { disk: 199, rows: 30, backlog: 30 }, "store"],
+  ["buffered rows take the file over the quota", { file: 400, disk: 150, rows: 51 }, "store"],
+  ["buffered rows leave it within the quota", { file: 400, disk: 150, rows: 50 }, undefined],
+  ["the index backlog alone does not", { file: 400, disk: 150, backlog: 64 }, undefined],
   ["a copy fills the disk", { disk: 0, isCopying: true }, undefined],
   ["a received copy waits to replace the store", { disk: 0, hasApplied: false }, undefined],
   ["a full member is idle", { before: "store", hasApplied: false }, "store"],
   ["a full member tries a defragmentation", { before: "store", isCopying: true }, "store"],
 ])("%s", (_name, change, expected) => {
-  const { quota, file, freePages, backlog, disk, mostFree, before, ...flags } = {
+  const { quota, file, freePages, data, rows, backlog, disk, mostFree, before, ...flags } = {
     ...SHORT,
     ...change,
   };
@@ -61,7 +71,9 @@ test.each<[string, Partial<typeof SHORT>, Shortage | undefined]>([
     fileBytes: file * MIB,
     usedBytes: (file - freePages) * MIB,
     indexBacklogBytes: backlog * MIB,
-    mostFreeBytes: mostFree * MIB,
+    dataBytes: data * MIB,
+    bufferedRowBytes: rows * MIB,
   };
-  expect(diskShortage(facts, before)).toBe(expected);
+  const shortFile = mostFree ? { fileBytes: 0, mostFreeBytes: mostFree * MIB } : undefined;
+  expect(nextDiskGuard({ shortage: before, shortFile }, facts).shortage).toBe(expected);
 });

@@ -52,12 +52,13 @@ export {
   unlessUnreadable,
 } from "./corruption.ts";
 export {
-  diskShortage,
+  type DiskGuard,
   type FileRoom,
   fileBoundBytes,
   inheritedUseBytes,
   isDefragmentUrgent,
   needsDefragment,
+  nextDiskGuard,
 } from "./file-bound.ts";
 export * from "./limits.ts";
 export * from "./lmdb/index.ts";

@@ -150,8 +150,8 @@ export const DEFRAGMENT_TURN_MS = 500;
 export const DEFRAGMENT_RETRY_MS = 10_000;
 /** With less free disk space, a file that needs a defragmentation does not wait for its turn. */
 export const DISK_RESERVE_BYTES = 256 * MIB;
-/** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
-export const INDEX_DISK_FACTOR = 2;
+/** Buffered rows and index entries take up to this multiple in the file, whose pages can be half full. */
+export const BUFFER_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
 export const DEFRAGMENT_SPARE = { bytes: DEFRAGMENT_SPARE_BYTES, commits: 8 } as const;
 /** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */

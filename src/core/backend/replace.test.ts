@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { mkdtempSync, readFileSync, renameSync, rmSync } from "node:fs";
+import { mkdtempSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
@@ -71,6 +71,38 @@ test("another store takes the place, and what waited for the old one is given up
   const again = await openLmdbBackend(store);
   expect(namesIn(again)).toEqual(["later", "new0", "new1", "new2"]);
   await again.close();
+});
+
+/** The files of the test's directory that are deleted, and take space because this process has them open. */
+function deletedOpenFiles(): string[] {
+  const targets = readdirSync("/proc/self/fd").map((descriptor) => {
+    try {
+      return readlinkSync(`/proc/self/fd/${descriptor}`);
+    } catch {
+      // It was closed since the listing.
+      return "";
+    }
+  });
+  return targets.filter((path) => path.startsWith(directory) && path.endsWith(" (deleted)"));
+}
+
+test.runIf(process.platform === "linux").each([
+  ["defragmentation", (backend: Backend) => backend.defragment()],
+  ["replacement", (backend: Backend) => backend.replace(takeArrived, nothing)],
+])("a %s lasts until the old file is closed, unless a view keeps it open", async (_, change) => {
+  const backend = await openLmdbBackend(store);
+  for (const hasView of [false, true]) {
+    await prepareArrived();
+    const view = hasView ? backend.pin() : undefined;
+    const changed = change(backend);
+    expect(backend.isChangingFile).toBe(true);
+    await changed;
+    expect(backend.isChangingFile).toBe(!hasView);
+    view?.close();
+    while (backend.isChangingFile) await new Promise(setImmediate);
+    expect(deletedOpenFiles()).toEqual([]);
+  }
+  await backend.close();
 });
 
 test("the old rows can be read until the new ones are there, and in a view for longer", async () => {

@@ -40,7 +40,6 @@ export function buildFileWatch(parts: Parts): FileWatch {
     askPeers: () =>
       Promise.all(others().map(({ peerUrls }) => fetchDefragmentation(client, peerUrls))),
     rank: () => others().filter(({ id }) => id < memberId).length,
-    isDefragmenting: () => storage.isDefragmenting,
     reportDisk: (isFull) => member.quotaGate.reportDisk(isFull),
     clock,
     timers,

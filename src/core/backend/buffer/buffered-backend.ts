@@ -58,6 +58,8 @@ export class BufferedBackend implements Backend {
   #file: FileState = { kind: "idle" };
   /** The defragmentation that starts when the file is idle. */
   #nextDefragment: Promise<void> | undefined;
+  /** Replaced base stores whose space is being freed. */
+  #discarding = 0;
   #isClosing = false;
   #corruption: CorruptionError | undefined;
   #onCorruption: (corruption: CorruptionError) => void = () => {};
@@ -293,6 +295,10 @@ export class BufferedBackend implements Backend {
     return this.#committer.bufferedBytes;
   }
 
+  get bufferedRowBytes(): number {
+    return this.#committer.contents.rows.bytes;
+  }
+
   get indexBacklogBytes(): number {
     return this.#committer.indexBacklogBytes;
   }
@@ -349,7 +355,7 @@ export class BufferedBackend implements Backend {
         view.close();
         contents.views--;
         const isReplaced = contents !== this.#committer.contents;
-        if (isReplaced && contents.views === 0) void contents.base.discard();
+        if (isReplaced && contents.views === 0) this.#discard(contents.base);
       },
     };
   }
@@ -376,7 +382,16 @@ export class BufferedBackend implements Backend {
     this.#finding = undefined;
     taken();
     committer.endEntry();
-    if (before.views === 0) void before.base.discard();
+    if (before.views === 0) this.#discard(before.base);
+  }
+
+  #discard(base: BaseStore): void {
+    this.#discarding++;
+    void base.discard().finally(() => this.#discarding--);
+  }
+
+  get isChangingFile(): boolean {
+    return this.#file.kind !== "idle" || this.#discarding > 0 || Boolean(this.#base.closingFiles);
   }
 
   defragment(): Promise<void> {

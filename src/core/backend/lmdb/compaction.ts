@@ -32,6 +32,7 @@ import { join } from "node:path";
 import { EMPTY_BYTES } from "../../../base/bytes.ts";
 import { failpoint } from "../../../base/failpoint.ts";
 import { invariant } from "../../../base/invariant.ts";
+import { defragmentedBytes } from "../../../base/space.ts";
 import { syncPath } from "../../../base/sync-path.ts";
 import { OperationLog } from "../buffer/operation-log.ts";
 import type { SortedOperations } from "../buffer/sorted-operations.ts";
@@ -43,8 +44,6 @@ import { spaceLeft } from "./space.ts";
 
 /** Amount copied between two commits; more if the commits are larger. */
 const STEP_BYTES = 2 * 1024 * 1024;
-/** Full pages take about this multiple of the data bytes at most: the index repeats small pairs. */
-const COPY_FACTOR = 2;
 const FILES = [DATA_FILE, CHECKSUM_FILE, "lock.mdb"] as const;
 
 /** The directory of a store's copy. */
@@ -93,8 +92,7 @@ export class StoreCopy {
     removeLeftovers(store);
     const { sizeInUseBytes } = source.hold();
     source.refresh();
-    // After a compaction, the pages in use may be mostly empty.
-    this.#checkSpace(Math.min(sizeInUseBytes, COPY_FACTOR * source.dataCount.bytes));
+    this.#checkSpace(defragmentedBytes(sizeInUseBytes, source.dataCount.bytes));
     this.environment = new LmdbEnvironment(compactingDirectory(store));
   }
 

@@ -46,6 +46,7 @@ class LmdbBase implements BaseStore {
   onCorruption: (corruption: CorruptionError) => void = () => {};
   onFinding: (finding: CorruptionError) => void = () => {};
   correction: BitCorrection | undefined;
+  closingFiles = 0;
   /**
    * A reader may report a page after a commit has corrected it, so one such finding is dropped for each
    * correction. If the page is corrupt again, it is found again.
@@ -74,6 +75,7 @@ class LmdbBase implements BaseStore {
     this.#reading = this.#beginReading(environment);
     this.#writer = writer;
     writer.onCorruption = (corruption) => this.onCorruption(corruption);
+    writer.onReleased = () => this.closingFiles--;
     writer.correct = (corruption) => this.#correct(corruption);
     this.#spareBytes = options.defragmentSpareBytes ?? DEFRAGMENT_SPARE.bytes;
     this.#partBytes = options.indexPartBytes;
@@ -250,6 +252,7 @@ class LmdbBase implements BaseStore {
    */
   #giveBack(reading: Reading): void {
     if (reading === this.#reading || reading.views > 0 || this.#isClosed) return;
+    this.closingFiles++;
     void reading.environment.close().then(() => this.#writer.release());
   }
 

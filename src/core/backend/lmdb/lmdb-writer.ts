@@ -39,7 +39,7 @@ export type WriterRequest =
   | { readonly kind: "copy"; readonly spareBytes: number }
   /** Puts the copy in place. */
   | { readonly kind: "swap" }
-  /** The store from before a swap is not read any more; not answered. */
+  /** The store from before a swap is not read any more; answered by `released`. */
   | { readonly kind: "release" }
   /** Another store gets the directory; not answered. */
   | { readonly kind: "leave" }
@@ -55,6 +55,8 @@ export type WriterAnswer =
     }
   /** Not awaited: the memory of packs that were executed. */
   | { readonly kind: "spare"; readonly memories: readonly ArrayBuffer[] }
+  /** Not awaited: the file from before a swap is closed. */
+  | { readonly kind: "released" }
   | { readonly kind: "copied" }
   /** The copy has ended, and the store is unchanged. */
   | { readonly kind: "copy-failed"; readonly message: string; readonly found?: Found | undefined }
@@ -119,7 +121,10 @@ class WriterThread {
       case "swap":
         return this.#swap();
       case "release":
-        void this.#replaced.shift()?.close();
+        void this.#replaced
+          .shift()
+          ?.close()
+          .then(() => this.#answer({ kind: "released" }));
         return;
       case "leave":
         return this.#environment.keeper.close();

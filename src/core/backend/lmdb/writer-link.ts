@@ -35,6 +35,8 @@ export class WriterLink {
   onCorruption: (corruption: CorruptionError) => void = () => {};
   /** Called for corruption that has aborted a transaction, which is repeated if this resolves with true. */
   correct: (corruption: CorruptionError) => Promise<boolean> = async () => false;
+  /** Called for each `release`, when the file is closed. */
+  onReleased: () => void = () => {};
   /** As of the last transaction. */
   dataBytes = 0;
   readonly #worker: Worker;
@@ -195,6 +197,8 @@ export class WriterLink {
       case "spare":
         this.#packer.takeBack(answer.memories);
         return;
+      case "released":
+        return this.onReleased();
       case "failed": {
         const { found, message, isUnreadablePage, isHarmless } = answer;
         const error =
