@@ -43,6 +43,7 @@ class Node {
   readonly logged: string[] = [];
   readonly transport: Transport;
   readonly url: string;
+  readonly reached = new Map<bigint, boolean>();
   readonly #server: Server;
   readonly #waiting = new Set<() => void>();
 
@@ -64,7 +65,7 @@ class Node {
         sendFailed: () => {},
         received: () => {},
         receiveFailed: () => {},
-        reached: () => {},
+        reached: (id, isReached) => this.reached.set(id, isReached),
         roundTrip: () => {},
       },
       receive,
@@ -152,6 +153,14 @@ test("a member that is removed still gets the message that says so", async () =>
   expect(one.transport.isPeer(2n)).toBe(false);
   one.transport.send([heartbeat(one, two, 7)]);
   await two.until(() => two.received.some(({ commit }) => commit === 7));
+});
+
+test("a member that is removed no longer counts as an active peer", async () => {
+  const [one, two] = await linked();
+  await attached(one, two);
+  expect(one.reached.get(2n)).toBe(true);
+  one.transport.setMembers([one.address]);
+  await expect.poll(() => one.reached.get(2n)).toBe(false);
 });
 
 test("messages reach the other member in both directions, in their order", async () => {

@@ -239,7 +239,9 @@ export class Transport {
     peer.stop();
     this.#log("stopped remote peer", { "remote-peer-id": hexId(id) });
     this.#parting.delete(id);
-    if (!this.#peers.has(id)) this.#addresses.delete(id);
+    if (this.#peers.has(id)) return;
+    this.#addresses.delete(id);
+    if (peer.status.activeSinceMs !== undefined) this.#options.observer.reached(id, false);
   }
 
   #forget(id: bigint): void {
