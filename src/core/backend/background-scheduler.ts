@@ -18,6 +18,7 @@ import {
   SLICE_PAUSE_MS,
   STEP_MS_MAX,
   STEP_PAGES_FIRST,
+  STEP_PAGES_STOPPED,
   STEP_PAUSE_FACTOR,
   STEP_PAUSE_MS_MAX,
   STEP_SCALE_MAX,
@@ -43,7 +44,7 @@ export interface BackgroundWork extends WritePace {
   slice(step: () => boolean): Promise<number>;
   /** Resolves after a delay in milliseconds, or when the scheduler stops. */
   pause(ms: number): Promise<void>;
-  /** From then on nothing waits, and `slice` runs no step. */
+  /** From then on nothing waits, `slice` runs no step, and transactions are large. */
   readonly isStopped: boolean;
 }
 
@@ -101,7 +102,7 @@ export class BackgroundScheduler {
         seenWrites = writes();
       },
       get pages() {
-        return Math.ceil(pages * scale);
+        return isStopped() ? STEP_PAGES_STOPPED : Math.ceil(pages * scale);
       },
       wrote: async (tookMs) => {
         const next = nextStepPages(pages, tookMs / scale);

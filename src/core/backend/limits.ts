@@ -89,6 +89,11 @@ export const STEP_PAGES_FIRST = 64;
 export const STEP_PAGES_MIN = 16;
 /** Limits the wait when the disk suddenly gets slower, or the free pages more scattered. */
 export const STEP_PAGES_MAX = 512;
+/**
+ * After a stop no client waits for the disk, and a small step costs as many syncs as a large one. The file
+ * can grow by three such steps, which must fit into what the disk guard leaves.
+ */
+export const STEP_PAGES_STOPPED = 2048;
 /** While clients write, a transaction is followed by a pause of this multiple of its duration. */
 export const STEP_PAUSE_FACTOR = 2;
 export const STEP_PAUSE_MS_MAX = 200;

@@ -76,7 +76,7 @@ export function assemble(
   collectMemory(base, grpc);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
-  cleanup.add(() => member.stop());
+  cleanup.add(() => member.stop(), "the last writes to the WAL and the store");
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());
@@ -99,7 +99,7 @@ function buildAuditor(base: MemberBase, { access }: Logins): Auditor | undefined
     timers,
     logger,
   });
-  cleanup.add(() => log.close());
+  cleanup.add(() => log.close(), "the audit log");
   const isUser = (name: string): boolean =>
     engines.auth.isEnabled && unlessUnreadable(() => engines.auth.users.get(name)) !== undefined;
   const auditor = new Auditor({ config, log, access, store, isUser });

@@ -27,3 +27,12 @@ test("a step that fails does not stop the rest, and the first error is what is t
   await expect(cleanup.run()).rejects.toThrow("earlier");
   expect(steps).toEqual(["port"]);
 });
+
+test("it names what the running step waits for", async () => {
+  const cleanup = new Cleanup();
+  const seen: unknown[] = [];
+  for (const name of ["the WAL", undefined])
+    cleanup.add(() => void seen.push(cleanup.waitsFor), name);
+  await cleanup.run();
+  expect([...seen, cleanup.waitsFor]).toEqual(["a background job", "the WAL", undefined]);
+});

@@ -54,7 +54,7 @@ export function startMember(
   cleanup.add(() => promoter.stop());
   const { backups } = assembly;
   backups?.startArchive();
-  cleanup.add(() => backups?.stop());
+  cleanup.add(() => backups?.stop(), "backups and the archive");
   const warnOfUnnamed = unnamedVotersLog(config, logger);
   warnOfUnnamed(state.membership.members());
   const follow = (): void => {
@@ -222,7 +222,7 @@ export function startJobs(assembly: Assembly, cleanup: Cleanup): void {
     timers,
     logger,
   });
-  cleanup.add(() => purge.stop());
+  cleanup.add(() => purge.stop(), "the deletion of old WAL and snapshot files");
   purge.start();
   cleanup.add(assembly.fileWatch.start());
   if (config.watchesSpace) {

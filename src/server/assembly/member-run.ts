@@ -2,6 +2,7 @@
 
 import { isDeepStrictEqual } from "node:util";
 import type { Logger } from "../../base/contracts/logger.ts";
+import { settlesWithin } from "../../base/contracts/timers.ts";
 import { errorText } from "../../base/error-text.ts";
 import { isFutureVoter } from "../../core/membership/index.ts";
 import { keepsReserve } from "../../core/quota/index.ts";
@@ -42,6 +43,8 @@ import { traceSources } from "./traces.ts";
 const CALLER = "assembly/member-run.ts";
 /** How long a stop waits for calls in flight before it cuts them off. */
 const DRAIN_TIMEOUT_MS = 5000;
+/** A stop logs what it waits for at this interval. */
+const STOP_LOG_MS = 3000;
 /** How long a new voter waits for its vote before it serves clients as a learner. */
 const VOTE_MS_MAX = 10_000;
 /** Time between the removal of this member and its end. */
@@ -111,7 +114,7 @@ export class MemberRun {
     const { audit } = this.#config;
     const auditWriter =
       audit && (await openAuditWriter(audit, this.#platform.timers, this.#logger));
-    this.#cleanup.add(() => auditWriter?.stop());
+    this.#cleanup.add(() => auditWriter?.stop(), "the audit log");
     const opened = {
       ...this.#platform,
       config: this.#config,
@@ -187,7 +190,7 @@ export class MemberRun {
     if (config === undefined) return undefined;
     const { startTracing } = await import("../tracing/index.ts");
     const tracing = startTracing(config, this.#logger);
-    this.#cleanup.add(() => tracing.stop());
+    this.#cleanup.add(() => tracing.stop(), "the trace collector");
     return tracing;
   }
 
@@ -213,7 +216,7 @@ export class MemberRun {
     prepareDataDir(disk, paths, logger);
     logSettings(disk, this.#config, paths, logger);
     const lock = await this.#lock(paths);
-    this.#cleanup.add(() => lock.leave());
+    this.#cleanup.add(() => lock.leave(), "the lock of the data directory");
     this.#cleanup.add(() => {
       if (this.#isStopping) resetCrashCount(disk, paths);
     });
@@ -246,8 +249,8 @@ export class MemberRun {
       // Without syncs, the recorded end could reach the disk before the records.
       wal: { ...wal, recordsSyncedEnd: this.#config.rejoin && !this.#config.unsafeNoFsync },
     });
-    this.#cleanup.add(() => opened.backend.close());
-    this.#cleanup.add(() => opened.state.wal.close());
+    this.#cleanup.add(() => opened.backend.close(), "the flush of the key index");
+    this.#cleanup.add(() => opened.state.wal.close(), "the WAL");
     return opened;
   }
 
@@ -301,16 +304,23 @@ export class MemberRun {
   /** Hands over, finishes what is in flight and closes everything but the ports. */
   async stop(): Promise<void> {
     this.#isStopping = true;
-    const assembly = this.#assembly;
-    await assembly?.member.handOver(
-      (id) => assembly.peers.links.transport.activeSinceMs(id),
-      2 * this.#config.electionTimeoutMs,
-    );
-    const timeout = Promise.withResolvers<void>();
-    const cancel = this.#platform.timers.after(DRAIN_TIMEOUT_MS, timeout.resolve);
-    const drained = Promise.all([assembly?.endpoint.drain(), this.#ports.drain()]);
-    await Promise.race([drained, timeout.promise]);
-    cancel();
-    await this.#cleanup.run();
+    let waitsFor = "the transfer of the leadership";
+    const cancel = this.#platform.timers.every(STOP_LOG_MS, () => {
+      const fields = { "waiting-for": this.#cleanup.waitsFor ?? waitsFor };
+      this.#logger.log("info", CALLER, "the member is still stopping", fields);
+    });
+    try {
+      const assembly = this.#assembly;
+      await assembly?.member.handOver(
+        (id) => assembly.peers.links.transport.activeSinceMs(id),
+        2 * this.#config.electionTimeoutMs,
+      );
+      waitsFor = "calls in flight";
+      const drained = Promise.all([assembly?.endpoint.drain(), this.#ports.drain()]);
+      await settlesWithin(this.#platform.timers, drained, DRAIN_TIMEOUT_MS);
+      await this.#cleanup.run();
+    } finally {
+      cancel();
+    }
   }
 }
