@@ -8,15 +8,27 @@ import {
 } from "@opentelemetry/core";
 import { ProtobufTraceSerializer } from "@opentelemetry/otlp-transformer";
 import type { ReadableSpan, SpanExporter } from "@opentelemetry/sdk-trace";
+import { GrpcCode } from "../../api/rpc-errors.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { errorText } from "../../base/error-text.ts";
-import { Client } from "../../client/index.ts";
+import { Client, RpcError, within } from "../../client/index.ts";
 
 const CALLER = "tracing/collector-exporter.ts";
-/** Spans that the collector has not accepted in this time are lost. */
+/** The time limit of one attempt. Two and `RETRY_MS` must take less than the library's limit of 30 s. */
 const EXPORT_MS_MAX = 10_000;
 /** Replaces `EXPORT_MS_MAX` when the server stops, which should not take long. */
 const LAST_EXPORT_MS_MAX = 1000;
+/** The delay before the second and last attempt: UNAVAILABLE is also how a collector asks for less. */
+const RETRY_MS = 5000;
+/** As OTLP specifies. RESOURCE_EXHAUSTED counts there only with a `RetryInfo`, which our client does not read. */
+const RETRYABLE: ReadonlySet<number> = new Set([
+  GrpcCode.canceled,
+  GrpcCode.deadlineExceeded,
+  GrpcCode.aborted,
+  GrpcCode.outOfRange,
+  GrpcCode.unavailable,
+  GrpcCode.dataLoss,
+]);
 const REQUEST_BYTES_MAX = 64 * 1024 * 1024;
 
 const method = {
@@ -40,8 +52,8 @@ export class CollectorExporter implements SpanExporter {
   readonly #client: Client;
   readonly #logger: Logger;
   readonly #metadata = headersFromEnvironment();
+  readonly #stop = new AbortController();
   #isAway = false;
-  #isStopping = false;
 
   constructor(address: string, logger: Logger) {
     this.#address = address;
@@ -51,9 +63,7 @@ export class CollectorExporter implements SpanExporter {
 
   export(spans: ReadableSpan[], done: (result: ExportResult) => void): void {
     const request = ProtobufTraceSerializer.serializeRequest(spans) ?? new Uint8Array(0);
-    const deadlineMs = Date.now() + (this.#isStopping ? LAST_EXPORT_MS_MAX : EXPORT_MS_MAX);
-    // A rejected batch is not sent again: UNAVAILABLE is how a collector asks for less.
-    this.#client.call(method, request, { deadlineMs, metadata: this.#metadata }).then(
+    this.#send(request).then(
       () => {
         if (this.#isAway) this.#tell("info", "sending traces to the collector again", {});
         this.#isAway = false;
@@ -70,9 +80,22 @@ export class CollectorExporter implements SpanExporter {
     );
   }
 
-  /** The next export is the last one. */
+  async #send(request: Uint8Array): Promise<void> {
+    const { signal } = this.#stop;
+    const attempt = (): Promise<unknown> => {
+      const deadlineMs = Date.now() + (signal.aborted ? LAST_EXPORT_MS_MAX : EXPORT_MS_MAX);
+      return this.#client.call(method, request, { deadlineMs, metadata: this.#metadata });
+    };
+    await attempt().catch(async (error: unknown) => {
+      if (signal.aborted || !(error instanceof RpcError && RETRYABLE.has(error.code))) throw error;
+      await within(RETRY_MS, { signal });
+      await attempt();
+    });
+  }
+
+  /** The next attempt is the last one, and has no delay. */
   stopping(): void {
-    this.#isStopping = true;
+    this.#stop.abort();
   }
 
   async shutdown(): Promise<void> {

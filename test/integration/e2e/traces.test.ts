@@ -64,7 +64,7 @@ test("a call is traced when its client wants it, and all spans are sent before t
   expect(collector.headers).toMatchObject({ authorization: "Basic YQ==", tenant: "a" });
 });
 
-test("a batch that the collector rejects is not sent again", async () => {
+test("a stop does not wait to send a rejected batch again", async () => {
   const alone = await ServerProcess.start(etcdxCommand(), {
     args: [
       ...["--enable-distributed-tracing", "--distributed-tracing-sampling-rate=1000000"],
