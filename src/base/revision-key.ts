@@ -101,3 +101,6 @@ function word(buffer: Uint8Array, at: number): number {
 export function isRevisionKey(key: Uint8Array): boolean {
   return readRevisionKey(key, 0, key.length, { main: 0, sub: 0, isTombstone: false });
 }
+
+/** What a restore skips by default: more than a cluster writes between a backup and its end. */
+export const REVISIONS_AHEAD = 1_000_000_000;

@@ -7,6 +7,7 @@
 // Not here: the names of the files (`member`), writing them (`server/backups`), and replaying them
 // (`offline/archive`).
 
+export { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 export {
   BackupAge,
   type BackupFile,
@@ -70,7 +71,6 @@ export {
   bumpAbove,
   latestMeansOthers,
   prunableFromMs,
-  REVISIONS_AHEAD,
   type Target,
   timelinesFor,
 } from "./timelines.ts";

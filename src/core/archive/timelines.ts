@@ -15,11 +15,10 @@
 // production replaces it three intervals later. If production stops, both remain, however long the trial
 // runs. ADR 55 has the reasons and the limits.
 
+import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { EMPTY_GENERATION, generationOf, isForkOf, type TimelineId } from "./timeline-id.ts";
 import { isUnused, type Origin, secondOf, type TimelineSpan } from "./timeline-spans.ts";
 
-/** More than a cluster writes between a backup and its end. */
-export const REVISIONS_AHEAD = 1_000_000_000;
 /** A cluster that began empty and has outlived another one by this long was no accident. */
 const ACCEPTED_AFTER_MS = 24 * 3_600_000;
 /** The default of `--backup-interval`, for a timeline whose files do not show its own. */

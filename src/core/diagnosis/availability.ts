@@ -12,6 +12,7 @@ import {
   ifCommits,
   isFinding,
   isMissing,
+  isOutside,
   MEMBER_LIST,
   namesOf,
   type Outcome,
@@ -58,11 +59,9 @@ function areSeparate(facts: Facts, ids: ReadonlySet<string | undefined>): boolea
   return listed.every(servesReads) && !facts.newTerms;
 }
 
-/** Without metrics or timed reads, as in `top`, a split brain looks like a deposed leader that hangs. */
+/** Without timed reads, as in `top`, nothing shows which of two leaders is deposed and hangs. */
 function rivalLeaders(facts: Facts, ids: ReadonlySet<string | undefined>): Outcome {
-  const rivals = facts.members.filter(
-    ({ id, metrics, reads }) => ids.has(id) && !metrics && !reads,
-  );
+  const rivals = facts.members.filter(({ id, reads }) => ids.has(id) && !reads);
   if (rivals.length < 2 || facts.newTerms) return PASSED;
   return {
     severity: "warning",
@@ -101,8 +100,32 @@ export const oneCluster: Rule = (facts) => {
   };
 };
 
-const timeoutsOf = ({ endpoints = [] }: Facts, { id }: MemberFacts): EndpointFacts[] =>
-  endpoints.filter(({ advertiser, failure }) => advertiser === id && failure === "timeout");
+/** The members that do not respond, and whose advertised URLs were not given. */
+const unmatchedOf = ({ members, endpoints = [] }: Facts): MemberFacts[] =>
+  members.filter(
+    ({ id, state }) =>
+      (state === "down" || state === "unreachable") &&
+      !endpoints.some(({ isGiven, advertiser }) => isGiven && advertiser === id),
+  );
+
+/**
+ * Outside the members' network, the given endpoints are not the advertised ones, and one that fails has no
+ * ID. If there is one for each member that does not respond, they are taken to be those members'.
+ */
+function timeoutsOf(facts: Facts, member: MemberFacts): EndpointFacts[] {
+  const failed = (facts.endpoints ?? []).filter(({ problem }) => problem !== "");
+  const unnamed = failed.filter(({ isGiven, advertiser }) => isGiven && advertiser === undefined);
+  const timeouts = failed.filter(({ failure }) => failure === "timeout");
+  const unmatched = unmatchedOf(facts);
+  const isMatched =
+    unmatched.includes(member) &&
+    unnamed.length >= unmatched.length &&
+    unnamed.filter((one) => timeouts.includes(one)).length >=
+      unmatched.filter(isUnreachable).length;
+  return timeouts.filter(
+    (one) => one.advertiser === member.id || (isMatched && unnamed.includes(one)),
+  );
+}
 
 /**
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
@@ -132,6 +155,11 @@ export const givenEndpoints: Rule = (facts) =>
         return unknown(`no status from ${member.name}`);
       // An endpoint that nobody advertises can be another name of a member that does not respond.
       const owners = member ? [member] : facts.members.filter(isUnreachable);
+      const unmatched = problem ? unmatchedOf(facts) : [];
+      const other =
+        unmatched.length > 0
+          ? `${url} may be an address of a member that does not respond here: ${namesOf(unmatched)}. The members' URLs:`
+          : `Compare ${url} with the members' URLs, before you correct or remove it:`;
       return {
         severity: "warning",
         // A healthy learner rejects logins.
@@ -140,7 +168,7 @@ export const givenEndpoints: Rule = (facts) =>
         evidence: problem || `ID ${memberId} responds there, which is not in the member list`,
         advice: member
           ? `${member.name} advertises ${url}: look for the cause in its server log. To try again:`
-          : `Compare ${url} with the members' URLs, before you correct or remove it:`,
+          : other,
         command: member ? statusAt([url]) : MEMBER_LIST,
         page: "troubleshooting.md",
       };
@@ -204,7 +232,7 @@ export const members: Rule = (facts) =>
         summary: "is down",
         evidence: `${problem}; no other member reports a connection to it`,
         advice: "It is down: start it. To see whether it responds:",
-        command: clientUrls.length > 0 ? statusAt(clientUrls) : STATUS,
+        command: clientUrls.length > 0 && !isOutside(facts) ? statusAt(clientUrls) : STATUS,
         remedy: ifCommits(facts, text, isSurplus ? remove : replace),
         page: "members.md#replace-a-member",
       };

@@ -268,6 +268,10 @@ test.each<[string, Facts]>([
     "was compacted a million revisions and ten minutes ago",
     factsWith(all({ metrics: { settings: [], compactedMs: NOW_MS - 600_000 } }), { revision: 2e6 }),
   ],
+  [
+    "was restored with a bump",
+    factsWith(all({ metrics: { settings: [], compactRevision: 0 } }), { revision: 2e9 + 3 }),
+  ],
   ["has one busy client", withClients(WAITING, FLOOD, { ...APP, reads: 30, writes: 0 })],
   [
     "has a busy client that delays nobody",
@@ -327,6 +331,61 @@ test.each([true, false])("a hung voter is named beside a new member; learner: %s
   expect(ofHung).toMatchObject([{ check: "members", severity: "warning" }]);
 });
 
+/** Each member's advertised URL fails like this, and these are the outcomes at the given public ones. */
+function fromOutside(
+  advertised: Partial<EndpointFacts>,
+  given: Partial<EndpointFacts>[],
+  changes: Change[],
+) {
+  const hidden = ["1", "2", "3"].map((id) => response(id, { ...advertised, isGiven: false }));
+  const open = given.map((change, at) =>
+    response(`${at + 1}`, { url: `http://public-${at + 1}`, advertiser: undefined, ...change }),
+  );
+  return factsWith(changes, { endpoints: [...open, ...hidden] });
+}
+
+test.each<[string, Partial<EndpointFacts>[], Change[], string[]]>([
+  ["one hangs", [{}, {}, TIMEOUT], [{}, {}, UNREACHABLE], ["critical n3"]],
+  [
+    "two hang",
+    [{}, TIMEOUT, TIMEOUT],
+    [{}, UNREACHABLE, UNREACHABLE],
+    ["critical n2", "critical n3"],
+  ],
+  [
+    "one is down, one hangs",
+    [{}, NO_RESPONSE, TIMEOUT],
+    [{}, DOWN, UNREACHABLE],
+    ["critical n2", "critical n3"],
+  ],
+  ["one was not given", [{}, {}], [{}, {}, UNREACHABLE], []],
+  ["either of two may hang", [{}, TIMEOUT], [{}, UNREACHABLE, UNREACHABLE], []],
+  [
+    "the timeout may be that of a dead one",
+    [{}, TIMEOUT],
+    [{}, DOWN, UNREACHABLE],
+    ["critical n2"],
+  ],
+])("from outside, members are named if %s: %j", (_, given, changes, expected) => {
+  for (const advertised of [TIMEOUT, NO_RESPONSE]) {
+    const found = problemsOf(fromOutside(advertised, given, changes));
+    const named = found.filter(({ check }) => check === "members");
+    expect(named.map(({ severity, member }) => `${severity} ${member?.name}`)).toEqual(expected);
+    expect(found.map(({ advice }) => advice).join()).not.toContain("remove it");
+  }
+});
+
+test("from outside, commands use the given endpoints instead of the advertised ones", () => {
+  const facts = fromOutside(TIMEOUT, [{}, {}, NO_RESPONSE], [NOSPACE, {}, DOWN]);
+  const status =
+    "etcdx ctl endpoint status --endpoints=http://public-1,http://public-2,http://public-3 -w table";
+  expect(
+    problemsOf(facts)
+      .slice(0, 2)
+      .map(({ command }) => command),
+  ).toEqual([status, status]);
+});
+
 test("members that a firewall hides behind a load balancer are not blamed", () => {
   const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
   const endpoints = [response("1", { advertiser: undefined }), ...hidden];
@@ -383,13 +442,17 @@ test.each<[string, string, Facts]>([
   expect(checkOf("endpoints", facts)?.status).toBe(status);
 });
 
-test("two leaders without metrics or reads degrade top, but are not called a split brain", () => {
-  const facts = withoutMetrics(withEndpoint("3", { leader: "3" }, all({ reads: undefined })));
-  expect(diagnose(facts).findings).toMatchObject([
-    { summary: "2 members claim to lead", degrades: true, remedy: undefined },
-  ]);
-  expect(diagnose({ ...facts, newTerms: 1 }).findings).toEqual([]);
-});
+test.each([true, false])(
+  "two leaders without reads degrade top, but are no split brain; metrics: %s",
+  (hasMetrics) => {
+    const rivals = withEndpoint("3", { leader: "3" }, all({ reads: undefined }));
+    const facts = hasMetrics ? rivals : withoutMetrics(rivals);
+    expect(diagnose(facts).findings).toMatchObject([
+      { summary: "2 members claim to lead", degrades: true, remedy: undefined },
+    ]);
+    expect(diagnose({ ...facts, newTerms: 1 }).findings).toEqual([]);
+  },
+);
 
 const checkOf = (name: string, facts: Facts) =>
   diagnose(facts).checks.find(({ check }) => check === name);

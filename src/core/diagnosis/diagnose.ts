@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { shellWord } from "../../base/shell-word.ts";
 import * as availability from "./availability.ts";
 import * as configuration from "./configuration.ts";
 import type { Facts } from "./facts.ts";
@@ -7,6 +8,7 @@ import {
   endpointsFlag,
   type Finding,
   isFinding,
+  isOutside,
   type NotChecked,
   type Outcome,
   PASSED,
@@ -89,7 +91,12 @@ function addressed(finding: Finding, facts: Facts): Finding {
     /^etcdx (ctl|top)\b/.test(command) && !/^[^']* --endpoints=/.test(command)
       ? command.replace(/(?<=^etcdx ctl du --history)|$/, () => ` ${endpointsFlag(facts)}`)
       : command;
-  const { command, remedy } = finding;
+  const given = (facts.endpoints ?? [])
+    .filter(({ isGiven, clusterId = facts.clusterId }) => isGiven && clusterId === facts.clusterId)
+    .map(({ url }) => url);
+  const all = isOutside(facts) ? ` --endpoints=${shellWord(given.join())}` : " --cluster";
+  const command = finding.command.replace(/(?<=^etcdx ctl endpoint \w+) --cluster/, () => all);
+  const { remedy } = finding;
   return {
     ...finding,
     command: address(command),

@@ -68,6 +68,10 @@ export function spareVoters(facts: Facts): number {
   return voters.filter((voter) => !isMissing(voter)).length - majorityOf(voters.length);
 }
 
+/** Whether no member has responded at an advertised URL, so that `--cluster` may reach none. */
+export const isOutside = ({ endpoints }: Facts): boolean =>
+  endpoints?.every(({ advertiser, memberId }) => !memberId || advertiser !== memberId) ?? false;
+
 /** An endpoint at which this cluster has responded, or that member; the given ones come first. */
 export function endpointsFlag(facts: Facts, memberId?: string): string {
   const { endpoints = [], clusterId } = facts;

@@ -3,8 +3,17 @@
 // Rules about the stored data: its integrity and its size.
 
 import { bytesText, countText, spanText } from "../../base/quantity-text.ts";
+import { REVISIONS_AHEAD } from "../../base/revision-key.ts";
 import { shellWord } from "../../base/shell-word.ts";
-import { isWalShort, type Space, secondCopyBytes, shareOf, shortageOf } from "../../base/space.ts";
+import {
+  DEFRAGMENT_SPARE_BYTES,
+  defragmentedBytes,
+  isWalShort,
+  type Space,
+  secondCopyBytes,
+  shareOf,
+  shortageOf,
+} from "../../base/space.ts";
 import type { Facts, MemberFacts } from "./facts.ts";
 import {
   eachWith,
@@ -48,10 +57,13 @@ const DIFFERENT_DATA = {
 } as const;
 const DISK_STEPS = {
   advice:
-    "See what uses its disk. Then enlarge the volume, or delete keys and compact. On its machine:",
+    "Its disk is nearly full: remove other files, lower --max-wals, or enlarge the volume. On its machine:",
   command: "df -h",
   page: "space.md#disk-space",
 };
+/** A compaction frees pages of the file, and makes its copy smaller. It frees no disk space. */
+const STORE_ADVICE =
+  "Delete keys and compact, lower --max-wals, or enlarge the volume. On its machine:";
 
 const freeOf = (disk?: Space): number => (disk ? disk.limitBytes - disk.usedBytes : Infinity);
 const usageText = ({ usedBytes, limitBytes }: Space): string =>
@@ -80,12 +92,13 @@ function mayLackQuota(member: MemberFacts): boolean {
 
 /** How to free space in a member's store. */
 function freeing(facts: Facts, member: MemberFacts) {
-  const { usedBytes = 0, quotaBytes } = member.status ?? {};
+  const { usedBytes = 0, freeBytes = 0, quotaBytes = 0 } = member.status ?? {};
   // Without metrics, `usedBytes` has no free pages, so a defragmentation would not lower it.
   const isFullOfData = !member.metrics && usedBytes >= QUOTA_SHORT * (quotaBytes || Infinity);
-  if (isFragmented(member) && !isFullOfData) {
+  const isDataSmall = countedOf(member) - freeBytes < QUOTA_SHORT * quotaBytes;
+  if ((isFragmented(member) && !isFullOfData) || (isDataSmall && !member.metrics?.isEtcdx)) {
     return {
-      advice: "Most of its file is free space, which counts against its quota. The sizes:",
+      advice: "Its file has free space, which counts against its quota. The sizes:",
       command: STATUS,
       remedy: {
         text: "Defragment one member at a time. It loses nothing, but does not respond meanwhile:",
@@ -97,9 +110,29 @@ function freeing(facts: Facts, member: MemberFacts) {
     "If history takes the space, compact. That deletes all earlier revisions for good, and cancels watchers that need them:";
   const remedy = ifCommits(facts, text, "etcdx ctl compaction --physical");
   const advice = "Check its usage; then delete keys, or raise its quota:";
+  // A second compaction at one revision fails.
+  const isCompacted = member.metrics?.compactRevision === facts.revision;
   return remedy === undefined
     ? { advice: "It needs space. Restore the quorum first. The sizes:", command: STATUS }
-    : { advice, command: du(), remedy };
+    : { advice, command: du(), remedy: isCompacted ? undefined : remedy };
+}
+
+const copyBytesOf = ({ status, metrics }: MemberFacts): number =>
+  defragmentedBytes(metrics?.pagesBytes ?? Infinity, status?.usedBytes ?? Infinity);
+
+/** A defragmentation, if its copy fits and the disk afterwards `isEnough`. */
+function returningPages(facts: Facts, member: MemberFacts, isEnough = (_: Space) => true) {
+  const { disk, pagesBytes } = member.metrics ?? {};
+  const copyBytes = copyBytesOf(member);
+  if (!disk || !pagesBytes || copyBytes + DEFRAGMENT_SPARE_BYTES > freeOf(disk)) return undefined;
+  const returnedBytes = pagesBytes + (member.status?.freeBytes ?? 0) - copyBytes;
+  if (!isEnough({ ...disk, usedBytes: disk.usedBytes - returnedBytes })) return undefined;
+  const defrag = `etcdx ctl defrag ${endpointsFlag(facts, member.id)}`;
+  return ifCommits(
+    facts,
+    "Return the free pages of its file to the disk. That loses nothing:",
+    defrag,
+  );
 }
 
 /** A member raises no alarm for a file within its quota, but an almost full disk would soon stop it. */
@@ -111,19 +144,22 @@ function lacksDisk({ status, metrics }: MemberFacts): boolean {
 }
 
 /** A member that lacks space for its WAL raises the alarm again until it is defragmented. */
-function walShortage(facts: Facts, { id, status, metrics }: MemberFacts) {
+function walShortage(facts: Facts, member: MemberFacts) {
+  const { status, metrics } = member;
   const { freeBytes = 0, quotaBytes = 0 } = status ?? {};
   const { disk, pagesBytes = Infinity } = metrics ?? {};
-  if (pagesBytes + freeBytes <= quotaBytes || !isWalShort(freeOf(disk), freeBytes, pagesBytes))
+  if (
+    pagesBytes + freeBytes <= quotaBytes ||
+    !isWalShort(freeOf(disk), freeBytes, copyBytesOf(member))
+  )
     return undefined;
-  const defrag = `etcdx ctl defrag ${endpointsFlag(facts, id)}`;
-  const remedy = ifCommits(facts, "Return the free pages to the disk:", defrag);
+  const remedy = returningPages(facts, member);
   return {
     ...DISK_STEPS,
     summary: "has a full disk, and the cluster rejects writes",
     evidence: `alarm NOSPACE; its disk has ${bytesText(freeOf(disk))} free, and its file ${bytesText(freeBytes)} of free pages`,
     advice: remedy
-      ? "It needs defrag and alarm disarm, and then a larger volume for its WAL. On its machine:"
+      ? "It needs defrag and alarm disarm, and then a lower --max-wals or a larger volume. On its machine:"
       : "It needs space. Restore the quorum first. On its machine:",
     remedy,
   };
@@ -137,7 +173,10 @@ function shortage(facts: Facts, member: MemberFacts) {
   if (full !== undefined && (short === undefined || full === member)) {
     const evidence = `alarm NOSPACE; the disk of ${full.name} has ${bytesText(freeOf(full.metrics?.disk))} free, so the alarm may return after alarm disarm`;
     const summary = `has a full ${short === member ? "store and " : ""}disk, and the cluster rejects writes`;
-    return { ...DISK_STEPS, member: full, summary, evidence };
+    const canCompact = shortageOf(freeOf(full.metrics?.disk), Infinity) === undefined;
+    const remedy = returningPages(facts, full, (after) => !shortageOf(freeOf(after), 0));
+    const advice = canCompact ? STORE_ADVICE : DISK_STEPS.advice;
+    return { ...DISK_STEPS, member: full, summary, evidence, advice, remedy };
   }
   if (short === undefined) return walShortage(facts, member);
   const limitBytes = short.status?.quotaBytes;
@@ -231,21 +270,30 @@ export const fragmentation = eachWith("metrics", (member, _, facts) => {
   };
 });
 
-export const diskSpace = eachWith("metrics", (_, { disk }) => {
+export const diskSpace = eachWith("metrics", (member, { disk }, facts) => {
   if (disk === undefined) return skipped("the size of the disk is not reported");
   if (shareOf(disk) < QUOTA_SHORT) return PASSED;
   const evidence = `the disk of its data directory uses ${usageText(disk)}`;
-  return { severity: "warning", summary: "has a nearly full disk", evidence, ...DISK_STEPS };
+  const remedy = returningPages(facts, member, (after) => shareOf(after) < QUOTA_SHORT);
+  return {
+    severity: "warning",
+    summary: "has a nearly full disk",
+    evidence,
+    ...DISK_STEPS,
+    remedy,
+  };
 });
 
-export const copySpace = eachWith("metrics", ({ name }, { disk, pagesBytes, isCopying }) => {
+export const copySpace = eachWith("metrics", (member, { disk, pagesBytes, isCopying }, facts) => {
   if (disk === undefined) return skipped("the size of the disk is not reported");
   if (pagesBytes === undefined) return skipped("the size of the store's pages is not reported");
   if (freeOf(disk) >= secondCopyBytes(pagesBytes)) return PASSED;
-  if (isCopying) return skipped(`${name} is writing a second copy of its store`);
+  if (isCopying) return skipped(`${member.name} is writing a second copy of its store`);
   const summary = "has no disk space for a second copy of its store";
   const evidence = `${bytesText(freeOf(disk))} are free, and a defragmentation or a Raft snapshot needs ${bytesText(secondCopyBytes(pagesBytes))}`;
-  return { severity: "warning", summary, evidence, ...DISK_STEPS };
+  const neededBytes = secondCopyBytes(copyBytesOf(member));
+  const remedy = returningPages(facts, member, (after) => freeOf(after) >= neededBytes);
+  return { severity: "warning", summary, evidence, ...DISK_STEPS, advice: STORE_ADVICE, remedy };
 });
 
 export const prefixQuotas = eachWith("metrics", (_, { prefixes }) => {
@@ -272,7 +320,8 @@ export const compaction: Rule = (facts): Outcome => {
   if (settings.some(({ name, value }) => name === "auto-compaction" && value !== "off"))
     return PASSED;
   const compacted = Math.max(0, ...revisions);
-  const history = facts.revision - compacted;
+  // Restores skip multiples of this number, and no store holds so many revisions.
+  const history = (facts.revision - compacted) % REVISIONS_AHEAD;
   if (history < (compacted > 1 ? UNCOMPACTED.since : UNCOMPACTED.never)) return PASSED;
   const sinceMs = Math.min(...known.map((each) => each.compactedMs ?? each.startedMs ?? Infinity));
   const dueMs = COMPACTION_DUE_MS[facts.members.some(isEtcd) ? "etcd" : "etcdx"];
