@@ -56,9 +56,11 @@ test("the published files get the addresses of the repository and the image", ()
     `runbook_url: ${files}docs/alerts.md#`,
   );
   expect(parse(read(folder, "deploy/helm/etcdx/values.yaml"))).toMatchObject({
-    image: { repository: "images.example.com/a/b" },
     prometheusRule: { runbookPrefix: files },
   });
+  expect(parse(read(folder, "deploy/helm/etcdx/Chart.yaml")).annotations.image).toBe(
+    "images.example.com/a/b",
+  );
   expect(read(folder, "deploy/kubernetes.yaml")).not.toMatch(/image: etcdx/);
 });
 

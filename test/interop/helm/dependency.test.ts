@@ -2,14 +2,24 @@
 //
 // The values that a parent chart passes, and what the README and the notes say.
 
-import { readFileSync } from "node:fs";
+import { cpSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
+import { ETCDX_VERSION } from "../../../src/api/versions.ts";
 import { plannedDiskBytes } from "../../../src/base/space.ts";
 import { blocksOf } from "../../integration/docs/pages.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
-import { CHART, hasHelm, type Manifest, README, render, renderNotes } from "./helm.ts";
+import { tempDir } from "../../support/harness/temp-dir.ts";
+import {
+  CHART,
+  hasHelm,
+  type Manifest,
+  packagedChart,
+  README,
+  render,
+  renderNotes,
+} from "./helm.ts";
 
 const GIB = 2 ** 30;
 const valuesIn = (file: string) => parse(readFileSync(join(CHART, file), "utf8"));
@@ -19,6 +29,7 @@ const GLOBAL = {
   imagePullSecrets: ["a", { name: "b" }],
   storageClass: "fast",
 };
+const imagesIn = (all: Manifest[]) => JSON.stringify(all).match(/(?<="image":")[^"]+/g);
 const plannedSize = (quotaGib: number) => `${plannedDiskBytes(quotaGib * GIB) / GIB}Gi`;
 
 test("the README has every value with its default", () => {
@@ -127,9 +138,61 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
       "mirror:5000/etcdx:1",
     ],
   ])("with %j runs %s", async (values, image) => {
-    const images = JSON.stringify((await render(values))()).match(/(?<="image":")[^"]+/g);
-    expect(images).toEqual([image, image, image]);
+    expect(imagesIn((await render(values))())).toEqual([image, image, image]);
   });
+
+  test.each([
+    ["ghcr.io/a/x", {}, "ghcr.io/a/x"],
+    ["ghcr.io/a/x", { registry: "own" }, "own/a/x"],
+    ["localhost:5000/x", { registry: "own/path/" }, "own/path/x"],
+    ["localhost/x", { registry: "own" }, "own/x"],
+    ["a/x", { registry: "own" }, "own/a/x"],
+    ["ghcr.io/a/x", { repository: "other.io/b" }, "other.io/b"],
+    ["ghcr.io/a/x", { repository: "etcdx" }, "etcdx"],
+    ["ghcr.io/a/x", { registry: "cache", repository: "ghcr.io/a/x" }, "cache/ghcr.io/a/x"],
+  ])("packaged for %s, with the image %j runs %s", async (published, image, expected) => {
+    const of = await render({ image: { ...image, tag: "1" } }, packagedChart(published));
+    expect(imagesIn(of())).toEqual(Array(3).fill(`${expected}:1`));
+  });
+
+  test("packaged, takes the registry of the README's parent, and differs only in the image", async () => {
+    const [chart, parent] = [packagedChart("ghcr.io/a/x"), tempDir()];
+    const [dependencies, values] = README.match(/(?<=```yaml\n)[^`]+/g) ?? [];
+    writeFileSync(
+      join(parent, "Chart.yaml"),
+      `apiVersion: v2\nname: p\nversion: 1.0.0\n${dependencies}`,
+    );
+    cpSync(chart, join(parent, "charts/etcdx.tgz"));
+    const images = imagesIn((await render(parse(values ?? ""), parent))());
+    expect(images).toEqual(Array(3).fill(`registry.example.com/a/x:${ETCDX_VERSION}`));
+    const unpacked = await render({ ...PRODUCTION, image: { repository: "ghcr.io/a/x" } });
+    expect((await render(PRODUCTION, chart))()).toEqual(unpacked());
+  });
+
+  test.each([
+    ["Restore from the bucket", /--history/],
+    ["Rehearse a restore", /--history|LoadBalancer|production/],
+  ])(
+    "leaves out what the procedure %j must not take from saved values",
+    async (title, unwanted) => {
+      const own = { a: "production" };
+      const saved = {
+        restore: { from: "s3://my-backups/etcd", history: "1a2b.1.3c4d" },
+        service: { type: "LoadBalancer", labels: own, annotations: own },
+      };
+      const install = blocksOf("kubernetes.md", title).find(({ text }) =>
+        text.includes("helm install"),
+      );
+      const flags = install?.text.replace('"$TO"', "latest").match(/--set \S+/g) ?? [];
+      const of = await render(
+        saved,
+        CHART,
+        flags.map((flag) => flag.replace(" ", "=")),
+      );
+      expect(JSON.stringify((await render(saved))())).toMatch(unwanted);
+      expect(JSON.stringify(of())).not.toMatch(unwanted);
+    },
+  );
 
   test("ignores global values with a warning, until they are turned on", async () => {
     const own = { image: { pullSecrets: [{ name: "b" }] }, backups: { className: "slow" } };

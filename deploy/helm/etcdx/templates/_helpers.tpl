@@ -76,10 +76,15 @@ metadata:
 {{ and .Values.useGlobalValues .Values.global | default dict | toJson }}
 {{- end }}
 
+{{/* A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need. */}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}
-{{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}{{ trimSuffix "/" . }}/{{ end }}
-{{- $image.repository }}
+{{- $default := .Chart.Annotations.image }}
+{{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}
+{{- $default = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $default "" }}
+{{- trimSuffix "/" . }}/
+{{- end }}
+{{- $image.repository | default $default }}
 {{- with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
 
