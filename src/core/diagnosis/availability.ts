@@ -223,7 +223,9 @@ export const members: Rule = (facts) =>
     if (state === "down") {
       const [word, url] = [name, peerUrl].map(shellWord);
       const isSurplus = member.isLearner || votersOf(facts).length % 2 === 0;
-      const text = `Only if it is lost for good, ${isSurplus ? "remove it, or use member replace" : "replace it, or use member remove"}. It cannot return with its data:`;
+      const where =
+        isOutside(facts) && !isSurplus ? " where the advertised URLs can be reached" : "";
+      const text = `Only if it is lost for good, ${isSurplus ? "remove it, or use member replace" : `replace it${where}, or use member remove`}. It cannot return with its data:`;
       const replace = `etcdx ctl member replace ${word} ${word} --peer-urls=${url}`;
       return {
         severity: member.isLearner || spareVoters(facts) > 0 ? "warning" : "critical",

@@ -59,7 +59,7 @@ const DISK_STEPS = {
   advice:
     "Its disk is nearly full: remove other files, lower --max-wals, or enlarge the volume. On its machine:",
   command: "df -h",
-  page: "space.md#disk-space",
+  page: "space.md#free-disk-space",
 };
 /** A compaction frees pages of the file, and makes its copy smaller. It frees no disk space. */
 const STORE_ADVICE =
