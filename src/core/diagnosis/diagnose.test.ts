@@ -504,7 +504,7 @@ test.each<[string, string, string | undefined, Facts]>([
 test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     factsWith([{}, FULL]),
   ],
   ...[NOSPACE, { ...NOSPACE, status: { quotaBytes: -1 } }].map(
@@ -516,17 +516,17 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   ),
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.3:2379",
+    "defrag --endpoints=http://10.0.0.3:2379 --command-timeout=10m",
     factsWith([NOSPACE, {}, FULL_OF_FREE_PAGES]),
   ],
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.1:2379",
+    "defrag --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 3e7, freeBytes: 0.97e9 } }])),
   ],
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.2:2379",
+    "defrag --endpoints=http://10.0.0.2:2379 --command-timeout=10m",
     factsWith([{}, { ...FULL_OF_FREE_PAGES, ...NOSPACE }]),
   ],
   [
@@ -541,7 +541,7 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   ],
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 1e9, freeBytes: 1.1e9 } }])),
   ],
 ])("the advice is %s, and then %s", (command, remedy, facts) => {

@@ -84,6 +84,12 @@ function outcomesOf(check: string, rules: readonly Rule[], facts: Facts): Outcom
   return outcomes.length > 0 ? outcomes : [unknown("there was nothing to examine")];
 }
 
+/** On a large store these take minutes, and the default timeout is five seconds. */
+const withTimeout = (command: string): string =>
+  /^etcdx ctl (defrag|compaction|endpoint hashkv)\b/.test(command)
+    ? `${command} --command-timeout=10m`
+    : command;
+
 /** Makes the commands of a finding name an endpoint, so that they cannot reach another cluster. */
 function addressed(finding: Finding, facts: Facts): Finding {
   // The flag comes last, except that the prefix of `du` follows `--`.
@@ -99,8 +105,8 @@ function addressed(finding: Finding, facts: Facts): Finding {
   const { remedy } = finding;
   return {
     ...finding,
-    command: address(command),
-    remedy: remedy && { ...remedy, command: address(remedy.command) },
+    command: withTimeout(address(command)),
+    remedy: remedy && { ...remedy, command: withTimeout(address(remedy.command)) },
   };
 }
 
