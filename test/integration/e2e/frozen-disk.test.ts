@@ -5,9 +5,13 @@ import { once } from "node:events";
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
+import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { openLmdbBackend } from "../../../src/core/backend/lmdb/index.ts";
 import { mayMount, SmallDisk } from "../../stress/chaos/small-disk.ts";
+import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
+import { etcdxCommand } from "../../support/harness/server-command.ts";
+import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 /**
@@ -49,4 +53,29 @@ testOnSmallDisk("a process can be started while a commit waits for a frozen disk
     await committed;
   }
   expect(await unfrozen).toEqual([INPUT_ENDED, null]);
+});
+
+testOnSmallDisk("a stop that waits for a frozen disk logs that", async () => {
+  const disk = await SmallDisk.mount(join(tempDir(), "disk"));
+  onTestFinished(() => disk.unmount());
+  const options = {
+    dataDir: join(disk.path, "data"),
+    args: ["--log-level=info", `--wal-dir=${tempDir()}/wal`],
+  };
+  const server = await ServerProcess.start(etcdxCommand(), options);
+  onTestFinished(() => server.dispose());
+  const client = new GrpcClient(server.endpoint);
+  onTestFinished(() => client.close());
+
+  const freeze = spawn("bash", ["-c", FREEZE, disk.path]);
+  await once(freeze.stdout, "data");
+  try {
+    await client.unary(KVService.put, { key: "k" });
+    process.kill(server.pid, "SIGTERM");
+    await expect.poll(() => server.log).toMatch(/still stopping.*"waiting-for":"the last writes/);
+  } finally {
+    freeze.stdin.end();
+  }
+  await server.exited();
+  expect(server.log).toContain("closed etcd server");
 });
