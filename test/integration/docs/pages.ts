@@ -17,7 +17,9 @@ export function blocksOf(page: string, heading?: string): Block[] {
   const text =
     heading === undefined
       ? whole
-      : whole.split(/^## /m).find((section) => section.startsWith(`${heading}\n`));
+      : [/^## /m, /^###? /m]
+          .flatMap((headings) => whole.split(headings))
+          .find((section) => section.startsWith(`${heading}\n`));
   if (text === undefined) throw new Error(`${page} has no section "${heading}"`);
   return [...text.matchAll(/^( *)```([^\n]+)\n(.*?)^\1```$/gms)].map(
     ([, indent = "", mark = "", body = ""]) => ({

@@ -1,11 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The shipped alerts, the dashboard and `doctor` on real members, healthy and during incidents.
+// The shipped alerts, the dashboard and `doctor` on real members, healthy and during incidents. `doctor`
+// runs where the advertised URLs respond and where they time out, and its advice is followed.
+//
+// These findings have no incident, so their advice is not tried here:
+//
+//   a wrong clock                          all members share this machine's clock
+//   a slow link, a member that is behind   they need a delay on the peer port, and have no remedy to run
+//   different data on a member             docs/procedures.test.ts and e2e/corrupt-store.test.ts repair a member
+//   history that is not compacted          the warning takes an hour, and 25 on etcd
+//   a stale backup                         it takes a minute longer than the failure, which has incidents
+//   etcd 3.5.0 to 3.5.4                    these releases are not built
+//   several members claim to lead          only `top` has it, and is run for "a leader with a frozen disk"
+//   findings of the severity info          they report no problem that could end
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { describe, expect, test } from "vitest";
+import { describe, expect, test, vi } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestAuthority } from "../../support/harness/certificates.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
@@ -13,8 +25,10 @@ import { findRclone } from "../../support/harness/s3-server.ts";
 import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { hasHelm, render } from "../helm/helm.ts";
+import { doctorIncidents } from "./doctor-incidents.ts";
 import { incidents, startBucket } from "./incidents.ts";
 import { MonitoredCluster } from "./monitored-cluster.ts";
+import type { Finding } from "./operator.ts";
 import { JOB } from "./prometheus.ts";
 import { hasPrometheus, ROOT, rules } from "./rules.ts";
 
@@ -25,6 +39,12 @@ const LOAD_CLIENTS = 4;
 const LOAD_PAUSE_MS = 20;
 /** Longer than the longest `for` of a rule, and a range in it. */
 const HEALTHY_SECONDS = 25;
+
+/** The incidents whose finding outlasts its cause, so that only its command is run. */
+const NOT_ENDED = {
+  "a member that gets little CPU time": "the finding covers the last two minutes",
+  "a lost sector in the only copy of a value": "the finding covers the last day",
+};
 
 const canRun = orLeftOut(
   process.getuid?.() === 0 && hasPrometheus() && hasHelm() && findRclone() !== undefined,
@@ -60,10 +80,10 @@ async function allFeatures(): Promise<(at: number) => string[]> {
 
 test("each alert has an incident", () => {
   const names = rules.map(({ alert }) => alert);
-  expect(new Set(incidents.flatMap(({ alerts }) => alerts))).toEqual(new Set(names));
+  expect(new Set(incidents.flatMap(({ alerts = [] }) => alerts))).toEqual(new Set(names));
 });
 
-describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (program) => {
+describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (program) => {
   const isEtcd = program === "etcd";
 
   test("a healthy cluster under load fires no alert, and doctor finds no problem", async () => {
@@ -84,7 +104,7 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (prog
       });
     }
     await prometheus.until(`min(count_over_time(up[1h])) > ${HEALTHY_SECONDS}`);
-    const report = await monitored.doctor();
+    const report = await monitored.operator.doctor();
     expect(report.status, JSON.stringify(report)).toBe("ok");
     expect(await prometheus.fired()).toEqual([]);
     for (const query of isEtcd ? [] : dashboardQueries()) {
@@ -93,24 +113,53 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 240_000 }, (prog
     }
   });
 
-  const possible = incidents.filter(({ onEtcd }) => !isEtcd || onEtcd !== undefined);
+  const possible = [...incidents, ...doctorIncidents].filter(({ onEtcd }) =>
+    isEtcd ? onEtcd !== undefined : onEtcd !== "only",
+  );
   test.each(possible)("$name", async ({ members, sideEffects = [], finding, ...incident }) => {
-    const alerts = isEtcd && incident.onEtcd === "doctor only" ? [] : incident.alerts;
-    const { cause, ...options } = await incident.setUp();
+    const alerts = isEtcd && incident.onEtcd === "doctor only" ? [] : (incident.alerts ?? []);
+    const { cause, follow, ...options } = await incident.setUp(isEtcd);
+    expect(follow === undefined).toBe(incident.name in NOT_ENDED);
     const monitored = await MonitoredCluster.start(serversOf(program, members), rules, options);
-    const { prometheus } = monitored;
+    const { prometheus, operator } = monitored;
     await cause(monitored);
     await expect.poll(() => prometheus.fired(), POLL).toEqual(expect.arrayContaining([...alerts]));
-    const problems = async (): Promise<string> => {
-      const { findings } = await monitored.doctor();
-      return findings
-        .flatMap(({ severity, summary }) => (severity === "info" ? [] : summary))
-        .join("\n");
+    const isNamed = ({ severity, summary }: Finding) =>
+      new RegExp(finding).test(`${severity} ${summary}`);
+    const first = async (): Promise<Finding> => {
+      const problems = await operator.problems();
+      const found = problems.find(isNamed);
+      if (found === undefined)
+        throw new Error(`${operator.endpointsFlag}: ${JSON.stringify(problems)}`);
+      return found;
     };
-    // Without an alert to wait for, the incident may not have shown yet.
-    if (alerts.length === 0) await expect.poll(problems).toMatch(new RegExp(finding));
-    else expect(await problems()).toMatch(new RegExp(finding));
-    expect([...alerts, ...sideEffects]).toEqual(expect.arrayContaining(await prometheus.fired()));
+
+    for (const place of ["inside", "outside"] as const) {
+      operator.moveTo(place);
+      // Without an alert to wait for, the incident may not have shown yet.
+      const mayWait = alerts.length === 0 && place === "inside";
+      const { command } = await (mayWait ? vi.waitFor(first, { timeout: 60_000 }) : first());
+      if (place === "inside" && incident.alerts !== undefined)
+        expect
+          .soft([...alerts, ...sideEffects])
+          .toEqual(expect.arrayContaining(await prometheus.fired()));
+      // A command for the member's machine is the same in both places.
+      if (place === "outside" || command.startsWith("etcdx ctl")) {
+        const { code, output } = await operator.run(command);
+        expect(output, place).toMatch(new RegExp(incident.shows));
+        // Only these commands show the fault by failing.
+        if (!/^etcdx (top|ctl endpoint (health|status))/.test(command))
+          expect(code, output).toBe(0);
+      }
+      if (incident.degrades) {
+        const top = await operator.run(`etcdx top --once ${operator.endpointsFlag}`);
+        expect(top.code, top.output).toBe(1);
+      }
+    }
+
+    if (follow === undefined) return;
+    await follow(monitored);
+    await expect.poll(async () => (await operator.problems()).filter(isNamed)).toEqual([]);
   });
 });
 

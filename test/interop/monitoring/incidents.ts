@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Real incidents, each with the alerts that it must fire and the finding of `doctor` that must name it.
+// Real incidents, each with the alerts that it must fire, the finding of `doctor` that must name it, and
+// the steps of its advice that must end that finding.
 
 import { execFileSync } from "node:child_process";
 import { closeSync, openSync, readFileSync, rmSync, writeSync } from "node:fs";
@@ -11,34 +12,42 @@ import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb
 import { storeFile } from "../../integration/e2e/members.ts";
 import type { SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { TestAuthority } from "../../support/harness/certificates.ts";
-import type { ClusterOptions, TestCluster } from "../../support/harness/cluster.ts";
+import { type ClusterOptions, JOINING, type TestCluster } from "../../support/harness/cluster.ts";
 import { S3Server } from "../../support/harness/s3-server.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { createThrottledDisk } from "../../support/harness/throttled-disk.ts";
 import { type MonitoredCluster, mountDisk } from "./monitored-cluster.ts";
 
-const MIB = 2 ** 20;
+export const MIB = 2 ** 20;
 const DAY_MS = 86_400_000;
 const QUOTA_BYTES = 16 * MIB;
-const QUOTA = `--quota-backend-bytes=${QUOTA_BYTES}`;
-const BLOCK = new Uint8Array(MIB / 4);
+export const QUOTA = `--quota-backend-bytes=${QUOTA_BYTES}`;
+/** Otherwise the member would do that itself. */
+export const NO_DISARM = "--space-monitor=false";
+export const BLOCK = new Uint8Array(MIB / 4);
 
 export interface Setup extends ClusterOptions {
   cause(monitored: MonitoredCluster): Promise<unknown> | undefined;
+  /** Does what the finding advises. It is absent if the finding outlasts its cause: see `NOT_ENDED`. */
+  follow?(monitored: MonitoredCluster): Promise<unknown> | undefined;
 }
 
 export interface Incident {
   readonly name: string;
   readonly members: 1 | 3;
-  /** They must fire. */
-  readonly alerts: readonly string[];
+  /** They must fire. Absent if the incident is only for `doctor`. */
+  readonly alerts?: readonly string[];
   /** They may fire too; no other may. */
   readonly sideEffects?: readonly string[];
   /** A pattern for the summary of a warning or a critical finding. */
   readonly finding: string;
-  /** Whether etcd can have this incident, and whether it has the metrics for the alerts. */
-  readonly onEtcd?: "alerts" | "doctor only";
-  setUp(): Setup | Promise<Setup>;
+  /** A pattern for the output of the finding's command. */
+  readonly shows: string;
+  /** Whether `top --once` must exit with 1. */
+  readonly degrades?: true;
+  /** Whether etcd can have this incident, and whether it has the metrics for the alerts. `only`: etcdx cannot. */
+  readonly onEtcd?: "alerts" | "doctor only" | "only";
+  setUp(isEtcd: boolean): Setup | Promise<Setup>;
 }
 
 export async function startBucket(): Promise<S3Server> {
@@ -49,29 +58,58 @@ export async function startBucket(): Promise<S3Server> {
   return s3;
 }
 
-function keepWriting(monitored: MonitoredCluster): undefined {
+export function keepWriting(monitored: MonitoredCluster): undefined {
   monitored.repeat(() => monitored.put("k").finally(() => delay(50)));
 }
 
 /** A hash has this effect on both servers. */
-function commitStore(cluster: TestCluster): Promise<unknown> {
+export function commitStore(cluster: TestCluster): Promise<unknown> {
   return cluster.ask(0, (client) => client.unary(MaintenanceService.hash, {}));
 }
 
-async function putBlocks(monitored: MonitoredCluster, count: number): Promise<void> {
+export async function putBlocks(monitored: MonitoredCluster, count: number): Promise<void> {
   for (let at = 0; at < count; at++) await monitored.put(`/a/${at}`, BLOCK);
 }
 
-/** The third member has the directory of this flag on a file system that is frozen. */
-async function frozen(flag: "data-dir" | "wal-dir", ...args: string[]): Promise<Setup> {
+/** Patterns for the output of commands. */
+export const SHOWS = {
+  sizes: "DB SIZE",
+  members: "PEER ADDRS",
+  folders: "/a/",
+  disks: "Mounted on",
+  devices: "%util",
+  backups: "TIMELINE",
+  top: "WELL|DEGRADED",
+} as const;
+
+/** The advice for a store that is full of current values. The quota's finding has the same. */
+export async function deleteKeys({ operator }: MonitoredCluster, finding: string, isEtcd: boolean) {
+  await operator.ctl("del --prefix /a/");
+  await operator.remedy(finding, "compaction");
+  if (isEtcd) await operator.remedy(finding, "defrag");
+}
+
+/** This member has the directory of this flag on a file system that is frozen. */
+export async function frozen(
+  member: number,
+  flag: "data-dir" | "wal-dir",
+  ...args: string[]
+): Promise<Setup> {
   const [disk, other] = [await mountDisk(), await mountDisk()];
   const dirs = [`--wal-dir=${other.path}/wal`, `--${flag}=${disk.path}/frozen`];
+  let isFrozen = false;
+  const thaw = (): undefined => {
+    if (isFrozen) execFileSync("fsfreeze", ["--unfreeze", disk.path]);
+    isFrozen = false;
+  };
   return {
-    argsOf: (at) => (at === 2 ? [...dirs, ...args] : []),
+    follow: thaw,
+    argsOf: (at) => (at === member ? [...dirs, ...args] : []),
     cause(monitored) {
       keepWriting(monitored);
       execFileSync("fsfreeze", ["--freeze", disk.path]);
-      onTestFinished(() => void execFileSync("fsfreeze", ["--unfreeze", disk.path]));
+      isFrozen = true;
+      onTestFinished(thaw);
     },
   };
 }
@@ -82,9 +120,11 @@ async function full(argsFor: (disk: SmallDisk) => string[]): Promise<Setup> {
   return {
     args: argsFor(disk),
     async cause(monitored) {
+      monitored.operator.words["BACKUP_DIR"] = `${disk.path}/backups`;
       await disk.fill();
       keepWriting(monitored);
     },
+    follow: () => void disk.free(),
   };
 }
 
@@ -94,16 +134,43 @@ const ofMembers: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdMemberDown"],
     finding: "n3 is down",
+    shows: "Failed to get the status",
+    degrades: true,
     onEtcd: "alerts",
-    setUp: () => ({ cause: ({ cluster }) => cluster.kill(2) }),
+    setUp: () => ({
+      cause: ({ cluster }) => cluster.kill(2),
+      async follow({ cluster, operator }) {
+        const { dataDir } = cluster.member(2);
+        const lost = await cluster.id(2);
+        const start = async (): Promise<void> => {
+          await cluster.until(
+            "a new member",
+            async () => (await cluster.id(2)) !== lost || undefined,
+          );
+          rmSync(dataDir, { recursive: true });
+          await cluster.begin(2, JOINING);
+        };
+        // From outside, the remedy says so.
+        operator.moveTo("inside");
+        await Promise.all([operator.remedy("n3 is down", "member replace"), start()]);
+      },
+    }),
   },
   {
     name: "two killed members",
     members: 3,
     alerts: ["EtcdMemberDown", "EtcdQuorumLost"],
     finding: "has no quorum",
+    shows: "unhealthy",
+    degrades: true,
     onEtcd: "alerts",
-    setUp: () => ({ cause: ({ cluster }) => Promise.all([cluster.kill(1), cluster.kill(2)]) }),
+    setUp: () => ({
+      cause: ({ cluster }) => Promise.all([cluster.kill(1), cluster.kill(2)]),
+      async follow({ cluster, operator }) {
+        await operator.remedy("no quorum", "util recover --help");
+        await Promise.all([cluster.run(1), cluster.run(2)]);
+      },
+    }),
   },
   {
     name: "a deleted pod",
@@ -111,12 +178,14 @@ const ofMembers: readonly Incident[] = [
     alerts: ["EtcdMemberMissing"],
     sideEffects: ["EtcdMemberDown"],
     finding: "n3 is down",
+    shows: "Failed to get the status",
     onEtcd: "alerts",
     setUp: () => ({
       cause({ cluster, prometheus }) {
         prometheus.scrape(cluster.endpoints.slice(0, 2));
         return cluster.kill(2);
       },
+      follow: ({ cluster }) => cluster.run(2),
     }),
   },
   {
@@ -124,8 +193,14 @@ const ofMembers: readonly Incident[] = [
     members: 3,
     alerts: ["EtcdNoLeader"],
     finding: "n3 is partitioned",
+    shows: "5 packets transmitted",
+    degrades: true,
     onEtcd: "alerts",
-    setUp: () => ({ isGated: true, cause: ({ cluster }) => cluster.cutOff(2) }),
+    setUp: () => ({
+      isGated: true,
+      cause: ({ cluster }) => cluster.cutOff(2),
+      follow: ({ cluster }) => void cluster.rejoin(),
+    }),
   },
   {
     name: "leaders that hang again and again",
@@ -133,18 +208,24 @@ const ofMembers: readonly Incident[] = [
     alerts: ["EtcdFrequentElections"],
     sideEffects: ["EtcdMemberDown", "EtcdNoLeader", "EtcdQuorumLost", "EtcdEventLoopDelay"],
     finding: "frequent leader elections",
+    shows: SHOWS.top,
     onEtcd: "alerts",
-    setUp: () => ({
-      args: ["--heartbeat-interval=30", "--election-timeout=300"],
-      cause: (monitored) =>
-        void monitored.repeat(async () => {
-          const { process } = monitored.cluster.member(await monitored.cluster.leader());
-          await process?.pause();
-          await delay(900);
-          process?.resume();
-          await delay(300);
-        }),
-    }),
+    setUp() {
+      let stop: (() => Promise<void>) | undefined;
+      return {
+        args: ["--heartbeat-interval=30", "--election-timeout=300"],
+        cause(monitored) {
+          stop = monitored.repeat(async () => {
+            const { process } = monitored.cluster.member(await monitored.cluster.leader());
+            await process?.pause();
+            await delay(900);
+            process?.resume();
+            await delay(300);
+          });
+        },
+        follow: () => stop?.(),
+      };
+    },
   },
   {
     name: "a member that gets little CPU time",
@@ -152,6 +233,7 @@ const ofMembers: readonly Incident[] = [
     alerts: ["EtcdEventLoopDelay"],
     sideEffects: ["EtcdSlowFsync", "EtcdMemberDown"],
     finding: "n3 is blocked again and again",
+    shows: "swpd",
     setUp: () => ({
       cause: (monitored) =>
         void monitored.repeat(async () => {
@@ -168,18 +250,31 @@ const ofMembers: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdMemoryNearlyFull"],
     finding: "near its memory limit",
-    setUp: () => ({ args: ["--memory-limit=64MiB"], cause: keepWriting }),
+    shows: SHOWS.top,
+    setUp: () => ({
+      args: ["--memory-limit=64MiB"],
+      cause: keepWriting,
+      follow: (monitored) => monitored.restart(0, "--memory-limit=1GiB"),
+    }),
   },
   {
     name: "a certificate that expires in ten days",
     members: 1,
     alerts: ["EtcdCertificateExpiring"],
     finding: "certificate.* expires in",
+    shows: "notAfter=",
     onEtcd: "doctor only",
     async setUp() {
       const ca = await TestAuthority.create("ca", tempDir());
       const files = await ca.issue("member", { lifeMs: 10 * DAY_MS });
-      return { security: { ...files, caFile: ca.caFile }, cause: keepWriting };
+      return {
+        security: { ...files, caFile: ca.caFile },
+        cause: ({ operator }) => void Object.assign(operator.words, { FILE: files.certFile }),
+        async follow(monitored) {
+          await ca.issue("member", { lifeMs: 365 * DAY_MS });
+          await monitored.restart(0);
+        },
+      };
     },
   },
 ];
@@ -190,8 +285,9 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdQuotaNearlyFull"],
     finding: "nearly used up its quota",
+    shows: SHOWS.folders,
     onEtcd: "alerts",
-    setUp: () => ({
+    setUp: (isEtcd) => ({
       args: [QUOTA],
       async cause(monitored) {
         const { cluster } = monitored;
@@ -200,6 +296,7 @@ const ofSpace: readonly Incident[] = [
           await commitStore(cluster);
         }
       },
+      follow: (monitored) => deleteKeys(monitored, "its quota", isEtcd),
     }),
   },
   {
@@ -207,10 +304,17 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdAlarm", "EtcdQuotaNearlyFull"],
     finding: "has a full store",
+    shows: SHOWS.folders,
+    degrades: true,
     onEtcd: "alerts",
-    setUp: () => ({
-      args: [QUOTA],
+    setUp: (isEtcd) => ({
+      args: isEtcd ? [QUOTA] : [QUOTA, NO_DISARM],
       cause: (monitored) => expect(putBlocks(monitored, 200)).rejects.toThrow("space exceeded"),
+      async follow(monitored) {
+        await deleteKeys(monitored, "full store", isEtcd);
+        await monitored.operator.remedy("alarm NOSPACE", "alarm disarm");
+        await monitored.put("k");
+      },
     }),
   },
   {
@@ -218,9 +322,14 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdPrefixQuotaNearlyFull", "EtcdQuotaRejectsWrites"],
     finding: "used up the quota of /a/",
+    shows: SHOWS.folders,
     setUp: () => ({
       args: ["--prefix-quotas=prefix=/a/ bytes=4MiB"],
       cause: (monitored) => expect(putBlocks(monitored, 20)).rejects.toThrow("/a/"),
+      async follow({ operator }) {
+        await operator.ctl("del --prefix /a/");
+        await operator.ctl("compaction --physical");
+      },
     }),
   },
   {
@@ -228,8 +337,10 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdQuotaNearlyFull", "EtcdQuotaRejectsWrites"],
     finding: "used up its quota",
+    shows: SHOWS.folders,
     setUp: () => ({
       args: [QUOTA, "--quota-reserve=10%"],
+      follow: (monitored) => deleteKeys(monitored, "its quota", false),
       cause: (monitored) => expect(putBlocks(monitored, 200)).rejects.toThrow("space exceeded"),
     }),
   },
@@ -238,9 +349,14 @@ const ofSpace: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdDiskNearlyFull"],
     finding: "nearly full disk",
+    shows: SHOWS.disks,
     async setUp() {
       const disk = await mountDisk();
-      return { args: [`--data-dir=${disk.path}/data`], cause: () => disk.fill(150 * MIB) };
+      return {
+        args: [`--data-dir=${disk.path}/data`],
+        cause: () => disk.fill(150 * MIB),
+        follow: () => void disk.free(),
+      };
     },
   },
   {
@@ -249,6 +365,7 @@ const ofSpace: readonly Incident[] = [
     alerts: ["EtcdStoreFileTooLarge", "EtcdDiskNearlyFull", "EtcdNoSpaceForCopy"],
     sideEffects: ["EtcdAlarm", "EtcdMemberDown", "EtcdQuorumLost"],
     finding: "nearly full disk",
+    shows: SHOWS.disks,
     async setUp() {
       const disk = await mountDisk();
       const args = [`--data-dir=${disk.path}/data`, `--wal-dir=${tempDir()}/wal`];
@@ -264,6 +381,7 @@ const ofSpace: readonly Incident[] = [
           args.push(QUOTA);
           await cluster.run(0);
         },
+        follow: () => void disk.free(),
       };
     },
   },
@@ -276,6 +394,7 @@ const ofDisks: readonly Incident[] = [
     alerts: ["EtcdSlowFsync"],
     sideEffects: ["EtcdEventLoopDelay"],
     finding: "has a slow WAL",
+    shows: SHOWS.devices,
     onEtcd: "alerts",
     setUp() {
       const cleanup = new AsyncDisposableStack();
@@ -289,6 +408,7 @@ const ofDisks: readonly Incident[] = [
           disk.limit(pids, 4);
           keepWriting(monitored);
         },
+        follow: () => void disk.limit([], 100_000),
       };
     },
   },
@@ -298,22 +418,26 @@ const ofDisks: readonly Incident[] = [
     alerts: ["EtcdMemberStalled"],
     sideEffects: ["EtcdNoLeader"],
     finding: "n3 has a stalled disk",
+    shows: SHOWS.devices,
     onEtcd: "doctor only",
-    setUp: () => frozen("wal-dir"),
+    setUp: () => frozen(2, "wal-dir"),
   },
   {
     name: "a frozen store volume during a scrub",
     members: 3,
     alerts: ["EtcdMemberStalled", "EtcdScrubOverdue"],
     sideEffects: ["EtcdNoLeader", "EtcdEventLoopDelay"],
-    finding: "n3 has a stalled disk",
-    setUp: () => frozen("data-dir", "--scrub-interval=2s"),
+    finding: "n3 has (a stalled disk|an overdue scrub)",
+    shows: SHOWS.devices,
+    degrades: true,
+    setUp: () => frozen(2, "data-dir", "--scrub-interval=2s"),
   },
   {
     name: "a lost sector in the only copy of a value",
     members: 1,
     alerts: ["EtcdCorruptionDetected", "EtcdStoreCorrupt"],
     finding: "has found corruption",
+    shows: "^dmesg",
     setUp: () => ({
       args: ["--scrub-interval=1s"],
       async cause(monitored) {
@@ -332,6 +456,7 @@ const ofDisks: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdAuditLogFailing"],
     finding: "cannot write its audit log",
+    shows: SHOWS.disks,
     setUp: () => full(({ path }) => [`--audit-log=${path}/audit.log`]),
   },
 ];
@@ -344,6 +469,7 @@ const ofBackups: readonly Incident[] = [
     members: 1,
     alerts: ["EtcdArchiveFailing", "EtcdBackupFailing", "EtcdBackupTooOld"],
     finding: "fails to save or upload backups",
+    shows: SHOWS.backups,
     setUp: () => full(({ path }) => [`--backup-dir=${path}/backups`, ...FREQUENT_BACKUPS]),
   },
   {
@@ -352,6 +478,7 @@ const ofBackups: readonly Incident[] = [
     alerts: ["EtcdArchiveFailing"],
     sideEffects: ["EtcdBackupFailing"],
     finding: "fails to write or upload its archive",
+    shows: SHOWS.backups,
     setUp: () =>
       full(({ path }) => [`--backup-dir=${path}/backups`, "--archive", "--archive-interval=1s"]),
   },
@@ -361,13 +488,19 @@ const ofBackups: readonly Incident[] = [
     alerts: ["EtcdArchiveFailing", "EtcdBackupFailing", "EtcdBucketBehind"],
     sideEffects: ["EtcdBackupTooOld"],
     finding: "fails to save or upload backups",
+    shows: SHOWS.backups,
     async setUp() {
-      const s3 = await startBucket();
+      const [s3, dir] = [await startBucket(), tempDir()];
+      const before = s3.fault;
       return {
-        args: [`--backup-dir=${tempDir()}`, "--backup-to=s3://bucket/etcd", ...FREQUENT_BACKUPS],
+        args: [`--backup-dir=${dir}`, "--backup-to=s3://bucket/etcd", ...FREQUENT_BACKUPS],
         cause(monitored) {
+          monitored.operator.words["BACKUP_DIR"] = dir;
           s3.fault = () => "deny";
           keepWriting(monitored);
+        },
+        follow() {
+          s3.fault = before;
         },
       };
     },
@@ -378,17 +511,30 @@ const ofBackups: readonly Incident[] = [
     alerts: ["EtcdBackupTimelineAmbiguous"],
     sideEffects: ["EtcdMemberDown", "EtcdQuorumLost"],
     finding: "backups of another timeline",
-    setUp: () => ({
-      args: [`--backup-dir=${tempDir()}`, "--backup-interval=2s"],
-      async cause(monitored) {
-        const { cluster, prometheus } = monitored;
-        await putBlocks(monitored, 10);
-        await prometheus.until(`etcdx_last_backup_seconds > ${Date.now() / 1000 + 2}`);
-        await cluster.kill(0);
-        rmSync(join(cluster.member(0).dataDir, "member"), { recursive: true });
-        await cluster.run(0);
-      },
-    }),
+    shows: SHOWS.backups,
+    setUp() {
+      const dir = tempDir();
+      return {
+        args: [`--backup-dir=${dir}`, "--backup-interval=2s"],
+        async cause(monitored) {
+          const { cluster, prometheus } = monitored;
+          await putBlocks(monitored, 10);
+          await prometheus.until(`etcdx_last_backup_seconds > ${Date.now() / 1000 + 2}`);
+          await cluster.kill(0);
+          const member = join(cluster.member(0).dataDir, "member");
+          const earlier = readFileSync(join(member, "history"), "utf8").trim();
+          Object.assign(monitored.operator.words, { BACKUP_DIR: dir, ID: earlier });
+          rmSync(member, { recursive: true });
+          await cluster.run(0);
+        },
+        async follow({ operator }) {
+          const { code, output } = await operator.run(
+            "etcdx util snapshot prune BACKUP_DIR --timeline ID --retention 4s",
+          );
+          expect(code, output).toBe(0);
+        },
+      };
+    },
   },
 ];
 

@@ -1,24 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import { execFile } from "node:child_process";
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { type ClusterOptions, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { TcpRelay } from "../../support/harness/tcp-relay.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
+import { Operator } from "./operator.ts";
 import { Prometheus } from "./prometheus.ts";
-import { ROOT, type Rule } from "./rules.ts";
+import type { Rule } from "./rules.ts";
 
-export interface Report {
-  readonly status: string;
-  readonly findings: readonly { readonly severity: string; readonly summary: string }[];
-}
-
-/** A file system of 1 GiB that exists until the test has finished. */
-export async function mountDisk(): Promise<SmallDisk> {
-  const disk = await SmallDisk.mount(join(tempDir(), "disk"));
+/** A file system, of 1 GiB by default, that exists until the test has finished. */
+export async function mountDisk(bytes?: number): Promise<SmallDisk> {
+  const disk = await SmallDisk.mount(join(tempDir(), "disk"), bytes);
   onTestFinished(() => disk.unmount());
   return disk;
 }
@@ -27,8 +23,10 @@ export async function mountDisk(): Promise<SmallDisk> {
 export class MonitoredCluster {
   readonly cluster: TestCluster;
   readonly prometheus: Prometheus;
+  readonly operator: Operator;
 
-  private constructor(cluster: TestCluster, prometheus: Prometheus) {
+  private constructor(cluster: TestCluster, prometheus: Prometheus, operator: Operator) {
+    this.operator = operator;
     this.cluster = cluster;
     this.prometheus = prometheus;
   }
@@ -39,10 +37,24 @@ export class MonitoredCluster {
     rules: readonly Rule[],
     options: ClusterOptions = {},
   ): Promise<MonitoredCluster> {
-    const cluster = await TestCluster.start(servers, (await mountDisk()).path, options);
+    const relays: TcpRelay[] = [];
+    onTestFinished(() => {
+      for (const relay of relays) relay[Symbol.dispose]();
+    });
+    const advertised = (at: number) =>
+      relays[at] ? [`--advertise-client-urls=http://${relays[at].endpoint}`] : [];
+    const cluster = await TestCluster.start(servers, (await mountDisk()).path, {
+      ...options,
+      argsOf: (at) => [...advertised(at), ...(options.argsOf?.(at) ?? [])],
+      async prepare(members) {
+        for (const { ports } of members)
+          relays.push(await TcpRelay.open(`127.0.0.1:${ports.client}`));
+      },
+    });
     onTestFinished(() => cluster.dispose());
     await cluster.lead(0);
-    return new MonitoredCluster(cluster, await Prometheus.start(rules, cluster.endpoints));
+    const prometheus = await Prometheus.start(rules, cluster.endpoints);
+    return new MonitoredCluster(cluster, prometheus, new Operator(cluster.endpoints, relays));
   }
 
   /** Returns the revision. */
@@ -53,25 +65,27 @@ export class MonitoredCluster {
     return header?.revision ?? 0;
   }
 
-  /** Repeats `action` until the test has finished. It may fail, as requests do during an incident. */
-  repeat(action: () => Promise<unknown>): void {
+  /** Repeats `action` until the test has finished, or the result is called. It may fail, as requests do during an incident. */
+  repeat(action: () => Promise<unknown>): () => Promise<void> {
     let isFinished = false;
     const running = (async () => {
       while (!isFinished) await action().catch(() => {});
     })();
-    onTestFinished(() => {
+    const stop = (): Promise<void> => {
       isFinished = true;
       return running;
-    });
+    };
+    onTestFinished(stop);
+    return stop;
   }
 
-  doctor(): Promise<Report> {
-    const endpoints = `--endpoints=${this.cluster.endpoints}`;
-    const words = [join(ROOT, "bin/etcdx"), "doctor", endpoints, "--write-out=json"];
-    return new Promise((resolve, reject) => {
-      execFile(process.execPath, words, (error, stdout) =>
-        stdout === "" ? reject(error) : resolve(JSON.parse(stdout)),
-      );
-    });
+  /** Restarts a member, with these further flags. */
+  async restart(at: number, ...args: readonly string[]): Promise<void> {
+    const { cluster } = this;
+    await cluster.kill(at, "SIGTERM");
+    await cluster.begin(at, args);
+    await cluster.until("a read", () =>
+      cluster.ask(at, (client) => client.unary(KVService.range, { key: "k" })),
+    );
   }
 }
