@@ -11,6 +11,7 @@ import { resolveServer, type ServerCommand } from "../../support/harness/server-
 import { mayMount } from "../chaos/small-disk.ts";
 import { MIB } from "./calls.ts";
 import { printSizes } from "./sizes.ts";
+import { TIGHT_CASES, TightRun } from "./tight-run.ts";
 import { STEPS, type Step, type StepResult, type VolumeCase, VolumeRun } from "./volume-run.ts";
 
 /** The segment in use, the next one, and what the member keeps free. */
@@ -39,12 +40,16 @@ function violationOf(step: Step, result: StepResult, quotas: number, logs: strin
   return quotas >= QUOTAS_MAX && step !== "backup" ? "the largest volume is too small" : undefined;
 }
 
+function makeDirectory(cleanup: AsyncDisposableStack): string {
+  const directory = mkdtempSync(join(tmpdir(), "etcdx-space-"));
+  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
+  return directory;
+}
+
 /** Prints a row, and returns the violations. */
 async function runCase(server: ServerCommand, name: string, given: VolumeCase): Promise<string[]> {
   await using cleanup = new AsyncDisposableStack();
-  const directory = mkdtempSync(join(tmpdir(), "etcdx-space-"));
-  cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
-  const run = await VolumeRun.start(server, given, directory, cleanup);
+  const run = await VolumeRun.start(server, given, makeDirectory(cleanup), cleanup);
   const quotas = (given.volumeBytes - RESERVED_BYTES) / given.quotaBytes;
   const [cells, violations] = [[name], [] as string[]];
   for (const step of STEPS) {
@@ -76,9 +81,14 @@ const server = resolveServer(values.server);
 if (server === undefined)
   throw new Error(`${values.server} is not here: run npm run interop:build`);
 const quotaBytes = Number(values["quota-mib"]) * MIB;
-const chosen = CASES.filter(({ name }) => values.only?.split(",").includes(name) ?? true);
-if (chosen.length === 0)
-  throw new Error(`--only takes ${CASES.map(({ name }) => name).join(", ")}`);
+const isChosen = (name: string): boolean => values.only?.split(",").includes(name) ?? true;
+const chosen = CASES.filter(({ name }) => isChosen(name));
+// These take the sizes from metrics that only etcdx has.
+const tight = Object.entries(TIGHT_CASES).filter(
+  ([name]) => isChosen(name) && values.server !== "etcd",
+);
+const names = [...CASES.map(({ name }) => name), ...Object.keys(TIGHT_CASES)];
+if (chosen.length + tight.length === 0) throw new Error(`--only takes ${names.join(", ")}`);
 
 if (values.sizes === true) await printSizes(server, quotaBytes);
 else if (!mayMount) console.log("SKIPPED: small volumes need root and loop devices");
@@ -88,6 +98,13 @@ else {
   for (const { name, data, quotas } of chosen) {
     const volumeBytes = Number(values["volume-mib"]) * MIB || quotas * quotaBytes + RESERVED_BYTES;
     violations.push(...(await runCase(server, name, { data, quotaBytes, volumeBytes })));
+  }
+  for (const [name, given] of tight) {
+    await using cleanup = new AsyncDisposableStack();
+    const run = await TightRun.start(server, given, makeDirectory(cleanup), cleanup);
+    const outcome = await given.take(run);
+    console.log(`| ${name} | ${outcome} |`);
+    if (outcome !== "ok" && server.name === "etcdx") violations.push(`${name}: ${outcome}`);
   }
   for (const violation of violations) console.error(violation);
   if (violations.length > 0) process.exitCode = 1;

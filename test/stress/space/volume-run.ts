@@ -47,9 +47,42 @@ const SNAPSHOT_COUNT = 100;
 const RETRIES = 300;
 const RETRY_MS = 10;
 /** A member that lacks space raises its alarm again within this time. */
-const ALARM_MS = 1500;
+export const ALARM_MS = 1500;
 const FAILED_SNAPSHOTS_MAX = 3;
 const CATCH_UP_MS = 900_000;
+
+export const SNAPSHOT_FLAGS = [
+  `--snapshot-count=${SNAPSHOT_COUNT}`,
+  `--snapshot-catchup-entries=${SNAPSHOT_COUNT}`,
+];
+/** A busy machine causes neither warnings nor elections. */
+export const QUIET_FLAGS = [
+  "--warning-apply-duration=1m",
+  "--warning-unary-request-duration=1m",
+  "--election-timeout=5000",
+];
+
+/** Stops a follower until it needs a Raft snapshot. False if it cannot save that. */
+export async function catchUp(cluster: TestCluster, at: number): Promise<boolean> {
+  // At full size on a busy machine, a graceful stop can take longer than the harness waits.
+  await cluster.kill(at);
+  const key = Buffer.from("absent");
+  await cluster.ask(0, async (client) => {
+    for (let entry = 0; entry < 4 * SNAPSHOT_COUNT; entry++)
+      await client.unary(KVService.deleteRange, { key });
+  });
+  const { raftIndex } = await cluster.status(0);
+  await cluster.begin(at);
+  const lagging = cluster.member(at).process as ServerProcess;
+  const hasCaughtUp = async (): Promise<boolean | undefined> => {
+    const failures = lagging.log.split("failed to save incoming database snapshot").length - 1;
+    if (lagging.hasExited || failures >= FAILED_SNAPSHOTS_MAX) return false;
+    return (await cluster.status(at)).raftAppliedIndex >= raftIndex || undefined;
+  };
+  if (!(await cluster.until("end of the snapshot", hasCaughtUp, CATCH_UP_MS))) return false;
+  if (!((await sizesOf(lagging)).snapshots > 0)) throw new Error("no snapshot was needed");
+  return true;
+}
 
 export class VolumeRun {
   readonly #case: VolumeCase;
@@ -81,11 +114,9 @@ export class VolumeRun {
     const cluster = await TestCluster.start(Array(MEMBERS.length).fill(server), directory, {
       args: [
         `--quota-backend-bytes=${given.quotaBytes}`,
-        `--snapshot-count=${SNAPSHOT_COUNT}`,
-        `--snapshot-catchup-entries=${SNAPSHOT_COUNT}`,
+        ...SNAPSHOT_FLAGS,
         "--max-wals=1",
-        ...["--warning-apply-duration=1m", "--warning-unary-request-duration=1m"],
-        "--election-timeout=5000",
+        ...QUIET_FLAGS,
       ],
       prepare: async (members) => {
         for (const [at, member] of members.entries())
@@ -111,7 +142,7 @@ export class VolumeRun {
       fill: () => this.#fill(),
       defrag: () => this.#defragment(),
       backup: () => this.#stallBackup(),
-      snapshot: () => this.#catchUp(),
+      snapshot: () => catchUp(this.#cluster, LAGGING),
     };
     const hasExited = (): boolean => this.#cluster.processes.some((each) => each.hasExited);
     try {
@@ -193,26 +224,6 @@ export class VolumeRun {
       await this.#overwrite((bytes) => bytes >= this.#case.quotaBytes / 2);
       stream.cancel();
     });
-    return true;
-  }
-
-  async #catchUp(): Promise<boolean> {
-    const cluster = this.#cluster;
-    // At full size on a busy machine, a graceful stop can take longer than the harness waits.
-    await cluster.kill(LAGGING);
-    const key = Buffer.from("absent");
-    for (let entry = 0; entry < 4 * SNAPSHOT_COUNT; entry++)
-      await this.#client.unary(KVService.deleteRange, { key });
-    const { raftIndex } = await cluster.status(0);
-    await cluster.begin(LAGGING);
-    const lagging = cluster.member(LAGGING).process as ServerProcess;
-    const hasCaughtUp = async (): Promise<boolean | undefined> => {
-      const failures = lagging.log.split("failed to save incoming database snapshot").length - 1;
-      if (lagging.hasExited || failures >= FAILED_SNAPSHOTS_MAX) return false;
-      return (await cluster.status(LAGGING)).raftAppliedIndex >= raftIndex || undefined;
-    };
-    if (!(await cluster.until("end of the snapshot", hasCaughtUp, CATCH_UP_MS))) return false;
-    if (!((await sizesOf(lagging)).snapshots > 0)) throw new Error("no snapshot was needed");
     return true;
   }
 
