@@ -5,28 +5,31 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import type { EndpointFacts, Facts, MemberFacts, MetricFacts } from "./facts.ts";
-import { type Change, factsWith, healthyFacts, NOW_MS, response } from "./testing/sample-facts.ts";
+import {
+  type Change,
+  DOWN,
+  factsWith,
+  healthyFacts,
+  NO_RESPONSE,
+  NOSPACE,
+  NOW_MS,
+  problemsOf,
+  response,
+  TIMEOUT,
+  UNREACHABLE,
+  withEndpoint,
+} from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
 
 const all = (change: Change): Change[] => [change, change, change];
 const ETCD = { isEtcdx: false, release: undefined, settings: [] };
-const DOWN: Change = { state: "down" };
 const SLOW_READS: Change = { reads: { ms: [900, 610], failures: 0 } };
 const SLOW_WAL: Change = { sample: { ms: 3000, walSyncs: 10, walSyncMs: 2000, grownBytes: 0 } };
 const NO_SYNCS = { ms: 3000, walSyncs: 0, walSyncMs: 0, grownBytes: 0 };
 const FAILED_READS = { ms: [], failures: 1 };
 
 const FRAGMENTED = { usedBytes: 0.6e9, freeBytes: 0.59e9 };
-const NO_RESPONSE = {
-  problem: "refused",
-  clusterId: undefined,
-  memberId: undefined,
-  leader: undefined,
-};
-const TIMEOUT = { ...NO_RESPONSE, problem: "any text", failure: "timeout" } as const;
-const UNREACHABLE: Change = { state: "unreachable", reads: undefined };
-const NOSPACE: Change = { alarms: ["NOSPACE"] };
 const FULL: Change = { ...NOSPACE, status: { usedBytes: 1e9 } };
 const FULL_OF_FREE_PAGES: Change = { metrics: ETCD, status: { usedBytes: 1e9, freeBytes: 0.97e9 } };
 const diskWith = (freeBytes: number) => ({ usedBytes: 2e8, limitBytes: 2e8 + freeBytes });
@@ -48,8 +51,6 @@ const APP = {
 };
 const WAITING = all({ reads: { ms: [2, 300, 300], failures: 0 } });
 
-const withEndpoint = (id: string, change: Partial<EndpointFacts>, changes: Change[] = []): Facts =>
-  factsWith(changes, { endpoints: [response("1"), response("2"), response(id, change)] });
 const withClients = (changes: Change[], ...clients: (typeof APP)[]): Facts =>
   factsWith(changes, { load: { problem: "", clients } });
 const withAlarm = (memberId: string, name: string): Facts =>
@@ -229,9 +230,6 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["warning n1 has found corruption", factsWith([{ metrics: { corruptFile: "db" } }])],
 ];
 
-const problemsOf = (facts: Facts) =>
-  diagnose(facts).findings.filter(({ severity }) => severity !== "info");
-
 test.each(CASES)("the only problem is: %s", (expected, facts) => {
   const found = problemsOf(facts);
   expect(
@@ -313,84 +311,6 @@ test.each<[summary: string, facts: Facts]>([
   ["the last backup is stale", withoutMetrics(startedAgo(3 * HOUR_MS, { lastBackupMs: 0 }), ["1"])],
 ])("a guess is only info: %s", (summary, facts) => {
   expect(diagnose(facts).findings[0]).toMatchObject({ severity: "info", summary });
-});
-
-test("a majority that hangs is named, although only one endpoint was given", () => {
-  const hung = ["2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
-  const endpoints = [response("1", { leader: undefined }), ...hung];
-  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints, leader: undefined });
-  const found = diagnose(facts).findings.filter(({ check }) => check === "members");
-  expect(found.map(({ member }) => member?.name)).toEqual(["n2", "n3"]);
-});
-
-test.each([true, false])("a hung voter is named beside a new member; learner: %s", (isLearner) => {
-  const facts = withEndpoint("3", { ...TIMEOUT, isGiven: false }, [{}, {}, UNREACHABLE]);
-  const added = { ...facts.members[0], id: "4", name: "n4", state: "unstarted", isLearner };
-  const { findings } = diagnose({ ...facts, members: [...facts.members, added as MemberFacts] });
-  const ofHung = findings.filter(({ member }) => member?.name === "n3");
-  expect(ofHung).toMatchObject([{ check: "members", severity: "warning" }]);
-});
-
-/** Each member's advertised URL fails like this, and these are the outcomes at the given public ones. */
-function fromOutside(
-  advertised: Partial<EndpointFacts>,
-  given: Partial<EndpointFacts>[],
-  changes: Change[],
-) {
-  const hidden = ["1", "2", "3"].map((id) => response(id, { ...advertised, isGiven: false }));
-  const open = given.map((change, at) =>
-    response(`${at + 1}`, { url: `http://public-${at + 1}`, advertiser: undefined, ...change }),
-  );
-  return factsWith(changes, { endpoints: [...open, ...hidden] });
-}
-
-test.each<[string, Partial<EndpointFacts>[], Change[], string[]]>([
-  ["one hangs", [{}, {}, TIMEOUT], [{}, {}, UNREACHABLE], ["critical n3"]],
-  [
-    "two hang",
-    [{}, TIMEOUT, TIMEOUT],
-    [{}, UNREACHABLE, UNREACHABLE],
-    ["critical n2", "critical n3"],
-  ],
-  [
-    "one is down, one hangs",
-    [{}, NO_RESPONSE, TIMEOUT],
-    [{}, DOWN, UNREACHABLE],
-    ["critical n2", "critical n3"],
-  ],
-  ["one was not given", [{}, {}], [{}, {}, UNREACHABLE], []],
-  ["either of two may hang", [{}, TIMEOUT], [{}, UNREACHABLE, UNREACHABLE], []],
-  [
-    "the timeout may be that of a dead one",
-    [{}, TIMEOUT],
-    [{}, DOWN, UNREACHABLE],
-    ["critical n2"],
-  ],
-])("from outside, members are named if %s: %j", (_, given, changes, expected) => {
-  for (const advertised of [TIMEOUT, NO_RESPONSE]) {
-    const found = problemsOf(fromOutside(advertised, given, changes));
-    const named = found.filter(({ check }) => check === "members");
-    expect(named.map(({ severity, member }) => `${severity} ${member?.name}`)).toEqual(expected);
-    expect(found.map(({ advice }) => advice).join()).not.toContain("remove it");
-  }
-});
-
-test("from outside, commands use the given endpoints instead of the advertised ones", () => {
-  const facts = fromOutside(TIMEOUT, [{}, {}, NO_RESPONSE], [NOSPACE, {}, DOWN]);
-  const status =
-    "etcdx ctl endpoint status --endpoints=http://public-1,http://public-2,http://public-3 -w table";
-  expect(
-    problemsOf(facts)
-      .slice(0, 2)
-      .map(({ command }) => command),
-  ).toEqual([status, status]);
-});
-
-test("members that a firewall hides behind a load balancer are not blamed", () => {
-  const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
-  const endpoints = [response("1", { advertiser: undefined }), ...hidden];
-  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints });
-  expect(diagnose(facts)).toMatchObject({ status: "unknown", findings: [] });
 });
 
 test.each<[string, boolean, Partial<EndpointFacts>, Change]>([

@@ -68,9 +68,11 @@ export function spareVoters(facts: Facts): number {
   return voters.filter((voter) => !isMissing(voter)).length - majorityOf(voters.length);
 }
 
-/** Whether no member has responded at an advertised URL, so that `--cluster` may reach none. */
-export const isOutside = ({ endpoints }: Facts): boolean =>
-  endpoints?.every(({ advertiser, memberId }) => !memberId || advertiser !== memberId) ?? false;
+/** Whether members have responded, but none at an advertised URL, so that `--cluster` may reach none. */
+export function isOutside({ endpoints = [] }: Facts): boolean {
+  const responses = endpoints.filter(({ memberId }) => memberId !== undefined);
+  return responses.length > 0 && responses.every((one) => one.advertiser !== one.memberId);
+}
 
 /** An endpoint at which this cluster has responded, or that member; the given ones come first. */
 export function endpointsFlag(facts: Facts, memberId?: string): string {

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { diagnose } from "../diagnose.ts";
 import {
   type EndpointFacts,
   FACTS_FORMAT,
@@ -88,3 +89,21 @@ export function factsWith(changes: readonly Change[], rest: Partial<Facts> = {})
   // As in a bundle of 0.4.0, alarms are those of the members unless a case says otherwise.
   return { ...facts, members, alarms: undefined, ...rest };
 }
+
+export const DOWN: Change = { state: "down" };
+export const NO_RESPONSE = {
+  problem: "refused",
+  clusterId: undefined,
+  memberId: undefined,
+  leader: undefined,
+};
+export const TIMEOUT = { ...NO_RESPONSE, problem: "any text", failure: "timeout" } as const;
+export const UNREACHABLE: Change = { state: "unreachable", reads: undefined };
+export const NOSPACE: Change = { alarms: ["NOSPACE"] };
+export const withEndpoint = (
+  id: string,
+  change: Partial<EndpointFacts>,
+  changes: Change[] = [],
+): Facts => factsWith(changes, { endpoints: [response("1"), response("2"), response(id, change)] });
+export const problemsOf = (facts: Facts) =>
+  diagnose(facts).findings.filter(({ severity }) => severity !== "info");
