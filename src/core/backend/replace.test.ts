@@ -4,6 +4,7 @@ import { mkdtempSync, readdirSync, readFileSync, readlinkSync, renameSync, rmSyn
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { afterEach, beforeEach, expect, test } from "vitest";
+import { orLeftOut } from "../../../test/support/harness/left-out.ts";
 import { type Backend, openLmdbBackend, openMemoryBackend } from "./index.ts";
 import { MemoryDisk } from "./memory.ts";
 
@@ -86,7 +87,7 @@ function deletedOpenFiles(): string[] {
   return targets.filter((path) => path.startsWith(directory) && path.endsWith(" (deleted)"));
 }
 
-test.runIf(process.platform === "linux").each([
+test.runIf(orLeftOut(process.platform === "linux", "open files are listed in /proc")).each([
   ["defragmentation", (backend: Backend) => backend.defragment()],
   ["replacement", (backend: Backend) => backend.replace(takeArrived, nothing)],
 ])("a %s lasts until the old file is closed, unless a view keeps it open", async (_, change) => {

@@ -7,7 +7,8 @@
 //
 //   a wrong clock                          all members share this machine's clock
 //   a slow link, a member that is behind   they need a delay on the peer port, and have no remedy to run
-//   different data on a member             docs/procedures.test.ts and e2e/corrupt-store.test.ts repair a member
+//   different data on a member             its command is run for the alarm CORRUPT; the repair depends on the hashes
+//   an endpoint that leads to no member    a removed member responds for only a second
 //   history that is not compacted          the warning takes an hour, and 25 on etcd
 //   a stale backup                         it takes a minute longer than the failure, which has incidents
 //   etcd 3.5.0 to 3.5.4                    these releases are not built
