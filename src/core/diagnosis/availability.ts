@@ -223,6 +223,9 @@ export const members: Rule = (facts) =>
     if (state === "down") {
       const [word, url] = [name, peerUrl].map(shellWord);
       const isSurplus = member.isLearner || votersOf(facts).length % 2 === 0;
+      // From outside, a given endpoint that fails may be its address.
+      const hasOtherUrl =
+        isOutside(facts) && facts.endpoints?.some((one) => one.isGiven && one.problem);
       const where =
         isOutside(facts) && !isSurplus ? " where the advertised URLs can be reached" : "";
       const text = `Only if it is lost for good, ${isSurplus ? "remove it, or use member replace" : `replace it${where}, or use member remove`}. It cannot return with its data:`;
@@ -234,7 +237,7 @@ export const members: Rule = (facts) =>
         summary: "is down",
         evidence: `${problem}; no other member reports a connection to it`,
         advice: "It is down: start it. To see whether it responds:",
-        command: clientUrls.length > 0 && !isOutside(facts) ? statusAt(clientUrls) : STATUS,
+        command: clientUrls.length > 0 && !hasOtherUrl ? statusAt(clientUrls) : STATUS,
         remedy: ifCommits(facts, text, isSurplus ? remove : replace),
         page: "members.md#replace-a-member",
       };
