@@ -89,6 +89,11 @@ export const STEP_PAGES_FIRST = 64;
 export const STEP_PAGES_MIN = 16;
 /** Limits the wait when the disk suddenly gets slower, or the free pages more scattered. */
 export const STEP_PAGES_MAX = 512;
+/**
+ * After a stop no client waits for the disk, and a small step costs as many syncs as a large one. The file
+ * can grow by three such steps, which must fit into what the disk guard leaves.
+ */
+export const STEP_PAGES_STOPPED = 2048;
 /** While clients write, a transaction is followed by a pause of this multiple of its duration. */
 export const STEP_PAUSE_FACTOR = 2;
 export const STEP_PAUSE_MS_MAX = 200;
@@ -150,8 +155,8 @@ export const DEFRAGMENT_TURN_MS = 500;
 export const DEFRAGMENT_RETRY_MS = 10_000;
 /** With less free disk space, a file that needs a defragmentation does not wait for its turn. */
 export const DISK_RESERVE_BYTES = 256 * MIB;
-/** Buffered bytes of the index take up to this multiple in the file, whose split pages are half full. */
-export const INDEX_DISK_FACTOR = 2;
+/** Buffered rows and index entries take up to this multiple in the file, whose pages can be half full. */
+export const BUFFER_DISK_FACTOR = 2;
 /** A defragmentation leaves free these bytes, plus this multiple of the largest commit during it. */
 export const DEFRAGMENT_SPARE = { bytes: DEFRAGMENT_SPARE_BYTES, commits: 8 } as const;
 /** On a disk below `DISK_RESERVE_BYTES`, the open view of a snapshot may cost this share of what is free. */

@@ -5,28 +5,31 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { diagnose } from "./diagnose.ts";
 import type { EndpointFacts, Facts, MemberFacts, MetricFacts } from "./facts.ts";
-import { type Change, factsWith, healthyFacts, NOW_MS, response } from "./testing/sample-facts.ts";
+import {
+  type Change,
+  DOWN,
+  factsWith,
+  healthyFacts,
+  NO_RESPONSE,
+  NOSPACE,
+  NOW_MS,
+  problemsOf,
+  response,
+  TIMEOUT,
+  UNREACHABLE,
+  withEndpoint,
+} from "./testing/sample-facts.ts";
 
 const HOUR_MS = 3_600_000;
 
 const all = (change: Change): Change[] => [change, change, change];
 const ETCD = { isEtcdx: false, release: undefined, settings: [] };
-const DOWN: Change = { state: "down" };
 const SLOW_READS: Change = { reads: { ms: [900, 610], failures: 0 } };
 const SLOW_WAL: Change = { sample: { ms: 3000, walSyncs: 10, walSyncMs: 2000, grownBytes: 0 } };
 const NO_SYNCS = { ms: 3000, walSyncs: 0, walSyncMs: 0, grownBytes: 0 };
 const FAILED_READS = { ms: [], failures: 1 };
 
 const FRAGMENTED = { usedBytes: 0.6e9, freeBytes: 0.59e9 };
-const NO_RESPONSE = {
-  problem: "refused",
-  clusterId: undefined,
-  memberId: undefined,
-  leader: undefined,
-};
-const TIMEOUT = { ...NO_RESPONSE, problem: "any text", failure: "timeout" } as const;
-const UNREACHABLE: Change = { state: "unreachable", reads: undefined };
-const NOSPACE: Change = { alarms: ["NOSPACE"] };
 const FULL: Change = { ...NOSPACE, status: { usedBytes: 1e9 } };
 const FULL_OF_FREE_PAGES: Change = { metrics: ETCD, status: { usedBytes: 1e9, freeBytes: 0.97e9 } };
 const diskWith = (freeBytes: number) => ({ usedBytes: 2e8, limitBytes: 2e8 + freeBytes });
@@ -48,8 +51,6 @@ const APP = {
 };
 const WAITING = all({ reads: { ms: [2, 300, 300], failures: 0 } });
 
-const withEndpoint = (id: string, change: Partial<EndpointFacts>, changes: Change[] = []): Facts =>
-  factsWith(changes, { endpoints: [response("1"), response("2"), response(id, change)] });
 const withClients = (changes: Change[], ...clients: (typeof APP)[]): Facts =>
   factsWith(changes, { load: { problem: "", clients } });
 const withAlarm = (memberId: string, name: string): Facts =>
@@ -229,9 +230,6 @@ const CASES: readonly [expected: string, facts: Facts][] = [
   ["warning n1 has found corruption", factsWith([{ metrics: { corruptFile: "db" } }])],
 ];
 
-const problemsOf = (facts: Facts) =>
-  diagnose(facts).findings.filter(({ severity }) => severity !== "info");
-
 test.each(CASES)("the only problem is: %s", (expected, facts) => {
   const found = problemsOf(facts);
   expect(
@@ -267,6 +265,10 @@ test.each<[string, Facts]>([
   [
     "was compacted a million revisions and ten minutes ago",
     factsWith(all({ metrics: { settings: [], compactedMs: NOW_MS - 600_000 } }), { revision: 2e6 }),
+  ],
+  [
+    "was restored with a bump",
+    factsWith(all({ metrics: { settings: [], compactRevision: 0 } }), { revision: 2e9 + 3 }),
   ],
   ["has one busy client", withClients(WAITING, FLOOD, { ...APP, reads: 30, writes: 0 })],
   [
@@ -309,29 +311,6 @@ test.each<[summary: string, facts: Facts]>([
   ["the last backup is stale", withoutMetrics(startedAgo(3 * HOUR_MS, { lastBackupMs: 0 }), ["1"])],
 ])("a guess is only info: %s", (summary, facts) => {
   expect(diagnose(facts).findings[0]).toMatchObject({ severity: "info", summary });
-});
-
-test("a majority that hangs is named, although only one endpoint was given", () => {
-  const hung = ["2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
-  const endpoints = [response("1", { leader: undefined }), ...hung];
-  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints, leader: undefined });
-  const found = diagnose(facts).findings.filter(({ check }) => check === "members");
-  expect(found.map(({ member }) => member?.name)).toEqual(["n2", "n3"]);
-});
-
-test.each([true, false])("a hung voter is named beside a new member; learner: %s", (isLearner) => {
-  const facts = withEndpoint("3", { ...TIMEOUT, isGiven: false }, [{}, {}, UNREACHABLE]);
-  const added = { ...facts.members[0], id: "4", name: "n4", state: "unstarted", isLearner };
-  const { findings } = diagnose({ ...facts, members: [...facts.members, added as MemberFacts] });
-  const ofHung = findings.filter(({ member }) => member?.name === "n3");
-  expect(ofHung).toMatchObject([{ check: "members", severity: "warning" }]);
-});
-
-test("members that a firewall hides behind a load balancer are not blamed", () => {
-  const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
-  const endpoints = [response("1", { advertiser: undefined }), ...hidden];
-  const facts = factsWith([{}, UNREACHABLE, UNREACHABLE], { endpoints });
-  expect(diagnose(facts)).toMatchObject({ status: "unknown", findings: [] });
 });
 
 test.each<[string, boolean, Partial<EndpointFacts>, Change]>([
@@ -383,13 +362,17 @@ test.each<[string, string, Facts]>([
   expect(checkOf("endpoints", facts)?.status).toBe(status);
 });
 
-test("two leaders without metrics or reads degrade top, but are not called a split brain", () => {
-  const facts = withoutMetrics(withEndpoint("3", { leader: "3" }, all({ reads: undefined })));
-  expect(diagnose(facts).findings).toMatchObject([
-    { summary: "2 members claim to lead", degrades: true, remedy: undefined },
-  ]);
-  expect(diagnose({ ...facts, newTerms: 1 }).findings).toEqual([]);
-});
+test.each([true, false])(
+  "two leaders without reads degrade top, but are no split brain; metrics: %s",
+  (hasMetrics) => {
+    const rivals = withEndpoint("3", { leader: "3" }, all({ reads: undefined }));
+    const facts = hasMetrics ? rivals : withoutMetrics(rivals);
+    expect(diagnose(facts).findings).toMatchObject([
+      { summary: "2 members claim to lead", degrades: true, remedy: undefined },
+    ]);
+    expect(diagnose({ ...facts, newTerms: 1 }).findings).toEqual([]);
+  },
+);
 
 const checkOf = (name: string, facts: Facts) =>
   diagnose(facts).checks.find(({ check }) => check === name);
@@ -441,7 +424,7 @@ test.each<[string, string, string | undefined, Facts]>([
 test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     factsWith([{}, FULL]),
   ],
   ...[NOSPACE, { ...NOSPACE, status: { quotaBytes: -1 } }].map(
@@ -453,17 +436,17 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   ),
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.3:2379",
+    "defrag --endpoints=http://10.0.0.3:2379 --command-timeout=10m",
     factsWith([NOSPACE, {}, FULL_OF_FREE_PAGES]),
   ],
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.1:2379",
+    "defrag --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 3e7, freeBytes: 0.97e9 } }])),
   ],
   [
     "endpoint status --cluster -w table --endpoints=http://10.0.0.1:2379",
-    "defrag --endpoints=http://10.0.0.2:2379",
+    "defrag --endpoints=http://10.0.0.2:2379 --command-timeout=10m",
     factsWith([{}, { ...FULL_OF_FREE_PAGES, ...NOSPACE }]),
   ],
   [
@@ -478,7 +461,7 @@ test.each<[command: string, remedy: string | undefined, facts: Facts]>([
   ],
   [
     "du --history --endpoints=http://10.0.0.1:2379",
-    "compaction --physical --endpoints=http://10.0.0.1:2379",
+    "compaction --physical --endpoints=http://10.0.0.1:2379 --command-timeout=10m",
     withoutMetrics(factsWith([{ ...NOSPACE, status: { usedBytes: 1e9, freeBytes: 1.1e9 } }])),
   ],
 ])("the advice is %s, and then %s", (command, remedy, facts) => {

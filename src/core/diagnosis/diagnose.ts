@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { shellWord } from "../../base/shell-word.ts";
 import * as availability from "./availability.ts";
 import * as configuration from "./configuration.ts";
 import type { Facts } from "./facts.ts";
@@ -7,6 +8,7 @@ import {
   endpointsFlag,
   type Finding,
   isFinding,
+  isOutside,
   type NotChecked,
   type Outcome,
   PASSED,
@@ -82,6 +84,12 @@ function outcomesOf(check: string, rules: readonly Rule[], facts: Facts): Outcom
   return outcomes.length > 0 ? outcomes : [unknown("there was nothing to examine")];
 }
 
+/** On a large store these take minutes, and the default timeout is five seconds. */
+const withTimeout = (command: string): string =>
+  /^etcdx ctl (defrag|compaction|endpoint hashkv)\b/.test(command)
+    ? `${command} --command-timeout=10m`
+    : command;
+
 /** Makes the commands of a finding name an endpoint, so that they cannot reach another cluster. */
 function addressed(finding: Finding, facts: Facts): Finding {
   // The flag comes last, except that the prefix of `du` follows `--`.
@@ -89,11 +97,16 @@ function addressed(finding: Finding, facts: Facts): Finding {
     /^etcdx (ctl|top)\b/.test(command) && !/^[^']* --endpoints=/.test(command)
       ? command.replace(/(?<=^etcdx ctl du --history)|$/, () => ` ${endpointsFlag(facts)}`)
       : command;
-  const { command, remedy } = finding;
+  const given = (facts.endpoints ?? [])
+    .filter(({ isGiven, clusterId = facts.clusterId }) => isGiven && clusterId === facts.clusterId)
+    .map(({ url }) => url);
+  const all = isOutside(facts) ? ` --endpoints=${shellWord(given.join())}` : " --cluster";
+  const command = finding.command.replace(/(?<=^etcdx ctl endpoint \w+) --cluster/, () => all);
+  const { remedy } = finding;
   return {
     ...finding,
-    command: address(command),
-    remedy: remedy && { ...remedy, command: address(remedy.command) },
+    command: withTimeout(address(command)),
+    remedy: remedy && { ...remedy, command: withTimeout(address(remedy.command)) },
   };
 }
 

@@ -68,6 +68,12 @@ export function spareVoters(facts: Facts): number {
   return voters.filter((voter) => !isMissing(voter)).length - majorityOf(voters.length);
 }
 
+/** Whether members have responded, but none at an advertised URL, so that `--cluster` may reach none. */
+export function isOutside({ endpoints = [] }: Facts): boolean {
+  const responses = endpoints.filter(({ memberId }) => memberId !== undefined);
+  return responses.length > 0 && responses.every((one) => one.advertiser !== one.memberId);
+}
+
 /** An endpoint at which this cluster has responded, or that member; the given ones come first. */
 export function endpointsFlag(facts: Facts, memberId?: string): string {
   const { endpoints = [], clusterId } = facts;
