@@ -4,7 +4,7 @@ import { LeaseGrantRequest, PutRequest } from "../../../src/api/gen/etcdserverpb
 import { RETRY_MS } from "../../../src/server/peers/renewal-batches.ts";
 import type { SimMachine, SimMember, SimWorld } from "../contracts.ts";
 import { expectThat, SimFailure } from "../failure.ts";
-import type { Slowness } from "../slowness.ts";
+import { HUNG_MS, type Slowness } from "../slowness.ts";
 
 /** Election timeouts after which a slow member no longer affects the others. */
 const SETTLE_TIMEOUTS = 4;
@@ -37,7 +37,9 @@ export class ProgressCheck {
     const { atMs, part, target, ms } = slowness;
     this.#world = world;
     this.#slowness = slowness;
-    this.#settledMs = atMs + SETTLE_TIMEOUTS * electionTicks * tickMs;
+    // The last heartbeats of a leader behind a slow link arrive that much later, and delay the election.
+    const inFlightMs = part === "link" && target === "leader" && ms < HUNG_MS ? ms : 0;
+    this.#settledMs = atMs + SETTLE_TIMEOUTS * electionTicks * tickMs + inFlightMs;
     // A leader behind a slow link that still carries its heartbeats stays, as in etcd.
     const isOnPath = target === "all" || (part === "link" && ms < electionTicks * tickMs);
     // A leader with a stalled store stays until its write buffer has been full for a timeout.
