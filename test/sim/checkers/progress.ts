@@ -8,6 +8,8 @@ import { HUNG_MS, type Slowness } from "../slowness.ts";
 
 /** Election timeouts after which a slow member no longer affects the others. */
 const SETTLE_TIMEOUTS = 4;
+/** Election timeouts after which a leader without responses has stepped down. */
+const STEP_DOWN_TIMEOUTS = 2;
 const ROUND_MS = 700;
 /** The second of two reads starts this much later, while the first waits for its read index. */
 const OVERLAP_MS = 1;
@@ -37,9 +39,11 @@ export class ProgressCheck {
     const { atMs, part, target, ms } = slowness;
     this.#world = world;
     this.#slowness = slowness;
-    // The last heartbeats of a leader behind a slow link arrive that much later, and delay the election.
-    const inFlightMs = part === "link" && target === "leader" && ms < HUNG_MS ? ms : 0;
-    this.#settledMs = atMs + SETTLE_TIMEOUTS * electionTicks * tickMs + inFlightMs;
+    // Followers whose timers outlast the delay keep a leader behind a slow link until it steps down.
+    // Only when its last heartbeat has arrived does the usual time for an election begin.
+    const isLate = part === "link" && target === "leader" && ms < HUNG_MS;
+    const lateMs = isLate ? STEP_DOWN_TIMEOUTS * electionTicks * tickMs + ms : 0;
+    this.#settledMs = atMs + lateMs + SETTLE_TIMEOUTS * electionTicks * tickMs;
     // A leader behind a slow link that still carries its heartbeats stays, as in etcd.
     const isOnPath = target === "all" || (part === "link" && ms < electionTicks * tickMs);
     // A leader with a stalled store stays until its write buffer has been full for a timeout.
