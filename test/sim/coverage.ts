@@ -20,6 +20,7 @@ export const NAMED_EVENTS = [
   "an early election began",
   "a leader was suspected wrongly",
   "a follower committed before its leader",
+  "a read index was not committed yet",
   "a read was confirmed for a follower",
   "a read timed out",
   "a serializable read was stale",

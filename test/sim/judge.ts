@@ -55,6 +55,8 @@ export class Judge implements SimJudge {
   readonly #places = new Map<string, number>();
   /** The configuration after the last entry that any member has applied. */
   confState: ConfState = EMPTY_CONF_STATE;
+  /** The members that have ever accepted a read index that is not committed. */
+  readonly #asksAgain = new Set<bigint>();
   #confIndex = 0;
   /** All configurations, with the entry after which each was first seen. */
   readonly #configurations: { readonly index: number; readonly confState: ConfState }[] = [];
@@ -123,7 +125,17 @@ export class Judge implements SimJudge {
 
   onSent(message: Message): void {
     this.elections.onSent(message);
-    const { type, from, rejectHint } = message;
+    const { type, from, to, index: readIndex, rejectHint } = message;
+    if (type === MessageType.MsgReadIndexResp && readIndex > this.logs.committedIndex) {
+      this.#coverage.saw("a read index was not committed yet");
+      const asksAgain = this.#asksAgain.has(to);
+      expectThat(
+        asksAgain,
+        "reads are fresh",
+        () => `the read index ${readIndex} may never be reached`,
+      );
+    }
+    if (type === MessageType.MsgReadIndex && rejectHint > 0) this.#asksAgain.add(from);
     const leader = type === MessageType.MsgApp ? this.#world.machineOf(from) : undefined;
     const applied = leader?.member?.replica.appliedIndex ?? Number.POSITIVE_INFINITY;
     for (let index = applied + 1; leader !== undefined && index <= rejectHint; index++) {

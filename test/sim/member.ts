@@ -52,6 +52,8 @@ export class Member implements SimMember {
   installedSnapshots = 0;
   /** Called when the run ends: pending requests will get no answer. */
   readonly onDeath = new Set<() => void>();
+  /** The requests of clients so far, and the last of them that has had its effect. */
+  readonly #requests = { count: 0, lastApplied: 0 };
   readonly #server: ServerMember;
   readonly #leaseWork: LeaseWork;
   readonly #purge: FilePurge;
@@ -289,10 +291,15 @@ export class Member implements SimMember {
     const prepared = this.loop.prepare(kind, message);
     const timeoutMs = clock.monotonicMs() + tuning.requestTimeoutTicks * tuning.tickMs;
     let isAnswered = false;
-    const isOver = (): boolean => isAnswered || hasLeft() || clock.monotonicMs() > timeoutMs;
+    const number = ++this.#requests.count;
+    const isOvertaken = (): boolean => number < this.#requests.lastApplied;
+    const isOver = (): boolean =>
+      isAnswered || isOvertaken() || hasLeft() || clock.monotonicMs() > timeoutMs;
     judge.proposals.onRequest(prepared.data, { isOver });
     const waiter = this.#told((outcome) => {
       isAnswered = true;
+      if (outcome.kind !== "unserved")
+        this.#requests.lastApplied = Math.max(this.#requests.lastApplied, number);
       if (outcome.kind === "unserved" && outcome.reason === "dropped")
         judge.proposals.onDropped(prepared.data);
       done(outcome);

@@ -2,10 +2,11 @@
 //
 // A follower commits by itself where it is a quorum with the leader (ADR 74).
 //
-// An entry of the current term that a quorum has stored is committed, whoever knows it. Two fields
-// that Raft and etcd do not use carry the knowledge:
+// An entry of the current term that a quorum has stored is committed, whoever knows it. A field that
+// Raft and etcd do not use in these messages carries the knowledge:
 //
 //   acknowledgement   `rejectHint` is 1: this follower commits by itself
+//   read request      `rejectHint` is 1: it accepts a read index that is not committed yet
 //   append            `rejectHint`: the last entry that the leader has stored
 //
 // So a follower can answer a client before the leader knows of the commit; see `commitBound`.
@@ -21,9 +22,17 @@ export function commitBound(raft: Raft): number {
   return Math.max(raft.log.committed, raft.leaderStored);
 }
 
-/** The `rejectHint` of this follower's acknowledgements. */
+/** The `rejectHint` of this member's acknowledgements and read requests. */
 export function offerOf(raft: Raft): number {
   return raft.config.followerCommit ? OFFER : 0;
+}
+
+/**
+ * Whether the reader may get this index now. One that is not committed may be beyond the next leader's
+ * log, so the reader must ask again in each new term. etcd would wait for it forever.
+ */
+export function mayGetReadIndex(raft: Raft, request: Message, index: number): boolean {
+  return index <= raft.log.committed || request.rejectHint === OFFER;
 }
 
 /** The leader reads a follower's acknowledgement. */

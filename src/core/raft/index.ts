@@ -53,7 +53,7 @@ export { messageTypeName, roleName } from "./describe.ts";
 export type { StepRefusal } from "./errors.ts";
 export type { RaftLogger } from "./logger.ts";
 export { MemoryStorage } from "./memory-storage.ts";
-export type { CampaignHold } from "./raft.ts";
+export type { CampaignHold, ReadState } from "./raft.ts";
 export { RawNode } from "./raw-node.ts";
 export type { BasicStatus, Status } from "./status.ts";
 export {

@@ -82,6 +82,8 @@ export class Raft {
   readOnly = new ReadOnlyQueue();
   /** Reads that arrived before the leader's first commit of its term. */
   postponedReads: Message[] = [];
+  /** Confirmed reads whose readers get their index once it is committed. */
+  heldReads: { readonly request: Message; readonly index: number }[] = [];
   readStates: ReadState[] = [];
   /** Messages to send at once. */
   messages: Message[] = [];
@@ -161,6 +163,7 @@ export class Raft {
     this.leaderStored = 0;
     this.readOnly = new ReadOnlyQueue();
     this.postponedReads = [];
+    this.heldReads = [];
   }
 
   resetRandomizedElectionTimeout(): void {

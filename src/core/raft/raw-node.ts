@@ -8,7 +8,7 @@ import { type RaftConfig, resolveConfig } from "./config.ts";
 import { applyConfChange, restoreConfiguration } from "./configuration.ts";
 import { onMemberGone } from "./early-election.ts";
 import { isRefusal, type ProposeResult, type StepResult } from "./errors.ts";
-import { commitBound } from "./follower-commit.ts";
+import { commitBound, offerOf } from "./follower-commit.ts";
 import { proposalEntries, proposeData, splitBySize } from "./proposals.ts";
 import { type CampaignHold, Raft } from "./raft.ts";
 import { type Ready, type SoftState, selfResponses, storageAppend, storageApply } from "./ready.ts";
@@ -141,6 +141,10 @@ export class RawNode {
     this.#raft.campaignHold = hold;
   }
 
+  get hasFollowerCommit(): boolean {
+    return this.#raft.config.followerCommit;
+  }
+
   /** At a leader: the last entry that any member may have committed. */
   get commitBound(): number {
     return commitBound(this.#raft);
@@ -214,10 +218,13 @@ export class RawNode {
     return applyConfChange(this.#raft, isConfChangeV2(change) ? change : asConfChangeV2(change));
   }
 
-  /** Requests a read state with this context. The request may get lost: retry after a while. */
+  /**
+   * Requests a read state with this context. The request may get lost: retry after a while. With
+   * `followerCommit`, an index above the commit index holds only within the term.
+   */
   readIndex(context: Uint8Array): void {
     const entry = { type: EntryType.normal, term: 0, index: 0, data: context };
-    this.#stepLocal(T.MsgReadIndex, { entries: [entry] });
+    this.#stepLocal(T.MsgReadIndex, { entries: [entry], rejectHint: offerOf(this.#raft) });
   }
 
   /** Asks the leader, here or elsewhere, to transfer its leadership to a voter. */

@@ -1,15 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { EMPTY_BYTES } from "../../base/bytes.ts";
-import { commitBound } from "./follower-commit.ts";
+import { commitBound, mayGetReadIndex } from "./follower-commit.ts";
 import type { Raft } from "./raft.ts";
 import { decodeReadNumber } from "./read-only-queue.ts";
 import { broadcastHeartbeat } from "./replication.ts";
 import { createMessage, type Message, NONE, MessageType as T } from "./types.ts";
 
 /**
- * Maximum number of reads that wait at a leader, for its first commit or for a quorum; further ones
- * are dropped.
+ * Maximum number of reads that wait at a leader, for a commit or for a quorum; further ones are
+ * dropped.
  */
 export const PENDING_READS_MAX = 65_536;
 
@@ -53,8 +53,10 @@ function isConfirmedByReader(raft: Raft, { from }: Message): boolean {
   return raft.isQuorumWith(from);
 }
 
-/** Reads that came before the first commit of the term can go on. */
+/** The commit index has risen: reads that wait for their index, or for the first commit of the term, can go on. */
 export function releasePostponedReads(raft: Raft): void {
+  if (raft.heldReads.length > 0)
+    for (const { request, index } of raft.heldReads.splice(0)) respondRead(raft, request, index);
   if (raft.postponedReads.length === 0 || !raft.hasCommittedInTerm()) return;
   const postponed = raft.postponedReads;
   raft.postponedReads = [];
@@ -76,6 +78,10 @@ export function confirmReads(raft: Raft, from: bigint, context: Uint8Array): voi
 
 /** Answers a reader: this member by a read state, a follower by a message. */
 function respondRead(raft: Raft, request: Message, index: number): void {
+  if (!mayGetReadIndex(raft, request, index)) {
+    if (raft.heldReads.length < PENDING_READS_MAX) raft.heldReads.push({ request, index });
+    return;
+  }
   if (request.from === NONE || request.from === raft.id) {
     raft.readStates.push({ index, requestCtx: request.entries[0]?.data ?? EMPTY_BYTES });
     return;

@@ -74,6 +74,16 @@ export class ReadQueue<R> {
     this.failedRequests++;
   }
 
+  /** Read indexes above `index` may never be reached: their reads need a new one. */
+  reopenAbove(index: number): void {
+    const reopened = this.#confirmed.filter((batch) => batch.index > index);
+    const [oldest] = reopened;
+    if (oldest === undefined) return;
+    this.#confirmed = this.#confirmed.filter((batch) => batch.index <= index);
+    this.#next = [...reopened.flatMap(({ reads }) => reads), ...this.#next];
+    this.#nextTick = oldest.startTick;
+  }
+
   /** Takes raft's response; one to the request of an earlier batch is ignored. */
   confirm(context: bigint, index: number): void {
     const asked = this.#asked;

@@ -19,7 +19,7 @@ export interface Proposal {
   readonly waiter?: ProposalCaller;
   /** When it was made, by the monotonic clock. */
   readonly proposedMs: number;
-  /** Whether raft has accepted it for one term, and it may still become an entry of that term. */
+  /** Whether raft has accepted it for one term, and it is to be repeated if it is lost in that term. */
   hasOpenAttempt: boolean;
   /** True once it was answered: its result is ignored. */
   answered: boolean;
@@ -88,10 +88,19 @@ export class ProposalQueue<P extends Proposal> {
     for (let at = this.#head; at < this.#waiting.length; at++) {
       const waiting = this.#waiting[at];
       if (waiting === undefined || waiting.proposal.id !== id) continue;
+      if (waiting.proposal.hasOpenAttempt) this.#closeAttemptsBefore(at);
       this.#drop(at);
       return waiting.proposal;
     }
     return undefined;
+  }
+
+  /** A later write has overtaken these, so a repetition of them would overwrite it. */
+  #closeAttemptsBefore(end: number): void {
+    for (let at = this.#head; at < end; at++) {
+      const proposal = this.#waiting[at]?.proposal;
+      if (proposal !== undefined) proposal.hasOpenAttempt = false;
+    }
   }
 
   remove(proposals: ReadonlySet<P>): void {

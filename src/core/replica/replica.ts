@@ -11,6 +11,7 @@ import {
   MessageTypeSet,
   NONE,
   type RawNode,
+  type ReadState,
   type Snapshot,
   type SnapshotMetadata,
   type Status,
@@ -97,6 +98,8 @@ export class Replica<P extends Proposal, R> {
   readonly #reports: HeartbeatReports;
   #status: BasicStatus;
   #leader = NONE;
+  /** The term of the read indexes that are above the commit index. */
+  #readTerm = 0;
 
   constructor(options: ReplicaOptions<R>) {
     this.#options = options;
@@ -142,6 +145,11 @@ export class Replica<P extends Proposal, R> {
   /** Raft's state after the last call that could change it. */
   get status(): BasicStatus {
     return this.#status;
+  }
+
+  /** The last entry that any member may have committed, as far as this one knows. */
+  get commitBound(): number {
+    return this.#raft.commitBound;
   }
 
   /** The last entry that was applied to the state. */
@@ -423,18 +431,26 @@ export class Replica<P extends Proposal, R> {
     this.#raft.readIndex(context);
   }
 
+  #confirmReads(states: readonly ReadState[]): void {
+    for (const { requestCtx, index } of states) {
+      // Contexts of another length are not from this member.
+      if (requestCtx.length !== READ_CONTEXT_BYTES) continue;
+      const { buffer, byteOffset } = requestCtx;
+      this.#reads.confirm(new DataView(buffer, byteOffset).getBigUint64(0, true), index);
+    }
+    // A new leader may lack entries that its predecessor had only announced, also those of `states`.
+    const { term, commit } = this.#status;
+    if (term !== this.#readTerm && this.#raft.hasFollowerCommit) this.#reads.reopenAbove(commit);
+    this.#readTerm = term;
+  }
+
   /** False if raft had no work. Its work can make proposals and read requests due. */
   #handleReady(): boolean {
     if (!this.#raft.hasReady()) return false;
     const ready = this.#raft.ready();
     if (ready.snapshot !== undefined) this.#entries.dropQueued();
     if (ready.softState !== undefined) this.#onLeader(ready.softState.lead);
-    for (const { requestCtx, index } of ready.readStates) {
-      // Contexts of another length are not from this member.
-      if (requestCtx.length !== READ_CONTEXT_BYTES) continue;
-      const { buffer, byteOffset } = requestCtx;
-      this.#reads.confirm(new DataView(buffer, byteOffset).getBigUint64(0, true), index);
-    }
+    this.#confirmReads(ready.readStates);
     const send: Message[] = [];
     const isSilent = this.#isSilent;
     for (const message of ready.messages) {

@@ -47,5 +47,6 @@ function buildTokens({ config, engines, member, clock, random, logger }: MemberB
   const appliedIndex = (): number => loop.status().appliedIndex;
   const whenApplied = (index: number): Promise<unknown> =>
     loop.until(() => appliedIndex() >= index, config.requestTimeoutMs);
-  return new SimpleTokenProvider(engines.auth, { appliedIndex, whenApplied }, clock, random);
+  const log = { appliedIndex, commitBound: () => loop.commitBound, whenApplied };
+  return new SimpleTokenProvider(engines.auth, log, clock, random);
 }

@@ -24,6 +24,8 @@ export interface Tokens {
 /** The last applied entry of this member. */
 export interface AppliedLog {
   readonly appliedIndex: () => number;
+  /** The last entry that any member may have committed, as far as this one knows. */
+  readonly commitBound: () => number;
   /** Resolves when an entry is applied, or after a timeout. */
   readonly whenApplied: (index: number) => Promise<unknown>;
 }
@@ -54,7 +56,8 @@ export class SimpleTokenProvider implements Tokens {
 
   /** The member that handled the login may be ahead of this one. */
   judged(token: string): Promise<unknown> | undefined {
-    const index = Number(SIMPLE_TOKEN.exec(token)?.[1] ?? 0);
+    const before = Number(SIMPLE_TOKEN.exec(token)?.[1] ?? 0);
+    const index = before < this.#log.commitBound() ? before + 1 : before;
     return index > this.#log.appliedIndex() ? this.#log.whenApplied(index) : undefined;
   }
 

@@ -64,6 +64,7 @@ class Bench {
   constructor() {
     const log = {
       appliedIndex: () => 10,
+      commitBound: () => 10,
       whenApplied: () => new Promise<void>((resolve) => this.waiting.push(resolve)),
     };
     this.#gate = new Gate({

@@ -12,7 +12,7 @@ import { expectThat } from "../failure.ts";
 
 /** A client's request at one run of a member. */
 export interface SimRequest {
-  /** Whether its caller has an answer, has left, or has waited for the request timeout. */
+  /** Whether its caller has an answer, has left or has waited for the request timeout, or a later one was applied. */
   readonly isOver: () => boolean;
 }
 

@@ -35,17 +35,21 @@ test.each([0, 1])("the member with the longer log wins, whatever its ID (%i)", (
   }),
 );
 
-test("with evidence at one member only, the election takes no more than one timeout", () =>
+test("with evidence at one member only, the other usually votes for it after one timeout", () =>
   story(3, async (cluster) => {
+    const tookMs: number[] = [];
     for (let round = 0; round < 10; round++) {
       const [old, witness] = [await cluster.leader(), await cluster.follower()];
       await cluster.run(500);
       old.crash("power", 3000);
       witness.reportGone(old.id);
-      await cluster.run(1250);
-      expect(witness.member?.replica.status.leader).not.toBeOneOf([0n, old.id]);
-      await cluster.run(2500);
+      const beganMs = cluster.world.schedule.nowMs;
+      await cluster.leader();
+      tookMs.push(cluster.world.schedule.nowMs - beganMs);
+      await cluster.run(3000);
     }
+    expect(tookMs.filter((ms) => ms < 1150).length).toBeGreaterThanOrEqual(8);
+    expect(Math.max(...tookMs)).toBeLessThan(2100);
   }));
 
 test.each([

@@ -2,9 +2,9 @@
 
 import { expect, test } from "vitest";
 import { LeaseRevokeRequest } from "../../../src/api/gen/etcdserverpb.ts";
-import { type Message, MessageType } from "../../../src/core/raft/index.ts";
+import { createMessage, type Message, MessageType } from "../../../src/core/raft/index.ts";
 import type { Machine } from "../machine.ts";
-import { type Cluster, QUIET, story, valueAt } from "../story.ts";
+import { type Cluster, QUIET, story, termAt, valueAt } from "../story.ts";
 
 /** Entries are applied without pauses, and messages keep their order, as on a connection. */
 const ON = { followerCommitChance: 100, sliceMs: 5, network: { ...QUIET.network, jitterMs: 0 } };
@@ -31,6 +31,13 @@ async function settled(cluster: Cluster): Promise<[leader: Machine, follower: Ma
   await cluster.put("b", "1");
   await cluster.run(300);
   return [await cluster.leader(), await cluster.follower()];
+}
+
+async function restartWithoutFlag(cluster: Cluster, machine: Machine): Promise<void> {
+  cluster.stop(machine);
+  Object.assign(cluster.world.tuning, { followerCommitChance: 0 });
+  cluster.start(machine);
+  await settled(cluster);
 }
 
 /** In delays of one message. */
@@ -76,10 +83,7 @@ test("a follower without the flag gets no announcement, and its commit index as 
     3,
     async (cluster) => {
       const [, follower] = await settled(cluster);
-      cluster.stop(follower);
-      Object.assign(cluster.world.tuning, { followerCommitChance: 0 });
-      cluster.start(follower);
-      await settled(cluster);
+      await restartWithoutFlag(cluster, follower);
       const sent = record(cluster);
       expect(await crossings(cluster, follower)).toBe(4);
       expect(sent.filter(({ to, rejectHint }) => to === follower.id && rejectHint > 0)).toEqual([]);
@@ -101,6 +105,79 @@ test("a read at any member includes a write that only a follower knows to be com
       release();
       await cluster.run(50);
       expect(reads.map(({ value }) => value)).toEqual(["new", "new", "new"]);
+    },
+    ON,
+  ));
+
+test.each([true, false])(
+  "reads continue if the leader dies with entries that only it has stored (reader with the flag: %s)",
+  (hasFlag) =>
+    story(
+      3,
+      async (cluster) => {
+        const [leader, follower] = await settled(cluster);
+        if (!hasFlag) await restartWithoutFlag(cluster, follower);
+        let isLost = true;
+        cluster.keep(
+          ({ type, from }) => isLost && type === MessageType.MsgApp && from === leader.id,
+        );
+        const sent = record(cluster);
+        for (let count = 0; count < 5; count++) cluster.write(leader, "a", "lost");
+        await cluster.run(10);
+        const first = cluster.read(follower, "b");
+        await cluster.run(10);
+        expect(sent.some(({ type }) => type === MessageType.MsgReadIndexResp)).toBe(hasFlag);
+        leader.crash("kill", 1000);
+        await cluster.run(200);
+        isLost = false;
+        const later = cluster.read(follower, "b");
+        await cluster.run(10);
+        expect([first.value, later.value]).toEqual(["1", "1"]);
+      },
+      ON,
+    ),
+);
+
+test("a read index that arrives together with the next term is requested again", () =>
+  story(
+    3,
+    async (cluster) => {
+      const [leader, follower] = await settled(cluster);
+      const isKept = (type: number): boolean =>
+        type === MessageType.MsgApp || type === MessageType.MsgReadIndexResp;
+      const term = termAt(leader);
+      const kept = cluster.keep((message) => message.term === term && isKept(message.type));
+      for (let count = 0; count < 5; count++) cluster.write(leader, "a", "lost");
+      await cluster.run(10);
+      const read = cluster.read(follower, "b");
+      await cluster.run(10);
+      cluster.stop(leader);
+      cluster.deliver(kept.find(({ type }) => type === MessageType.MsgReadIndexResp) as Message);
+      const [from, to] = [cluster.others(leader, follower)[0]?.id ?? 0n, follower.id];
+      cluster.deliver(
+        createMessage({ type: MessageType.MsgVoteResp, from, to, term: term + 1, reject: true }),
+      );
+      await cluster.run(4000);
+      expect(read.value).toBe("1");
+    },
+    ON,
+  ));
+
+test("a reader without the flag gets its index as soon as that is committed", () =>
+  story(
+    3,
+    async (cluster) => {
+      const [leader, reader] = await settled(cluster);
+      await restartWithoutFlag(cluster, reader);
+      const release = holdAcknowledgements(cluster);
+      const put = cluster.write(cluster.others(leader, reader)[0] as Machine, "a", "new");
+      await cluster.until(() => put.outcome?.kind === "put", "the put");
+      const read = cluster.read(reader, "a");
+      await cluster.run(10);
+      expect(read.value).toBeUndefined();
+      release();
+      await cluster.run(10);
+      expect(read.value).toBe("new");
     },
     ON,
   ));

@@ -70,6 +70,20 @@ test("a new write does not overtake one whose fate is unknown", () =>
     expect([valueAt(asker, "a"), versionAt(asker)]).toEqual(["2", 2]);
   }));
 
+test("a lost write is not repeated once a later one of its member has taken effect", () =>
+  story(3, async (cluster) => {
+    const { old, asker } = await roles(cluster);
+    let isLost = true;
+    cluster.keep(({ type }) => isLost && type === MessageType.MsgProp);
+    const first = cluster.write(asker, "a", "1");
+    await cluster.run(10);
+    isLost = false;
+    await answers(cluster, cluster.write(asker, "a", "2"));
+    old.crash("kill", 500);
+    await answers(cluster, first);
+    expect([first.outcome?.kind, valueAt(asker, "a")]).toEqual(["unserved", "2"]);
+  }));
+
 test("many lost writes are repeated in order, in messages of a limited size", () =>
   story(3, async (cluster) => {
     const { old, asker, third } = await roles(cluster);
