@@ -147,11 +147,6 @@ export class Replica<P extends Proposal, R> {
     return this.#status;
   }
 
-  /** The last entry that any member may have committed, as far as this one knows. */
-  get commitBound(): number {
-    return this.#raft.commitBound;
-  }
-
   /** The last entry that was applied to the state. */
   get appliedIndex(): number {
     return this.#entries.appliedIndex;

@@ -47,6 +47,8 @@ function buildTokens({ config, engines, member, clock, random, logger }: MemberB
   const appliedIndex = (): number => loop.status().appliedIndex;
   const whenApplied = (index: number): Promise<unknown> =>
     loop.until(() => appliedIndex() >= index, config.requestTimeoutMs);
-  const log = { appliedIndex, commitBound: () => loop.commitBound, whenApplied };
+  const whenCurrent = (): Promise<unknown> =>
+    new Promise<void>((resolve) => loop.read({ serve: resolve, unserved: () => resolve() }));
+  const log = { appliedIndex, whenApplied, whenCurrent };
   return new SimpleTokenProvider(engines.auth, log, clock, random);
 }

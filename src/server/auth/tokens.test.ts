@@ -6,21 +6,28 @@ import { openMemoryBackend } from "../../core/backend/index.ts";
 import { SimpleTokenProvider } from "./tokens.ts";
 
 test.each([
-  { before: 9, bound: 12, awaited: undefined },
-  { before: 10, bound: 10, awaited: undefined },
-  { before: 10, bound: 11, awaited: 11 },
-  { before: 12, bound: 11, awaited: 12 },
+  { token: "abc", reached: 10, waits: [] },
+  { token: "abc.9", reached: 10, waits: [] },
+  { token: "abc.10", reached: 10, waits: ["entry 10", "read"] },
+  { token: "abc.12", reached: 12, waits: ["entry 12", "read"] },
+  { token: "abc.12", reached: 13, waits: ["entry 12"] },
+  { token: "abc.99", reached: 10, waits: ["entry 99"] },
 ])(
-  "with entry 10 applied and $bound possibly committed, a login after $before waits for $awaited",
-  async ({ before, bound, awaited }) => {
+  "at entry 10, and then $reached, the unknown token $token waits for $waits",
+  async ({ token, reached, waits }) => {
+    let applied = 10;
+    const waited: string[] = [];
     const log = {
-      appliedIndex: () => 10,
-      commitBound: () => bound,
-      whenApplied: async (index: number) => index,
+      appliedIndex: () => applied,
+      whenApplied: async (index: number) => {
+        applied = reached;
+        waited.push(`entry ${index}`);
+      },
+      whenCurrent: async () => waited.push("read"),
     };
     const clock = { monotonicMs: () => 0, unixMs: () => 0 };
     const auth = new AuthStore(openMemoryBackend());
-    const tokens = new SimpleTokenProvider(auth, log, clock, { intBelow: () => 0 });
-    expect(await tokens.judged(`abc.${before}`)).toBe(awaited);
+    await new SimpleTokenProvider(auth, log, clock, { intBelow: () => 0 }).judged(token);
+    expect(waited).toEqual(waits);
   },
 );

@@ -24,10 +24,10 @@ export interface Tokens {
 /** The last applied entry of this member. */
 export interface AppliedLog {
   readonly appliedIndex: () => number;
-  /** The last entry that any member may have committed, as far as this one knows. */
-  readonly commitBound: () => number;
   /** Resolves when an entry is applied, or after a timeout. */
   readonly whenApplied: (index: number) => Promise<unknown>;
+  /** Resolves when a linearizable read could be served, or has failed. */
+  readonly whenCurrent: () => Promise<unknown>;
 }
 
 const PREFIX_LETTERS = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
@@ -56,9 +56,11 @@ export class SimpleTokenProvider implements Tokens {
 
   /** The member that handled the login may be ahead of this one. */
   judged(token: string): Promise<unknown> | undefined {
+    const { appliedIndex, whenApplied, whenCurrent } = this.#log;
     const before = Number(SIMPLE_TOKEN.exec(token)?.[1] ?? 0);
-    const index = before < this.#log.commitBound() ? before + 1 : before;
-    return index > this.#log.appliedIndex() ? this.#log.whenApplied(index) : undefined;
+    if (before === 0 || before < appliedIndex()) return undefined;
+    // The next entry never comes for a false token, so a read index decides whether it exists.
+    return whenApplied(before).then(() => (before === appliedIndex() ? whenCurrent() : undefined));
   }
 
   newPrefix(): string {

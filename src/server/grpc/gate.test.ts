@@ -64,7 +64,7 @@ class Bench {
   constructor() {
     const log = {
       appliedIndex: () => 10,
-      commitBound: () => 10,
+      whenCurrent: () => Promise.resolve(),
       whenApplied: () => new Promise<void>((resolve) => this.waiting.push(resolve)),
     };
     this.#gate = new Gate({

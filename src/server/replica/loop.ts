@@ -180,11 +180,6 @@ export class ReplicaLoop implements ReplicaHandle {
     return this.#replica.isReadyLeader;
   }
 
-  /** See `Replica.commitBound`. */
-  get commitBound(): number {
-    return this.#replica.commitBound;
-  }
-
   /** See `Replica.expectsLeader`. */
   get expectsLeader(): boolean {
     return this.#replica.expectsLeader;

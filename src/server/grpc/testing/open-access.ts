@@ -9,7 +9,7 @@ import { Access } from "../auth/access.ts";
 
 const ALL_APPLIED: AppliedLog = {
   appliedIndex: () => Number.POSITIVE_INFINITY,
-  commitBound: () => Number.POSITIVE_INFINITY,
+  whenCurrent: () => Promise.resolve(),
   whenApplied: () => Promise.resolve(),
 };
 
