@@ -83,21 +83,7 @@ export function buildEngines(
   observer: EngineObserver,
 ): Engines {
   const { heartbeatIntervalMs } = config;
-  const raft = new RawNode({
-    id: state.identity.memberId,
-    electionTick: config.electionTicks,
-    heartbeatTick: 1,
-    storage: state.storage,
-    applied: state.appliedIndex,
-    random,
-    asyncStorageWrites: true,
-    ...raftLimits,
-    checkQuorum: true,
-    readerConfirms: true,
-    followerCommit: config.followerCommit,
-    preVote: config.preVote,
-    logger: observer.raft,
-  });
+  const raft = buildRaft(config, state, random, observer.raft);
   const memory = memoryBudget(config);
   backend.limitBuffer(memory.writeBufferBytesMax);
   backend.keepRowCounts(memory.rowCountsBytes);
@@ -136,6 +122,29 @@ export function buildEngines(
   });
   const { permissions } = applier;
   return { raft, store, leases, alarms, auth, permissions, quota, replica, requestIds };
+}
+
+function buildRaft(
+  config: ServerConfig,
+  state: MemberState,
+  random: Random,
+  logger: RaftLogger,
+): RawNode {
+  return new RawNode({
+    id: state.identity.memberId,
+    electionTick: config.electionTicks,
+    heartbeatTick: 1,
+    storage: state.storage,
+    applied: state.appliedIndex,
+    random,
+    asyncStorageWrites: true,
+    ...raftLimits,
+    checkQuorum: true,
+    readerConfirms: true,
+    followerCommit: config.followerCommit,
+    preVote: config.preVote,
+    logger,
+  });
 }
 
 function memoryLogLimits(config: ServerConfig, { catchupBytes, log }: MemoryBudget) {
