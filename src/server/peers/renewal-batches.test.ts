@@ -188,22 +188,13 @@ test("a batch that was sent twice without a response is overdue", async () => {
   expect(members.results).toEqual([4, 5]);
 });
 
-test.each([
-  [2n, [4n]],
-  [0n, []],
-])(
-  "with the leader %i, batches that cannot be sent for a second leave %o overdue",
-  async (id, ids) => {
-    const members = new Members();
-    members.leader = id;
-    members.sending = "unreachable";
-    await members.renew(4n);
-    await members.advance(2 * RESEND_MS - RETRY_MS);
-    expect([...members.overdue]).toEqual([]);
-    await members.advance(RETRY_MS);
-    expect([...members.overdue]).toEqual(ids);
-  },
-);
+test("renewals do not each dial a leader that is unreachable", async () => {
+  const members = new Members();
+  members.sending = "unreachable";
+  await members.renew(4n);
+  await members.advance(TIMEOUT_MS - RETRY_MS);
+  expect([members.results, members.overdue.size]).toEqual([[PENDING], 0]);
+});
 
 test.each([
   ["sent", "timed out"],

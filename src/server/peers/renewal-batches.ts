@@ -8,8 +8,8 @@
 // - The leader treats each as a single renewal. Only a TTL from a leader is passed to a client.
 // - A renewal can be repeated. A batch without a response is sent again, to the current leader, and
 //   the first response counts. What that leaves undecided is sent with etcd's request.
-// - So is a renewal whose batch has waited a second for one leader, sent or not: the stream may be
-//   broken in one direction, which its writer does not notice.
+// - So is a renewal whose batch was sent twice in vain: the stream may be broken in one direction,
+//   which its writer does not notice.
 // - Batches at a former leader never delay those for the current one.
 //
 // Both directions have signed 64-bit numbers, big-endian: the kind, the batch's number, and one for
@@ -18,7 +18,6 @@
 
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Cancel, Timers } from "../../base/contracts/timers.ts";
-import { NONE } from "../../core/raft/index.ts";
 import type { LeaseRenewals } from "../grpc/index.ts";
 import { FrameError } from "./frames.ts";
 
@@ -29,8 +28,8 @@ export const BATCHES_MAX = 32;
 export const RETRY_MS = 50;
 /** A batch that was sent is sent again after this time. */
 export const RESEND_MS = 500;
-/** A batch that has waited this long for one leader is overdue. */
-const OVERDUE_MS = 2 * RESEND_MS;
+/** After this many attempts without a response, a batch is overdue. */
+const STREAM_ATTEMPTS = 2;
 
 const NUMBER_BYTES = 8;
 const HEAD_NUMBERS = 2;
@@ -71,9 +70,8 @@ interface Batch {
   readonly number: bigint;
   readonly waiting: readonly Waiting[];
   sentTo?: bigint | undefined;
-  /** The leader at the last attempt, and how long the batch has waited for it by the next. */
-  leader?: bigint;
-  waitedMs: number;
+  /** How often it was sent to `sentTo`. */
+  attempts: number;
   /** To any leader, also a former one. */
   wasSent?: true;
   cancelWait?: Cancel;
@@ -133,7 +131,7 @@ export class RenewalBatches {
     this.#cancelFlush = undefined;
     while (this.#waiting.length > 0 && this.#hasRoom()) {
       const number = BigInt.asIntN(64, this.#options.newNumber());
-      const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX), waitedMs: 0 };
+      const batch = { number, waiting: this.#waiting.splice(0, BATCH_RENEWALS_MAX), attempts: 0 };
       this.#inFlight.set(number, batch);
       this.#send(batch);
     }
@@ -151,9 +149,8 @@ export class RenewalBatches {
     if (next === undefined) return this.#end(batch, []);
     const ids = batch.waiting.map(({ id }) => id);
     const to = leader();
-    if (to !== batch.leader || to === NONE) batch.waitedMs = 0;
-    batch.leader = to;
-    if (batch.waitedMs >= OVERDUE_MS) for (const { overdue } of batch.waiting) overdue();
+    batch.attempts = to === batch.sentTo ? batch.attempts + 1 : 1;
+    if (batch.attempts > STREAM_ATTEMPTS) for (const { overdue } of batch.waiting) overdue();
     const sending = send(to, encode([REQUEST, batch.number, ...ids]), false);
     batch.sentTo = sending === "sent" ? to : undefined;
     if (sending === "sent") batch.wasSent = true;
@@ -161,7 +158,6 @@ export class RenewalBatches {
     // Renewals whose deadlines are close to each other expire together.
     const leftMs = Math.max(next.deadlineMs - nowMs, RETRY_MS);
     const waitMs = sending === "sent" ? Math.min(leftMs, RESEND_MS) : RETRY_MS;
-    batch.waitedMs += waitMs;
     batch.cancelWait = timers.after(waitMs, () => this.#send(batch));
   }
 
