@@ -111,8 +111,10 @@ test("a stop ends pauses, and no step runs after it", async () => {
   const waits = Promise.all([one.pause(1000), other.slice(() => expect.fail("a step"))]);
   scheduler.stop();
   expect([await waits, one.isStopped]).toEqual([[undefined, 0], true]);
-  // The last flush of the index takes large steps, however slow the disk is.
   one.begin();
   await one.wrote(1000);
+  expect(one.pages).toBeLessThan(64);
+  // With enough space, the last flush of the index takes large steps, however slow the disk is.
+  scheduler.stop(true);
   expect(one.pages).toBe(2048);
 });

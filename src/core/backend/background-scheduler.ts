@@ -44,7 +44,7 @@ export interface BackgroundWork extends WritePace {
   slice(step: () => boolean): Promise<number>;
   /** Resolves after a delay in milliseconds, or when the scheduler stops. */
   pause(ms: number): Promise<void>;
-  /** From then on nothing waits, `slice` runs no step, and transactions are large. */
+  /** From then on nothing waits, and `slice` runs no step. */
   readonly isStopped: boolean;
 }
 
@@ -79,6 +79,7 @@ export class BackgroundScheduler {
   #sliceEndedMs = Number.NEGATIVE_INFINITY;
   #lastRequest: { readonly count: number; readonly seenMs: number };
   #isStopped = false;
+  #hasLargeSteps = false;
 
   constructor(dependencies: SchedulerDependencies) {
     this.#dependencies = dependencies;
@@ -89,6 +90,7 @@ export class BackgroundScheduler {
   register(pressure: () => number): BackgroundWork {
     const { writes } = this.#dependencies;
     const isStopped = (): boolean => this.#isStopped;
+    const hasLargeSteps = (): boolean => this.#hasLargeSteps;
     // The size of a transaction without pressure, and the factor that pressure adds.
     let pages = STEP_PAGES_FIRST;
     let scale = 1;
@@ -102,7 +104,7 @@ export class BackgroundScheduler {
         seenWrites = writes();
       },
       get pages() {
-        return isStopped() ? STEP_PAGES_STOPPED : Math.ceil(pages * scale);
+        return hasLargeSteps() ? STEP_PAGES_STOPPED : Math.ceil(pages * scale);
       },
       wrote: async (tookMs) => {
         const next = nextStepPages(pages, tookMs / scale);
@@ -121,8 +123,10 @@ export class BackgroundScheduler {
     };
   }
 
-  stop(): void {
+  /** With `hasLargeSteps`, the remaining transactions need fewer syncs, but more disk space. */
+  stop(hasLargeSteps = false): void {
     this.#isStopped = true;
+    this.#hasLargeSteps = hasLargeSteps;
     for (const end of this.#pauses) end();
   }
 

@@ -91,7 +91,7 @@ export const STEP_PAGES_MIN = 16;
 export const STEP_PAGES_MAX = 512;
 /**
  * After a stop no client waits for the disk, and a small step costs as many syncs as a large one. The file
- * can grow by three such steps, which must fit into what the disk guard leaves.
+ * can grow by three such steps, so they are only for a disk with `DISK_RESERVE_BYTES` free.
  */
 export const STEP_PAGES_STOPPED = 2048;
 /** While clients write, a transaction is followed by a pause of this multiple of its duration. */

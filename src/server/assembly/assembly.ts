@@ -76,7 +76,8 @@ export function assemble(
   collectMemory(base, grpc);
   const loopDelay = new EventLoopDelay(clock);
   loopDelay.collect(metrics);
-  cleanup.add(() => member.stop(), "the last writes to the WAL and the store");
+  const stop = (): Promise<void> => member.stop(base.fileWatch.hasDiskReserve);
+  cleanup.add(stop, "the last writes to the WAL and the store");
   cleanup.add(() => peers.stop());
   cleanup.add(() => endpoint.close());
   cleanup.add(() => loopDelay.stop());

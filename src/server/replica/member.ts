@@ -369,10 +369,10 @@ export class Member {
   }
 
   /** Stops; everything acknowledged is already on disk. Log and store may be closed then. */
-  async stop(): Promise<void> {
+  async stop(hasDiskReserve = false): Promise<void> {
     this.#isStopped = true;
     this.loop.stop();
-    this.background.stop();
+    this.background.stop(hasDiskReserve);
     await this.#log.settle();
     await this.#replacing;
     await this.#snapshots.settle();
