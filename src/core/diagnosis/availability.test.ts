@@ -87,6 +87,19 @@ test("from outside, commands use the given endpoints instead of the advertised o
   ).toEqual([status, status]);
 });
 
+test("from outside, the evidence names the endpoint that is taken for a member's", () => {
+  const [found] = problemsOf(fromOutside(TIMEOUT, [{}, {}, TIMEOUT], [{}, {}, UNREACHABLE]));
+  expect(found?.evidence).toContain("if http://public-3 is its address");
+});
+
+test.each([
+  { given: [{}], flag: "--cluster" },
+  { given: [{}, {}, {}], flag: "--endpoints=http://public-1,http://public-2,http://public-3" },
+])("from outside, hashes are compared at all members: $flag", ({ given, flag }) => {
+  const [found] = problemsOf(fromOutside(TIMEOUT, given, [{ alarms: ["CORRUPT"] }]));
+  expect(found?.command).toContain(`hashkv ${flag}`);
+});
+
 test("members that a firewall hides behind a load balancer are not blamed", () => {
   const hidden = ["1", "2", "3"].map((id) => response(id, { ...TIMEOUT, isGiven: false }));
   const endpoints = [response("1", { advertiser: undefined }), ...hidden];

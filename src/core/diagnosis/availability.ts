@@ -244,14 +244,17 @@ export const members: Rule = (facts) =>
     }
     if (state === "up") return PASSED;
     if (!hangs(facts, member)) return unknown(`${name} does not respond here: ${problem}`);
-    const isGiven = timeoutsOf(facts, member).some((one) => one.isGiven);
+    const given = timeoutsOf(facts, member).filter((one) => one.isGiven);
+    const isGiven = given.length > 0;
+    const isGuess = isGiven && given.every(({ advertiser }) => advertiser !== member.id);
+    const guess = isGuess ? `, if ${given.map(({ url }) => url).join(" or ")} is its address` : "";
     const hasSpare = spareVoters(facts) > votersOf(facts).filter((one) => hangs(facts, one)).length;
     return {
       severity: !isGiven || member.isLearner || hasSpare ? "warning" : "critical",
       degrades: isGiven,
       member,
       summary: "does not respond",
-      evidence: "its status has timed out, although the other members are connected to it",
+      evidence: `its status has timed out${guess}, although the other members are connected to it`,
       advice: "It hangs, or a firewall blocks its client URL. On its machine:",
       command: "ps -C etcd,etcdx -o pid,stat,wchan:32,pcpu,rss",
       page: "troubleshooting.md",

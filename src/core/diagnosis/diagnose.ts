@@ -97,10 +97,13 @@ function addressed(finding: Finding, facts: Facts): Finding {
     /^etcdx (ctl|top)\b/.test(command) && !/^[^']* --endpoints=/.test(command)
       ? command.replace(/(?<=^etcdx ctl du --history)|$/, () => ` ${endpointsFlag(facts)}`)
       : command;
-  const given = (facts.endpoints ?? [])
-    .filter(({ isGiven, clusterId = facts.clusterId }) => isGiven && clusterId === facts.clusterId)
-    .map(({ url }) => url);
-  const all = isOutside(facts) ? ` --endpoints=${shellWord(given.join())}` : " --cluster";
+  const given = (facts.endpoints ?? []).filter(
+    ({ isGiven, clusterId = facts.clusterId }) => isGiven && clusterId === facts.clusterId,
+  );
+  // A comparison of some members' hashes would succeed without showing anything.
+  const isPartial = finding.command.includes(" hashkv ") && given.length < facts.members.length;
+  const urls = shellWord(given.map(({ url }) => url).join());
+  const all = isOutside(facts) && !isPartial ? ` --endpoints=${urls}` : " --cluster";
   const command = finding.command.replace(/(?<=^etcdx ctl endpoint \w+) --cluster/, () => all);
   const { remedy } = finding;
   return {

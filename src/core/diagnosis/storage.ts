@@ -35,6 +35,8 @@ import {
 export const QUOTA_SHORT = 0.8;
 /** From this share on, puts no longer fit. */
 const QUOTA_FULL = 0.99;
+/** A defragmentation that frees less of the quota only postpones the finding. */
+const QUOTA_RETURNED_MIN = 0.05;
 /** Growth is mentioned if it would reach the quota within this time. */
 const GROWTH_SHOWN_MS = 7 * 86_400_000;
 /** Revisions of history that suggest a missing compaction, without and with an earlier one. */
@@ -95,7 +97,9 @@ function freeing(facts: Facts, member: MemberFacts) {
   const { usedBytes = 0, freeBytes = 0, quotaBytes = 0 } = member.status ?? {};
   // Without metrics, `usedBytes` has no free pages, so a defragmentation would not lower it.
   const isFullOfData = !member.metrics && usedBytes >= QUOTA_SHORT * (quotaBytes || Infinity);
-  const isDataSmall = countedOf(member) - freeBytes < QUOTA_SHORT * quotaBytes;
+  const isDataSmall =
+    countedOf(member) - freeBytes < QUOTA_SHORT * quotaBytes &&
+    freeBytes >= QUOTA_RETURNED_MIN * quotaBytes;
   if ((isFragmented(member) && !isFullOfData) || (isDataSmall && !member.metrics?.isEtcdx)) {
     return {
       advice: "Its file has free space, which counts against its quota. The sizes:",
