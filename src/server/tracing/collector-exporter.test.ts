@@ -29,13 +29,13 @@ function exportWith(codes: readonly number[]) {
 
 test.each<[(keyof typeof GrpcCode)[], number[], ExportResultCode]>([
   [[], [0], SUCCESS],
-  [["unavailable"], [0, 5000], SUCCESS],
-  [["canceled"], [0, 5000], SUCCESS],
-  [["deadlineExceeded"], [0, 5000], SUCCESS],
-  [["aborted"], [0, 5000], SUCCESS],
-  [["outOfRange"], [0, 5000], SUCCESS],
-  [["dataLoss"], [0, 5000], SUCCESS],
-  [["unavailable", "unavailable"], [0, 5000], FAILED],
+  [["unavailable"], [0, 1000], SUCCESS],
+  [["canceled"], [0, 1000], SUCCESS],
+  [["deadlineExceeded"], [0, 1000], SUCCESS],
+  [["aborted"], [0, 1000], SUCCESS],
+  [["outOfRange"], [0, 1000], SUCCESS],
+  [["dataLoss"], [0, 1000], SUCCESS],
+  [["unavailable", "unavailable"], [0, 1000], FAILED],
   [["invalidArgument"], [0], FAILED],
   [["resourceExhausted"], [0], FAILED],
 ])("with the statuses %j, a batch is sent after %j ms", async (names, expectedMs, code) => {

@@ -18,8 +18,8 @@ const CALLER = "tracing/collector-exporter.ts";
 const EXPORT_MS_MAX = 10_000;
 /** Replaces `EXPORT_MS_MAX` when the server stops, which should not take long. */
 const LAST_EXPORT_MS_MAX = 1000;
-/** The delay before the second and last attempt: UNAVAILABLE is also how a collector asks for less. */
-const RETRY_MS = 5000;
+/** The delay before the second and last attempt. Later spans wait meanwhile, in a queue of 2,048. */
+const RETRY_MS = 1000;
 /** As OTLP specifies. RESOURCE_EXHAUSTED counts there only with a `RetryInfo`, which our client does not read. */
 const RETRYABLE: ReadonlySet<number> = new Set([
   GrpcCode.canceled,
