@@ -119,7 +119,7 @@ async function renewedDespite(error: RpcError | undefined, metadata = {}) {
   return { answers, repeated: streams[1] };
 }
 
-test.each([rpcErrors.stopped, rpcErrors.timeout, undefined])(
+test.each([rpcErrors.stopped, rpcErrors.timeout, rpcErrors.noLeader, undefined])(
   "unanswered renewals are repeated when a member ends its stream with %o",
   async (error) => {
     expect(await renewedDespite(error)).toEqual({ answers: [2n, 1n, 3n], repeated: [1n, 3n] });

@@ -1,7 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
-import { type CallOptions, type Client, type DuplexStream, within } from "../../client/index.ts";
+import { rpcErrors } from "../../api/rpc-errors.ts";
+import {
+  type CallOptions,
+  type Client,
+  type DuplexStream,
+  RpcError,
+  within,
+} from "../../client/index.ts";
+import { wantsLeader } from "../grpc/gate.ts";
 import { malformedMessage } from "../grpc/malformed.ts";
 import type { Method, StreamCall, StreamListener } from "../h2/index.ts";
 import { optionsFor } from "./caller.ts";
@@ -54,6 +62,10 @@ class ClientRenewals implements StreamListener {
       for (const ID of this.#unanswered) stream.write(requests.encode({ ID }));
       await this.#relay.run(stream, (message) => this.#answered(responses.decode(message).ID));
     } catch (error) {
+      // A renewal fails without a leader even if its client has not asked for that.
+      const isLeaderless =
+        error instanceof RpcError && error.details === rpcErrors.noLeader.message;
+      if (isLeaderless && !wantsLeader(this.#call)) return;
       if (!client.mayResume(error, { attempt, wasServed: this.#wasServed })) throw error;
     } finally {
       this.#upstream = undefined;
