@@ -108,7 +108,8 @@ function addressed(finding: Finding, facts: Facts): Finding {
   const { remedy } = finding;
   return {
     ...finding,
-    command: withTimeout(address(command)),
+    // The timeout would cover the dials of the advertised URLs too.
+    command: isOutside(facts) && isPartial ? address(command) : withTimeout(address(command)),
     remedy: remedy && { ...remedy, command: withTimeout(address(remedy.command)) },
   };
 }
