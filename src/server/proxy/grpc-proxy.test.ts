@@ -94,12 +94,12 @@ test("a keep-alive stream ends behind its last answer", async () => {
 });
 
 /** A member that responds to the lease 2 on its first stream, and then ends it with `error`. */
-async function renewedDespite(error: RpcError | undefined, metadata = {}) {
+async function renewedDespite(error: RpcError | undefined, metadata = {}, isSingleUse = false) {
   const { path, request, response } = LeaseService.leaseKeepAlive;
   const streams: bigint[][] = [];
   const handler: StreamHandler = (call) => {
     const ids: bigint[] = [];
-    const isFirst = streams.push(ids) === 1;
+    const isFirst = streams.push(ids) === 1 || isSingleUse;
     const onMessage = (message: Uint8Array): void => {
       const { ID } = request.decode(message);
       ids.push(ID);
@@ -113,9 +113,9 @@ async function renewedDespite(error: RpcError | undefined, metadata = {}) {
   const client = await proxyTo((await serve({ [path]: { kind: "stream", handler } })).port);
   const stream = client.bidi(LeaseService.leaseKeepAlive, { metadata });
   for (const ID of [1n, 2n, 3n]) stream.write({ ID });
-  stream.end();
+  if (isSingleUse) stream.end();
   const answers: bigint[] = [];
-  for await (const { ID } of stream) answers.push(ID);
+  for await (const { ID } of stream) if (answers.push(ID) === 3) stream.end();
   return { answers, repeated: streams[1] };
 }
 
@@ -133,6 +133,11 @@ test.each([
 ])("a keep-alive stream ends with %o, which its client must handle", async (error, metadata) => {
   const status = { code: error.code, details: error.message };
   await expect(renewedDespite(error, metadata)).rejects.toMatchObject(status);
+});
+
+test("a client that has sent its last renewal learns that there is no leader", async () => {
+  const renewed = renewedDespite(rpcErrors.noLeader, {}, true);
+  await expect(renewed).rejects.toMatchObject({ details: rpcErrors.noLeader.message });
 });
 
 test("the member list shows the proxy where it has an address, and members are not promoted", async () => {

@@ -62,10 +62,11 @@ class ClientRenewals implements StreamListener {
       for (const ID of this.#unanswered) stream.write(requests.encode({ ID }));
       await this.#relay.run(stream, (message) => this.#answered(responses.decode(message).ID));
     } catch (error) {
-      // A renewal fails without a leader even if its client has not asked for that.
+      // A renewal fails without a leader even if its client has not asked for that. A client that has
+      // sent its last one gets the error, since its stream is of no further use.
       const isLeaderless =
         error instanceof RpcError && error.details === rpcErrors.noLeader.message;
-      if (isLeaderless && !wantsLeader(this.#call)) return;
+      if (isLeaderless && !wantsLeader(this.#call) && this.#end === undefined) return;
       if (!client.mayResume(error, { attempt, wasServed: this.#wasServed })) throw error;
     } finally {
       this.#upstream = undefined;
