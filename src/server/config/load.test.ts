@@ -57,6 +57,7 @@ test("every option of the reference is in the table once, with its variable", ()
   for (const name of names) if (name.startsWith("audit-log")) names.delete(name);
   names.delete("bootstrap-despite-backups");
   names.delete("max-cluster-version");
+  for (const own of ["early-election", "repeat-lost-writes", "follower-commit"]) names.delete(own);
   expect(names.size).toBe(128);
   expect(flagTable.filter((row) => row.type === "ignored").length).toBe(15);
   expect(flagTable.find((row) => row.name === "wal-dir")?.env).toBe("ETCD_WAL_DIR");
