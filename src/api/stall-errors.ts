@@ -2,7 +2,7 @@
 
 import { GrpcCode, type RpcError } from "./rpc-errors.ts";
 
-/** A stalled member of etcdx 0.3.0 rejects a request with these before it has any effect. */
+/** A stalled member of etcdx 0.3.0 rejects a request with these before it has any effect. A member that redirects uses `write`. */
 export const stallErrors = {
   read: {
     code: GrpcCode.unavailable,

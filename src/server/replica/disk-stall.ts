@@ -3,7 +3,13 @@
 import type { Clock } from "../../base/contracts/clock.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { durationText } from "../../base/duration-text.ts";
-import type { Stall, StallCause } from "../../core/replica/index.ts";
+import {
+  isRedirecting,
+  redirectText,
+  type ServingState,
+  type Stall,
+  type StallCause,
+} from "../../core/replica/index.ts";
 
 const CALLER = "replica/disk-stall.ts";
 /** A WAL write that takes longer is reported, whatever the election timeout; etcd warns afterwards. */
@@ -30,6 +36,7 @@ const TEXTS: Readonly<Record<StallCause, Record<"began" | "effect" | "ended", st
 interface StallSource {
   readonly stall: Stall | undefined;
   readonly isUnhealthy: boolean;
+  readonly servingState: ServingState;
 }
 
 interface WalSource {
@@ -68,13 +75,16 @@ export class DiskStall {
 
   /** Whether clients should use another member. Other stalls are only logged and counted. */
   get isUnhealthy(): boolean {
-    return this.#replica.isUnhealthy || this.corruption !== undefined;
+    const { isUnhealthy, servingState } = this.#replica;
+    return isUnhealthy || isRedirecting(servingState) || this.corruption !== undefined;
   }
 
   /** What is wrong and since when; undefined unless the member is unhealthy. */
   get cause(): string | undefined {
     const { stall } = this;
-    return stall && this.#replica.isUnhealthy ? this.#describe(stall) : this.corruption;
+    const { isUnhealthy, servingState } = this.#replica;
+    if (stall && isUnhealthy) return this.#describe(stall);
+    return isRedirecting(servingState) ? redirectText(servingState) : this.corruption;
   }
 
   #describe({ cause, waitMs }: Stall): string {

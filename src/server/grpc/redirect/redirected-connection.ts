@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A client does not say whether it has other endpoints. One that has none repeats a rejected call here
+// every 25 ms, and fails after 100 attempts, where it would have waited for much longer. So the member
+// follows one rejected call of each connection, its *sample*. If the sample keeps returning, the
+// connection has no better member, and its calls are admitted.
+//
+// A returning call has the same bytes, and at least one backoff less time left. Calls that only look
+// like that, such as a fast loop of equal calls without deadlines, are admitted, and wait as in etcd.
+
+import { crc32c } from "../../../base/crc32c.ts";
+import type { CallInfo } from "../../h2/index.ts";
+
+/** With three endpoints a call returns by chance, in about a third of its attempts. */
+const RETURNS_MAX = 8;
+/** Less than the 25 ms ± 10 % of etcd's client. */
+const BACKOFF_MS = 20;
+/** A call with less time left is admitted, since it could not return that often. */
+const TIME_LEFT_MS_MIN = 300;
+/** etcd's client opens its next keep-alive stream after 500 ms. */
+const REOPEN_MS = 550;
+/** A sample that has not returned after this long has gone to another member. */
+const RETURN_MS_MAX = 600;
+/** For this long afterwards, the connection counts as one with other members. */
+const HAS_OTHERS_MS = 5000;
+/** Calls are admitted for this long. Then they are redirected again, since another member may be back. */
+const ADMITTED_MS = 60_000;
+
+class Sample {
+  admittedUntilMs = 0;
+  #key = 0;
+  #leftMs = 0;
+  returns = 0;
+  /** When the sample counts as gone; undefined without one. */
+  expiresMs: number | undefined;
+
+  isGone(nowMs: number): boolean {
+    return this.expiresMs !== undefined && this.expiresMs < nowMs;
+  }
+
+  /** A sample that was admitted here must not count as gone. */
+  drop(key: number): void {
+    if (key === this.#key) this.expiresMs = undefined;
+  }
+
+  /** Takes a call, and returns whether it is the sample. */
+  follows(key: number, leftMs: number, nowMs: number, returnsMax: number): boolean {
+    if (this.expiresMs === undefined || this.isGone(nowMs)) this.returns = 0;
+    else if (key === this.#key && leftMs <= this.#leftMs - BACKOFF_MS) this.returns++;
+    else return false;
+    this.#key = key;
+    this.#leftMs = leftMs;
+    this.expiresMs = this.returns < returnsMax ? nowMs + RETURN_MS_MAX : undefined;
+    if (this.returns >= returnsMax) this.admittedUntilMs = nowMs + ADMITTED_MS;
+    return true;
+  }
+}
+
+/** What a member that redirects has learned about one connection. */
+export class RedirectedConnection {
+  readonly #unary = new Sample();
+  /** By method. All its streams look alike, so they are no evidence for other calls. */
+  readonly #streams = new Map<string, Sample>();
+  #hasOthersUntilMs = 0;
+  #reopenedMs = 0;
+
+  /** Whether the client has shown that it has no better member. */
+  isAdmitted(nowMs: number): boolean {
+    return nowMs < this.#unary.admittedUntilMs;
+  }
+
+  /** After how many milliseconds to reject a unary call; undefined to admit it. */
+  rejectionDelayMs(
+    { path, deadlineMs }: Pick<CallInfo, "path" | "deadlineMs">,
+    request: Uint8Array,
+    nowMs: number,
+  ): number | undefined {
+    if (this.isAdmitted(nowMs)) return undefined;
+    const sample = this.#unary;
+    const spareMs = (deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs - TIME_LEFT_MS_MIN;
+    const key = crc32c(request, crc32c(Buffer.from(path)));
+    if (spareMs < 0) return void sample.drop(key);
+    if (sample.isGone(nowMs)) this.#hasOthersUntilMs = nowMs + HAS_OTHERS_MS;
+    const returnsMax = (nowMs < this.#hasOthersUntilMs ? 2 : 1) * RETURNS_MAX;
+    const isSample = sample.follows(key, (deadlineMs ?? 0) - nowMs, nowMs, returnsMax);
+    if (this.isAdmitted(nowMs)) return undefined;
+    const delayMs = this.#reopenedMs - nowMs;
+    if (delayMs <= 0 || delayMs > spareMs || (isSample && sample.returns > 0)) return 0;
+    if (isSample) sample.expiresMs = this.#reopenedMs + RETURN_MS_MAX;
+    return delayMs;
+  }
+
+  /** Whether to reject a new stream. The client opens streams again without a limit. */
+  rejectsStream(path: string, nowMs: number): boolean {
+    if (this.isAdmitted(nowMs)) return false;
+    if (nowMs < this.#hasOthersUntilMs) return true;
+    const sample = this.#streams.get(path) ?? new Sample();
+    this.#streams.set(path, sample);
+    if (nowMs >= sample.admittedUntilMs) sample.follows(0, -nowMs, nowMs, RETURNS_MAX);
+    return nowMs >= sample.admittedUntilMs;
+  }
+
+  /**
+   * A rejection makes the client's round robin skip this member, so under an even load it always rests
+   * just before it, and the next keep-alive stream would come here. Rejections wait until that is open.
+   */
+  onKeepAliveRejected(nowMs: number): void {
+    this.#reopenedMs = nowMs + REOPEN_MS;
+  }
+}
