@@ -28,6 +28,7 @@ export type CheckName =
   | "the cluster recovers"
   | "requests progress"
   | "leadership settles"
+  | "only faulty members redirect"
   | "due work is done"
   | "no member breaks";
 

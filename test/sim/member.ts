@@ -114,6 +114,7 @@ export class Member implements SimMember {
       spareBytes: tuning.spareBytes,
       priorityRequests: tuning.priorityRequests,
       repeatsLostWrites: !random.chance(tuning.switchedOffChance),
+      redirectsClients: tuning.switchedOffChance === 0 || machine.number % 2 === 0,
       sliceMs: tuning.sliceMs,
       memory: { ...DEFAULT_LOG_MEMORY, logBytesMax: tuning.logBytes },
       renewedLease: (read) => read.renewedLease,

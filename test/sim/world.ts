@@ -346,7 +346,8 @@ export class World implements SimWorld {
       if (isFutureVoter({ id, isLearner: learners.includes(id) })) return false;
       const member = machine?.member;
       const isFollowing = member?.raft.basicStatus().term === term;
-      return isFollowing && member?.replica.appliedIndex === index;
+      const serves = member?.replica.servingState === "serving";
+      return isFollowing && serves && member?.replica.appliedIndex === index;
     });
   }
 
@@ -362,7 +363,7 @@ export class World implements SimWorld {
     const states = this.machines.map(({ name, member, isGone }) => {
       if (member === undefined) return `${name} ${isGone ? "gone" : "down"}`;
       const { role, term, commit } = member.raft.basicStatus();
-      return `${name} ${role} in term ${term}, commit ${commit}, applied ${member.replica.appliedIndex}, leases ${member.leases.size}`;
+      return `${name} ${member.replica.servingState} ${role} in term ${term}, commit ${commit}, applied ${member.replica.appliedIndex}, leases ${member.leases.size}`;
     });
     const { confState } = this.judge;
     const names = (ids: readonly bigint[]): string =>

@@ -14,6 +14,7 @@ import {
 import { ElectionService } from "../../../src/api/gen/v3electionpb.ts";
 import { LockService } from "../../../src/api/gen/v3lockpb.ts";
 import { rpcErrors } from "../../../src/api/rpc-errors.ts";
+import { stallErrors } from "../../../src/api/stall-errors.ts";
 import { Client, WatchStream } from "../../../src/client/index.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
@@ -85,9 +86,9 @@ async function afterCreated(responses: AsyncIterator<WatchResponse>): Promise<Wa
 }
 
 /** Three members, of which `stall` stops and restarts the WAL of the first. */
-async function stallingCluster(leader: number) {
+async function stallingCluster(leader: number, args: string[] = []) {
   const commands = [faultyServer("stall:.wal"), ownServer(), ownServer()];
-  const cluster = await TestCluster.start(commands, tempDir());
+  const cluster = await TestCluster.start(commands, tempDir(), { args });
   onTestFinished(() => cluster.dispose());
   await cluster.lead(leader);
   const server = cluster.member(0).process;
@@ -240,4 +241,47 @@ test("a waiter that requires a leader keeps waiting while its member has none", 
   for (const other of others) other?.resume();
   await expect.poll(() => stalled.client.unary(LockService.unlock, { key })).toBeDefined();
   expect(Buffer.from((await waiter).key).toString()).toBe("l/2");
+});
+
+test("--redirect-clients: only a Go client is rejected, without effect, and operators see why", async () => {
+  const { cluster, server, stalled, healthy, stall, recover } = await stallingCluster(1, [
+    "--redirect-clients",
+  ]);
+  const go = new GrpcClient(cluster.endpoints[0] ?? "", undefined, {
+    "grpc.primary_user_agent": "grpc-go/1.83.2",
+  });
+  onTestFinished(() => go.close());
+  const options = { metadata: { "client-api-version": "3.7" } };
+  const key = Buffer.from("redirected");
+  const watch = () => {
+    const stream = go.bidi(WatchService.watch, options);
+    stream.write({ createRequest: { key } });
+    return stream[Symbol.asyncIterator]();
+  };
+  const responses = watch();
+  await responses.next();
+  const why = "this member redirects its clients, because its disk is stalled";
+  const moved = expect(responses.next()).rejects.toThrow(why);
+  await stall();
+  const other = put(stalled.client, "other");
+  await expect(go.unary(KVService.range, { key }, options)).rejects.toThrow(why);
+  await moved;
+  await expect(go.unary(KVService.put, { key }, options)).rejects.toThrow(
+    stallErrors.write.message,
+  );
+  await expect(watch().next()).rejects.toThrow("Stream refused by server");
+  expect((await go.unary(KVService.range, { key, serializable: true }, options)).count).toBe(0);
+
+  await server.logged(why);
+  expect(await healthOf(stalled)).toBe(NOT_SERVING);
+  const { text } = await page(server, "/metrics");
+  expect(text).toContain('etcdx_redirecting_clients{reason="stalled"} 1\n');
+  expect(text).toContain('etcdx_redirected_calls_total{reason="stalled"} 4\n');
+
+  await recover();
+  await other;
+  await server.logged("this member no longer redirects its clients");
+  expect(await healthOf(stalled)).toBe(SERVING);
+  await go.unary(KVService.put, { key }, options);
+  expect((await healthy.client.unary(KVService.range, { key })).kvs[0]?.version).toBe(1);
 });

@@ -108,6 +108,7 @@ export const proofs: Readonly<Record<string, readonly [file: string, test: strin
   "early-election": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
   "repeat-lost-writes": ["test/integration/e2e/failover.test.ts", "a leader that is killed"],
   "follower-commit": ["test/integration/e2e/follower-commit.test.ts", "--follower-commit"],
+  "redirect-clients": ["test/integration/e2e/disk-stall.test.ts", "--redirect-clients"],
   "auto-compaction-retention": [`${cases}/compaction.test.ts`, "S-155"],
   "auto-compaction-mode": ["src/server/config/auto-compaction.test.ts", ""],
   "cert-file": [`${cases}/tls.test.ts`, "O-tls-1 "],

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseGrantRequest, PutRequest } from "../../../src/api/gen/etcdserverpb.ts";
+import { isRedirecting } from "../../../src/core/replica/index.ts";
 import { RETRY_MS } from "../../../src/server/peers/renewal-batches.ts";
 import type { SimMachine, SimMember, SimWorld } from "../contracts.ts";
 import { expectThat, SimFailure } from "../failure.ts";
@@ -23,7 +24,8 @@ const FIRST_LEASE = 100_000n;
 
 /**
  * While one part of the cluster is slow, clients of the healthy members write, read, watch and renew
- * leases. Each request must succeed within a bound, and no renewed lease may end.
+ * leases. Each request must succeed within a bound, no renewed lease may end, and none of these members
+ * may redirect its clients.
  */
 export class ProgressCheck {
   readonly #world: SimWorld;
@@ -59,6 +61,7 @@ export class ProgressCheck {
     const healthy = machines.filter((each) => slow.length > 1 || !slow.includes(each));
     for (const { member } of healthy) {
       if (member === undefined) continue;
+      this.#checkServing(member);
       this.#grant(member);
       schedule.at(this.#settledMs, () => {
         this.#grant(member);
@@ -87,6 +90,17 @@ export class ProgressCheck {
       expectThat(elections === expected, "leadership settles", () => `${elections} elections`);
       if (target === "leader") coverage.saw("a stalled leader was replaced");
     }
+  }
+
+  #checkServing(member: SimMember): void {
+    const world = this.#world;
+    if (world.isCalm) return;
+    const state = member.replica.servingState;
+    if (isRedirecting(state))
+      world.fail(
+        new SimFailure("only faulty members redirect", `${member.machine.name} is ${state}`),
+      );
+    world.schedule.after(world.tuning.tickMs, () => this.#checkServing(member));
   }
 
   #term(): number {

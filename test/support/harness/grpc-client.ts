@@ -36,7 +36,11 @@ function metadataOf(options: CallOptions): grpc.Metadata {
 export class GrpcClient {
   readonly #client: grpc.Client;
 
-  constructor(endpoint: string, credentials = grpc.credentials.createInsecure()) {
+  constructor(
+    endpoint: string,
+    credentials = grpc.credentials.createInsecure(),
+    options: grpc.ChannelOptions = {},
+  ) {
     this.#client = new grpc.Client(endpoint, credentials, {
       "grpc.use_local_subchannel_pool": 1,
       "grpc.enable_retries": 0,
@@ -45,6 +49,7 @@ export class GrpcClient {
       "grpc.max_reconnect_backoff_ms": 200,
       "grpc.max_receive_message_length": responseBytesMax,
       "grpc.max_send_message_length": responseBytesMax,
+      ...options,
     });
   }
 

@@ -19,6 +19,7 @@ const BACKOFF_MS = 20;
 const TIME_LEFT_MS_MIN = 300;
 /** etcd's client opens its next keep-alive stream after 500 ms. */
 const REOPEN_MS = 550;
+const UNDELAYED_CALLS_MAX = 2;
 /** A sample that has not returned after this long has gone to another member. */
 const RETURN_MS_MAX = 600;
 /** For this long afterwards, the connection counts as one with other members. */
@@ -62,7 +63,7 @@ export class RedirectedConnection {
   /** By method. All its streams look alike, so they are no evidence for other calls. */
   readonly #streams = new Map<string, Sample>();
   #hasOthersUntilMs = 0;
-  #reopenedMs = 0;
+  readonly #keepAlive = { rejections: 0, reopenedMs: 0, undelayedCalls: 0 };
 
   /** Whether the client has shown that it has no better member. */
   isAdmitted(nowMs: number): boolean {
@@ -84,9 +85,10 @@ export class RedirectedConnection {
     const returnsMax = (nowMs < this.#hasOthersUntilMs ? 2 : 1) * RETURNS_MAX;
     const isSample = sample.follows(key, (deadlineMs ?? 0) - nowMs, nowMs, returnsMax);
     if (this.isAdmitted(nowMs)) return undefined;
-    const delayMs = this.#reopenedMs - nowMs;
+    const delayMs = this.#keepAlive.reopenedMs - nowMs;
     if (delayMs <= 0 || delayMs > spareMs || (isSample && sample.returns > 0)) return 0;
-    if (isSample) sample.expiresMs = this.#reopenedMs + RETURN_MS_MAX;
+    if (this.#keepAlive.undelayedCalls-- > 0) return 0;
+    if (isSample) sample.expiresMs = nowMs + delayMs + RETURN_MS_MAX;
     return delayMs;
   }
 
@@ -103,8 +105,11 @@ export class RedirectedConnection {
   /**
    * A rejection makes the client's round robin skip this member, so under an even load it always rests
    * just before it, and the next keep-alive stream would come here. Rejections wait until that is open.
+   * If it comes here all the same, a few do not wait, so that the round robin is elsewhere the next time.
    */
   onKeepAliveRejected(nowMs: number): void {
-    this.#reopenedMs = nowMs + REOPEN_MS;
+    const keepAlive = this.#keepAlive;
+    keepAlive.reopenedMs = nowMs + REOPEN_MS;
+    keepAlive.undelayedCalls = keepAlive.rejections++ % (UNDELAYED_CALLS_MAX + 1);
   }
 }
