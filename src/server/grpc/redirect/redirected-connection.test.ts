@@ -65,7 +65,10 @@ class GoClient {
   }
 }
 
-/** Even loads, under which the round robin falls into step with the rejections. */
+/**
+ * Even loads, under which the round robin falls into step with the rejections. With exactly two calls
+ * between two keep-alive streams, none may reach the member, which then has no influence (ADR 75).
+ */
 const LOADS = [
   [10, 1],
   [25, 1],
@@ -73,7 +76,7 @@ const LOADS = [
   [100, 1],
   [100, 4],
   [200, 2],
-  [250, 1],
+  [125, 1],
 ] as const;
 
 function simulate(endpoints: number, faulty: number, timeoutMs?: number): GoClient["seen"][] {
@@ -121,4 +124,21 @@ test("streams that return are admitted, but are no evidence for unary calls", ()
   );
   expect(rejected.lastIndexOf(true)).toBe(7);
   expect(connection.isAdmitted(300)).toBe(false);
+});
+
+test("a sample that returns without a backoff is not delayed for a keep-alive stream", () => {
+  const connection = new RedirectedConnection();
+  const delayAt = (nowMs: number, request: number) =>
+    connection.rejectionDelayMs({ path: "put", deadlineMs: 5000 }, Uint8Array.of(request), nowMs);
+  delayAt(0, 1);
+  connection.onKeepAliveRejected(0);
+  expect([delayAt(1, 1), delayAt(1, 2)]).toEqual([0, 549]);
+});
+
+test("once the sample has returned twice, younger calls wait, and older ones do not", () => {
+  const connection = new RedirectedConnection();
+  const delayAt = (nowMs: number, deadlineMs: number) =>
+    connection.rejectionDelayMs({ path: "put", deadlineMs }, Buffer.from(`${deadlineMs}`), nowMs);
+  expect([delayAt(0, 5000), delayAt(25, 5000), delayAt(25, 5001)]).toEqual([0, 0, 0]);
+  expect([delayAt(50, 5000), delayAt(50, 5001), delayAt(50, 4999)]).toEqual([0, 400, 0]);
 });

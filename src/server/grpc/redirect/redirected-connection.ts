@@ -13,27 +13,32 @@ import type { CallInfo } from "../../h2/index.ts";
 
 /** With three endpoints a call returns by chance, in about a third of its attempts. */
 const RETURNS_MAX = 8;
+/** While the sample seems to have no other member, younger calls wait, and save their attempts. */
+const SLOWED = { afterReturns: 2, byMs: 400 };
 /** Less than the 25 ms ± 10 % of etcd's client. */
 const BACKOFF_MS = 20;
 /** A call with less time left is admitted, since it could not return that often. */
 const TIME_LEFT_MS_MIN = 300;
 /** etcd's client opens its next keep-alive stream after 500 ms. */
 const REOPEN_MS = 550;
+/** See `onKeepAliveRejected`. */
 const UNDELAYED_CALLS_MAX = 2;
-/** A sample that has not returned after this long has gone to another member. */
-const RETURN_MS_MAX = 600;
-/** For this long afterwards, the connection counts as one with other members. */
+/**
+ * A sample that has not returned after this long is served by another member. Two others may each have
+ * delayed it by `REOPEN_MS`. Without a deadline, so long a time would mistake polling for returning.
+ */
+const RETURN_MS_MAX = { withDeadline: 1300, without: 600 };
+/** For this long afterwards, the connection's streams are not admitted. */
 const HAS_OTHERS_MS = 5000;
 /** Calls are admitted for this long. Then they are redirected again, since another member may be back. */
 const ADMITTED_MS = 60_000;
 
 class Sample {
   admittedUntilMs = 0;
-  #key = 0;
-  #leftMs = 0;
-  returns = 0;
   /** When the sample counts as gone; undefined without one. */
   expiresMs: number | undefined;
+  #last = { key: 0, leftMs: 0, atMs: 0 };
+  #returns = 0;
 
   isGone(nowMs: number): boolean {
     return this.expiresMs !== undefined && this.expiresMs < nowMs;
@@ -41,19 +46,32 @@ class Sample {
 
   /** A sample that was admitted here must not count as gone. */
   drop(key: number): void {
-    if (key === this.#key) this.expiresMs = undefined;
+    if (key === this.#last.key) this.expiresMs = undefined;
   }
 
-  /** Takes a call, and returns whether it is the sample. */
-  follows(key: number, leftMs: number, nowMs: number, returnsMax: number): boolean {
-    if (this.expiresMs === undefined || this.isGone(nowMs)) this.returns = 0;
-    else if (key === this.#key && leftMs <= this.#leftMs - BACKOFF_MS) this.returns++;
-    else return false;
-    this.#key = key;
-    this.#leftMs = leftMs;
-    this.expiresMs = this.returns < returnsMax ? nowMs + RETURN_MS_MAX : undefined;
-    if (this.returns >= returnsMax) this.admittedUntilMs = nowMs + ADMITTED_MS;
-    return true;
+  /** Older calls are not slowed: if all members redirect, the oldest of their samples must get through. */
+  slowsUntilMs(deadlineMs = 0): number {
+    const { leftMs, atMs } = this.#last;
+    const slows = this.#returns >= SLOWED.afterReturns && deadlineMs > atMs + leftMs;
+    return slows ? atMs + SLOWED.byMs : 0;
+  }
+
+  /** Takes a call: it becomes the `new` sample, is the sample that has `returned`, or is an `other`. */
+  follow(key: number, deadlineMs: number | undefined, nowMs: number): "new" | "returned" | "other" {
+    const last = this.#last;
+    const leftMs = (deadlineMs ?? 0) - nowMs;
+    if (this.expiresMs === undefined || this.isGone(nowMs)) this.#returns = 0;
+    else if (key !== last.key || leftMs >= last.leftMs) return "other";
+    else if (leftMs <= last.leftMs - BACKOFF_MS) this.#returns++;
+    // With several endpoints, only some attempts follow a backoff.
+    else return nowMs - last.atMs < 2 * BACKOFF_MS ? "returned" : "other";
+    this.#last = { key, leftMs, atMs: nowMs };
+    this.expiresMs = nowMs + RETURN_MS_MAX[deadlineMs === undefined ? "without" : "withDeadline"];
+    if (this.#returns === RETURNS_MAX) {
+      this.admittedUntilMs = nowMs + ADMITTED_MS;
+      this.expiresMs = undefined;
+    }
+    return this.#returns === 0 ? "new" : "returned";
   }
 }
 
@@ -82,13 +100,12 @@ export class RedirectedConnection {
     const key = crc32c(request, crc32c(Buffer.from(path)));
     if (spareMs < 0) return void sample.drop(key);
     if (sample.isGone(nowMs)) this.#hasOthersUntilMs = nowMs + HAS_OTHERS_MS;
-    const returnsMax = (nowMs < this.#hasOthersUntilMs ? 2 : 1) * RETURNS_MAX;
-    const isSample = sample.follows(key, (deadlineMs ?? 0) - nowMs, nowMs, returnsMax);
-    if (this.isAdmitted(nowMs)) return undefined;
-    const delayMs = this.#keepAlive.reopenedMs - nowMs;
-    if (delayMs <= 0 || delayMs > spareMs || (isSample && sample.returns > 0)) return 0;
+    const role = sample.follow(key, deadlineMs, nowMs);
+    if (sample.expiresMs === undefined) return undefined;
+    const delayMs = Math.max(this.#keepAlive.reopenedMs, sample.slowsUntilMs(deadlineMs)) - nowMs;
+    if (delayMs <= 0 || delayMs > spareMs || role === "returned") return 0;
     if (this.#keepAlive.undelayedCalls-- > 0) return 0;
-    if (isSample) sample.expiresMs = nowMs + delayMs + RETURN_MS_MAX;
+    if (role === "new") sample.expiresMs += delayMs;
     return delayMs;
   }
 
@@ -98,7 +115,7 @@ export class RedirectedConnection {
     if (nowMs < this.#hasOthersUntilMs) return true;
     const sample = this.#streams.get(path) ?? new Sample();
     this.#streams.set(path, sample);
-    if (nowMs >= sample.admittedUntilMs) sample.follows(0, -nowMs, nowMs, RETURNS_MAX);
+    if (nowMs >= sample.admittedUntilMs) sample.follow(0, undefined, nowMs);
     return nowMs >= sample.admittedUntilMs;
   }
 
