@@ -142,3 +142,16 @@ test("once the sample has returned twice, younger calls wait, and older ones do 
   expect([delayAt(0, 5000), delayAt(25, 5000), delayAt(25, 5001)]).toEqual([0, 0, 0]);
   expect([delayAt(50, 5000), delayAt(50, 5001), delayAt(50, 4999)]).toEqual([0, 400, 0]);
 });
+
+test.each([
+  [5000, true],
+  [undefined, false],
+])(
+  "three slow returns of a call with the deadline %s admit its connection: %s",
+  (deadlineMs, is) => {
+    const connection = new RedirectedConnection();
+    for (const nowMs of [0, 400, 800, 1200])
+      connection.rejectionDelayMs({ path: "put", deadlineMs }, Uint8Array.of(1), nowMs);
+    expect(connection.isAdmitted(1200)).toBe(is);
+  },
+);

@@ -13,6 +13,8 @@ import type { CallInfo } from "../../h2/index.ts";
 
 /** With three endpoints a call returns by chance, in about a third of its attempts. */
 const RETURNS_MAX = 8;
+/** Fewer suffice for a call with a deadline that has returned for this long: others have delayed it too. */
+const LONG_SAMPLE = { returns: 3, ms: 1000 };
 /** While the sample seems to have no other member, younger calls wait, and save their attempts. */
 const SLOWED = { afterReturns: 2, byMs: 400 };
 /** Less than the 25 ms ± 10 % of etcd's client. */
@@ -39,6 +41,7 @@ class Sample {
   expiresMs: number | undefined;
   #last = { key: 0, leftMs: 0, atMs: 0 };
   #returns = 0;
+  #beganMs = 0;
 
   isGone(nowMs: number): boolean {
     return this.expiresMs !== undefined && this.expiresMs < nowMs;
@@ -67,7 +70,9 @@ class Sample {
     else return nowMs - last.atMs < 2 * BACKOFF_MS ? "returned" : "other";
     this.#last = { key, leftMs, atMs: nowMs };
     this.expiresMs = nowMs + RETURN_MS_MAX[deadlineMs === undefined ? "without" : "withDeadline"];
-    if (this.#returns === RETURNS_MAX) {
+    if (this.#returns === 0) this.#beganMs = nowMs;
+    const isLong = deadlineMs !== undefined && nowMs - this.#beganMs >= LONG_SAMPLE.ms;
+    if (this.#returns >= (isLong ? LONG_SAMPLE.returns : RETURNS_MAX)) {
       this.admittedUntilMs = nowMs + ADMITTED_MS;
       this.expiresMs = undefined;
     }
