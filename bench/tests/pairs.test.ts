@@ -7,6 +7,7 @@ import {
   errorKind,
   type ScheduleView,
 } from "../faults/pairs/differences.ts";
+import { LastWrites, type Swap } from "../faults/pairs/last-writes.ts";
 import { SCHEDULE_MS, scheduleOf } from "../faults/pairs/schedule.ts";
 
 const PUTS = "etcd_mvcc_put_total of member 1";
@@ -123,4 +124,19 @@ test("a seed always gives the same schedule, whose faults begin together or over
     for (const { startMs, lengthMs } of faults)
       expect(startMs + lengthMs).toBeLessThanOrEqual(SCHEDULE_MS);
   }
+});
+
+test.each([
+  [1, []],
+  [2, ["the key of go all has version 2 after 1 to 1 writes"]],
+])("a write with %i effects gives the violations %j", async (effects, violations) => {
+  let stored = { value: "", version: 0 };
+  const swap: Swap = async (_, value) => {
+    const previous = stored;
+    stored = { value, version: previous.version + effects };
+    return previous;
+  };
+  const check = new LastWrites(new Map([["go all", swap]]));
+  check.start();
+  expect(await check.finish()).toEqual(violations);
 });

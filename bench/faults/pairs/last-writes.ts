@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-// At each member, one client writes 1, 2, 3… to its own key, and waits for each response. Each write must
+// Each client writes 1, 2, 3… to its own key, and waits for each response. Each write must
 // replace the last acknowledged one, or a later one whose outcome is unknown. The key's version counts their effects.
 
 import { setTimeout as delay } from "node:timers/promises";
@@ -15,18 +15,29 @@ const WRITE_MS = 200;
 /** A little less than the servers' request timeout. On etcd too, a write that failed so late can still take effect. */
 const LATE_MS = 6500;
 
+/** Puts a value, and returns the one that it has replaced. A missing key has the version 0. */
+export type Swap = (key: string, value: string) => Promise<{ value: string; version: number }>;
+
+export function swapWith(client: GrpcClient): Swap {
+  return async (key, value) => {
+    const request = { key: Buffer.from(key), value: Buffer.from(value), prevKv: true };
+    const { prevKv } = await client.unary(KVService.put, request, { deadlineMs: REQUEST_MS });
+    return { value: Buffer.from(prevKv?.value ?? []).toString(), version: prevKv?.version ?? 0 };
+  };
+}
+
 export class LastWrites implements Check {
-  readonly #clients: readonly GrpcClient[];
+  readonly #clients: ReadonlyMap<string, Swap>;
   readonly #violations: string[] = [];
   #running: Promise<unknown> = Promise.resolve();
   #isStopped = false;
 
-  constructor(clients: readonly GrpcClient[]) {
+  constructor(clients: ReadonlyMap<string, Swap>) {
     this.#clients = clients;
   }
 
   start(): void {
-    this.#running = Promise.all(this.#clients.map((client, at) => this.#write(client, at)));
+    this.#running = Promise.all([...this.#clients].map(([name, swap]) => this.#write(name, swap)));
   }
 
   async finish(): Promise<string[]> {
@@ -35,8 +46,7 @@ export class LastWrites implements Check {
     return this.#violations;
   }
 
-  async #write(client: GrpcClient, member: number): Promise<void> {
-    const key = Buffer.from(`last/${member}`);
+  async #write(name: string, swap: Swap): Promise<void> {
     const mayComeLate = new Set<number>();
     let acknowledged = 0;
     const effects = { least: 0, most: 0 };
@@ -44,21 +54,17 @@ export class LastWrites implements Check {
     for (let number = 1, isLast = false; !isLast; number++, await delay(WRITE_MS)) {
       isLast = this.#isStopped;
       const beganMs = performance.now();
-      const request = { key, value: Buffer.from(String(number)), prevKv: true };
       try {
-        const { prevKv } = await client.unary(KVService.put, request, { deadlineMs: REQUEST_MS });
-        const previous = Number(Buffer.from(prevKv?.value ?? []).toString());
+        const { value, version } = await swap(`last/${name}`, String(number));
+        const previous = Number(value);
         if (previous === number || (previous < acknowledged && !mayComeLate.has(previous))) {
           const found = `${previous} after ${acknowledged} was acknowledged`;
-          this.#violations.push(`the client of member ${member} found its write ${found}`);
+          this.#violations.push(`${name} found its write ${found}`);
         }
         acknowledged = number;
-        const version = prevKv?.version ?? 0;
         if (version < effects.least || version > effects.most) {
           const expected = `${effects.least} to ${effects.most} writes`;
-          this.#violations.push(
-            `the key of member ${member} has version ${version} after ${expected}`,
-          );
+          this.#violations.push(`the key of ${name} has version ${version} after ${expected}`);
         }
         effects.least++;
         effects.most++;
@@ -68,6 +74,6 @@ export class LastWrites implements Check {
         if (isLate || errorKind(errorText(error)) === "lost connection") mayComeLate.add(number);
       }
     }
-    if (acknowledged === 0) this.#violations.push(`no write at member ${member} has succeeded`);
+    if (acknowledged === 0) this.#violations.push(`no write of ${name} has succeeded`);
   }
 }

@@ -15,7 +15,7 @@ import { goDrivers } from "./go-driver.ts";
 import { startHeavyLoad } from "./heavy-load.ts";
 import { HttpDriver } from "./http-driver.ts";
 import { Injector } from "./injector.ts";
-import { LastWrites } from "./last-writes.ts";
+import { LastWrites, type Swap, swapWith } from "./last-writes.ts";
 import { libraryDriver } from "./library-driver.ts";
 import { Lists } from "./lists.ts";
 import { scrape, seededChanges, totals } from "./metrics.ts";
@@ -47,15 +47,21 @@ async function startClients(cluster: TestCluster, cleanup: AsyncDisposableStack)
     return Number(ID);
   };
   const goDriver = await goDrivers(grant, cleanup);
+  const writers = new Map<string, Swap>();
+  const goClient = async (name: string, endpoints: readonly string[]) => {
+    const driver = await goDriver(endpoints);
+    writers.set(name, driver.swap);
+    return new Workload(name, driver);
+  };
   const clients = [
     new Workload("library", libraryDriver(urls, cleanup)),
-    new Workload("go all", await goDriver(urls)),
+    await goClient("go all", urls),
   ];
   for (const at of MEMBERS) {
-    clients.push(new Workload(`go ${at}`, await goDriver(urls.slice(at, at + 1))));
+    clients.push(await goClient(`go ${at}`, urls.slice(at, at + 1)));
     clients.push(new Workload(`http ${at}`, await HttpDriver.start(urls, at, grant)));
   }
-  return clients;
+  return { clients, writers };
 }
 
 /** Gives the cluster Raft snapshots, and a compaction that is later than the start of all watches. */
@@ -172,10 +178,11 @@ export async function scheduleTrial(
   for (const each of direct) cleanup.defer(() => each.close());
   const seededMetrics = await seededChanges(endpoints, direct, seed);
   const [lists, locks] = [new Lists(direct, seed), new ContendedLocks(direct)];
-  const checks = [lists, locks, new LastWrites(direct)];
   await cluster.ask(0, (client) => lists.fill(client).then(() => locks.grant(client)));
   const quotaShare = await quotaShareOf(cluster);
-  const clients = await startClients(cluster, cleanup);
+  const { clients, writers } = await startClients(cluster, cleanup);
+  for (const [at, client] of direct.entries()) writers.set(`grpc ${at}`, swapWith(client));
+  const checks = [lists, locks, new LastWrites(writers)];
   await cluster.ask(0, (client) => prepareHistory(client, clients));
   await ready();
 

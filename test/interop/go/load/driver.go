@@ -34,15 +34,24 @@ type reply struct {
 	ID       int    `json:"id"`
 	Progress bool   `json:"progress"`
 	Error    string `json:"error"`
+	// The key of an event, or the one that a swap has replaced.
+	Version int64  `json:"version,omitempty"`
+	Value   string `json:"value,omitempty"`
 }
 
-func (c command) run(client *clientv3.Client, progress func()) (err error) {
+func (c command) run(client *clientv3.Client, progress func(reply)) (err error) {
 	limited, cancel := context.WithTimeout(ctx, time.Duration(c.TimeoutMillis)*time.Millisecond)
 	defer cancel()
 	name, patient := []byte(c.Key), grpc.WaitForReady(true)
 	switch c.Operation {
 	case "put":
 		_, err = client.Put(limited, c.Key, c.Value)
+	case "swap":
+		var response *clientv3.PutResponse
+		response, err = client.Put(limited, c.Key, c.Value, clientv3.WithPrevKV())
+		if err == nil && response.PrevKv != nil {
+			progress(reply{Version: response.PrevKv.Version, Value: string(response.PrevKv.Value)})
+		}
 	case "get":
 		_, err = client.Get(limited, c.Key)
 	case "delete":
@@ -59,14 +68,17 @@ func (c command) run(client *clientv3.Client, progress func()) (err error) {
 			if response.Err() != nil {
 				return response.Err()
 			}
-			if !response.IsProgressNotify() {
-				progress()
+			if response.Created {
+				progress(reply{})
+			}
+			for _, event := range response.Events {
+				progress(reply{Version: event.Kv.Version})
 			}
 		}
 		err = errors.New("the watch has ended")
 	case "renew":
 		for range must(client.KeepAlive(limited, clientv3.LeaseID(c.Lease))) {
-			progress()
+			progress(reply{})
 		}
 	default:
 		fail("no operation %q", c.Operation)
@@ -93,7 +105,11 @@ func drive() {
 		}
 		go func(client *clientv3.Client) {
 			last := reply{ID: next.ID}
-			if err := next.run(client, func() { send(reply{ID: next.ID, Progress: true}) }); err != nil {
+			progress := func(each reply) {
+				each.ID, each.Progress = next.ID, true
+				send(each)
+			}
+			if err := next.run(client, progress); err != nil {
 				last.Error = err.Error()
 			}
 			send(last)
