@@ -24,6 +24,8 @@ Without PART, the first three run.
   --subject S    etcdx (default), etcd, the path of a built checkout of etcdx, or of a program;
                  flags may follow, as in 'etcdx --client-threads=2'
   --against S    a reference, named the same way, or none (etcd). Repeat it for more, or use commas
+  --redirect     faults: also runs the subject with --redirect-clients, as --update-docs always does
+  --baseline S   faults: also compares the subject with this server, such as the last release; only printed
   --only a,b     rows by name; a * stands for any text, as in 'list-*'
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
@@ -85,6 +87,8 @@ export interface Options {
   readonly parts: readonly (typeof PARTS)[number][];
   /** The subject, then the references. */
   readonly commands: readonly ServerCommand[];
+  readonly baseline: ServerCommand | undefined;
+  readonly comparesRedirect: boolean;
   readonly only: string | undefined;
   readonly starts: number | undefined;
   readonly duration: number | undefined;
@@ -111,6 +115,8 @@ export interface Options {
 const FLAGS = {
   subject: TEXT,
   against: { ...TEXT, multiple: true },
+  baseline: TEXT,
+  redirect: SWITCH,
   only: TEXT,
   starts: TEXT,
   duration: TEXT,
@@ -180,6 +186,9 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   if (against.length > 1 && (part === "faults" || part === "pairs")) {
     throw new Error(`${part} have one reference: give --against once`);
   }
+  if (part !== "faults" && (values.redirect || values.baseline !== undefined)) {
+    throw new Error("--redirect and --baseline are only for faults");
+  }
   const commands = values.list ? [] : serversNamed([values.subject ?? "etcdx", ...against]);
   const smoke: Partial<typeof SMOKE> = values.smoke ? SMOKE : {};
   const seconds = part === "faults" ? SECONDS.fault : SECONDS.round;
@@ -189,6 +198,8 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
   return {
     parts: part === undefined ? ["steady", "workloads", "scenarios"] : [part],
     commands: values.shipped ? commands.map(shipped) : commands,
+    baseline: values.baseline === undefined ? undefined : serverNamed(values.baseline),
+    comparesRedirect: values.redirect || values["update-docs"],
     only: values.only ?? (values.smoke && part === "faults" ? SMOKE_FAULT : undefined),
     starts: positive("starts") ?? smoke.starts,
     duration: positive("duration", 10) ?? smoke.duration,

@@ -11,13 +11,24 @@ export interface FaultCase {
   readonly name: string;
   readonly fault: Fault;
   readonly target: Fault["targets"][number];
+  /** The load comes from etcd's Go client, or goes through a kube-apiserver. */
+  readonly load: "go" | "kubernetes";
 }
 
 export const FAULTS = [...processFaults, ...diskFaults, ...networkFaults, ...clientFaults];
 
-export const CASES: readonly FaultCase[] = FAULTS.flatMap((fault) =>
-  fault.targets.map((target) => {
+const KUBERNETES_FAULTS = ["stalled-wal", "partition"];
+
+const GO_CASES = FAULTS.flatMap((fault) =>
+  fault.targets.map((target): FaultCase => {
     const name = fault.targets.length > 1 ? `${fault.name}-${target}` : fault.name;
-    return { name, fault, target };
+    return { name, fault, target, load: "go" };
   }),
 );
+
+export const CASES: readonly FaultCase[] = [
+  ...GO_CASES,
+  ...GO_CASES.filter(({ fault }) => KUBERNETES_FAULTS.includes(fault.name)).map(
+    (row): FaultCase => ({ ...row, name: `kube-${row.name}`, load: "kubernetes" }),
+  ),
+];

@@ -1,16 +1,27 @@
 // SPDX-License-Identifier: Apache-2.0
 // `npm run bench -- faults`. See bench/fault-comparison.md.
 
+import { appendFileSync } from "node:fs";
 import { availableParallelism } from "node:os";
+import { join } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
-import type { Options } from "../options.ts";
+import { type Options, OUT_DIR } from "../options.ts";
 import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
+import {
+  formatComparisons,
+  mergeComparisons,
+  type Results,
+  type Role,
+  type RowResult,
+} from "./comparisons.ts";
 import { repeatUnsettled } from "./repeat.ts";
-import { type CaseResult, formatResults, mergeResults, type Outcome } from "./report.ts";
+import type { Outcome } from "./report.ts";
 import { hasNamespaces, runTogether, type Trial } from "./together.ts";
+
+const REDIRECT = "--redirect-clients";
 
 /** The harness would set two client threads. Unless others are given, the machine's default applies. */
 function configured(command: ServerCommand): ServerCommand {
@@ -20,24 +31,50 @@ function configured(command: ServerCommand): ServerCommand {
   );
 }
 
-/** Groups of trials that run concurrently. The servers of a row are together, unless it runs alone. */
-function schedule(cases: readonly FaultCase[], options: Options): Trial[][] {
-  const trialsOf = ({ name }: FaultCase): Trial[] =>
-    options.commands.map((command) => ({ name, server: configured(command) }));
-  const light = cases.filter(({ fault }) => fault.runsAlone !== true);
-  const heavy = cases.filter(({ fault }) => fault.runsAlone === true);
-  const size = options.parallel ?? availableParallelism();
-  const groups: Trial[][] = [];
-  while (light.length > 0) groups.push(light.splice(0, size).flatMap(trialsOf));
-  return [...groups, ...heavy.flatMap(trialsOf).map((trial) => [trial])];
+interface RowTrial extends Trial {
+  readonly role: Role;
 }
 
-function publishRows(results: readonly CaseResult[], { commands }: Options): void {
+function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
+  const [subject, reference] = options.commands;
+  const redirecting = subject && {
+    ...withFlags(subject, REDIRECT),
+    name: `${subject.name} ${REDIRECT}`,
+  };
+  const servers = [
+    ["subject", subject],
+    ["reference", reference],
+    ["redirecting", options.comparesRedirect ? redirecting : undefined],
+    ["baseline", load === "go" ? options.baseline : undefined],
+  ] as const;
+  return servers.flatMap(([role, server]) =>
+    server ? [{ name, role, server: configured(server) }] : [],
+  );
+}
+
+/**
+ * Groups of trials that run concurrently. The servers of a row are together, unless it runs alone.
+ * The kube-apiservers of one row leave no CPU time for another row.
+ */
+export function schedule(cases: readonly FaultCase[], options: Options): RowTrial[][] {
+  const trials = (row: FaultCase) => trialsOf(row, options);
+  const {
+    go = [],
+    kubernetes = [],
+    alone = [],
+  } = Object.groupBy(cases, ({ fault, load }) => (fault.runsAlone ? "alone" : load));
+  const size = options.parallel ?? availableParallelism();
+  const groups: RowTrial[][] = [];
+  while (go.length > 0) groups.push(go.splice(0, size).flatMap(trials));
+  return [...groups, ...kubernetes.map(trials), ...alone.flatMap(trials).map((trial) => [trial])];
+}
+
+function publishRows(results: Results, { commands }: Options): void {
   const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
   updatePage("bench/fault-comparison.md", (page) =>
-    replacePart(mergeResults(page, results, order, run), "faults", () =>
+    replacePart(mergeComparisons(page, results, order, run), "faults", () =>
       table(["fault", "what happens"], faults, "---"),
     ),
   );
@@ -47,29 +84,51 @@ export function listFaults() {
   return CASES.map(({ name, fault }) => ({ name, text: fault.text }));
 }
 
+/** Prints the outcome of a trial, and appends it to bench/out/faults.jsonl. */
+function record(
+  { name, role, server }: RowTrial,
+  outcome: Outcome<unknown>,
+  seconds: number,
+): void {
+  const line = { time: new Date(), name, role, server: server.name, seconds, outcome };
+  appendFileSync(join(OUT_DIR, "faults.jsonl"), `${JSON.stringify(line)}\n`);
+  const text =
+    outcome.kind === "measured"
+      ? `${outcome.evidence}; ${outcome.busyPercent} % busy`
+      : outcome.reason;
+  console.error(`  ${name}, ${server.name} (${seconds} s): ${text}`);
+  if (outcome.kind === "failed") process.exitCode = 1;
+  if (outcome.kind === "skipped") console.error(`SKIPPED: ${name}: ${outcome.reason}`);
+}
+
 export async function compareFaults(names: readonly string[], options: Options): Promise<void> {
   if (!hasNamespaces()) return;
-  const results = names.map((name) => ({ name, outcomes: [] as Outcome[] }));
-  for (const trials of schedule(
-    CASES.filter(({ name }) => names.includes(name)),
-    options,
-  )) {
-    const outcomes = await repeatUnsettled(
-      () => runTogether<Outcome>(trials, options),
-      console.error,
+  const cases = CASES.filter(({ name }) => names.includes(name));
+  const rows = cases.map((row) => ({ ...row, outcomes: {} as RowResult<unknown>["outcomes"] }));
+  const completeRows = (): Results => {
+    const complete = rows.filter((row) =>
+      trialsOf(row, options).every(({ role }) => role in row.outcomes),
     );
-    for (const [at, outcome] of outcomes.entries()) {
-      const trial = trials[at];
-      results.find(({ name }) => name === trial?.name)?.outcomes.push(outcome);
-      console.error(
-        `  ${trial?.name}, ${trial?.server.name}: ${"reason" in outcome ? outcome.reason : outcome.evidence}`,
+    // The load of a row determines the shape of its outcomes.
+    return { go: [], kubernetes: [], ...Object.groupBy(complete, ({ load }) => load) } as Results;
+  };
+  try {
+    for (const trials of schedule(cases, options)) {
+      const startMs = performance.now();
+      const outcomes = await repeatUnsettled(
+        () => runTogether<Outcome<unknown>>(trials, options),
+        console.error,
       );
-      if (outcome.kind === "failed") process.exitCode = 1;
-      if (outcome.kind === "skipped") console.error(`SKIPPED: ${trial?.name}: ${outcome.reason}`);
+      for (const [at, trial] of trials.entries()) {
+        const [row, outcome] = [rows.find(({ name }) => name === trial.name), outcomes[at]];
+        if (row === undefined || outcome === undefined) continue;
+        row.outcomes[trial.role] = outcome;
+        record(trial, outcome, Math.round((performance.now() - startMs) / 1000));
+      }
+      // After each group, so that an interrupted run keeps its rows.
+      if (options.updatesDocs) publishRows(completeRows(), options);
     }
-    // After each group, so that an interrupted run keeps its rows.
-    const complete = results.filter((each) => each.outcomes.length === options.commands.length);
-    if (options.updatesDocs) publishRows(complete, options);
+  } finally {
+    console.log(`\n${formatComparisons(completeRows())}`);
   }
-  console.log(`\n${formatResults(results)}`);
 }

@@ -164,6 +164,14 @@ export const networkFaults: readonly Fault[] = [
   slowLink,
   partition(
     {
+      name: "partition",
+      text: "A firewall drops all packets between the member and its peers. Clients still reach it.",
+      targets: EITHER_ROLE,
+    },
+    (from, to) => from === FAULTY || to === FAULTY,
+  ),
+  partition(
+    {
       name: "one-way-partition",
       text: "A firewall drops all packets of connections to the member's peer port. The connections that the member opens still work.",
       targets: EITHER_ROLE,

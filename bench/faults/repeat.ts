@@ -5,10 +5,10 @@ import type { Outcome } from "./report.ts";
 const ATTEMPTS_MAX = 3;
 
 /** Repeats a group whose setup did not hold, as a whole: its servers are compared under the same load. */
-export async function repeatUnsettled(
-  run: () => Promise<Outcome[]>,
+export async function repeatUnsettled<Seen>(
+  run: () => Promise<Outcome<Seen>[]>,
   say: (text: string) => void,
-): Promise<Outcome[]> {
+): Promise<Outcome<Seen>[]> {
   for (let attempt = 1; ; attempt++) {
     const outcomes = await run();
     const isRepeated = attempt < ATTEMPTS_MAX && outcomes.every(({ kind }) => kind !== "failed");

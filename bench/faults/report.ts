@@ -21,12 +21,24 @@ export interface Observation {
   readonly elections: number;
 }
 
-export type Outcome =
+/** What the clients of a kube-apiserver saw; kubernetes-load.ts measures it. */
+export interface KubernetesView {
+  readonly failedPercent: number;
+  readonly watchGapMillis: number;
+  /** Of the requests for `/readyz`. */
+  readonly failedProbesPercent: number;
+}
+
+export interface KubernetesObservation extends KubernetesView {
+  readonly elections: number;
+}
+
+export type Outcome<Seen = Observation> =
   | ({
       readonly kind: "measured";
       readonly evidence: string;
       readonly busyPercent: number;
-    } & Observation)
+    } & Seen)
   | Unmeasured;
 
 export interface CaseResult {
@@ -37,14 +49,19 @@ export interface CaseResult {
 type Group = "healthy" | "all";
 
 /** By how much the subject may exceed the reference. An election timeout is 1 to 2 s, at random. */
-const TOLERANCE = { gapMillis: 500, gapMillisWithElections: 1000, failedPercent: 10, elections: 1 };
+export const TOLERANCE = {
+  gapMillis: 500,
+  gapMillisWithElections: 1000,
+  failedPercent: 10,
+  elections: 1,
+};
 /** A p99 above this multiple of the reference's is marked, also within the tolerance. */
 const P99_FACTOR_MAX = 2;
 const REASON_CHARACTERS_MAX = 160;
-const GROUPS: readonly Group[] = ["healthy", "all"];
+export const GROUPS: readonly Group[] = ["healthy", "all"];
 const NO_CAUSE = "Not measured yet.";
 const OTHER_ROWS = "all that are not named below";
-const HEAD = [
+export const HEAD = [
   "fault",
   "write gap, s",
   "read gap, s",
@@ -72,6 +89,12 @@ function isBeyondTolerance(cells: Cells): boolean {
   return cells.some((cell) => cell.startsWith("**"));
 }
 
+/** Names the rows in which the first server is worse than the second. */
+export function worseRowsOf(rows: readonly Cells[]): string {
+  const names = new Set(rows.filter(isBeyondTolerance).map(([name]) => `\`${name}\``));
+  return [...names].join(", ") || "no row";
+}
+
 /** Marks are derived from the cells, so that the rows of earlier runs get them too. */
 function markP99(cells: Cells): Cells {
   const [plain = ""] = (cells[P99_COLUMN] ?? "").split(" (");
@@ -86,7 +109,6 @@ function summaryOf(groups: readonly (readonly Cells[])[]): string {
     ...groups.map((rows) => `${rows.filter(holds).length} of ${rows.length}`),
   ];
   const loses = (server: 0 | 1) => (cells: Cells) => valuesOf(cells[LEASES_COLUMN])[server] > 0;
-  const worse = new Set(groups.flat().flatMap((row) => (isBeyondTolerance(row) ? [row[0]] : [])));
   const counts = table(
     ["rows in which", "clients of healthy members", "clients with all endpoints"],
     [
@@ -96,8 +118,7 @@ function summaryOf(groups: readonly (readonly Cells[])[]): string {
       count("etcd loses leases", loses(1)),
     ],
   );
-  const names = [...worse].map((name) => `\`${name}\``).join(", ");
-  return `${counts}\n\nBeyond the tolerance: ${names || "no row"}.`;
+  return `${counts}\n\nBeyond the tolerance: ${worseRowsOf(groups.flat())}.`;
 }
 
 /** Which rows each run has measured. Rows that are not named come from the last complete run. */
@@ -112,7 +133,11 @@ function mergeRuns(old: string, names: readonly string[], isComplete: boolean, r
   return table(["versions and machine", "rows"], rows, "---");
 }
 
-function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
+export function gapToleranceSeconds(hasElections: boolean): number {
+  return TOLERANCE[hasElections ? "gapMillisWithElections" : "gapMillis"] / 1000;
+}
+
+export function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
   const measured = outcomes.filter((outcome) => outcome.kind === "measured");
   const missing = outcomes.find((outcome) => outcome.kind !== "measured");
   if (missing !== undefined) return [name, missing.kind, ...HEAD.slice(2).map(() => "")];
@@ -122,8 +147,7 @@ function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
     const text = values.map((value) => value.toFixed(digits)).join(" / ");
     return subject > reference + tolerance ? `**${text}**` : text;
   };
-  const hasElections = measured.every(({ elections }) => elections > 0);
-  const gapSeconds = TOLERANCE[hasElections ? "gapMillisWithElections" : "gapMillis"] / 1000;
+  const gapSeconds = gapToleranceSeconds(measured.every(({ elections }) => elections > 0));
   return [
     name,
     cell((seen) => seen.writeGapMillis / 1000, gapSeconds, 1),
@@ -154,6 +178,7 @@ export function formatResults(results: readonly CaseResult[]): string {
     table(HEAD, rows("healthy")),
     "Clients with all endpoints:",
     table(HEAD, rows("all")),
+    `Beyond the tolerance: ${worseRowsOf(GROUPS.flatMap(rows))}.`,
     results
       .map(
         ({ name, outcomes }) =>
@@ -163,24 +188,28 @@ export function formatResults(results: readonly CaseResult[]): string {
   ].join("\n\n");
 }
 
+/** The rows of the table `old`, each replaced by the first fresh row of its name. */
+export function mergeRows(old: string, fresh: readonly Cells[], order: readonly string[]): Cells[] {
+  const rows = [...fresh, ...rowsOf(old)];
+  return order.flatMap((name) => rows.filter(([first]) => first === name).slice(0, 1));
+}
+
 /**
  * Puts the results into the page, and keeps its other rows. `order` has the names of all rows. A
  * row that is worse than etcd gets a line in the table of causes; a cause that was written stays.
+ * `names` has all rows that this run has measured, including those of other tables.
  */
 export function mergeResults(
   page: string,
   results: readonly CaseResult[],
   order: readonly string[],
   run: string,
+  names = results.map(({ name }) => name),
 ): string {
-  const merged = (old: string, fresh: readonly Cells[]): Cells[] => {
-    const rows = [...fresh, ...rowsOf(old)];
-    return order.flatMap((name) => rows.filter(([first]) => first === name).slice(0, 1));
-  };
   let text = page;
   const groups = GROUPS.map((group) => {
     const fresh = results.map((result) => cellsOf(result, group));
-    const rows = merged(partOf(page, group), fresh).map(markP99);
+    const rows = mergeRows(partOf(page, group), fresh, order).map(markP99);
     text = replacePart(text, group, () => table(HEAD, rows));
     return rows;
   });
@@ -189,9 +218,8 @@ export function mergeResults(
     const written = rowsOf(old).filter(([, cause]) => cause !== NO_CAUSE);
     const worse = groups.flat().filter(isBeyondTolerance);
     const missing = worse.map(([name = ""]) => [name, NO_CAUSE]);
-    return table(["fault", "cause"], merged("", [...written, ...missing]), "---");
+    return table(["fault", "cause"], mergeRows("", [...written, ...missing], order), "---");
   });
-  const names = results.map(({ name }) => name);
   const isComplete = names.length === order.length;
   return replacePart(text, "runs", (old) => mergeRuns(old, names, isComplete, run));
 }

@@ -7,13 +7,16 @@ import { once } from "node:events";
 import { writeFileSync } from "node:fs";
 import { setTimeout as delay } from "node:timers/promises";
 import { TestCluster } from "../../test/support/harness/cluster.ts";
+import { hasKubeApiserver, KubeApiserver } from "../../test/support/harness/kube-apiserver.ts";
 import { trackMachineLoad } from "../../test/support/harness/process-cpu.ts";
 import { run } from "../../test/support/harness/system.ts";
 import { startGoLoad } from "../cluster/go-load.ts";
+import type { LineProcess } from "../line-process.ts";
 import { CASES } from "./cases.ts";
 import { FAULTY, type PreparedFault, type TrialSetup } from "./fault.ts";
+import { KubernetesLoad } from "./kubernetes-load.ts";
 import { scheduleTrial } from "./pairs/trial.ts";
-import type { Observation, Outcome } from "./report.ts";
+import type { KubernetesObservation, Observation, Outcome } from "./report.ts";
 
 const MEMBERS = 3;
 /** Of a whole trial without its fault. It includes the wait for the warm-up of the other clusters. */
@@ -33,10 +36,43 @@ function ready(): Promise<unknown> {
   return once(process.stdin, "data");
 }
 
-async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<Outcome> {
+type Seen = Observation | KubernetesObservation;
+/** Begins a measurement, and returns the function that ends it after `ms`. */
+type Observer = () => Promise<(ms: number) => Promise<Seen>>;
+
+function goObserver(load: LineProcess): Observer {
+  return async () => {
+    await load.request("start");
+    return async (ms) => {
+      await delay(ms);
+      return JSON.parse(await load.request("stop")) as Observation;
+    };
+  };
+}
+
+async function kubernetesObserver(
+  cluster: TestCluster,
+  directory: string,
+  cleanup: AsyncDisposableStack,
+): Promise<Observer> {
+  const api = await KubeApiserver.start(cluster.endpoints, directory);
+  cleanup.defer(() => api.stop());
+  const load = new KubernetesLoad(api);
+  await load.open();
+  const term = async () => (await cluster.status(FAULTY + 1)).raftTerm;
+  return async () => {
+    const before = await term();
+    return async (ms) => ({ ...(await load.measure(ms)), elections: (await term()) - before });
+  };
+}
+
+async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<Outcome<Seen>> {
   const { server, directory, faultMs } = order;
   const chosen = CASES.find(({ name }) => name === order.name);
   if (chosen === undefined) throw new Error(`there is no fault ${order.name}`);
+  const isKubernetes = chosen.load === "kubernetes";
+  if (isKubernetes && !hasKubeApiserver())
+    return { kind: "skipped", reason: "kube-apiserver is not on the PATH" };
   let fault: PreparedFault;
   try {
     run("ip", "link", "set", "lo", "up");
@@ -59,22 +95,27 @@ async function trial(order: TrialOrder, cleanup: AsyncDisposableStack): Promise<
   const healthy = urls.filter((_, at) => chosen.target === "cluster" || at !== FAULTY);
   const flags = [`-endpoints=${urls}`, `-observe=${healthy}`, `-warm=${order.warmPuts}`];
   const load = await startGoLoad(flags, cleanup);
+  // In a row for Kubernetes, the Go clients only warm up the members.
+  if (isKubernetes) await load.kill();
+  const observe = isKubernetes
+    ? await kubernetesObserver(cluster, directory, cleanup)
+    : goObserver(load);
   await ready();
 
   if ((await cluster.leader()) !== leader)
     return { kind: "unsettled", reason: "the leader changed before the fault" };
-  await load.request("start");
+  const finish = await observe();
   const busyPercent = trackMachineLoad();
   const undo = cleanup.use(new AsyncDisposableStack());
   const [evidence, observation] = await Promise.all([
     fault.apply(cluster, faultMs, undo),
-    delay(faultMs + order.recoveryMs).then(() => load.request("stop")),
+    finish(faultMs + order.recoveryMs),
   ]);
   return {
     kind: "measured",
     evidence,
     busyPercent: busyPercent(),
-    ...(JSON.parse(observation) as Observation),
+    ...observation,
   };
 }
 

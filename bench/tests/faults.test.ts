@@ -2,12 +2,25 @@
 
 import { expect, test } from "vitest";
 import { CASES } from "../faults/cases.ts";
+import { formatComparisons, mergeComparisons } from "../faults/comparisons.ts";
+import { schedule } from "../faults/main.ts";
 import { repeatUnsettled } from "../faults/repeat.ts";
 import { formatResults, mergeResults, type Outcome } from "../faults/report.ts";
+import { readOptions } from "../options.ts";
 import { partOf, readPage, rowsOf } from "../pages.ts";
 
 const ORDER = ["kill", "pause"];
-const EMPTY_PAGE = ["summary", "healthy", "all", "causes", "runs"]
+const EMPTY_PAGE = [
+  "summary",
+  "healthy",
+  "all",
+  "causes",
+  "runs",
+  "redirect-summary",
+  "redirect-healthy",
+  "redirect-all",
+  "kubernetes",
+]
   .map((part) => `<!-- ${part} -->\n<!-- end of ${part} -->\n`)
   .join("text between\n");
 
@@ -95,7 +108,66 @@ test("the page names the run of each row", () => {
 test("the summary and marks of the manual follow from its tables", () => {
   const page = readPage("bench/fault-comparison.md");
   const order = CASES.map(({ name }) => name);
-  expect(mergeResults(page, [], order, "")).toBe(page);
+  expect(mergeComparisons(page, { go: [], kubernetes: [] }, order, "")).toBe(page);
+});
+
+test("the flag is compared with the subject, and the baseline is only printed", () => {
+  const outcomes = {
+    baseline: outcome({ writeGapMillis: 300 }),
+    subject: outcome({ writeGapMillis: 1000 }),
+    redirecting: outcome({ writeGapMillis: 2000 }),
+    reference: outcome({ writeGapMillis: 3000 }),
+  };
+  const results = { go: [{ name: "kill", outcomes }], kubernetes: [] };
+  const page = mergeComparisons(EMPTY_PAGE, results, ORDER, "here");
+  expect(partOf(page, "all")).toContain("| kill | 1.0 / 3.0 |");
+  expect(partOf(page, "redirect-all")).toContain("| kill | **2.0 / 1.0** |");
+  expect(partOf(page, "redirect-summary")).toContain(": `kill`.");
+  expect(page).not.toContain("0.3");
+  expect(formatComparisons(results)).toMatch(/baseline.*\| kill \| \*\*1\.0 \/ 0\.3\*\* /s);
+});
+
+test.each([
+  [1, 20, "1.0 / 20.0 / 18.0", "no row"],
+  [1, 30, "1.0 / **30.0** / 18.0", "no row"],
+  [31, 20, "**31.0** / 20.0 / 18.0", "`kill`"],
+])("kube-apiserver's failures of %i and %i give the cell %s", (flagged, plain, cell, worse) => {
+  const rest = {
+    evidence: "",
+    busyPercent: 0,
+    elections: 0,
+    watchGapMillis: 500,
+    failedProbesPercent: 0,
+  };
+  const seen = (failedPercent: number) => ({ ...rest, kind: "measured", failedPercent }) as const;
+  const outcomes = { redirecting: seen(flagged), subject: seen(plain), reference: seen(18) };
+  const page = mergeComparisons(
+    EMPTY_PAGE,
+    { go: [], kubernetes: [{ name: "kill", outcomes }] },
+    ORDER,
+    "here",
+  );
+  expect(partOf(page, "kubernetes")).toContain(`| kill | ${cell} | 0.5 / 0.5 / 0.5 |`);
+  expect(partOf(page, "redirect-summary")).toContain(`: ${worse}.`);
+});
+
+test.each([
+  ["none", "--smoke", ["a, b"]],
+  ["none", "--redirect --baseline=c", ["a, b, a --redirect-clients, c"]],
+  ["flood", "--redirect", ["a", "b", "a --redirect-clients"]],
+  ["kube-partition-leader", "--redirect --baseline=c", ["a, b, a --redirect-clients"]],
+])("the row %s with %s runs in the groups %j", (row, flags, groups) => {
+  const options = readOptions(
+    `faults --subject=a --against=b ${flags}`.split(" "),
+    new AbortController().signal,
+  );
+  const planned = schedule(
+    CASES.filter(({ name }) => name === row),
+    options,
+  );
+  expect(
+    planned.map((trials) => trials.map(({ server }) => server.words.join(" ")).join(", ")),
+  ).toEqual(groups);
 });
 
 test.each([

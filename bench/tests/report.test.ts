@@ -234,6 +234,7 @@ test.each([
   ["curve --update-docs --against etcdx", "--update-docs excludes --against"],
   ["pauses --update-docs", "it has no --update-docs"],
   ["curve --list --loads 400,0.5", "--loads must be positive whole numbers"],
+  ["pairs --redirect", "are only for faults"],
   ["faults --against a,b", "faults have one reference"],
   ["--list --duration 15", "--duration must be a positive multiple of 10"],
   ["fault", 'there is no part "fault"'],

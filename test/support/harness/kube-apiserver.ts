@@ -126,6 +126,17 @@ export class KubeApiserver {
     throw new Error(`${method} ${path}: ${answer.statusCode} ${await text(answer)}`);
   }
 
+  /** Whether a complete response with a status of success arrives in time. */
+  async succeeds(method: string, path: string, body: unknown, timeoutMs: number): Promise<boolean> {
+    try {
+      const response = await this.#send(method, path, body, AbortSignal.timeout(timeoutMs));
+      await text(response);
+      return (response.statusCode ?? 0) < 300;
+    } catch {
+      return false;
+    }
+  }
+
   /** The events of a watch, until the server ends it. */
   async *watch(path: string): AsyncGenerator<KubeEvent> {
     const answer = await this.#send("GET", path);

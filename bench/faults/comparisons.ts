@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: Apache-2.0
+// Which servers of a row are compared in which table.
+
+import { type Cells, partOf, replacePart, table } from "../pages.ts";
+import {
+  type CaseResult,
+  cellsOf,
+  formatResults,
+  GROUPS,
+  gapToleranceSeconds,
+  HEAD,
+  type KubernetesObservation,
+  type KubernetesView,
+  mergeResults,
+  mergeRows,
+  type Observation,
+  type Outcome,
+  TOLERANCE,
+  worseRowsOf,
+} from "./report.ts";
+
+/** `redirecting` is the subject with `--redirect-clients`. The `baseline` is never published. */
+export type Role = "subject" | "reference" | "redirecting" | "baseline";
+
+export interface RowResult<Seen> {
+  readonly name: string;
+  readonly outcomes: Partial<Record<Role, Outcome<Seen>>>;
+}
+
+export interface Results {
+  readonly go: RowResult<Observation>[];
+  readonly kubernetes: RowResult<KubernetesObservation>[];
+}
+
+const KUBERNETES_HEAD = ["fault", "failed, %", "watch gap, s", "failed `/readyz`, %"];
+
+/** The rows that have an outcome for each of the roles. */
+function select({ go }: Results, ...roles: readonly Role[]): CaseResult[] {
+  return go
+    .map(({ name, outcomes }) => ({
+      name,
+      outcomes: roles.flatMap((role) => outcomes[role] ?? []),
+    }))
+    .filter(({ outcomes }) => outcomes.length === roles.length);
+}
+
+/** Each value is bold if it is worse than the next one by more than the tolerance. */
+function kubernetesCells({ name, outcomes }: RowResult<KubernetesObservation>): Cells {
+  const servers = [outcomes.redirecting, outcomes.subject, outcomes.reference];
+  const cell = (
+    of: (seen: KubernetesView) => number,
+    tolerance: (hasElections: boolean) => number,
+  ) => {
+    const values = servers.map((own, at) => {
+      if (own?.kind !== "measured") return own?.kind ?? "-";
+      const next = servers[at + 1];
+      const isWorse =
+        next?.kind === "measured" &&
+        of(own) > of(next) + tolerance(own.elections > 0 && next.elections > 0);
+      return isWorse ? `**${of(own).toFixed(1)}**` : of(own).toFixed(1);
+    });
+    return values.join(" / ");
+  };
+  const points = () => TOLERANCE.failedPercent;
+  return [
+    name,
+    cell((seen) => seen.failedPercent, points),
+    cell((seen) => seen.watchGapMillis / 1000, gapToleranceSeconds),
+    cell((seen) => seen.failedProbesPercent, points),
+  ];
+}
+
+export function formatComparisons(results: Results): string {
+  const paired = select(results, "subject", "reference");
+  const comparisons = {
+    "Subject / reference": paired.length > 0 ? paired : select(results, "subject"),
+    "With --redirect-clients / without": select(results, "redirecting", "subject"),
+    "Subject / baseline": select(results, "subject", "baseline"),
+  };
+  const sections = Object.entries(comparisons)
+    .filter(([, rows]) => rows.length > 0)
+    .flatMap(([title, rows]) => [`## ${title}`, formatResults(rows)]);
+  if (results.kubernetes.length > 0) {
+    sections.push(
+      "## kube-apiserver: with --redirect-clients / without / reference",
+      table(KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells)),
+    );
+  }
+  return sections.join("\n\n");
+}
+
+/** Puts the results into all tables of the page, and keeps their other rows. */
+export function mergeComparisons(
+  page: string,
+  results: Results,
+  order: readonly string[],
+  run: string,
+): string {
+  const names = [...results.go, ...results.kubernetes].map(({ name }) => name);
+  let text = mergeResults(page, select(results, "subject", "reference"), order, run, names);
+  const update = (part: string, head: Cells, fresh: readonly Cells[]): Cells[] => {
+    const rows = mergeRows(partOf(page, part), fresh, order);
+    text = replacePart(text, part, () => table(head, rows));
+    return rows;
+  };
+  const redirected = select(results, "redirecting", "subject");
+  const rows = GROUPS.flatMap((group) => {
+    const fresh = redirected.map((result) => cellsOf(result, group));
+    return update(`redirect-${group}`, HEAD, fresh);
+  });
+  rows.push(...update("kubernetes", KUBERNETES_HEAD, results.kubernetes.map(kubernetesCells)));
+  const summary = `Worse with the flag than without, beyond the tolerance: ${worseRowsOf(rows)}.`;
+  return replacePart(text, "redirect-summary", () =>
+    rows.length > 0 ? summary : "Not measured yet.",
+  );
+}
