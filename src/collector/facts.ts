@@ -46,5 +46,8 @@ function sampleOf({ measured, measuredBefore }: MemberState): MemberFacts["sampl
     walSyncs: growth(now.walSyncs, before.walSyncs),
     walSyncMs: growth(now.walSyncMs, before.walSyncMs),
     grownBytes: now.usedBytes && before.usedBytes && now.usedBytes - before.usedBytes,
+    senders: [...measured.metrics.receivedBytes]
+      .filter(([id, bytes]) => bytes !== (measuredBefore.metrics.receivedBytes.get(id) ?? 0))
+      .map(([id]) => id),
   };
 }

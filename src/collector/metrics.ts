@@ -19,6 +19,8 @@ export interface Metrics extends MetricFacts {
   readonly fileBytes: number | undefined;
   readonly puts: Buckets;
   readonly diskSyncs: Buckets;
+  /** The bytes received since its start, by the ID of the sending member. */
+  readonly receivedBytes: ReadonlyMap<string, number>;
   /** Totals of which only the difference between two readings is used. */
   readonly totals: Readonly<Record<"walSyncs" | "walSyncMs" | "usedBytes", number | undefined>>;
 }
@@ -151,6 +153,12 @@ function listsIn(lines: readonly string[]) {
       const limitBytes = limits.get(label("prefix"));
       return limitBytes === undefined ? [] : { prefix: label("prefix"), usedBytes, limitBytes };
     }),
+    receivedBytes: new Map(
+      series("etcd_network_peer_received_bytes_total")
+        .map((each) => [each.label("From"), each.value] as const)
+        // etcd counts the heartbeats of all its streams under this ID.
+        .filter(([id]) => id !== "0"),
+    ),
     certificates: series("etcdx_certificate_not_after_seconds").map((each) => ({
       port: each.label("port"),
       notAfterMs: each.value * 1000,

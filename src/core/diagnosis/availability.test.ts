@@ -45,29 +45,16 @@ function fromOutside(
   return factsWith(changes, { endpoints: [...open, ...hidden] });
 }
 
+const hears = (...senders: string[]): Change => ({
+  sample: { ms: 3000, walSyncs: 10, walSyncMs: 10, grownBytes: 0, senders },
+});
+
 test.each<[string, Partial<EndpointFacts>[], Change[], string[]]>([
-  ["one hangs", [{}, {}, TIMEOUT], [{}, {}, UNREACHABLE], ["critical n3"]],
-  [
-    "two hang",
-    [{}, TIMEOUT, TIMEOUT],
-    [{}, UNREACHABLE, UNREACHABLE],
-    ["critical n2", "critical n3"],
-  ],
-  [
-    "one is down, one hangs",
-    [{}, NO_RESPONSE, TIMEOUT],
-    [{}, DOWN, UNREACHABLE],
-    ["critical n2", "critical n3"],
-  ],
-  ["one was not given", [{}, {}], [{}, {}, UNREACHABLE], []],
-  ["either of two may hang", [{}, TIMEOUT], [{}, UNREACHABLE, UNREACHABLE], []],
-  [
-    "the timeout may be that of a dead one",
-    [{}, TIMEOUT],
-    [{}, DOWN, UNREACHABLE],
-    ["critical n2"],
-  ],
-])("from outside, members are named if %s: %j", (_, given, changes, expected) => {
+  ["one hangs", [{}, {}, TIMEOUT], [hears("2"), {}, UNREACHABLE], ["critical n3"]],
+  ["one of two hangs", [{}, TIMEOUT], [hears("3"), UNREACHABLE, UNREACHABLE], ["critical n2"]],
+  ["one was not given", [{}, {}], [hears("2", "3"), {}, UNREACHABLE], []],
+  ["one is down", [{}, TIMEOUT, TIMEOUT], [hears("3"), DOWN, UNREACHABLE], ["critical n2"]],
+])("from outside, only faulty members are named if %s", (_, given, changes, expected) => {
   for (const advertised of [TIMEOUT, NO_RESPONSE]) {
     const found = problemsOf(fromOutside(advertised, given, changes));
     const named = found.filter(({ check }) => check === "members");
@@ -87,9 +74,16 @@ test("from outside, commands use the given endpoints instead of the advertised o
   ).toEqual([status, status]);
 });
 
-test("from outside, the evidence names the endpoint that is taken for a member's", () => {
-  const [found] = problemsOf(fromOutside(TIMEOUT, [{}, {}, TIMEOUT], [{}, {}, UNREACHABLE]));
-  expect(found?.evidence).toContain("if http://public-3 is its address");
+test.each<[string, Change[]]>([
+  ["the leader hears the member", [hears("2", "3"), hears("1")]],
+  ["the leader hears nobody", [hears(), hears("1")]],
+  ["the leader has no metrics", [{ sample: undefined }, hears("1")]],
+])("from outside, a stale endpoint is named instead of a member if %s", (_, changes) => {
+  expect(
+    problemsOf(fromOutside(TIMEOUT, [{}, {}, TIMEOUT], [...changes, UNREACHABLE])),
+  ).toMatchObject([
+    { check: "endpoints", severity: "warning", summary: "the endpoint http://public-3 fails" },
+  ]);
 });
 
 test.each([

@@ -108,24 +108,22 @@ const unmatchedOf = ({ members, endpoints = [] }: Facts): MemberFacts[] =>
       !endpoints.some(({ isGiven, advertiser }) => isGiven && advertiser === id),
   );
 
-/**
- * Outside the members' network, the given endpoints are not the advertised ones, and one that fails has no
- * ID. If there is one for each member that does not respond, they are taken to be those members'.
- */
-function timeoutsOf(facts: Facts, member: MemberFacts): EndpointFacts[] {
-  const failed = (facts.endpoints ?? []).filter(({ problem }) => problem !== "");
-  const unnamed = failed.filter(({ isGiven, advertiser }) => isGiven && advertiser === undefined);
-  const timeouts = failed.filter(({ failure }) => failure === "timeout");
-  const unmatched = unmatchedOf(facts);
-  const isMatched =
-    unmatched.includes(member) &&
-    unnamed.length >= unmatched.length &&
-    unnamed.filter((one) => timeouts.includes(one)).length >=
-      unmatched.filter(isUnreachable).length;
-  return timeouts.filter(
-    (one) => one.advertiser === member.id || (isMatched && unnamed.includes(one)),
-  );
+/** Whether the leader has received data from other members between two readings, but none from this one. */
+function isSilent(facts: Facts, { id }: MemberFacts): boolean {
+  const senders = memberOf(facts, facts.leader)?.sample?.senders ?? [];
+  return id !== facts.leader && senders.length > 0 && !senders.includes(id);
 }
+
+/**
+ * Outside the members' network, nobody advertises the given endpoints. One that times out may just be
+ * stale, so it counts only for a member that is silent toward the leader too.
+ */
+const timeoutsOf = (facts: Facts, member: MemberFacts): EndpointFacts[] =>
+  (facts.endpoints ?? []).filter(
+    ({ advertiser, failure }) =>
+      failure === "timeout" &&
+      (advertiser === undefined ? isSilent(facts, member) : advertiser === member.id),
+  );
 
 /**
  * etcd counts a peer that hangs as connected. A firewall causes timeouts too, so they count only where
@@ -244,17 +242,17 @@ export const members: Rule = (facts) =>
     }
     if (state === "up") return PASSED;
     if (!hangs(facts, member)) return unknown(`${name} does not respond here: ${problem}`);
-    const given = timeoutsOf(facts, member).filter((one) => one.isGiven);
-    const isGiven = given.length > 0;
-    const isGuess = isGiven && given.every(({ advertiser }) => advertiser !== member.id);
-    const guess = isGuess ? `, if ${given.map(({ url }) => url).join(" or ")} is its address` : "";
+    const isGiven = timeoutsOf(facts, member).some((one) => one.isGiven);
+    const sign = isSilent(facts, member)
+      ? "it sends no status, and nothing to the leader"
+      : "its status has timed out";
     const hasSpare = spareVoters(facts) > votersOf(facts).filter((one) => hangs(facts, one)).length;
     return {
       severity: !isGiven || member.isLearner || hasSpare ? "warning" : "critical",
       degrades: isGiven,
       member,
       summary: "does not respond",
-      evidence: `its status has timed out${guess}, although the other members are connected to it`,
+      evidence: `${sign}, although the other members are connected to it`,
       advice: "It hangs, or a firewall blocks its client URL. On its machine:",
       command: "ps -C etcd,etcdx -o pid,stat,wchan:32,pcpu,rss",
       page: "troubleshooting.md",

@@ -76,7 +76,14 @@ const metrics = object({
 });
 
 /** What happened between two readings of the metrics. */
-const sample = object({ ms: number, walSyncs: maybe, walSyncMs: maybe, grownBytes: maybe });
+const sample = object({
+  ms: number,
+  walSyncs: maybe,
+  walSyncMs: maybe,
+  grownBytes: maybe,
+  /** The IDs of the members from which it has received data. */
+  senders: optional(texts),
+});
 
 /** Linearizable reads, one after another: the durations of those that succeeded. */
 const reads = object({ ms: list(number, ITEMS_MAX), failures: number });
