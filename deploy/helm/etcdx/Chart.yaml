@@ -6,5 +6,5 @@ version: 0.6.0
 appVersion: 0.6.0
 kubeVersion: ">=1.25.0-0"
 annotations:
-  # The default image. It is not in values.yaml, where a template could not tell it from a user's value.
+  # The default of image.repository, which a template cannot read from values.yaml.
   image: etcdx

@@ -24,10 +24,10 @@ updateStrategy: RollingUpdate
 terminationGracePeriodSeconds: 600
 
 image:
-  # Replaces the host of the default image, or precedes a repository that you set.
+  # Replaces the host of the default repository, and precedes any other repository.
   registry: ""
-  # Built from deploy/Dockerfile. Defaults to the annotation "image" in Chart.yaml.
-  repository: ""
+  # Built from deploy/Dockerfile.
+  repository: etcdx
   # Defaults to the chart's appVersion.
   tag: ""
   # Such as sha256:..., in place of the tag.

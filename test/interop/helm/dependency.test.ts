@@ -2,7 +2,7 @@
 //
 // The values that a parent chart passes, and what the README and the notes say.
 
-import { cpSync, readFileSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, expect, test } from "vitest";
 import { parse } from "yaml";
@@ -149,10 +149,25 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     ["a/x", { registry: "own" }, "own/a/x"],
     ["ghcr.io/a/x", { repository: "other.io/b" }, "other.io/b"],
     ["ghcr.io/a/x", { repository: "etcdx" }, "etcdx"],
-    ["ghcr.io/a/x", { registry: "cache", repository: "ghcr.io/a/x" }, "cache/ghcr.io/a/x"],
+    ["ghcr.io/a/x", { registry: "cache", repository: "ghcr.io/b/x" }, "cache/ghcr.io/b/x"],
+    ["ghcr.io/a/x", { registry: "cache/ghcr.io" }, "cache/ghcr.io/a/x"],
+    // Helm does not tell a template whether a value that equals the default was set.
+    ["ghcr.io/a/x", { registry: "own", repository: "ghcr.io/a/x" }, "own/a/x"],
   ])("packaged for %s, with the image %j runs %s", async (published, image, expected) => {
     const of = await render({ image: { ...image, tag: "1" } }, packagedChart(published));
     expect(imagesIn(of())).toEqual(Array(3).fill(`${expected}:1`));
+  });
+
+  test("packaged, gives its default repository to a parent that reads the value", async () => {
+    const parent = tempDir();
+    writeFileSync(join(parent, "Chart.yaml"), "apiVersion: v2\nname: p\nversion: 1.0.0\n");
+    cpSync(packagedChart("ghcr.io/a/x"), join(parent, "charts/etcdx.tgz"));
+    mkdirSync(join(parent, "templates"));
+    writeFileSync(
+      join(parent, "templates/own.yaml"),
+      "kind: Own\nimage: {{ .Values.etcdx.image.repository }}",
+    );
+    expect(imagesIn((await render({}, parent))("Own"))).toEqual(["ghcr.io/a/x"]);
   });
 
   test("packaged, takes the registry of the README's parent, and differs only in the image", async () => {

@@ -76,15 +76,17 @@ metadata:
 {{ and .Values.useGlobalValues .Values.global | default dict | toJson }}
 {{- end }}
 
-{{/* A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need. */}}
+{{/* A registry replaces the host of the default repository. Any other repository keeps its host, as pull-through caches need. */}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}
-{{- $default := .Chart.Annotations.image }}
+{{- $repository := $image.repository }}
 {{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}
-{{- $default = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $default "" }}
+{{- if eq $repository $.Chart.Annotations.image }}
+{{- $repository = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "" }}
+{{- end }}
 {{- trimSuffix "/" . }}/
 {{- end }}
-{{- $image.repository | default $default }}
+{{- $repository }}
 {{- with $image.digest }}@{{ . }}{{ else }}:{{ $image.tag | default .Chart.AppVersion }}{{ end }}
 {{- end }}
 
