@@ -124,6 +124,8 @@ spec:
             - --initial-cluster-token=$(POD_NAMESPACE)-etcd
             # A pod whose volume is new, as with local disks after a change of the node, joins again.
             - --rejoin
+            # For Go clients that list all pods as endpoints: a member that cannot serve sends them on.
+            # - --redirect-clients
             # Lost with the pod's volume: upload the backups with --backup-to.
             - --backup-dir=/var/lib/etcd/backups
           ports:

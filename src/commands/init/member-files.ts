@@ -68,6 +68,9 @@ auto-compaction-mode: periodic
 auto-compaction-retention: 1h
 # A member that has lost its data rejoins under a new ID. The first start waits for all members.
 rejoin: true
+# Recommended if Go clients, such as kube-apiserver, have several endpoints: a member that cannot
+# serve sends them to the others.
+# redirect-clients: true
 # One member saves a backup each hour. Backups on the data volume are lost with it: upload them, or
 # use another volume and add it to ReadWritePaths= in the unit.
 backup-dir: ${data("backups")}
