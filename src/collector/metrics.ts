@@ -55,6 +55,9 @@ export function parseMetrics(text: string, nowMs = Date.now()): Metrics {
     release: series("etcdx_build_info")[0]?.label("version"),
     startedMs: inMs(value("process_start_time_seconds")),
     stallMs: inMs(value("etcdx_stall_seconds")),
+    redirectReason: series("etcdx_redirecting_clients")
+      .find((each) => each.value === 1)
+      ?.label("reason"),
     compactRevision: value("etcd_debugging_mvcc_compact_revision"),
     reserveBytes: value("etcdx_quota_reserve_bytes"),
     backupIntervalMs: inMs(value("etcdx_backup_interval_seconds")),

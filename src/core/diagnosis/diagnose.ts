@@ -15,6 +15,7 @@ import {
   type Rule,
   unknown,
 } from "./finding.ts";
+import { withRedirect } from "./redirect.ts";
 import * as speed from "./speed.ts";
 import * as storage from "./storage.ts";
 import * as upkeep from "./upkeep.ts";
@@ -121,7 +122,7 @@ export function diagnose(facts: Facts): Diagnosis {
     const found = outcomes.filter(isFinding);
     // Scripts find different hashes under `alarms`, so they are listed there, and only once.
     for (const finding of check === "hashes" ? [] : found)
-      findings.push({ ...addressed(finding, facts), check });
+      findings.push({ ...addressed(withRedirect(finding, check), facts), check });
     const gaps = outcomes.filter((each) => each !== PASSED && "reason" in each);
     const notChecked = [...new Map(gaps.map((gap) => [gap.reason, gap])).values()];
     const status = worst([...found.map((one) => one.severity), ...gaps.map((one) => one.status)]);

@@ -45,6 +45,8 @@ const metrics = object({
   /** The IDs of the members to which it is connected. */
   peers: optional(texts),
   stallMs: maybe,
+  /** Why it sends its clients to other members, while it does. */
+  redirectReason: optional(text),
   corruptFile: optional(text),
   leaderChanges: maybe,
   compactRevision: maybe,

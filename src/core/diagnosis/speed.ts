@@ -10,6 +10,7 @@ import {
   eachWith,
   endpointsFlag,
   ifCommits,
+  isFinding,
   isMissing,
   isUp,
   namesOf,
@@ -21,6 +22,7 @@ import {
   unknown,
   votersOf,
 } from "./finding.ts";
+import { redirectCause } from "./redirect.ts";
 
 /** From this number of entries on, a member is behind. */
 export const LAG_SLOW = 1000;
@@ -49,6 +51,7 @@ const failsReads = ({ reads }: MemberFacts): boolean =>
 function stallEvidence(member: MemberFacts): string | undefined {
   const { metrics, sample, status } = member;
   if (metrics?.stallMs) return `it reports no progress for ${spanText(metrics.stallMs)}`;
+  if (metrics?.redirectReason === "stalled") return "it reports that it waits for its disk";
   if (metrics?.isEtcdx || !failsReads(member) || sample?.walSyncs !== 0 || !status?.leader)
     return undefined;
   return `it knows a leader, but for ${spanText(sample.ms)} it has synced nothing and served no linearizable read`;
@@ -77,10 +80,10 @@ function slowWalEvidence(member: MemberFacts, { members: all }: Facts): string |
   return `half of its linearizable reads took ${millisecondsText(medianReadMs(member))} or more, while some were fast, as were those of the other members`;
 }
 
-export const disks = eachWith("metrics", (member, { walSyncs, stallMs }, facts) => {
+export const disks = eachWith("metrics", (member, { walSyncs, stallMs, redirectReason }, facts) => {
   const stall = stallEvidence(member);
   if (stall !== undefined) {
-    const part = stallMs ? "disk" : "disk or link";
+    const part = stallMs || redirectReason ? "disk" : "disk or link";
     return {
       severity: "critical",
       summary: `has a stalled ${part}`,
@@ -129,18 +132,26 @@ function unconnected(facts: Facts, { id, metrics }: MemberFacts): MemberFacts[] 
   return facts.members.filter((other) => other.id !== id && isUp(other) && isLost(other));
 }
 
+/** What shows that a member is cut off from the leader, if anything does. */
+function partitionSign(member: MemberFacts, leader: MemberFacts | undefined): string | undefined {
+  if (leader === undefined) return undefined;
+  if (member.status?.leader === undefined) return "knows no leader";
+  const reason = member.metrics?.redirectReason;
+  if (member !== leader && (reason === "isolated" || reason === "unreachable"))
+    return `reports that ${redirectCause(reason)}`;
+  return failsReads(member) && servesReads(leader) ? "serves no linearizable read" : undefined;
+}
+
 export const links = eachWith("status", (member, status, facts) => {
   const leader = facts.members.find((one) => one.id === facts.leader && !isMissing(one));
-  const isCutOff = (one: MemberFacts): boolean =>
-    leader !== undefined &&
-    (one.status?.leader === undefined || (failsReads(one) && servesReads(leader)));
+  const isCutOff = (one: MemberFacts): boolean => partitionSign(one, leader) !== undefined;
   if (member.isLearner && !isCutOff(member)) return skipped("learners serve no linearizable reads");
   const advice = "Check its peer port and its network. From another member:";
   const found = { advice, command: ping(member), page: "troubleshooting.md" };
   const lost = unconnected(facts, member).filter((other) => isCutOff(member) || !isCutOff(other));
   const without = lost.length === 0 ? "" : `it has no connection to ${namesOf(lost)}`;
   if (isCutOff(member) && !hasDiskProblem(member)) {
-    const sign = status.leader ? "serves no linearizable read" : "knows no leader";
+    const sign = partitionSign(member, leader);
     const evidence = `it ${sign}, while ${leader?.name} leads${without && `; ${without}`}`;
     // Only its metrics rule out the disk.
     const summary = `is partitioned${status.leader && !member.metrics ? ", or has a stalled disk" : ""}`;
@@ -176,13 +187,21 @@ export const blockedThread = eachWith("metrics", (_, { blockedMs }) => {
   };
 });
 
-export const lag = eachWith("status", ({ reads }, { appliedIndex }, { members }) => {
-  const index = Math.max(...members.map(({ status }) => status?.index ?? 0));
-  if (index - appliedIndex < LAG_SLOW) return PASSED;
+/** Whether a member redirects its clients because it is behind, and neither disk nor link explains that. */
+function reportsLag(member: MemberFacts, facts: Facts): boolean {
+  if (member.metrics?.redirectReason !== "lagging") return false;
+  return ![...disks(facts), ...links(facts)].some((one) => isFinding(one) && one.member === member);
+}
+
+export const lag = eachWith("status", (member, { appliedIndex }, facts) => {
+  const { reads } = member;
+  const isReported = reportsLag(member, facts);
+  const index = Math.max(...facts.members.map(({ status }) => status?.index ?? 0));
+  if (index - appliedIndex < LAG_SLOW && !isReported) return PASSED;
   const count = countText(index - appliedIndex);
   return {
     // Members are asked one after another, so a busy cluster always shows some lag.
-    severity: reads?.ms.length && reads.failures === 0 ? "info" : "warning",
+    severity: reads?.ms.length && reads.failures === 0 && !isReported ? "info" : "warning",
     summary: `is ${count} entries behind`,
     evidence: `it has applied entry ${appliedIndex} of ${index}`,
     advice: `It is ${count} entries behind. If that grows, its disk or network is too slow:`,

@@ -8,7 +8,7 @@ import {
   quotaOf,
   roleOf,
 } from "../../collector/index.ts";
-import { lagOf, problemsOf } from "./member-advice.ts";
+import { lagOf, problemsOf, redirectReasonOf } from "./member-advice.ts";
 import { statusLine, type Word } from "./status-line.ts";
 
 const STATUS: Readonly<Record<Word, string>> = {
@@ -62,6 +62,7 @@ function memberFields(member: MemberState, state: ClusterState) {
     alarms: state.alarmsOf(member.id),
     backupFailing: member.measured?.metrics.isBackupFailing ?? null,
     corruptFile: member.measured?.metrics.corruptFile ?? null,
+    redirectReason: redirectReasonOf(member) ?? null,
     error: member.problem || null,
   };
 }

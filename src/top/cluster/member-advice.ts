@@ -24,6 +24,11 @@ export function lagOf({ status }: MemberState, members: readonly MemberState[]):
   return Math.max(index - (status?.raftAppliedIndex ?? index), 0);
 }
 
+/** Why the member redirects its clients. The last metrics of a member that is down do not count. */
+export function redirectReasonOf({ presence, measured }: MemberState): string | undefined {
+  return presence === "down" ? undefined : measured?.metrics.redirectReason;
+}
+
 /** A text and its command. No part of the command is cut off, since the user may copy it. */
 export function adviceRows(text: string, command: string, columns: number): Row[] {
   const parts =

@@ -8,6 +8,7 @@ import {
   quotaOf,
   roleOf,
 } from "../../collector/index.ts";
+import { redirectCause } from "../../core/diagnosis/index.ts";
 import { type Row, row } from "../row.ts";
 import {
   bytesText,
@@ -17,6 +18,7 @@ import {
   millisecondsText,
   spanText,
 } from "../text.ts";
+import { redirectReasonOf } from "./member-advice.ts";
 
 const LABEL_WIDTH = 16;
 const OWNERS_SHOWN = 3;
@@ -30,9 +32,11 @@ export function memberDetails(member: MemberState, state: ClusterState, nowMs: n
   const quota = quotaOf(member);
   const ofQuota = quota === undefined ? "" : ` of ${bytesText(quota)}`;
   const errors = status === undefined ? [] : errorsIn(status);
+  const reason = redirectReasonOf(member);
   const facts: readonly (readonly [string, string | undefined])[] = [
     ["Status", presenceText(member, nowMs)],
     ["Role", roleOf(member)],
+    ["Clients", reason && `redirected: ${redirectCause(reason)}`],
     ["ID", member.id.toString(16)],
     ["Client URLs", escapeForTerminal(member.urls.join(" "))],
     ["Peer URLs", escapeForTerminal(member.peerUrls.join(" "))],

@@ -11,7 +11,10 @@ import {
 } from "../../../test/integration/top/sample-cluster.ts";
 import { Member } from "../../api/gen/etcdserverpb.ts";
 import { ClusterState, type Metrics } from "../../collector/index.ts";
+import { parseMetrics } from "../../collector/metrics.ts";
 import { response } from "../../core/diagnosis/testing/sample-facts.ts";
+import { clusterJson } from "./cluster-json.ts";
+import { memberDetails } from "./member-details.ts";
 import { statusLine } from "./status-line.ts";
 
 function stateOf(count = 3): ClusterState {
@@ -233,4 +236,20 @@ test("what a server tells stays text", () => {
   if (member === undefined) throw new Error("one");
   state.list([{ ...member, name: "a\x1b[31m\u202eb\n" }], START_MS);
   expect(state.members[0]?.name).toBe("a\\x1b[31m\\u202eb\\n");
+});
+
+test.each([
+  [1, "DEGRADED", "unreachable"],
+  [0, "WELL", null],
+])("with the redirect gauge at %i, the cluster is %s", (value, word, redirectReason) => {
+  const state = stateOf();
+  const page = `etcdx_redirecting_clients{reason="stalled"} 0\netcdx_redirecting_clients{reason="unreachable"} ${value}`;
+  round(state, [1, 2, 3], 1);
+  state.measured(idOf(3), parseMetrics(page), START_MS);
+  expect(statusLine(state).word).toBe(word);
+  expect(clusterJson(state)).toMatchObject({ members: [{}, {}, { redirectReason }] });
+  const details = JSON.stringify(state.members.map((each) => memberDetails(each, state, START_MS)));
+  expect(details.includes("redirected: the leader does not receive its messages")).toBe(
+    value === 1,
+  );
 });
