@@ -158,6 +158,11 @@ describe.runIf(canRun).each(["etcdx", "etcd"])("%s", { timeout: 300_000 }, (prog
       }
     }
 
+    for (const command of incident.redirects ? ["doctor", "top --once"] : []) {
+      const { output } = await operator.run(`etcdx ${command} ${operator.endpointsFlag}`);
+      expect(output).toContain(`It redirects its clients (${incident.redirects}).`);
+    }
+
     if (follow === undefined) return;
     await follow(monitored);
     await expect.poll(async () => (await operator.problems()).filter(isNamed)).toEqual([]);

@@ -45,6 +45,8 @@ export interface Incident {
   readonly shows: string;
   /** Whether `top --once` must exit with 1. */
   readonly degrades?: true;
+  /** The reason for which n3 redirects its clients. `doctor` and `top` must give it. */
+  readonly redirects?: string;
   /** Whether etcd can have this incident, and whether it has the metrics for the alerts. `only`: etcdx cannot. */
   readonly onEtcd?: "alerts" | "doctor only" | "only";
   setUp(isEtcd: boolean): Setup | Promise<Setup>;
@@ -538,4 +540,41 @@ const ofBackups: readonly Incident[] = [
   },
 ];
 
-export const incidents: readonly Incident[] = [...ofMembers, ...ofSpace, ...ofDisks, ...ofBackups];
+const REDIRECT = "--redirect-clients";
+
+const ofRedirects: readonly Incident[] = [
+  {
+    name: "redirects in a partition",
+    members: 3,
+    alerts: ["EtcdNoLeader"],
+    finding: "n3 is partitioned",
+    shows: "5 packets transmitted",
+    degrades: true,
+    redirects: "isolated",
+    setUp: () => ({
+      args: [REDIRECT],
+      isGated: true,
+      cause: ({ cluster }) => cluster.cutOff(2),
+      follow: ({ cluster }) => void cluster.rejoin(),
+    }),
+  },
+  {
+    name: "redirects with a frozen WAL volume",
+    members: 3,
+    alerts: ["EtcdMemberStalled"],
+    sideEffects: ["EtcdNoLeader"],
+    finding: "n3 has a stalled disk",
+    shows: SHOWS.devices,
+    degrades: true,
+    redirects: "stalled",
+    setUp: async () => ({ ...(await frozen(2, "wal-dir")), args: [REDIRECT] }),
+  },
+];
+
+export const incidents: readonly Incident[] = [
+  ...ofMembers,
+  ...ofSpace,
+  ...ofDisks,
+  ...ofBackups,
+  ...ofRedirects,
+];
