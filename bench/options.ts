@@ -43,6 +43,7 @@ Without PART, the first three run.
   --scale N      large: values are N times as large, and the keys fewer; up to 100 (1)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
   --parallel N   faults: rows that run concurrently (the number of CPUs); pairs: seeds (1)
+  --warm N       faults: puts of each client before the fault; published rows name another number (800)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults, --only replaces single rows
   --smoke        every row once and tiny, but only one fault: checks the program, measures nothing`;
@@ -99,6 +100,7 @@ export interface Options {
   readonly rounds: number | undefined;
   readonly seconds: number;
   readonly parallel: number | undefined;
+  readonly warmPuts: number | undefined;
   readonly members: number;
   readonly keys: number;
   readonly gigabytes: readonly number[];
@@ -130,6 +132,7 @@ const FLAGS = {
   scale: TEXT,
   seed: TEXT,
   parallel: TEXT,
+  warm: TEXT,
   dir: TEXT,
   list: SWITCH,
   tls: SWITCH,
@@ -209,6 +212,7 @@ export function readOptions(args: string[], signal: AbortSignal): Options {
     rounds: positive("rounds") ?? smoke.rounds,
     seconds: positive("seconds", 0) ?? seconds[size],
     parallel: positive("parallel"),
+    warmPuts: positive("warm"),
     members: positive("members") ?? 3,
     keys: positive("keys", 100) ?? smoke.keys ?? 100_000,
     gigabytes: numbersOf("sizes", values.sizes ?? SIZES[size], false),

@@ -69,8 +69,9 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
   return [...groups, ...kubernetes.map(trials), ...alone.flatMap(trials).map((trial) => [trial])];
 }
 
-function publishRows(results: Results, { commands }: Options): void {
-  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}`;
+function publishRows(results: Results, { commands, warmPuts }: Options): void {
+  const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
+  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
   updatePage("bench/fault-comparison.md", (page) =>

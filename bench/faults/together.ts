@@ -39,7 +39,7 @@ export async function runTogether<Outcome>(
   options.signal.throwIfAborted();
   await using cleanup = new AsyncDisposableStack();
   const times = { faultMs: options.seconds * 1000, recoveryMs: options.isSmoke ? 0 : RECOVERY_MS };
-  const warmPuts = WARM_PUTS[options.isSmoke ? "smoke" : "full"];
+  const warmPuts = options.warmPuts ?? WARM_PUTS[options.isSmoke ? "smoke" : "full"];
   const children = trials.map(({ name, server }) => {
     const directory = mkdtempSync(join(options.parentDir, "etcdx-fault-"));
     cleanup.defer(() => rmSync(directory, { recursive: true, force: true }));
