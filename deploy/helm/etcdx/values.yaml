@@ -43,9 +43,9 @@ resources:
 
 # Server flags without the dashes, such as quota-backend-bytes: 4294967296.
 flags:
-  auto-compaction-retention: 1h
   # For Go clients that list all pods as endpoints: a member that cannot serve sends them to the others.
   # redirect-clients: true
+  auto-compaction-retention: 1h
 
 # Further variables of the server's container, such as credentials for the bucket. With backups.to or
 # restore.from, the init container gets them too.
