@@ -24,10 +24,10 @@ updateStrategy: RollingUpdate
 terminationGracePeriodSeconds: 600
 
 image:
-  # Replaces the host of the default image, or precedes a repository that you set.
+  # Replaces the host of the default repository, and precedes any other repository.
   registry: ""
-  # Built from deploy/Dockerfile. Defaults to the annotation "image" in Chart.yaml.
-  repository: ""
+  # Built from deploy/Dockerfile.
+  repository: etcdx
   # Defaults to the chart's appVersion.
   tag: ""
   # Such as sha256:..., in place of the tag.
@@ -43,6 +43,8 @@ resources:
 
 # Server flags without the dashes, such as quota-backend-bytes: 4294967296.
 flags:
+  # For Go clients that list all pods as endpoints: a member that cannot serve sends them to the others.
+  # redirect-clients: true
   auto-compaction-retention: 1h
 
 # Further variables of the server's container, such as credentials for the bucket. With backups.to or

@@ -45,6 +45,8 @@ const metrics = object({
   /** The IDs of the members to which it is connected. */
   peers: optional(texts),
   stallMs: maybe,
+  /** Why it sends its clients to other members, while it does. */
+  redirectReason: optional(text),
   corruptFile: optional(text),
   leaderChanges: maybe,
   compactRevision: maybe,
@@ -76,7 +78,14 @@ const metrics = object({
 });
 
 /** What happened between two readings of the metrics. */
-const sample = object({ ms: number, walSyncs: maybe, walSyncMs: maybe, grownBytes: maybe });
+const sample = object({
+  ms: number,
+  walSyncs: maybe,
+  walSyncMs: maybe,
+  grownBytes: maybe,
+  /** The IDs of the members from which it has received data. */
+  senders: optional(texts),
+});
 
 /** Linearizable reads, one after another: the durations of those that succeeded. */
 const reads = object({ ms: list(number, ITEMS_MAX), failures: number });
