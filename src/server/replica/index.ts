@@ -28,6 +28,7 @@ export type {
   PreparedRequest,
   ProposalWaiter,
   ReadWaiter,
+  RedirectableCall,
   Refusal,
   ReplicaHandle,
   WaitingProposal,
