@@ -25,8 +25,10 @@ const HOUR_MS = 3_600_000;
 const all = (change: Change): Change[] => [change, change, change];
 const ETCD = { isEtcdx: false, release: undefined, settings: [] };
 const SLOW_READS: Change = { reads: { ms: [900, 610], failures: 0 } };
-const SLOW_WAL: Change = { sample: { ms: 3000, walSyncs: 10, walSyncMs: 2000, grownBytes: 0 } };
-const NO_SYNCS = { ms: 3000, walSyncs: 0, walSyncMs: 0, grownBytes: 0 };
+const SLOW_WAL: Change = {
+  sample: { ms: 3000, walSyncs: 10, walSyncMs: 2000, grownBytes: 0, senders: [] },
+};
+const NO_SYNCS = { ms: 3000, walSyncs: 0, walSyncMs: 0, grownBytes: 0, senders: [] };
 const FAILED_READS = { ms: [], failures: 1 };
 
 const FRAGMENTED = { usedBytes: 0.6e9, freeBytes: 0.59e9 };
