@@ -46,7 +46,7 @@ export function setAddresses(folder: string, { repository, image }: Addresses): 
     writeFileSync(path, `${JSON.stringify(manifest, null, 2)}\n`);
   }
   if (image !== undefined) {
-    edit(`${CHART}/values.yaml`, /(?<=repository: )etcdx$/m, image);
+    edit(`${CHART}/values.yaml`, /(?<=repository: )etcdx$/m, '""');
     edit(`${CHART}/Chart.yaml`, /(?<=image: )etcdx$/m, image);
     edit("deploy/kubernetes.yaml", /(?<=image: )etcdx$/gm, `${image}:${version}`);
   }

@@ -6,5 +6,5 @@ version: 0.6.0
 appVersion: 0.6.0
 kubeVersion: ">=1.25.0-0"
 annotations:
-  # The default of image.repository, which a template cannot read from values.yaml.
+  # For an empty image.repository. In values.yaml, a template could not tell it from a user's value.
   image: etcdx

@@ -24,9 +24,9 @@ updateStrategy: RollingUpdate
 terminationGracePeriodSeconds: 600
 
 image:
-  # Replaces the host of the default repository, and precedes any other repository.
+  # Replaces the host of the published image, or precedes a repository that you set.
   registry: ""
-  # Built from deploy/Dockerfile.
+  # Built from deploy/Dockerfile. If empty, the annotation "image" in Chart.yaml.
   repository: etcdx
   # Defaults to the chart's appVersion.
   tag: ""

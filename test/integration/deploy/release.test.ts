@@ -56,7 +56,7 @@ test("the published files get the addresses of the repository and the image", ()
     `runbook_url: ${files}docs/alerts.md#`,
   );
   expect(parse(read(folder, "deploy/helm/etcdx/values.yaml"))).toMatchObject({
-    image: { repository: "images.example.com/a/b" },
+    image: { repository: "" },
     prometheusRule: { runbookPrefix: files },
   });
   expect(parse(read(folder, "deploy/helm/etcdx/Chart.yaml")).annotations.image).toBe(

@@ -151,8 +151,7 @@ describe.runIf(orLeftOut(hasHelm(), "helm is missing"))("as a dependency, the ch
     ["ghcr.io/a/x", { repository: "etcdx" }, "etcdx"],
     ["ghcr.io/a/x", { registry: "cache", repository: "ghcr.io/b/x" }, "cache/ghcr.io/b/x"],
     ["ghcr.io/a/x", { registry: "cache/ghcr.io" }, "cache/ghcr.io/a/x"],
-    // Helm does not tell a template whether a value that equals the default was set.
-    ["ghcr.io/a/x", { registry: "own", repository: "ghcr.io/a/x" }, "own/a/x"],
+    ["ghcr.io/a/x", { registry: "own", repository: "ghcr.io/a/x" }, "own/ghcr.io/a/x"],
   ])("packaged for %s, with the image %j runs %s", async (published, image, expected) => {
     const of = await render({ image: { ...image, tag: "1" } }, packagedChart(published));
     expect(imagesIn(of())).toEqual(Array(3).fill(`${expected}:1`));

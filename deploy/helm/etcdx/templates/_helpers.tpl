@@ -76,12 +76,19 @@ metadata:
 {{ and .Values.useGlobalValues .Values.global | default dict | toJson }}
 {{- end }}
 
-{{/* A registry replaces the host of the default repository. Any other repository keeps its host, as pull-through caches need. */}}
+{{/*
+A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need.
+The default is written into the values for a parent's templates, which Helm renders after these.
+*/}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}
+{{- if not $image.repository }}
+{{- $_ := set $image "isDefault" true }}
+{{- $_ := set $image "repository" .Chart.Annotations.image }}
+{{- end }}
 {{- $repository := $image.repository }}
 {{- with (include "etcdx.global" . | fromJson).imageRegistry | default $image.registry }}
-{{- if eq $repository $.Chart.Annotations.image }}
+{{- if $image.isDefault }}
 {{- $repository = regexReplaceAll "^([^/]*[.:][^/]*|localhost)/" $repository "" }}
 {{- end }}
 {{- trimSuffix "/" . }}/
