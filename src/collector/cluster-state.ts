@@ -161,6 +161,8 @@ export class ClusterState {
     const member = this.#members.get(id);
     const problem = "its endpoint leads to another member";
     if (member) Object.assign(member, { hasAnswered: false, status: undefined, problem });
+    // No later reading may come that shows the end of a redirect.
+    if (member?.measured?.metrics.redirectReason !== undefined) member.measured = undefined;
   }
 
   measured(id: bigint, metrics: Metrics, nowMs: number): void {

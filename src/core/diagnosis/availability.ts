@@ -122,7 +122,9 @@ const timeoutsOf = (facts: Facts, member: MemberFacts): EndpointFacts[] =>
   (facts.endpoints ?? []).filter(
     ({ advertiser, failure }) =>
       failure === "timeout" &&
-      (advertiser === undefined ? isSilent(facts, member) : advertiser === member.id),
+      (advertiser === undefined
+        ? unmatchedOf(facts).includes(member) && isSilent(facts, member)
+        : advertiser === member.id),
   );
 
 /**

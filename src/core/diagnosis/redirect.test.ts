@@ -14,8 +14,8 @@ test.each<[string, Change, string]>([
   ["isolated", UNTIMED, "is partitioned"],
   ["unreachable", FAILING, "is partitioned"],
   ["unreachable", UNTIMED, "is partitioned"],
-  ["lagging", { ...UNTIMED, status: { appliedIndex: 2 } }, "is 7 entries behind"],
-  ["lagging", { status: { appliedIndex: 2 } }, "is 7 entries behind"],
+  ["lagging", { ...UNTIMED, status: { appliedIndex: 2 } }, "is far behind"],
+  ["lagging", { status: { appliedIndex: 2 } }, "is far behind"],
   ["lagging", FAILING, "is partitioned"],
   ["lagging", { reads: { ms: [900], failures: 0 } }, "has a slow link"],
 ])("a member that redirects as %s, with %j, is one problem: %s", (reason, change, summary) => {

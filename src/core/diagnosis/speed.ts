@@ -198,13 +198,15 @@ export const lag = eachWith("status", (member, { appliedIndex }, facts) => {
   const isReported = reportsLag(member, facts);
   const index = Math.max(...facts.members.map(({ status }) => status?.index ?? 0));
   if (index - appliedIndex < LAG_SLOW && !isReported) return PASSED;
-  const count = countText(index - appliedIndex);
+  // A member reports its lag by time, which may be few entries.
+  const count = index - appliedIndex;
+  const distance = count < LAG_SLOW ? "far" : `${countText(count)} entries`;
   return {
     // Members are asked one after another, so a busy cluster always shows some lag.
     severity: reads?.ms.length && reads.failures === 0 && !isReported ? "info" : "warning",
-    summary: `is ${count} entries behind`,
+    summary: `is ${distance} behind`,
     evidence: `it has applied entry ${appliedIndex} of ${index}`,
-    advice: `It is ${count} entries behind. If that grows, its disk or network is too slow:`,
+    advice: `It is ${distance} behind. If that grows, its disk or network is too slow:`,
     command: STATUS,
     page: "troubleshooting.md#slow-requests",
   };
