@@ -36,6 +36,11 @@ const READ_ERRORS = `
 const LONGER_WAIT = `
 	defer func(wait time.Duration) { WaitBeforeFailpoint = wait }(WaitBeforeFailpoint)
 	WaitBeforeFailpoint = 6 * time.Second`;
+const AWAIT_HEALTH = `
+		for end := time.Now().Add(15 * time.Second); err == nil && resp.Status != healthpb.HealthCheckResponse_SERVING && time.Now().Before(end); {
+			time.Sleep(100 * time.Millisecond)
+			resp, err = cli.Check(ctx, &healthpb.HealthCheckRequest{})
+		}`;
 const root = join(import.meta.dirname, "../../..");
 const folder = join(import.meta.dirname, "build");
 const source = join(folder, "tests");
@@ -81,6 +86,9 @@ export function buildSuite(): void {
   edit("framework/e2e/etcd_process.go", "\tif ep.lazyfs != nil {", `${READ_ERRORS}$&`);
   // With few requests a follower that is cut off gets all of them on other ways; a leader falls behind.
   edit("robustness/failpoint/network.go", "rand.Int()%len(clus.Procs)", "clus.WaitLeader(t)");
+  // etcd always reports SERVING. A member that redirects its clients does so only when it has caught up.
+  if (process.env["ETCD_REDIRECT_CLIENTS"] === "true")
+    edit("robustness/failpoint/failpoint.go", /:= cli\.Check\(.*$/m, `$&${AWAIT_HEALTH}`);
   // A search that takes longer does not end in five minutes either.
   edit("robustness/main_test.go", "5*time.Minute", "time.Minute");
   // The known issues need 100 requests a second before the fault. On two CPUs, three members with client
