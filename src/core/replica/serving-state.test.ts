@@ -37,6 +37,7 @@ test.each<[string, ServingState, Partial<Symptoms>, ServingState]>([
   ["equally slow disks", "serving", { diskMs: 5000, quorumWaitMs: 2600 }, "serving"],
   ["a disk twice as slow", "serving", { diskMs: 5200, quorumWaitMs: 2600 }, "stalled"],
   ["between two stalls", "stalled", { diskMs: 900, recoveredMs: 1000 }, "stalled"],
+  ["between two reports", "lagging", { recoveredMs: 1000 }, "lagging"],
   ["after a stall", "stalled", { recoveredMs: 1500 }, "serving"],
   ["a learner, or one of two voters", "stalled", { isDispensable: false, diskMs: 9000 }, "serving"],
 ])("%s: %s with %j becomes %s", (_name, before, symptoms, after) => {

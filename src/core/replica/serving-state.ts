@@ -20,7 +20,7 @@ const DOUBT_TICKS_MIN = 3;
 const ISOLATED_TIMEOUTS = 2.2;
 /** A leader's report counts after this long. A new leader has not heard from every follower yet. */
 const REPORT_TIMEOUTS = 0.7;
-/** A stall counts for this long after its end, so that a series of stalls redirects clients once. */
+/** A stall or a report counts for this long after its end, so that a series of them redirects clients once. */
 const RECOVERY_TIMEOUTS = 1.5;
 
 /** Why a member redirects its clients. The keys are labels of metrics. */
@@ -53,11 +53,11 @@ export interface Symptoms {
   readonly report: LeaderReport;
   /** From the first to the last heartbeat with this report, so that of a failed leader does not age. */
   readonly reportMs: number;
-  /** For how long the WAL or apply has made no progress. */
+  /** For how long it has been unable to store entries. The quorum does not report its wait for apply. */
   readonly diskMs: number;
   /** The longest wait for the disk that has recently ended. */
   readonly usualDiskMs: number;
-  /** Since the wait for the disk was last a stall that the quorum did not have. */
+  /** Since the end of the stall or the report for which it redirects. */
   readonly recoveredMs: number;
   /** How long the fastest quorum has recently needed to store entries. */
   readonly quorumWaitMs: number;
@@ -86,7 +86,7 @@ export function servingState(
   const { report, diskMs, quorumWaitMs } = now;
   if (isSlowerThanQuorum(diskMs, quorumWaitMs, timeouts(1))) return "stalled";
   if (now.aloneMs >= timeouts(ISOLATED_TIMEOUTS)) return "isolated";
-  if (before === "stalled" && now.recoveredMs < timeouts(RECOVERY_TIMEOUTS)) return "stalled";
+  if (isRedirecting(before) && now.recoveredMs < timeouts(RECOVERY_TIMEOUTS)) return before;
   const isReported = report === "unreachable" || report === "lagging";
   if (isReported && now.reportMs >= timeouts(REPORT_TIMEOUTS)) return report;
 

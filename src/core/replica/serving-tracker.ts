@@ -20,7 +20,7 @@ export class ServingTracker {
   readonly #options: StallOptions;
   readonly #stalls: Stalls;
   /** The current tick, and the last one at which each of these things happened. */
-  readonly #ticks = { now: 0, updated: 0, confirmed: NEVER, election: NEVER, stalled: NEVER };
+  readonly #ticks = { now: 0, updated: 0, confirmed: NEVER, election: NEVER, faulty: NEVER };
   readonly #contactTicks = new Map<bigint, number>();
   #report: { readonly kind: LeaderReport; readonly tick: number } = { kind: "none", tick: 0 };
   readonly #disk = { waitMs: 0, usualMs: 0, usualTick: 0 };
@@ -93,10 +93,9 @@ export class ServingTracker {
 
   #measureDisk(): void {
     const [disk, ticks] = [this.#disk, this.#ticks];
-    const { serveWaitMs, servesSlowerThanQuorum } = this.#stalls;
-    if (servesSlowerThanQuorum) ticks.stalled = ticks.now;
-    const endedMs = serveWaitMs < disk.waitMs ? disk.waitMs : 0;
-    disk.waitMs = serveWaitMs;
+    const { appendWaitMs } = this.#stalls;
+    const endedMs = appendWaitMs < disk.waitMs ? disk.waitMs : 0;
+    disk.waitMs = appendWaitMs;
     const isRecent = ticks.now - disk.usualTick < RECENT_TIMEOUTS * this.#options.electionTicks;
     // A stall is not usual: the writes at the beginning of the next one must be held again.
     if ((isRecent && endedMs < disk.usualMs) || this.state === "stalled") return;
@@ -131,12 +130,14 @@ export class ServingTracker {
       aloneMs: since(Math.max(ticks.confirmed, ticks.election, quorumTick)),
       report: this.#report.kind,
       reportMs: since(this.#report.tick) - since(ticks.confirmed),
-      diskMs: this.#stalls.serveWaitMs,
+      diskMs: this.#stalls.appendWaitMs,
       usualDiskMs: this.#disk.usualMs,
-      recoveredMs: since(ticks.stalled),
+      recoveredMs: since(ticks.faulty),
       quorumWaitMs: this.#stalls.quorumWaitMs,
     };
     this.state = servingState(this.state, symptoms, this.#options);
+    if (this.#stalls.appendsSlowerThanQuorum || this.#report.kind === this.state)
+      ticks.faulty = ticks.now;
   }
 
   /** The last tick since which this member has had contact with the rest of a quorum. */

@@ -13,13 +13,13 @@ import type { CallInfo } from "../../h2/index.ts";
 
 /** With three endpoints a call returns by chance, in about a third of its attempts. */
 const RETURNS_MAX = 8;
-/** Fewer suffice for a call with a deadline that has returned for this long: others have delayed it too. */
-const LONG_SAMPLE = { returns: 3, ms: 1000 };
+/** Fewer suffice once this much of its time has passed: others have delayed it too. */
+const LONG_SAMPLE = { returns: 3, ms: 1200 };
 /** While the sample seems to have no other member, younger calls wait, and save their attempts. */
 const SLOWED = { afterReturns: 2, byMs: 400 };
 /** Less than the 25 ms ± 10 % of etcd's client. */
 const BACKOFF_MS = 20;
-/** A call with less time left is admitted, since it could not return that often. */
+/** A call with less time left is admitted, since it could not return that often, unless others have left. */
 const TIME_LEFT_MS_MIN = 300;
 /** etcd's client opens its next keep-alive stream after 500 ms. */
 const REOPEN_MS = 550;
@@ -30,8 +30,10 @@ const UNDELAYED_CALLS_MAX = 2;
  * delayed it by `REOPEN_MS`. Without a deadline, so long a time would mistake polling for returning.
  */
 const RETURN_MS_MAX = { withDeadline: 1300, without: 600 };
-/** For this long afterwards, the connection's streams are not admitted. */
+/** For this long afterwards, the connection counts as one with other members. */
 const HAS_OTHERS_MS = 5000;
+/** gRPC repeats a refused `RangeStream` only once, so those that follow within this time are admitted. */
+const REFUSAL_INTERVAL_MS = 100;
 /** Calls are admitted for this long. Then they are redirected again, since another member may be back. */
 const ADMITTED_MS = 60_000;
 
@@ -41,7 +43,7 @@ class Sample {
   expiresMs: number | undefined;
   #last = { key: 0, leftMs: 0, atMs: 0 };
   #returns = 0;
-  #beganMs = 0;
+  #firstLeftMs = 0;
 
   isGone(nowMs: number): boolean {
     return this.expiresMs !== undefined && this.expiresMs < nowMs;
@@ -70,8 +72,8 @@ class Sample {
     else return nowMs - last.atMs < 2 * BACKOFF_MS ? "returned" : "other";
     this.#last = { key, leftMs, atMs: nowMs };
     this.expiresMs = nowMs + RETURN_MS_MAX[deadlineMs === undefined ? "without" : "withDeadline"];
-    if (this.#returns === 0) this.#beganMs = nowMs;
-    const isLong = deadlineMs !== undefined && nowMs - this.#beganMs >= LONG_SAMPLE.ms;
+    if (this.#returns === 0) this.#firstLeftMs = leftMs;
+    const isLong = deadlineMs !== undefined && this.#firstLeftMs - leftMs >= LONG_SAMPLE.ms;
     if (this.#returns >= (isLong ? LONG_SAMPLE.returns : RETURNS_MAX)) {
       this.admittedUntilMs = nowMs + ADMITTED_MS;
       this.expiresMs = undefined;
@@ -86,6 +88,7 @@ export class RedirectedConnection {
   /** By method. All its streams look alike, so they are no evidence for other calls. */
   readonly #streams = new Map<string, Sample>();
   #hasOthersUntilMs = 0;
+  #nextRefusalMs = 0;
   readonly #keepAlive = { rejections: 0, reopenedMs: 0, undelayedCalls: 0 };
 
   /** Whether the client has shown that it has no better member. */
@@ -103,7 +106,10 @@ export class RedirectedConnection {
     const sample = this.#unary;
     const spareMs = (deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs - TIME_LEFT_MS_MIN;
     const key = crc32c(request, crc32c(Buffer.from(path)));
-    if (spareMs < 0) return void sample.drop(key);
+    if (spareMs < 0) {
+      sample.drop(key);
+      return nowMs < this.#hasOthersUntilMs ? 0 : undefined;
+    }
     if (sample.isGone(nowMs)) this.#hasOthersUntilMs = nowMs + HAS_OTHERS_MS;
     const role = sample.follow(key, deadlineMs, nowMs);
     if (sample.expiresMs === undefined) return undefined;
@@ -114,7 +120,15 @@ export class RedirectedConnection {
     return delayMs;
   }
 
-  /** Whether to reject a new stream. The client opens streams again without a limit. */
+  /** The rejection of other calls makes the round robin give this member more than its share of these. */
+  rejectsRangeStream(nowMs: number): boolean {
+    const hasOthers = nowMs < this.#hasOthersUntilMs && !this.isAdmitted(nowMs);
+    if (!hasOthers || nowMs < this.#nextRefusalMs) return false;
+    this.#nextRefusalMs = nowMs + REFUSAL_INTERVAL_MS;
+    return true;
+  }
+
+  /** Whether to reject a new watch or keep-alive stream, which the client opens again without a limit. */
   rejectsStream(path: string, nowMs: number): boolean {
     if (this.isAdmitted(nowMs)) return false;
     if (nowMs < this.#hasOthersUntilMs) return true;

@@ -220,3 +220,13 @@ test.each([
     expect(call(method).error).toBe(REJECTED);
   },
 );
+
+test("a RangeStream is refused only after a call has left, and its repetition is admitted", () => {
+  const { call, become, timers } = member();
+  become("stalled");
+  call(put);
+  expect(call(rangeStream).error).toBe("");
+  timers.advance(2000);
+  call(put);
+  expect([call(rangeStream).error, call(rangeStream).error]).toEqual([UNPROCESSED, ""]);
+});
