@@ -78,7 +78,7 @@ metadata:
 
 {{/*
 A registry replaces the host of the default image. A user's repository keeps its host, as pull-through caches need.
-The default is written into the values for a parent's templates, which Helm renders after these.
+The default is written into the values for a parent's templates, which Helm renders after these unless they are nested deeper.
 */}}
 {{- define "etcdx.image" -}}
 {{- $image := .Values.image }}

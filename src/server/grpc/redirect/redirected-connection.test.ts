@@ -155,3 +155,15 @@ test.each([
     expect(connection.isAdmitted(1200)).toBe(is);
   },
 );
+
+test("equal calls with different timeouts admit no connection, and a call's last attempt is admitted", () => {
+  const connection = new RedirectedConnection();
+  const delayAt = (nowMs: number, deadlineMs: number) =>
+    connection.rejectionDelayMs({ path: "range", deadlineMs }, Uint8Array.of(1), nowMs);
+  for (const deadlineMs of [5000, 4000, 3000, 2000]) delayAt(0, deadlineMs);
+  expect([delayAt(2000, 7000), delayAt(2000, 2200), delayAt(2100, 2200)]).toEqual([
+    0,
+    0,
+    undefined,
+  ]);
+});

@@ -19,8 +19,8 @@ const LONG_SAMPLE = { returns: 3, ms: 1200 };
 const SLOWED = { afterReturns: 2, byMs: 400 };
 /** Less than the 25 ms ± 10 % of etcd's client. */
 const BACKOFF_MS = 20;
-/** A call with less time left is admitted, since it could not return that often, unless others have left. */
-const TIME_LEFT_MS_MIN = 300;
+/** A call with less time left is admitted, since it could not return that often. */
+const TIME_LEFT_MS_MIN = { usually: 300, withOthers: 100 };
 /** etcd's client opens its next keep-alive stream after 500 ms. */
 const REOPEN_MS = 550;
 /** See `onKeepAliveRejected`. */
@@ -43,7 +43,7 @@ class Sample {
   expiresMs: number | undefined;
   #last = { key: 0, leftMs: 0, atMs: 0 };
   #returns = 0;
-  #firstLeftMs = 0;
+  #first = this.#last;
 
   isGone(nowMs: number): boolean {
     return this.expiresMs !== undefined && this.expiresMs < nowMs;
@@ -72,8 +72,10 @@ class Sample {
     else return nowMs - last.atMs < 2 * BACKOFF_MS ? "returned" : "other";
     this.#last = { key, leftMs, atMs: nowMs };
     this.expiresMs = nowMs + RETURN_MS_MAX[deadlineMs === undefined ? "without" : "withDeadline"];
-    if (this.#returns === 0) this.#firstLeftMs = leftMs;
-    const isLong = deadlineMs !== undefined && this.#firstLeftMs - leftMs >= LONG_SAMPLE.ms;
+    if (this.#returns === 0) this.#first = this.#last;
+    // Either time alone could come from other calls with the same bytes.
+    const ageMs = Math.min(this.#first.leftMs - leftMs, nowMs - this.#first.atMs);
+    const isLong = deadlineMs !== undefined && ageMs >= LONG_SAMPLE.ms;
     if (this.#returns >= (isLong ? LONG_SAMPLE.returns : RETURNS_MAX)) {
       this.admittedUntilMs = nowMs + ADMITTED_MS;
       this.expiresMs = undefined;
@@ -104,11 +106,12 @@ export class RedirectedConnection {
   ): number | undefined {
     if (this.isAdmitted(nowMs)) return undefined;
     const sample = this.#unary;
-    const spareMs = (deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs - TIME_LEFT_MS_MIN;
+    const leftMs = (deadlineMs ?? Number.POSITIVE_INFINITY) - nowMs;
+    const spareMs = leftMs - TIME_LEFT_MS_MIN.usually;
     const key = crc32c(request, crc32c(Buffer.from(path)));
     if (spareMs < 0) {
       sample.drop(key);
-      return nowMs < this.#hasOthersUntilMs ? 0 : undefined;
+      return nowMs < this.#hasOthersUntilMs && leftMs > TIME_LEFT_MS_MIN.withOthers ? 0 : undefined;
     }
     if (sample.isGone(nowMs)) this.#hasOthersUntilMs = nowMs + HAS_OTHERS_MS;
     const role = sample.follow(key, deadlineMs, nowMs);
