@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { execFileSync } from "node:child_process";
-import { closeSync, openSync, writeFileSync } from "node:fs";
+import { closeSync, openSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { tempDir } from "../../test/support/harness/temp-dir.ts";
@@ -24,7 +24,15 @@ function file() {
   return { path, bytes, descriptor };
 }
 
-test("evicted bytes are missing until they are fetched", async ({ skip }) => {
+/** How often this thread has waited. */
+function waits(): number {
+  const status = readFileSync("/proc/thread-self/status", "latin1");
+  return Number(/^voluntary_ctxt_switches:\s*(\d+)/m.exec(status)?.[1]);
+}
+
+test("a read does not wait for evicted bytes, and gets them once they are fetched", async ({
+  skip,
+}) => {
   const { path, bytes, descriptor } = file();
   const cache = exactPageCache(descriptor);
   const type = execFileSync("stat", ["--file-system", "--format=%T", path], { encoding: "utf8" });
@@ -34,9 +42,15 @@ test("evicted bytes are missing until they are fetched", async ({ skip }) => {
   expect(bytes.subarray(4096, 12_288).equals(read(4096))).toBe(true);
 
   execFileSync("dd", [`if=${path}`, "iflag=nocache", "count=0", "status=none"]);
-  // A read that misses also starts the disk's work, which on rare occasions ends before the call does.
+  // A read that misses also starts the disk's work. On a virtual machine, that can end before
+  // each of these calls does, so no read has to come back empty.
   const positions = Array.from({ length: 16 }, (_, at) => (16 - at) * 3 * WINDOW_BYTES);
-  expect(positions.filter((position) => read(position).length === 0).length).toBeGreaterThan(0);
+  const awaited = positions.filter((position) => {
+    const before = waits();
+    return read(position).length > 0 && waits() !== before;
+  });
+  // The garbage collector can make the thread wait too.
+  expect(awaited.length).toBeLessThan(positions.length / 2);
   const last = FILE_BYTES - 8192;
   await cache.prefetch(last - 2 * WINDOW_BYTES, 2 * WINDOW_BYTES + 8192);
   expect(bytes.subarray(last).equals(read(last))).toBe(true);
