@@ -53,7 +53,7 @@ export async function problemsOf(cluster: TestCluster, result: LoadResult): Prom
   const missing = await Promise.all(
     cluster.endpoints.map(async (endpoint) => {
       const keys = await missingKeys(endpoint, result);
-      return keys.map((key) => `${endpoint} lacks ${key}`);
+      return keys.map((key) => `${endpoint} lacks ${key}, or has applied it twice`);
     }),
   );
   const codes = [...result.failures.keys()].filter((code) => code !== UNAVAILABLE);

@@ -7,7 +7,7 @@
 //   npm run upgrade -- --rounds 2
 //
 // With `--from DIRECTORY`, the cluster begins as the built checkout of an earlier etcdx release, and is
-// upgraded and rolled back on the same data directories.
+// upgraded and rolled back on the same data directories. While it is mixed, a leader of each release is killed.
 
 import { existsSync, mkdtempSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
@@ -97,13 +97,27 @@ async function replaceAll(
   cluster: TestCluster,
   load: ClusterLoad,
   command: ServerCommand,
+  whileMixed?: () => Promise<void>,
 ): Promise<void> {
   for (const at of POSITIONS) {
     await writeSome(cluster, load, PUTS_BETWEEN);
     await replaceInPlace(cluster, at, command);
     console.log(`${cluster.member(at).name} is ${command.name}, ${load.puts} puts`);
+    if (at !== POSITIONS.at(-1)) await whileMixed?.();
   }
   await writeSome(cluster, load, PUTS_BETWEEN);
+}
+
+/** Kills and restarts the first and the last member, each as the leader. */
+async function killLeaders(cluster: TestCluster, load: ClusterLoad): Promise<void> {
+  for (const at of [0, POSITIONS.length - 1]) {
+    await cluster.lead(at);
+    await writeSome(cluster, load, PUTS_BETWEEN);
+    await cluster.kill(at);
+    await writeSome(cluster, load, PUTS_BETWEEN);
+    await cluster.run(at);
+    console.log(`killed a leader of ${cluster.member(at).command.name}, ${load.puts} puts`);
+  }
 }
 
 function releaseCommand(directory: string): ServerCommand {
@@ -120,7 +134,7 @@ function releaseRound(previous: ServerCommand): typeof round {
   const current = etcdxCommand();
   return async (cluster, load, state) => {
     for (const command of [current, previous]) {
-      await replaceAll(cluster, load, command);
+      await replaceAll(cluster, load, command, () => killLeaders(cluster, load));
       await checkState(cluster, state);
     }
   };

@@ -127,7 +127,7 @@ function codeOf(error: unknown): number {
   return UNAVAILABLE_TEXTS.includes(details) ? GrpcCode.unavailable : Number(code ?? -1);
 }
 
-/** Acknowledged keys that are missing or have another value. */
+/** Acknowledged keys that are missing, have another value, or were written twice. */
 export async function missingKeys(
   endpoint: string,
   { acknowledged }: LoadResult,
@@ -137,7 +137,8 @@ export async function missingKeys(
     const everything = { key: Uint8Array.of(0), rangeEnd: Uint8Array.of(0) };
     const { kvs } = await client.unary(KVService.range, everything, { deadlineMs: 60_000 });
     const text = new TextDecoder();
-    const stored = new Map(kvs.map((kv) => [text.decode(kv.key), text.decode(kv.value)]));
+    const once = kvs.filter(({ version }) => version === 1);
+    const stored = new Map(once.map((kv) => [text.decode(kv.key), text.decode(kv.value)]));
     return [...acknowledged].flatMap(([key, value]) => (stored.get(key) === value ? [] : [key]));
   } finally {
     client.close();
