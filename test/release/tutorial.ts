@@ -55,6 +55,16 @@ class Terminal {
     await expect.poll(() => this.text(), WAIT).toMatch(text);
   }
 
+  /** Presses Ctrl-C until the prompt is back. A loop continues if its command was already exiting. */
+  async interrupt(): Promise<void> {
+    const text = (): string => {
+      const shown = this.text();
+      if (!PROMPT.test(shown)) this.press("C-c");
+      return shown;
+    };
+    await expect.poll(text, { ...WAIT, interval: 2000 }).toMatch(PROMPT);
+  }
+
   /** Types a line, and waits until it has ended with the exit code 0. */
   async run(line: string): Promise<void> {
     const mark = `command ${++this.#commands} exited with `;
@@ -62,6 +72,12 @@ class Terminal {
     await this.shows(new RegExp(`${mark}\\d`));
     expect(this.text(), line).toContain(`${mark}0`);
   }
+}
+
+/** Waits for two more writes of the loop, which ends at the first one that fails. */
+function keepsWriting(terminal: Terminal): Promise<void> {
+  const last = [...terminal.text().matchAll(/^write (\d+)$/gm)].at(-1)?.[1] ?? 0;
+  return terminal.shows(`write ${Number(last) + 2}\n`);
 }
 
 /** @param programs the `bin` of an unpacked release tarball, which is the path apart from `readlink` */
@@ -106,16 +122,19 @@ export async function followTutorial(programs: string): Promise<void> {
   };
 
   await follow([...section("Start three members"), ...section("Write and watch")]);
-  second.press("C-c");
-  await second.shows(PROMPT);
+  await second.interrupt();
   await first.shows(/^ [ >] n\d +leader/m);
   const leader = Number(/^ [ >] n(\d) +leader/m.exec(first.text())?.[1]);
   for (let row = 1; row < leader; row++) first.press("Down");
   await first.shows(`> n${leader} `);
+  const [loop, ...degraded] = section("Kill the leader");
+  second.type(`${loop?.text}`.trim().replace(":12379", `:${leader === 1 ? 2 : 1}${series}`));
+  await keepsWriting(second);
   await killOrStart(/Kill n\d\?/);
-  await first.shows(new RegExp(`^ [ >] n(?!${leader})\\d +leader`, "m"));
   current = first;
-  await follow(section("Kill the leader"));
+  await follow(degraded);
+  await keepsWriting(second);
+  await second.interrupt();
   await killOrStart(/Start n\d\?/);
   await first.shows("HEALTHY");
   const [save, ...restore] = section("Restore a backup");
@@ -123,6 +142,5 @@ export async function followTutorial(programs: string): Promise<void> {
   first.press("q");
   await first.shows(PROMPT);
   await follow(restore);
-  first.press("C-c");
-  await first.shows(PROMPT);
+  await first.interrupt();
 }
