@@ -10,6 +10,11 @@ import { STEADY_ROWS } from "./steady-state.ts";
 
 const { cpu, writeP99, failures } = STEADY_ROWS;
 const CHART = "![Write p99 and CPU time of etcdx and etcd against the load.](bench/curve.svg)";
+const DISTANT = {
+  heading: "### distant-50ms",
+  row: "one caller at a follower: put, ms",
+  text: "[distant members](docs/tuning.md#distant-members), 50 ms round trip, `--follower-commit`: one put at a follower, ms",
+};
 
 const isKnown = ([, , , ratio = ""]: Cells): boolean => !ratio.endsWith(NOT_KNOWN);
 
@@ -51,6 +56,13 @@ function workloadRows(rows: readonly Cells[]): Cells[] {
   ];
 }
 
+/** The subject with its flag, and etcd. The columns of the subject without the flag are left out. */
+function distantRows(rows: readonly Cells[]): Cells[] {
+  return rows
+    .filter(([name]) => name === DISTANT.row)
+    .map(([, own = "", , etcd = "", , ratio = ""]) => [DISTANT.text, own, etcd, ratio]);
+}
+
 const withoutNode = (text: string): string => text.replace(/, Node \S+$/, "");
 
 /** It has only the parts that were measured on this machine, with any version of Node. */
@@ -59,12 +71,15 @@ export function headline(page: string, machine: string): string {
   const isHere = (caption: string) => withoutNode(caption).endsWith(` on ${cpus}`);
   const curve = readCurve(page);
   const [caption = "", workloads = ""] = partOf(page, "workloads").trim().split("\n\n");
+  const [, distant = ""] = page.split(`${DISTANT.heading}\n\n`);
+  const [distantCaption = "", distantTable = ""] = distant.split("\n\n");
   const conditions = curve.caption.slice(0, curve.caption.indexOf(";")).toLowerCase();
   const load = `The load imitates a Kubernetes control plane, on ${conditions}. Times whose ratio is not known are omitted.`;
   const shared = `Servers and clients share one machine (CPUs: ${cpus}).`;
   const rows = [
     ...(isHere(curve.caption) ? curveRows(curve) : []),
     ...(isHere(caption) ? workloadRows(rowsOf(workloads)) : []),
+    ...(isHere(distantCaption) ? distantRows(rowsOf(distantTable)) : []),
   ];
   return [
     ...(isHere(curve.caption) ? [`${shared} ${load}`, CHART] : [shared]),

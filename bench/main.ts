@@ -52,7 +52,7 @@ const PARTS: Record<Options["parts"][number], Part> = {
 function publish(part: string, section: string): void {
   updatePage(PAGE, (page) => replacePart(page, part, () => section));
   if (part === "curve") updatePage(CHART, () => curveChart(readPage(PAGE)));
-  if (part !== "curve" && part !== "workloads") return;
+  if (!["curve", "workloads", "distant"].includes(part)) return;
   const table = headline(readPage(PAGE), MACHINE);
   updatePage(README, (page) => replacePart(page, "results", () => table));
 }

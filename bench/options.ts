@@ -30,7 +30,8 @@ Without PART, the first three run.
   --list         prints the rows; those in parentheses run only with --only
   --shipped      etcdx gets the settings of deploy/etcdx.yml; under faults it always does.
                  pairs: only with those, not also with the defaults
-  --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; most scenarios 1)
+  --starts N     how often new servers are measured; a ratio needs 3 (4; curve and distant 3; most scenarios 1).
+                 faults: the runs of each row, whose medians count (1; published rows of the README at least 3)
   --duration N   steady: seconds of each start, a multiple of 10 (120; curve 90; builds 30; pauses 60; distant 10)
   --nodes N      steady: the size of the load (what takes about 60 % of the CPUs; pauses 1000; distant 200)
   --loads a,b    curve: the sizes of the load, in nodes (400,2000,5000)
@@ -42,7 +43,7 @@ Without PART, the first three run.
   --sizes a,b    large: gigabytes of values; the disk needs three times as much (2,8,32)
   --scale N      large: values are N times as large, and the keys fewer; up to 100 (1)
   --seed N       workloads: seed of keys and values; pairs: the first seed (1)
-  --parallel N   faults: rows that run concurrently (the number of CPUs); pairs: seeds (1)
+  --parallel N   faults: clusters that run concurrently (one for two CPUs); pairs: seeds (1)
   --warm N       faults: puts of each client before the fault; published rows name another number (800)
   --dir D        where the data directories go (the temporary directory)
   --update-docs  writes the results into the manual; with faults, --only replaces single rows

@@ -7,8 +7,9 @@ import { join } from "node:path";
 import manifest from "../../package.json" with { type: "json" };
 import type { ServerCommand } from "../../test/support/harness/server-command.ts";
 import { type Options, OUT_DIR } from "../options.ts";
-import { MACHINE, replacePart, table, updatePage } from "../pages.ts";
+import { MACHINE, readPage, replacePart, table, updatePage } from "../pages.ts";
 import { isEtcdx, shipped, withFlags } from "../servers.ts";
+import { balancedOrder } from "../statistics.ts";
 import { CASES, FAULTS, type FaultCase } from "./cases.ts";
 import {
   formatComparisons,
@@ -17,11 +18,16 @@ import {
   type Role,
   type RowResult,
 } from "./comparisons.ts";
+import { faultHeadline, QUOTED_ROWS, QUOTED_RUNS } from "./headline.ts";
+import { medianOutcome } from "./median-outcome.ts";
 import { repeatUnsettled } from "./repeat.ts";
 import type { Outcome } from "./report.ts";
 import { hasNamespaces, runTogether, type Trial } from "./together.ts";
 
+const [PAGE, README] = ["bench/fault-comparison.md", "README.md"];
 const REDIRECT = "--redirect-clients";
+/** With fewer, two clusters of etcdx saturate the CPUs, and the rows measure that. */
+const CPUS_PER_CLUSTER = 2;
 
 /** The harness would set two client threads. Unless others are given, the machine's default applies. */
 function configured(command: ServerCommand): ServerCommand {
@@ -47,38 +53,38 @@ function trialsOf({ name, load }: FaultCase, options: Options): RowTrial[] {
     ["redirecting", options.comparesRedirect ? redirecting : undefined],
     ["baseline", load === "go" ? options.baseline : undefined],
   ] as const;
-  return servers.flatMap(([role, server]) =>
+  const trials = servers.flatMap(([role, server]) =>
     server ? [{ name, role, server: configured(server) }] : [],
   );
+  const runsMin = options.updatesDocs && QUOTED_ROWS.has(name) ? QUOTED_RUNS : 1;
+  const length = Math.max(options.starts ?? 1, runsMin);
+  return Array.from({ length }, (_, run) => balancedOrder(trials, run)).flat();
 }
 
-/**
- * Groups of trials that run concurrently. The servers of a row are together, unless it runs alone.
- * The kube-apiservers of one row leave no CPU time for another row.
- */
+/** Groups of trials that run concurrently. A kube-apiserver leaves no CPU time for another cluster. */
 export function schedule(cases: readonly FaultCase[], options: Options): RowTrial[][] {
-  const trials = (row: FaultCase) => trialsOf(row, options);
-  const {
-    go = [],
-    kubernetes = [],
-    alone = [],
-  } = Object.groupBy(cases, ({ fault, load }) => (fault.runsAlone ? "alone" : load));
-  const size = options.parallel ?? availableParallelism();
+  const { shared = [], alone = [] } = Object.groupBy(cases, ({ fault, load }) =>
+    fault.runsAlone || load === "kubernetes" ? "alone" : "shared",
+  );
+  const trials = (rows: readonly FaultCase[]) => rows.flatMap((row) => trialsOf(row, options));
+  const size = options.parallel ?? Math.ceil(availableParallelism() / CPUS_PER_CLUSTER);
   const groups: RowTrial[][] = [];
-  while (go.length > 0) groups.push(go.splice(0, size).flatMap(trials));
-  return [...groups, ...kubernetes.map(trials), ...alone.flatMap(trials).map((trial) => [trial])];
+  for (const rest = trials(shared); rest.length > 0; ) groups.push(rest.splice(0, size));
+  return [...groups, ...trials(alone).map((trial) => [trial])];
 }
 
-function publishRows(results: Results, { commands, warmPuts }: Options): void {
+function publishRows(results: Results, { commands, warmPuts, starts = 1 }: Options): void {
   const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
-  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}`;
+  const medians = starts > 1 ? `, medians of ${starts} runs` : "";
+  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}${medians}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
-  updatePage("bench/fault-comparison.md", (page) =>
+  updatePage(PAGE, (page) =>
     replacePart(mergeComparisons(page, results, order, run), "faults", () =>
       table(["fault", "what happens"], faults, "---"),
     ),
   );
+  updatePage(README, (page) => replacePart(page, "faults", () => faultHeadline(readPage(PAGE))));
 }
 
 export function listFaults() {
@@ -105,11 +111,16 @@ function record(
 export async function compareFaults(names: readonly string[], options: Options): Promise<void> {
   if (!hasNamespaces()) return;
   const cases = CASES.filter(({ name }) => names.includes(name));
-  const rows = cases.map((row) => ({ ...row, outcomes: {} as RowResult<unknown>["outcomes"] }));
+  const ended: (RowTrial & { readonly outcome: Outcome<unknown> })[] = [];
   const completeRows = (): Results => {
-    const complete = rows.filter((row) =>
-      trialsOf(row, options).every(({ role }) => role in row.outcomes),
-    );
+    const complete = cases.flatMap((row) => {
+      const own = ended.filter(({ name }) => name === row.name);
+      if (own.length < trialsOf(row, options).length) return [];
+      const outcomes: RowResult<unknown>["outcomes"] = {};
+      for (const [role, runs] of Map.groupBy(own, (trial) => trial.role))
+        outcomes[role] = medianOutcome(runs.map(({ outcome }) => outcome));
+      return { ...row, outcomes };
+    });
     // The load of a row determines the shape of its outcomes.
     return { go: [], kubernetes: [], ...Object.groupBy(complete, ({ load }) => load) } as Results;
   };
@@ -121,9 +132,9 @@ export async function compareFaults(names: readonly string[], options: Options):
         console.error,
       );
       for (const [at, trial] of trials.entries()) {
-        const [row, outcome] = [rows.find(({ name }) => name === trial.name), outcomes[at]];
-        if (row === undefined || outcome === undefined) continue;
-        row.outcomes[trial.role] = outcome;
+        const outcome = outcomes[at];
+        if (outcome === undefined) continue;
+        ended.push({ ...trial, outcome });
         record(trial, outcome, Math.round((performance.now() - startMs) / 1000));
       }
       // After each group, so that an interrupted run keeps its rows.

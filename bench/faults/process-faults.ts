@@ -10,6 +10,8 @@ import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand }
 
 const CPU = { quotaMicros: 2000, periodMicros: 100_000 };
 const COMPACTED = "finished scheduled compaction";
+/** No multiple of the clients' interval, so that the transfers meet each phase of their requests. */
+const TRANSFER_INTERVAL_MS = 1017;
 const PIPE_POLL_MS = 50;
 /** The time for a member to write what it has buffered. */
 const PIPE_DRAIN_MS = 4000;
@@ -30,6 +32,23 @@ function signalFault(name: string, signal: NodeJS.Signals): Fault {
     }),
   };
 }
+
+const transfer: Fault = {
+  name: "transfer",
+  text: "Every second, `MoveLeader` transfers the leadership to the next member.",
+  targets: ["cluster"],
+  prepare: () => ({
+    async apply(cluster, ms) {
+      const endMs = performance.now() + ms;
+      let count = 0;
+      while (performance.now() < endMs) {
+        const next = (FAULTY + ++count) % cluster.endpoints.length;
+        await Promise.all([cluster.lead(next), delay(TRANSFER_INTERVAL_MS)]);
+      }
+      return `${count} transfers`;
+    },
+  }),
+};
 
 const pause: Fault = {
   name: "pause",
@@ -151,6 +170,7 @@ export const processFaults: readonly Fault[] = [
   none,
   signalFault("kill", "SIGKILL"),
   signalFault("sigterm", "SIGTERM"),
+  transfer,
   pause,
   cpuStarvation,
   unreadLog,

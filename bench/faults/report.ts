@@ -75,7 +75,7 @@ const P99_COLUMN = HEAD.indexOf("p99, ms");
 const LEASES_COLUMN = HEAD.indexOf("leases lost");
 
 /** The values of the subject and the reference in a cell. */
-function valuesOf(cell = ""): [number, number] {
+export function valuesOf(cell = ""): [number, number] {
   const [, subject, reference] = /([\d.]+) \/ ([\d.]+)/.exec(cell) ?? [];
   return [Number(subject), Number(reference)];
 }
@@ -154,7 +154,7 @@ export function cellsOf({ name, outcomes }: CaseResult, group: Group): Cells {
     cell((seen) => seen.readGapMillis / 1000, gapSeconds, 1),
     cell((seen) => seen.watchGapMillis / 1000, gapSeconds, 1),
     cell((seen) => seen.p99Millis, gapSeconds * 1000),
-    cell((seen) => seen.failedPercent, TOLERANCE.failedPercent),
+    cell((seen) => seen.failedPercent, TOLERANCE.failedPercent, 1),
     `${cell((seen) => seen.leasesLost, 0)} of ${measured[0]?.[group].leases}`,
     cell((seen) => seen.elections, TOLERANCE.elections),
   ];

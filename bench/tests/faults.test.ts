@@ -3,7 +3,9 @@
 import { expect, test } from "vitest";
 import { CASES } from "../faults/cases.ts";
 import { formatComparisons, mergeComparisons } from "../faults/comparisons.ts";
+import { faultHeadline } from "../faults/headline.ts";
 import { schedule } from "../faults/main.ts";
+import { medianOutcome } from "../faults/median-outcome.ts";
 import { repeatUnsettled } from "../faults/repeat.ts";
 import { formatResults, mergeResults, type Outcome } from "../faults/report.ts";
 import { readOptions } from "../options.ts";
@@ -29,8 +31,9 @@ function outcome({
   leasesLost = 0,
   elections = 0,
   p99Millis = 9,
+  failedPercent = 0,
 } = {}): Outcome {
-  const others = { readGapMillis: 100, watchGapMillis: 100, p99Millis, failedPercent: 0 };
+  const others = { readGapMillis: 100, watchGapMillis: 100, p99Millis, failedPercent };
   const view = { ...others, writeGapMillis, leasesLost, leases: 10 };
   return {
     kind: "measured",
@@ -109,6 +112,31 @@ test("the summary and marks of the manual follow from its tables", () => {
   const page = readPage("bench/fault-comparison.md");
   const order = CASES.map(({ name }) => name);
   expect(mergeComparisons(page, { go: [], kubernetes: [] }, order, "")).toBe(page);
+  expect(partOf(readPage("README.md"), "faults").trim()).toBe(faultHeadline(page));
+});
+
+test("the README has the figures of each server in its own column", () => {
+  const outcomes = {
+    reference: outcome({ failedPercent: 20 }),
+    subject: outcome({ failedPercent: 15.5 }),
+    redirecting: outcome({ failedPercent: 0.4 }),
+  };
+  const results = { go: [{ name: "kill-leader", outcomes }], kubernetes: [] };
+  const page = mergeComparisons(EMPTY_PAGE, results, ["kill-leader"], "here");
+  const [crash, transfer] = rowsOf(faultHeadline(page));
+  expect(crash).toEqual(["crashes", "20 %, 0.1 s", "15.5 %, 0.1 s", "0.4 %, 0.1 s"]);
+  expect(transfer).toContain("not measured");
+});
+
+test("several runs give the median of each figure, unless one has failed", () => {
+  const runs = [
+    outcome({ leasesLost: 5, elections: 1 }),
+    outcome({ leasesLost: 2, elections: 0 }),
+    outcome({ leasesLost: 0, elections: 3 }),
+  ];
+  expect(medianOutcome(runs)).toEqual(outcome({ leasesLost: 2, elections: 1 }));
+  const failed: Outcome = { kind: "failed", reason: "no effect" };
+  expect(medianOutcome([...runs, failed])).toBe(failed);
 });
 
 test("the flag is compared with the subject, and the baseline is only printed", () => {
@@ -152,10 +180,11 @@ test.each([
 });
 
 test.each([
-  ["none", "--smoke", ["a, b"]],
-  ["none", "--redirect --baseline=c", ["a, b, a --redirect-clients, c"]],
-  ["flood", "--redirect", ["a", "b", "a --redirect-clients"]],
-  ["kube-partition-leader", "--redirect --baseline=c", ["a, b, a --redirect-clients"]],
+  ["none", "--smoke --parallel=2", ["a, b"]],
+  ["none", "--redirect --baseline=c --parallel=3", ["a, b, a --redirect-clients", "c"]],
+  ["none", "--starts=2 --parallel=1", ["a", "b", "b", "a"]],
+  ["flood", "--redirect --parallel=3", ["a", "b", "a --redirect-clients"]],
+  ["kube-partition-leader", "--redirect --baseline=c", ["a", "b", "a --redirect-clients"]],
 ])("the row %s with %s runs in the groups %j", (row, flags, groups) => {
   const options = readOptions(
     `faults --subject=a --against=b ${flags}`.split(" "),

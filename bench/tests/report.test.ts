@@ -120,6 +120,13 @@ test("the README has the known ratios of the curve, the worst rows, and only fig
   ]);
 });
 
+test("the README compares distant members with the flag and etcd", () => {
+  const distant = comparisonOf({ "one caller at a follower: put, ms": [50, 200, 100] });
+  const parts = ["### distant-50ms", caption("Medians", distant), comparisonTable(distant)];
+  const row = rowsOf(headline(pageWithCurve() + parts.join("\n\n"), MACHINE)).at(-1);
+  expect(row).toEqual([expect.stringMatching(/distant/), "50", "100", "**0.50 (0.49–0.51)**"]);
+});
+
 test("each point of the chart is at the labels of its load and its value", () => {
   const [p99 = "", cpu = ""] = curveChart(pageWithCurve()).split("<g ");
   const lines = (panel: string) =>

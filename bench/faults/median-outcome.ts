@@ -1,0 +1,18 @@
+// SPDX-License-Identifier: Apache-2.0
+
+import { median } from "../statistics.ts";
+import type { Outcome } from "./report.ts";
+
+/** Of values with one shape: the median of each number, and the first of anything else. */
+function medians(values: readonly unknown[]): unknown {
+  const [first] = values;
+  if (typeof first === "number") return median(values as number[]);
+  if (typeof first !== "object" || first === null) return first;
+  const field = (key: string) => values.map((value) => (value as Record<string, unknown>)[key]);
+  return Object.fromEntries(Object.keys(first).map((key) => [key, medians(field(key))]));
+}
+
+/** The median of each figure. One run without figures leaves the whole row without any. */
+export function medianOutcome<Seen>(runs: readonly Outcome<Seen>[]): Outcome<Seen> {
+  return runs.find(({ kind }) => kind !== "measured") ?? (medians(runs) as Outcome<Seen>);
+}
