@@ -101,10 +101,12 @@ function leaderClient(
   { config, client, state: { membership }, member: { loop } }: MemberBase,
   batches: RenewalBatches,
 ): LeaderClient {
+  // A leader that was removed has no URLs, but Raft names it until the next election.
+  const leaderUrls = () => membership.member(loop.status().leader)?.peerUrls ?? [];
   return new LeaderClient({
     client,
-    leaderUrls: () => membership.member(loop.status().leader)?.peerUrls ?? [],
-    whenLed: (timeoutMs) => loop.until(() => loop.status().leader !== 0n, timeoutMs),
+    leaderUrls,
+    whenLed: (timeoutMs) => loop.until(() => leaderUrls().length > 0, timeoutMs),
     leaderSignal: () => loop.leaderSignal,
     timeoutMs: config.requestTimeoutMs,
     batches,

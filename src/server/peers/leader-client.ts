@@ -19,7 +19,7 @@ export interface LeaderClientOptions {
   readonly client: PeerClient;
   /** The leader's URLs; none while there is no leader. */
   readonly leaderUrls: () => readonly string[];
-  /** Resolves when there is a leader, or after this many milliseconds. */
+  /** Resolves when `leaderUrls` has any, or after this many milliseconds. */
   readonly whenLed: (timeoutMs: number) => Promise<unknown>;
   /** Aborted when another member takes over from the current leader. */
   readonly leaderSignal: () => AbortSignal;
