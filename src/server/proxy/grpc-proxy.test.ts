@@ -135,6 +135,32 @@ test.each([
   await expect(renewedDespite(error, metadata)).rejects.toMatchObject(status);
 });
 
+test("without any member, only the keep-alive stream of etcd's Go client ends", async () => {
+  const handler: StreamHandler = (call) => ({
+    onMessage: () => void call.write(LeaseService.leaseKeepAlive.response.encode({ ID: 1n })),
+    onHalfClose: () => {},
+    onCancel: () => {},
+  });
+  const member = await serve({ [LeaseService.leaseKeepAlive.path]: { kind: "stream", handler } });
+  const proxy = await startProxy([`127.0.0.1:${member.port}`]);
+  const renewing = async (agent: string) => {
+    const options = { "grpc.primary_user_agent": agent };
+    const client = new GrpcClient(`127.0.0.1:${proxy.port}`, undefined, options);
+    onTestFinished(() => client.close());
+    const metadata = { "client-api-version": "3.7" };
+    const stream = client.bidi(LeaseService.leaseKeepAlive, { metadata });
+    const responses = stream[Symbol.asyncIterator]();
+    stream.write({ ID: 1n });
+    await responses.next();
+    return { stream, end: responses.next().catch(String) };
+  };
+  const [other, go] = [await renewing("jetcd"), await renewing("grpc-go/1.70.0")];
+  await member.close();
+  expect(await go.end).toMatch(/UNAVAILABLE.*no healthy member/);
+  other.stream.end();
+  expect(await other.end).toMatchObject({ done: true });
+});
+
 test("a client that has sent its last renewal learns that there is no leader", async () => {
   const renewed = renewedDespite(rpcErrors.noLeader, {}, true);
   await expect(renewed).rejects.toMatchObject({ details: rpcErrors.noLeader.message });

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 import { LeaseService } from "../../api/gen/etcdserverpb.ts";
-import { rpcErrors } from "../../api/rpc-errors.ts";
+import { GrpcCode, rpcErrors } from "../../api/rpc-errors.ts";
 import {
   type CallOptions,
   type Client,
@@ -11,6 +11,7 @@ import {
 } from "../../client/index.ts";
 import { wantsLeader } from "../grpc/gate.ts";
 import { malformedMessage } from "../grpc/malformed.ts";
+import { isGoClient } from "../grpc/redirect/go-client.ts";
 import type { Method, StreamCall, StreamListener } from "../h2/index.ts";
 import { optionsFor } from "./caller.ts";
 import { fail, type ProxyDependencies, Relay } from "./pass-on.ts";
@@ -56,6 +57,9 @@ class ClientRenewals implements StreamListener {
 
   /** Resolves when the stream to a member has ended; rejects if a new one would fail too. */
   async #forward(client: Client, options: CallOptions, attempt: number): Promise<void> {
+    // etcd's Go client does open the stream again, and may know a proxy that has a member.
+    if (attempt > 0 && !client.hasHealthyEndpoint && isGoClient(this.#call))
+      throw new RpcError(GrpcCode.unavailable, "etcdx: this proxy reaches no healthy member");
     try {
       const stream = await client.resumableStream(path, options);
       this.#upstream = stream;
