@@ -88,6 +88,7 @@ test.each<[string, Change[]]>([
 
 test.each([
   { given: [{}], flag: "--cluster" },
+  { given: [{}, {}, { memberId: "2" }], flag: "--cluster" },
   { given: [{}, {}, {}], flag: "--endpoints=http://public-1,http://public-2,http://public-3" },
 ])("from outside, hashes are compared at all members: $flag", ({ given, flag }) => {
   const [found] = problemsOf(fromOutside(TIMEOUT, given, [{ alarms: ["CORRUPT"] }]));

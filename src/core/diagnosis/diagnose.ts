@@ -102,7 +102,9 @@ function addressed(finding: Finding, facts: Facts): Finding {
     ({ isGiven, clusterId = facts.clusterId }) => isGiven && clusterId === facts.clusterId,
   );
   // A comparison of some members' hashes would succeed without showing anything.
-  const isPartial = finding.command.includes(" hashkv ") && given.length < facts.members.length;
+  const isReached = (id: string): boolean => given.some(({ memberId }) => memberId === id);
+  const isPartial =
+    finding.command.includes(" hashkv ") && !facts.members.every(({ id }) => isReached(id));
   const urls = shellWord(given.map(({ url }) => url).join());
   const all = isOutside(facts) && !isPartial ? ` --endpoints=${urls}` : " --cluster";
   const command = finding.command.replace(/(?<=^etcdx ctl endpoint \w+) --cluster/, () => all);
