@@ -93,7 +93,7 @@ test.each([
 ])("from outside, hashes are compared at all members: $flag", ({ given, flag }) => {
   const [found] = problemsOf(fromOutside(TIMEOUT, given, [{ alarms: ["CORRUPT"] }]));
   expect(found?.command).toContain(`hashkv ${flag}`);
-  expect(found?.command.includes("--command-timeout")).toBe(flag !== "--cluster");
+  expect(found?.command).not.toContain("--command-timeout");
 });
 
 test("members that a firewall hides behind a load balancer are not blamed", () => {

@@ -85,11 +85,12 @@ function outcomesOf(check: string, rules: readonly Rule[], facts: Facts): Outcom
   return outcomes.length > 0 ? outcomes : [unknown("there was nothing to examine")];
 }
 
-/** On a large store these take minutes, and the default timeout is five seconds. */
+/**
+ * On a large store these take minutes, and the default timeout is five seconds. `hashkv` keeps that
+ * default, since it would wait as long for a member that is down.
+ */
 const withTimeout = (command: string): string =>
-  /^etcdx ctl (defrag|compaction|endpoint hashkv)\b/.test(command)
-    ? `${command} --command-timeout=10m`
-    : command;
+  /^etcdx ctl (defrag|compaction)\b/.test(command) ? `${command} --command-timeout=10m` : command;
 
 /** Makes the commands of a finding name an endpoint, so that they cannot reach another cluster. */
 function addressed(finding: Finding, facts: Facts): Finding {
@@ -111,8 +112,7 @@ function addressed(finding: Finding, facts: Facts): Finding {
   const { remedy } = finding;
   return {
     ...finding,
-    // The timeout would cover the dials of the advertised URLs too.
-    command: isOutside(facts) && isPartial ? address(command) : withTimeout(address(command)),
+    command: withTimeout(address(command)),
     remedy: remedy && { ...remedy, command: withTimeout(address(remedy.command)) },
   };
 }
