@@ -73,10 +73,14 @@ export function schedule(cases: readonly FaultCase[], options: Options): RowTria
   return [...groups, ...trials(alone).map((trial) => [trial])];
 }
 
-function publishRows(results: Results, { commands, warmPuts, starts = 1 }: Options): void {
+function publishRows(
+  results: Results,
+  { commands, warmPuts, starts = 1, parallel = 1 }: Options,
+): void {
   const warmUp = warmPuts === undefined ? "" : `, a warm-up of ${warmPuts} puts`;
   const medians = starts > 1 ? `, medians of ${starts} runs` : "";
-  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}${medians}`;
+  const together = parallel > 1 ? `, ${parallel} clusters at once` : "";
+  const run = `${manifest.version} / ${commands[1]?.name}, ${MACHINE}${warmUp}${medians}${together}`;
   const order = CASES.map(({ name }) => name);
   const faults = FAULTS.map(({ name, text }) => [name, text]);
   updatePage(PAGE, (page) =>

@@ -128,13 +128,13 @@ test("the README has the figures of each server in its own column", () => {
   expect(transfer).toContain("not measured");
 });
 
-test("several runs give the median of each figure, unless one has failed", () => {
+test("several runs give medians and the most lost leases, unless one has failed", () => {
   const runs = [
     outcome({ leasesLost: 5, elections: 1 }),
     outcome({ leasesLost: 2, elections: 0 }),
     outcome({ leasesLost: 0, elections: 3 }),
   ];
-  expect(medianOutcome(runs)).toEqual(outcome({ leasesLost: 2, elections: 1 }));
+  expect(medianOutcome(runs)).toEqual(outcome({ leasesLost: 5, elections: 1 }));
   const failed: Outcome = { kind: "failed", reason: "no effect" };
   expect(medianOutcome([...runs, failed])).toBe(failed);
 });
