@@ -36,12 +36,11 @@ const previous = process.env["PREVIOUS_RELEASE"];
 const times = <T>(count: number, item: T): T[] => Array.from({ length: count }, () => item);
 
 async function start(commands: readonly ServerCommand[], options?: ClusterOptions) {
-  const args = [
-    "--log-level=info",
-    "--warning-apply-duration=10s",
-    "--warning-unary-request-duration=10s",
-    ...(options?.args ?? []),
-  ];
+  // etcd 3.5 does not know these flags.
+  const quiet = commands.some(({ name }) => name === "etcd 3.5")
+    ? []
+    : ["--warning-apply-duration=10s", "--warning-unary-request-duration=10s"];
+  const args = ["--log-level=info", ...quiet, ...(options?.args ?? [])];
   const cluster = await TestCluster.start(commands, tempDir(), { ...options, args });
   onTestFinished(() => cluster.dispose());
   return cluster;
