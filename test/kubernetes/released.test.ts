@@ -91,6 +91,7 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE) && hasReleases())("an installation",
     ["0.3.0", 3],
     ["0.4.0", 3],
     ["0.5.0", 3],
+    ["0.5.0", 4],
     ["0.6.0", 3],
     ["0.6.0", 4],
   ] as const)(

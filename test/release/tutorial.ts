@@ -122,7 +122,8 @@ export async function followTutorial(programs: string): Promise<void> {
   };
 
   await follow([...section("Start three members"), ...section("Write and watch")]);
-  await second.interrupt();
+  second.press("C-c");
+  await second.shows(PROMPT);
   await first.shows(/^ [ >] n\d +leader/m);
   const leader = Number(/^ [ >] n(\d) +leader/m.exec(first.text())?.[1]);
   for (let row = 1; row < leader; row++) first.press("Down");
@@ -131,6 +132,7 @@ export async function followTutorial(programs: string): Promise<void> {
   second.type(`${loop?.text}`.trim().replace(":12379", `:${leader === 1 ? 2 : 1}${series}`));
   await keepsWriting(second);
   await killOrStart(/Kill n\d\?/);
+  await first.shows(new RegExp(`^ [ >] n(?!${leader})\\d +leader`, "m"));
   current = first;
   await follow(degraded);
   await keepsWriting(second);
@@ -142,5 +144,6 @@ export async function followTutorial(programs: string): Promise<void> {
   first.press("q");
   await first.shows(PROMPT);
   await follow(restore);
-  await first.interrupt();
+  first.press("C-c");
+  await first.shows(PROMPT);
 }
