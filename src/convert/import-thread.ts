@@ -5,9 +5,8 @@
 import { META_KEYS } from "../api/storage-schema.ts";
 import { silentLogger } from "../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
-import { openLmdbBackend } from "../core/backend/index.ts";
+import { type Boundary, openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
-import { readAppliedEntry } from "../core/etcd-db/index.ts";
 import { ClusterMembership } from "../core/membership/index.ts";
 import { decodeMembershipV2 } from "../core/snap/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
@@ -15,36 +14,29 @@ import { systemClock } from "../platform/system-clock.ts";
 import { yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { serveParentThread } from "../platform/worker-thread.ts";
 import { importRows } from "./import-rows.ts";
+import { type SentSnapshot, snapshotBoundary } from "./snapshot-boundary.ts";
 
 export interface ImportJob {
   readonly database: string;
   /** The directory for the store, which does not exist yet. */
   readonly directory: string;
-  /** The last entry whose effects the database must have. */
-  readonly index: number;
-  readonly term: number;
-  /** The members as the dump of a version 2 store, for databases from before 3.6. */
-  readonly membership: Uint8Array;
+  readonly sent: SentSnapshot;
 }
 
-async function importStore(job: ImportJob): Promise<number> {
-  const { database, directory, index, term, membership } = job;
+async function importStore({ database, directory, sent }: ImportJob): Promise<Boundary> {
   const disk = new NodeDisk();
   const file = disk.open(database, "read");
   try {
     const reader = new BoltReader(file);
-    const found = readAppliedEntry(reader).index;
-    if (found !== index) {
-      throw new Error(`the database ends at entry ${found}, its snapshot is of entry ${index}`);
-    }
+    const boundary = snapshotBoundary(reader, sent);
     const withMembership = reader.bucket("meta")?.get(META_KEYS.storageVersion) !== undefined;
     disk.makeDirectory(directory, DIRECTORY_MODE);
-    const options = { boundary: { consistentIndex: index, term }, withMembership };
+    const options = { boundary, withMembership };
     const outside = { clock: systemClock, logger: silentLogger };
-    const rows = await importRows(disk, directory, reader, options, outside);
-    if (!withMembership) await addMembership(directory, membership);
+    await importRows(disk, directory, reader, options, outside);
+    if (!withMembership) await addMembership(directory, sent.snapshot.data);
     disk.syncDirectory(directory);
-    return rows;
+    return boundary;
   } finally {
     file.close();
   }

@@ -22,5 +22,6 @@ export {
 export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows, importStoreRows } from "./import-rows.ts";
+export type { SentSnapshot } from "./snapshot-boundary.ts";
 export { StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

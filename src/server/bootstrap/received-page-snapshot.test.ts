@@ -41,7 +41,13 @@ test("a page snapshot becomes a store, unless it is incomplete or of another ent
   const metadata = { index: 7, term: 1, confState: EMPTY_CONF_STATE };
   const receive = (bytes: Buffer) => {
     const state = { isPageSnapshot: true, bytes: arriving(bytes) };
-    return receiveStore(disk, paths, { data: new Uint8Array(0), metadata }, state, 0);
+    return receiveStore(
+      disk,
+      paths,
+      { snapshot: { data: new Uint8Array(0), metadata }, term: 1 },
+      state,
+      0,
+    );
   };
   const bytes = await pageSnapshotOf(7);
   await expect(receive(bytes.subarray(0, -9))).rejects.toThrow("is incomplete");
@@ -49,7 +55,7 @@ test("a page snapshot becomes a store, unless it is incomplete or of another ent
     "ends at entry 8, its snapshot is of",
   );
   expect(disk.list(paths.snap)).toEqual([]);
-  expect(await receive(bytes)).toEqual({ bytes: bytes.length });
+  expect(await receive(bytes)).toMatchObject({ bytes: bytes.length, snapshot: { metadata } });
   const received = join(paths.snap, "store.received-0000000000000007");
   const backend = await openLmdbBackend(received);
   expect(Buffer.from(backend.getCopy("auth", Buffer.from("a")) ?? []).toString()).toBe("b");
@@ -80,7 +86,13 @@ test.each([
     const metadata = { index: 7, term: 1, confState: EMPTY_CONF_STATE };
     const state = { isPageSnapshot, bytes: broken() };
     await expect(
-      receiveStore(watched, paths, { data: new Uint8Array(0), metadata }, state, 0),
+      receiveStore(
+        watched,
+        paths,
+        { snapshot: { data: new Uint8Array(0), metadata }, term: 1 },
+        state,
+        0,
+      ),
     ).rejects.toThrow("the connection broke");
     expect(syncs).toHaveBeenCalledTimes(2);
     expect(removals.mock.calls).toEqual([[join(paths.snap, name)]]);

@@ -9,7 +9,7 @@ import type { Disk } from "../../base/contracts/disk.ts";
 import type { Logger } from "../../base/contracts/logger.ts";
 import { FILE_MODE } from "../../base/file-modes.ts";
 import { invariant } from "../../base/invariant.ts";
-import { importInWorker } from "../../convert/index.ts";
+import { importInWorker, type SentSnapshot } from "../../convert/index.ts";
 import { lmdbFormat } from "../../core/backend/index.ts";
 import type { Snapshot } from "../../core/raft/index.ts";
 import { Snapshotter } from "../../core/snap/index.ts";
@@ -39,16 +39,18 @@ export interface ArrivingState {
 /**
  * Builds a store from the arriving state, durable when this resolves, with its `.snap` file.
  * Rejects, and leaves nothing, if the state does not match the snapshot. One at a time. Received
- * states up to `appliedIndex` are no longer needed.
+ * states up to `appliedIndex` are no longer needed. Returns the snapshot for Raft, which can be of
+ * a later entry than the sent one.
  */
 export async function receiveStore(
   disk: Disk,
   paths: DataPaths,
-  { data, metadata }: Snapshot,
+  sent: SentSnapshot,
   state: ArrivingState,
   appliedIndex: number,
-): Promise<{ readonly bytes: number }> {
-  const { index, term } = metadata;
+): Promise<{ readonly bytes: number; readonly snapshot: Snapshot }> {
+  const { data, metadata } = sent.snapshot;
+  let { index, term } = metadata;
   const waiting = receivedIndexes(disk, paths).filter((each) => each > appliedIndex);
   for (const unused of unusedStores(disk, paths, new Set(waiting.slice(-RECEIVED_MAX)))) {
     await removeStore(disk, unused);
@@ -60,15 +62,20 @@ export async function receiveStore(
     if (state.isPageSnapshot) bytes = await takePageSnapshot(disk, directory, state.bytes, index);
     else {
       bytes = await writeAll(disk, path, state.bytes);
-      await importInWorker({ database: path, directory, index, term, membership: data });
+      ({ consistentIndex: index, term } = await importInWorker({
+        database: path,
+        directory,
+        sent,
+      }));
     }
-    await new Snapshotter(disk, paths.snap).save({ data, metadata });
+    const snapshot = { data, metadata: { ...metadata, index, term } };
+    await new Snapshotter(disk, paths.snap).save(snapshot);
     const received = join(paths.snap, receivedName(index));
     // The same state was received before, and may be about to be used.
     if (disk.stat(received) !== undefined) await removeStore(disk, directory);
     else disk.rename(directory, received);
     await disk.syncDirectoryAsync(paths.snap);
-    return { bytes };
+    return { bytes, snapshot };
   } catch (error) {
     await removeStore(disk, directory);
     throw error;

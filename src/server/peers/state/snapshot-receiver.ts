@@ -7,7 +7,7 @@ import { errorText } from "../../../base/error-text.ts";
 import { invariant } from "../../../base/invariant.ts";
 import { siBytes } from "../../../base/si-bytes.ts";
 import { errorCode } from "../../../base/system-error.ts";
-import type { Message } from "../../../core/raft/index.ts";
+import type { Message, Snapshot } from "../../../core/raft/index.ts";
 import type { DataPaths } from "../../bootstrap/index.ts";
 import { type ArrivingState, receiveStore } from "../../bootstrap/index.ts";
 import { hexId } from "../headers.ts";
@@ -37,8 +37,8 @@ export class SnapshotReceiver {
     return this.#isReceiving;
   }
 
-  /** Resolves when the state is durable; rejects if it is not. */
-  async receive({ from, to, snapshot }: Message, state: ArrivingState): Promise<void> {
+  /** Resolves to the snapshot for Raft when the state is durable; rejects if it is not. */
+  async receive({ from, to, term, snapshot }: Message, state: ArrivingState): Promise<Snapshot> {
     invariant(snapshot !== undefined, "a state without its position in the log");
     if (this.#isReceiving) throw new Error("another snapshot is being received");
     this.#isReceiving = true;
@@ -53,14 +53,15 @@ export class SnapshotReceiver {
     };
     logger.log("info", CALLER, "receiving database snapshot", fields);
     try {
-      const { bytes } = await receiveStore(disk, paths, snapshot, state, appliedIndex());
+      const saved = await receiveStore(disk, paths, { snapshot, term }, state, appliedIndex());
       logger.log("info", CALLER, "received and saved database snapshot", {
         ...fields,
-        "incoming-snapshot-size-bytes": bytes,
-        "incoming-snapshot-size": siBytes(bytes),
+        "incoming-snapshot-size-bytes": saved.bytes,
+        "incoming-snapshot-size": siBytes(saved.bytes),
         "download-took": durationText(performance.now() - beganMs),
       });
       isDone = true;
+      return saved.snapshot;
     } catch (cause) {
       // The sender gets this error as its response, and logs it too.
       const error = NO_SPACE.has(errorCode(cause))

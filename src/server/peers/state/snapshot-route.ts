@@ -4,7 +4,12 @@ import type { IncomingMessage } from "node:http";
 import { errorText } from "../../../base/error-text.ts";
 import { WireReader } from "../../../base/wire-reader.ts";
 import { PAGE_FORMAT } from "../../../core/backend/index.ts";
-import { decodeMessage, type Message, MessageType } from "../../../core/raft/index.ts";
+import {
+  decodeMessage,
+  type Message,
+  MessageType,
+  type Snapshot,
+} from "../../../core/raft/index.ts";
 import type { ArrivingState } from "../../bootstrap/index.ts";
 import { type Http1Endpoint, respondError } from "../../http/index.ts";
 import { plain } from "../frames.ts";
@@ -17,8 +22,8 @@ const MESSAGE_BYTES_MAX = 64 * 1024 * 1024;
 
 export interface SnapshotRouteOptions {
   readonly routes: RaftRoutes;
-  /** Makes the state after the message durable on disk. Rejects if that fails. */
-  readonly keep: (message: Message, state: ArrivingState) => Promise<void>;
+  /** Makes the state after the message durable on disk, and returns its snapshot. Rejects if that fails. */
+  readonly keep: (message: Message, state: ArrivingState) => Promise<Snapshot>;
   readonly receive: (message: Message) => void;
 }
 
@@ -40,13 +45,14 @@ export function snapshotRoute({ routes, keep, receive }: SnapshotRouteOptions): 
     if (form !== undefined && form !== PAGE_FORMAT) {
       return respondError(response, 400, `the store of this member has the form ${PAGE_FORMAT}`);
     }
+    let snapshot: Snapshot;
     // The rest takes as long as the disk needs; the sender waits for the response.
     try {
-      await keep(message, { isPageSnapshot: form !== undefined, bytes: body.rest() });
+      snapshot = await keep(message, { isPageSnapshot: form !== undefined, bytes: body.rest() });
     } catch (error) {
       return respondError(response, 500, `failed to save KV snapshot (${errorText(error)})`);
     }
-    receive(message);
+    receive({ ...message, snapshot });
     response.statusCode = 204;
     response.end();
   };
