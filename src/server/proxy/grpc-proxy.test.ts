@@ -93,8 +93,11 @@ test("a keep-alive stream ends behind its last answer", async () => {
   expect(answers).toEqual([1n, 2n, 3n]);
 });
 
-/** A member that responds to the lease 2 on its first stream, and then ends it with `error`. */
-async function renewedDespite(error: RpcError | undefined, metadata = {}, isSingleUse = false) {
+/** Members whose first stream responds to the lease 2, and then ends with `error`. */
+async function renewedDespite(
+  error: RpcError | undefined,
+  { metadata = {}, isSingleUse = false, members = 1 },
+) {
   const { path, request, response } = LeaseService.leaseKeepAlive;
   const streams: bigint[][] = [];
   const handler: StreamHandler = (call) => {
@@ -110,7 +113,11 @@ async function renewedDespite(error: RpcError | undefined, metadata = {}, isSing
     };
     return { onMessage, onHalfClose: () => {}, onCancel: () => {} };
   };
-  const client = await proxyTo((await serve({ [path]: { kind: "stream", handler } })).port);
+  const member = async (): Promise<string> =>
+    `127.0.0.1:${(await serve({ [path]: { kind: "stream", handler } })).port}`;
+  const proxy = await startProxy(await Promise.all(Array.from({ length: members }, member)));
+  const client = new GrpcClient(`127.0.0.1:${proxy.port}`);
+  onTestFinished(() => client.close());
   const stream = client.bidi(LeaseService.leaseKeepAlive, { metadata });
   for (const ID of [1n, 2n, 3n]) stream.write({ ID });
   if (isSingleUse) stream.end();
@@ -122,7 +129,10 @@ async function renewedDespite(error: RpcError | undefined, metadata = {}, isSing
 test.each([rpcErrors.stopped, rpcErrors.timeout, rpcErrors.noLeader, undefined])(
   "unanswered renewals are repeated when a member ends its stream with %o",
   async (error) => {
-    expect(await renewedDespite(error)).toEqual({ answers: [2n, 1n, 3n], repeated: [1n, 3n] });
+    expect(await renewedDespite(error, { members: 2 })).toEqual({
+      answers: [2n, 1n, 3n],
+      repeated: [1n, 3n],
+    });
   },
 );
 
@@ -132,10 +142,10 @@ test.each([
   [rpcErrors.noLeader, { hasleader: "true" }],
 ])("a keep-alive stream ends with %o, which its client must handle", async (error, metadata) => {
   const status = { code: error.code, details: error.message };
-  await expect(renewedDespite(error, metadata)).rejects.toMatchObject(status);
+  await expect(renewedDespite(error, { metadata })).rejects.toMatchObject(status);
 });
 
-test("without any member, only the keep-alive stream of etcd's Go client ends", async () => {
+test("without any member, the keep-alive streams of all clients end", async () => {
   const handler: StreamHandler = (call) => ({
     onMessage: () => void call.write(LeaseService.leaseKeepAlive.response.encode({ ID: 1n })),
     onHalfClose: () => {},
@@ -152,17 +162,16 @@ test("without any member, only the keep-alive stream of etcd's Go client ends", 
     const responses = stream[Symbol.asyncIterator]();
     stream.write({ ID: 1n });
     await responses.next();
-    return { stream, end: responses.next().catch(String) };
+    return { end: responses.next().catch(String) };
   };
   const [other, go] = [await renewing("jetcd"), await renewing("grpc-go/1.70.0")];
   await member.close();
   expect(await go.end).toMatch(/UNAVAILABLE.*no healthy member/);
-  other.stream.end();
-  expect(await other.end).toMatchObject({ done: true });
+  expect(await other.end).toMatch(/UNAVAILABLE.*no healthy member/);
 });
 
 test("a client that has sent its last renewal learns that there is no leader", async () => {
-  const renewed = renewedDespite(rpcErrors.noLeader, {}, true);
+  const renewed = renewedDespite(rpcErrors.noLeader, { isSingleUse: true });
   await expect(renewed).rejects.toMatchObject({ details: rpcErrors.noLeader.message });
 });
 

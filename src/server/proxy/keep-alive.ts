@@ -11,7 +11,6 @@ import {
 } from "../../client/index.ts";
 import { wantsLeader } from "../grpc/gate.ts";
 import { malformedMessage } from "../grpc/malformed.ts";
-import { isGoClient } from "../grpc/redirect/go-client.ts";
 import type { Method, StreamCall, StreamListener } from "../h2/index.ts";
 import { optionsFor } from "./caller.ts";
 import { fail, type ProxyDependencies, Relay } from "./pass-on.ts";
@@ -19,7 +18,7 @@ import { fail, type ProxyDependencies, Relay } from "./pass-on.ts";
 const { path, request: requests, response: responses } = LeaseService.leaseKeepAlive;
 /** Unanswered renewals of a stream; beyond it the client has to wait. */
 const UNANSWERED_MAX = 1000;
-/** Prevents a busy loop. The attempts have no limit: a stream waits for its cluster, as a watch does. */
+/** Prevents a busy loop. The attempts have no limit: they go on while the proxy has a healthy member. */
 const REOPEN_PAUSE_MS = 100;
 
 export function keepAlive(dependencies: ProxyDependencies): Method {
@@ -57,8 +56,8 @@ class ClientRenewals implements StreamListener {
 
   /** Resolves when the stream to a member has ended; rejects if a new one would fail too. */
   async #forward(client: Client, options: CallOptions, attempt: number): Promise<void> {
-    // etcd's Go client does open the stream again, and may know a proxy that has a member.
-    if (attempt > 0 && !client.hasHealthyEndpoint && isGoClient(this.#call))
+    // The client may know another proxy, which has a member.
+    if (attempt > 0 && !client.hasHealthyEndpoint)
       throw new RpcError(GrpcCode.unavailable, "etcdx: this proxy reaches no healthy member");
     try {
       const stream = await client.resumableStream(path, options);
