@@ -127,7 +127,8 @@ export async function runSuite(
       // The members' own log.
       EXPECT_DEBUG: "1",
       TMPDIR: temporary,
-      SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
+      // The suite passes on only variables with certain prefixes.
+      EXPECT_SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
       RESULTS_DIR: join(folder, "results"),
     },
     stdio: ["ignore", "pipe", "inherit"],
