@@ -13,6 +13,7 @@
  */
 
 export { advanceElectionTicks } from "./advance-election-ticks.ts";
+export { AppendMonitor } from "./append-monitor.ts";
 export { AutoCompaction } from "./auto-compaction.ts";
 export { ClusterVersionMonitor } from "./cluster-version.ts";
 export { compactionSchedule } from "./compaction-schedule.ts";

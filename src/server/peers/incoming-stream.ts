@@ -45,6 +45,9 @@ export interface IncomingStreamOptions {
  * the socket: Node's two `Readable`s and HTTP parser cost as much per message as Raft does.
  */
 export class IncomingStream {
+  /** When the last stream was opened, and when an open one last ended for lack of data; monotonic. */
+  openedAtMs = 0;
+  timeoutAtMs = 0;
   readonly #kind: StreamKind;
   readonly #options: IncomingStreamOptions;
   readonly #log: StreamLog;
@@ -115,7 +118,10 @@ export class IncomingStream {
     this.#response = response;
     this.#log("established");
     this.#refusedDials = 0;
-    const openedMs = performance.now();
+    this.openedAtMs = performance.now();
+    response.socket.once("timeout", () => {
+      this.timeoutAtMs = performance.now();
+    });
     const ends = { from: peerId, to: own.memberId };
     const decoder = new FrameDecoder(this.#kind, ends, receive, receiveRenewals);
     const decode: BytesSink = (bytes, start, end) => {
@@ -133,7 +139,7 @@ export class IncomingStream {
       this.#log("lost", error.message);
       status.streamLost(`read ${this.#kind}`, error);
       // A peer that closes every stream at once must not cause a busy loop.
-      const hasLasted = performance.now() - openedMs >= REDIAL_MS;
+      const hasLasted = performance.now() - this.openedAtMs >= REDIAL_MS;
       this.#quickRedialsMs = hasLasted && portsClosed ? [...QUICK_REDIALS_MS] : [];
       this.#redial();
     });

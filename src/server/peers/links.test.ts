@@ -90,8 +90,9 @@ class Node {
       logger: { enabled: () => true, log: (_, __, message) => void this.logged.push(message) },
       requestBytesMax: REQUEST_BYTES_MAX,
     });
-    const keep = async (_: Message, { bytes }: ArrivingState): Promise<void> => {
+    const keep = async ({ snapshot }: Message, { bytes }: ArrivingState) => {
       for await (const chunk of bytes) void chunk;
+      return snapshot ?? expect.unreachable();
     };
     const paths = new Map([
       ["/raft", routes.post],
@@ -334,6 +335,27 @@ test("without its stream, an append is posted to the URL that works, apart from 
   expect(types).toEqual([MessageType.MsgHeartbeat]);
   const posted = await readWhole((await two.next("/raft")).req, 1000);
   expect(posted).toEqual(Buffer.from(encoded(encodeMessage, append)));
+});
+
+test("a timeout of the stream of appends is reported while the stream of heartbeats lasts", async () => {
+  const open = vi.spyOn(PeerClient.prototype, "open");
+  onTestFinished(() => open.mockRestore());
+  const one = await Node.start(1n);
+  const two = await scriptedPeer(one);
+  const heartbeats = await two.accept("message");
+  await eventually(two.isActive);
+  (await two.accept("msgapp")).end();
+  await two.accept("msgapp");
+  const at = open.mock.calls.findLastIndex(([{ path }]) => path.includes("msgapp"));
+  const request = open.mock.results[at]?.value;
+  await once(request, "response");
+  expect(one.transport.appendTimeoutAtMs(2n)).toBeUndefined();
+  request.setTimeout(1);
+  await eventually(() => one.transport.appendTimeoutAtMs(2n) !== undefined);
+  heartbeats.destroy();
+  await two.accept("message");
+  await eventually(two.isActive);
+  expect(one.transport.appendTimeoutAtMs(2n)).toBeUndefined();
 });
 
 test("a member whose streams and port are closed is reported as gone", async () => {

@@ -40,7 +40,7 @@ export class Peer {
   readonly messages: OutgoingStream;
   readonly #options: PeerOptions;
   readonly #posts: Pipeline;
-  readonly #incoming: readonly IncomingStream[];
+  readonly #incoming: readonly [messages: IncomingStream, appends: IncomingStream];
   readonly #prober: Prober;
   #reportsGone = false;
 
@@ -77,6 +77,12 @@ export class Peer {
   /** Whether each member has opened a stream to the other. One direction is enough for Raft. */
   get isConnected(): boolean {
     return this.messages.isAttached && this.#incoming.some(({ isOpen }) => isOpen);
+  }
+
+  /** When the peer's stream of appends last timed out, if its stream of heartbeats has outlasted that. */
+  get appendTimeoutAtMs(): number | undefined {
+    const [{ isOpen, openedAtMs }, { timeoutAtMs }] = this.#incoming;
+    return isOpen && openedAtMs < timeoutAtMs ? timeoutAtMs : undefined;
   }
 
   /** Sends the messages of one iteration; those that cannot be sent are dropped and reported. */

@@ -147,6 +147,10 @@ export class Transport {
     return this.#peers.get(id)?.status.activeSinceMs;
   }
 
+  appendTimeoutAtMs(id: bigint): number | undefined {
+    return this.#peers.get(id)?.appendTimeoutAtMs;
+  }
+
   /** The number of members with streams in both directions. */
   get connectedPeers(): number {
     return [...this.#peers.values()].filter(({ isConnected }) => isConnected).length;
