@@ -17,6 +17,7 @@ const uint64 = (value: number): Uint8Array => Uint8Array.of(0, 0, 0, 0, 0, 0, 0,
 function boundaryOf({
   index = 12,
   term = 4,
+  stored = member,
   members = [member],
   voters = [1n],
   learners = [] as bigint[],
@@ -27,7 +28,7 @@ function boundaryOf({
     writer.openBucket("cluster");
     writer.put(CLUSTER_KEYS.version, Buffer.from("3.5.0"));
     writer.openBucket("members");
-    writer.put(Buffer.from("1"), Buffer.from(encodeMember(member)));
+    writer.put(Buffer.from("1"), Buffer.from(encodeMember(stored)));
     writer.openBucket("meta");
     writer.put(META_KEYS.consistentIndex, uint64(index));
     writer.put(META_KEYS.term, uint64(term));
@@ -43,6 +44,11 @@ test("a database at the snapshot's entry gets the snapshot's term, whatever its 
 
 test.each([3, 4])("a database that is ahead in term %i ends at its own entry", (term) => {
   expect(boundaryOf({ term })).toEqual({ consistentIndex: 12, term });
+});
+
+test("the name of a member that has never started is no difference", () => {
+  const stored = { ...member, clientUrls: [] };
+  expect(boundaryOf({ stored, members: [{ ...stored, name: "" }] }).consistentIndex).toBe(12);
 });
 
 test.each([

@@ -40,7 +40,7 @@ function hasMembershipOf(reader: BoltReader, { data, metadata }: Snapshot): bool
   const stored = new Set<Member>();
   const cursor = reader.bucket("members")?.cursor();
   for (let found = cursor?.first(); cursor && found; found = cursor.next())
-    stored.add(decodeMember(textOf(cursor.value)));
+    stored.add(published(decodeMember(textOf(cursor.value))));
   const idsOf = (isLearner: boolean): Set<bigint> =>
     new Set([...stored].filter((each) => each.isLearner === isLearner).map(({ id }) => id));
   const storedVersion = reader.bucket("cluster")?.get(CLUSTER_KEYS.version);
@@ -48,6 +48,11 @@ function hasMembershipOf(reader: BoltReader, { data, metadata }: Snapshot): bool
   const { voters, learners } = metadata.confState;
   return isDeepStrictEqual(
     [stored, idsOf(false), idsOf(true), storedVersion && textOf(storedVersion)],
-    [new Set(members), new Set(voters), new Set(learners), version],
+    [new Set(members.map(published)), new Set(voters), new Set(learners), version],
   );
+}
+
+/** An initial member that has never started has its name only in the database. */
+function published(member: Member): Member {
+  return member.clientUrls.length > 0 ? member : { ...member, name: "" };
 }

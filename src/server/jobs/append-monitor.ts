@@ -50,7 +50,7 @@ export class AppendMonitor {
     replica.read({ serve: () => this.#caughtUp(), unserved: () => {} });
     if (checks === WAITING_CHECKS_MAX) {
       const text =
-        "the leader's heartbeats arrive, but its entries do not; ending watches that require a leader; check the MTU between the members";
+        "the leader's heartbeats arrive, but its entries do not; ending watches that require a leader; unless a Raft snapshot follows, check the MTU between the members";
       logger.log("warn", CALLER, text, { "remote-peer-id": leader.toString(16) });
     }
     if (checks >= WAITING_CHECKS_MAX) blocked();
