@@ -50,8 +50,13 @@ describeLongCases("a member without a quorum", () => {
     await alone().put("short", "1", { lease: short.ID });
     await activate(alone(), AlarmType.NOSPACE, 4711n);
     await Promise.all([cluster.kill(1), cluster.kill(2)]);
+    // The status shows an early election too, during which clients are not told "no leader".
     await cluster.until("a member without a leader", async () => {
-      return (await cluster.status(0)).leader === 0n || undefined;
+      const request = { key: "a", ...serializable };
+      const outcome = await alone()
+        .client.unary(KVService.range, request, wantsLeader)
+        .catch(String);
+      return String(outcome).includes("no leader") || undefined;
     });
   });
 
