@@ -127,8 +127,7 @@ export async function runSuite(
       // The members' own log.
       EXPECT_DEBUG: "1",
       TMPDIR: temporary,
-      // The suite passes on only variables with certain prefixes.
-      EXPECT_SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
+      SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
       RESULTS_DIR: join(folder, "results"),
     },
     stdio: ["ignore", "pipe", "inherit"],
