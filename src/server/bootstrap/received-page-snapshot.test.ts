@@ -55,7 +55,10 @@ test("a page snapshot becomes a store, unless it is incomplete or of another ent
     "ends at entry 8, its snapshot is of",
   );
   expect(disk.list(paths.snap)).toEqual([]);
-  expect(await receive(bytes)).toMatchObject({ bytes: bytes.length, snapshot: { metadata } });
+  expect(await receive(bytes)).toEqual({
+    bytes: bytes.length,
+    snapshot: { data: new Uint8Array(0), metadata },
+  });
   const received = join(paths.snap, "store.received-0000000000000007");
   const backend = await openLmdbBackend(received);
   expect(Buffer.from(backend.getCopy("auth", Buffer.from("a")) ?? []).toString()).toBe("b");
