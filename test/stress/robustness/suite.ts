@@ -13,7 +13,6 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
-import { shippedFlags } from "../../support/harness/shipped-flags.ts";
 import { SuiteLog } from "./suite-log.ts";
 
 const MODULE = "go.etcd.io/etcd/tests/v3@v3.7.4";
@@ -91,8 +90,8 @@ export function buildSuite(): void {
     edit("robustness/failpoint/failpoint.go", /:= cli\.Check\(.*$/m, `$&${AWAIT_HEALTH}`);
   // A search that takes longer does not end in five minutes either.
   edit("robustness/main_test.go", "5*time.Minute", "time.Minute");
-  // The known issues need 100 requests a second before the fault. On two CPUs, three members with client
-  // threads and backups do not reach that in their first seconds.
+  // The known issues need 100 requests a second before the fault. On two CPUs, three members with
+  // backups do not reach that in their first seconds.
   edit("robustness/main_test.go", /^func TestRobustnessRegression\(.*$/m, `$&${LONGER_WAIT}`);
   for (const name of OWN_TESTS) {
     copyFileSync(join(import.meta.dirname, name), join(source, "robustness", name));
@@ -127,7 +126,6 @@ export async function runSuite(
       // The members' own log.
       EXPECT_DEBUG: "1",
       TMPDIR: temporary,
-      SHIPPED_FLAGS: shippedFlags(temporary).join(" "),
       RESULTS_DIR: join(folder, "results"),
     },
     stdio: ["ignore", "pipe", "inherit"],
