@@ -19,6 +19,7 @@ import {
   AuthUserRevokeRoleRequest,
   InternalAuthenticateRequest,
 } from "../../api/gen/etcdserverpb.ts";
+import type { MessageCodec } from "../../api/message-codec.ts";
 import type { WireReader } from "../../base/wire-reader.ts";
 
 /**
@@ -60,6 +61,10 @@ const kinds = Object.keys(rows) as AuthRequestKind[];
 export const authFields = Object.fromEntries(
   kinds.map((kind) => [kind, rows[kind][0]]),
 ) as Readonly<Record<AuthRequestKind, number>>;
+
+export const authCodecs = Object.fromEntries(
+  kinds.map((kind) => [kind, rows[kind][1]]),
+) as Readonly<Record<AuthRequestKind, MessageCodec<object>>>;
 
 const kindsByField = new Map<number, AuthRequestKind>(kinds.map((kind) => [rows[kind][0], kind]));
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { AuthRefusal, AuthStore, Caller } from "../auth/index.ts";
+import { type AuthRefusal, type AuthStore, type Caller, isRange } from "../auth/index.ts";
 import type { AuthRequest, AuthRequestKind } from "./auth-request.ts";
 import { type AuthResult, type DoneResult, type ErrorResult, failed } from "./result.ts";
 
@@ -29,6 +29,17 @@ const FOR_ALL: ReadonlySet<AuthRequestKind> = new Set<AuthRequestKind>([
   "authUserGet",
   "authRoleGet",
 ]);
+
+/** Why the request fails, whichever users and roles it names. */
+export function authRejection(
+  auth: AuthStore,
+  request: AuthRequest,
+  caller: Caller,
+): AuthRefusal | undefined {
+  if (FOR_ALL.has(request.kind)) return undefined;
+  const perm = request.kind === "authRoleGrantPermission" ? request.message.perm : undefined;
+  return auth.checkAdmin(caller) ?? (perm && !isRange(perm) ? "invalidAuthMgmt" : undefined);
+}
 
 /** Executes a request about users, roles or authentication itself. */
 export function executeAuth(

@@ -34,7 +34,9 @@ export type { AuthChange, AuthChanged, AuthChangeFacts } from "./auth.ts";
 export { leastVersion } from "./least-version.ts";
 export { Permissions } from "./permission.ts";
 export { executeRange, isWhole as isWholeRange, projectionOf as keyProjection } from "./range.ts";
+export { Rejections } from "./rejections.ts";
 export {
+  canonicalRequest,
   decodeRequest,
   type Request,
   type RequestKind,

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 
+import { canonicalEncoding } from "../../api/canonical-encoding.ts";
 import {
   AlarmRequest,
   CompactionRequest,
   DeleteRangeRequest,
+  DowngradeVersionTestRequest,
   LeaseCheckpointRequest,
   LeaseGrantRequest,
   LeaseRevokeRequest,
@@ -16,11 +18,12 @@ import {
   ClusterVersionSetRequest,
   DowngradeInfoSetRequest,
 } from "../../api/gen/membershippb.ts";
+import type { MessageCodec } from "../../api/message-codec.ts";
 import { WireError, WireReader } from "../../base/wire-reader.ts";
 import type { WireWriter } from "../../base/wire-writer.ts";
 import { type Caller, NOBODY } from "../auth/index.ts";
 import type { MemberChange } from "../membership/index.ts";
-import { type AuthRequest, authFields, readAuthRequest } from "./auth-request.ts";
+import { type AuthRequest, authCodecs, authFields, readAuthRequest } from "./auth-request.ts";
 import { decodeV2Request } from "./v2-request.ts";
 
 /** The requests in normal entries that this member executes. */
@@ -67,6 +70,22 @@ const fields: Readonly<Record<RequestKind, number>> = {
   downgradeInfoSet: 1302,
   downgradeVersionTest: 9900,
 };
+const codecs: Readonly<Record<RequestKind, MessageCodec<object>>> = {
+  ...authCodecs,
+  range: RangeRequest,
+  put: PutRequest,
+  deleteRange: DeleteRangeRequest,
+  txn: TxnRequest,
+  compaction: CompactionRequest,
+  leaseGrant: LeaseGrantRequest,
+  leaseRevoke: LeaseRevokeRequest,
+  alarm: AlarmRequest,
+  leaseCheckpoint: LeaseCheckpointRequest,
+  clusterVersionSet: ClusterVersionSetRequest,
+  clusterMemberAttrSet: ClusterMemberAttrSetRequest,
+  downgradeInfoSet: DowngradeInfoSetRequest,
+  downgradeVersionTest: DowngradeVersionTestRequest,
+};
 const V2_FIELD = 2;
 const HEADER_FIELD = 100;
 const LEGACY_ID_FIELD = 1;
@@ -79,6 +98,11 @@ const TWO_32 = 2 ** 32;
 export interface IdHalves {
   readonly low: number;
   readonly high: number;
+}
+
+/** The message of a request as etcd would propose it, however the client has encoded it. */
+export function canonicalRequest(kind: RequestKind, message: Uint8Array): Uint8Array {
+  return canonicalEncoding(codecs[kind], message);
 }
 
 /**

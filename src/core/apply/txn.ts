@@ -69,9 +69,22 @@ function* plan(state: Compared, txn: TxnRequest): Steps<TxnPlan | "compacted"> {
 
 /** The operations that the transaction would run on the current state, nested ones included. */
 export function* takenOperations(store: RangeStore, txn: TxnRequest): Steps<RequestOp[]> {
+  return operationsOf(yield* currentPlan(store, txn));
+}
+
+/** The error that the transaction would get on the current state. */
+export function* txnRejection(
+  store: MvccStore,
+  leases: Lessor,
+  txn: TxnRequest,
+): Steps<ApplyError | undefined> {
+  return check(store, yield* currentPlan(store, txn), { store, leases });
+}
+
+function* currentPlan(store: RangeStore, txn: TxnRequest): Steps<TxnPlan> {
   const taken = yield* plan({ ranges: store, keysPerStep: KEYS_PER_STEP }, txn);
   // A snapshot from the leader has replaced the revision.
-  return taken === "compacted" ? yield* takenOperations(store, txn) : operationsOf(taken);
+  return taken === "compacted" ? yield* currentPlan(store, txn) : taken;
 }
 
 function operationsOf({ operations, nested }: TxnPlan): RequestOp[] {

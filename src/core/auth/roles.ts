@@ -89,7 +89,7 @@ export class Roles {
 
 type KeyRange = Pick<Permission, "key" | "rangeEnd">;
 
-function isRange({ key, rangeEnd }: KeyRange): boolean {
+export function isRange({ key, rangeEnd }: KeyRange): boolean {
   if (key.length === 0) return false;
   return rangeEnd.length === 0 || isOpenEnd(rangeEnd) || compareBytes(key, rangeEnd) < 0;
 }

@@ -5,6 +5,7 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import {
   type Caller,
+  canonicalRequest,
   type MemberChange,
   type RequestKind,
   readRequest,
@@ -27,7 +28,8 @@ export class RequestEncoder {
     return this.#ids.idOf(this.#ids.next());
   }
 
-  prepare(kind: RequestKind, message: Uint8Array, caller: Caller): PreparedRequest {
+  prepare(kind: RequestKind, sent: Uint8Array, caller: Caller): PreparedRequest {
+    const message = canonicalRequest(kind, sent);
     const id = this.#ids.next();
     const writer = this.#writer;
     writer.reset();
