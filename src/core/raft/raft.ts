@@ -138,7 +138,9 @@ export class Raft {
       if (type !== T.MsgReadIndex) message.term = this.term;
     }
     if (message.from === NONE) message.from = this.id;
-    if (AFTER_APPEND_TYPES.has(type)) {
+    // A vote that unstored entries have earned could elect this member after a restart without them.
+    const claimsUnstored = type === T.MsgVote && this.log.unstable.length > 0;
+    if (claimsUnstored || AFTER_APPEND_TYPES.has(type)) {
       this.messagesAfterAppend.push(message);
     } else {
       invariant(message.to !== this.id, "only promises may be self-addressed");

@@ -143,6 +143,12 @@ export interface Message {
   readonly from: bigint;
   /** 0 marks a local message, a forwarded read, and a proposal that any leader may append. */
   readonly term: number;
+  /**
+   * The term of the entry at `index`, or in a rejected append's response at `rejectHint`. etcdx also
+   * uses it where etcd sends 0:
+   * - heartbeat: the leader's report on this follower, as an index into `LEADER_REPORTS` (ADR 75);
+   * - heartbeat response: the follower's wait to store entries, in milliseconds (ADR 41).
+   */
   readonly logTerm: number;
   readonly index: number;
   readonly entries: readonly Entry[];
@@ -150,6 +156,15 @@ export interface Message {
   readonly vote: bigint;
   readonly snapshot?: Snapshot | undefined;
   readonly reject: boolean;
+  /**
+   * In a rejected append's response: the last index at which the logs may agree. etcdx also uses it
+   * where etcd sends 0:
+   * - append: the last entry that the leader has stored (ADR 74);
+   * - accepted append's response: 1 if the follower commits by itself (ADR 74);
+   * - read index request: 1 if the reader accepts an index that is not committed yet (ADR 74);
+   * - heartbeat: the disk wait of the fastest quorum, in milliseconds (ADR 41);
+   * - heartbeat response: the follower's wait for its WAL or apply, in milliseconds (ADR 41).
+   */
   readonly rejectHint: number;
   /** Absent and empty are different: a heartbeat's context is echoed unchanged. */
   readonly context?: Uint8Array | undefined;

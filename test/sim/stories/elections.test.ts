@@ -140,3 +140,19 @@ test("what comes back to its first sender, who leads by now, is done", () =>
   }));
 
 test("an entry of an older term is not committed because a majority has it", figureEight);
+
+test("a candidate requests votes only when its entries are stored", () =>
+  story(
+    3,
+    async (cluster) => {
+      const slow = await cluster.follower();
+      slow.stallMs = 400;
+      slow.stallEndMs = cluster.world.schedule.nowMs + slow.stallMs;
+      await cluster.put("a", "1");
+      const requests = cluster.keep(({ type }) => type === MessageType.MsgVote);
+      slow.campaign();
+      await cluster.until(() => requests.length > 0, "a request for votes");
+      expect(requests[0]).toMatchObject({ from: slow.id, index: slow.log.safeIndex });
+    },
+    { preVote: false },
+  ));
