@@ -31,6 +31,8 @@ export interface ProposalCaller {
   readonly isGone?: boolean;
   /** True if the request is not to be proposed any more, although a result would still be used. */
   readonly isUnwanted?: boolean;
+  /** True if the request is only safe now: it is proposed at once or dropped, and never repeated. */
+  readonly cannotWait?: boolean;
 }
 
 interface Waiting<P> {

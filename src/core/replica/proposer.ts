@@ -21,6 +21,8 @@ export interface ProposerOptions {
   readonly repeatsLostWrites?: boolean;
 }
 
+const cannotWait = ({ waiter }: Proposal): boolean => waiter?.cannotWait === true;
+
 /**
  * Keeps this member's proposals until they are applied or fail, and decides when raft gets them.
  * ADR 73 has the invariants of repeated writes.
@@ -35,6 +37,8 @@ export class Proposer<P extends Proposal> {
   #unproposed: P[] = [];
   #unproposedChanges: P[] = [];
   readonly #unproposedLeaders: P[] = [];
+  /** Whether `#unproposed` has a request that cannot wait. */
+  #hasUrgent = false;
   /** Their attempts were lost. They precede `#unproposed`. */
   #lost: P[] = [];
   /** Whether the unproposed requests have had to wait. */
@@ -52,6 +56,7 @@ export class Proposer<P extends Proposal> {
     if (proposal.isLeaders === true) this.#unproposedLeaders.push(proposal);
     else if (proposal.request.kind === "memberChange") this.#unproposedChanges.push(proposal);
     else this.#unproposed.push(proposal);
+    this.#hasUrgent ||= cannotWait(proposal);
   }
 
   /** Passes to raft what need not wait any longer. `appliedTerm`: of the last entry that has begun. */
@@ -59,6 +64,8 @@ export class Proposer<P extends Proposal> {
     if (this.#attempts.areBefore(appliedTerm)) this.#onLost(this.#attempts.close());
     const mustWait = this.#mustWait(status);
     if (this.#unproposedLeaders.length > 0) this.#proposeLeaders(status, mustWait);
+    if (this.#hasUrgent && mustWait) this.#dropUrgent();
+    this.#hasUrgent = false;
     const hasChanges = this.#unproposedChanges.length > 0 && status.leader !== NONE;
     if (this.#haveWaited && (!mustWait || hasChanges)) this.#forgetAbandoned();
     this.#haveWaited = mustWait;
@@ -99,7 +106,8 @@ export class Proposer<P extends Proposal> {
 
   /** A leader that has lost its own entries was cut off or paused: its clients may have left unnoticed. */
   #onLost(proposals: readonly P[]): void {
-    const isRepeated = (each: P): boolean => this.#attempts.wereForwarded && this.#isWanted(each);
+    const isRepeated = (each: P): boolean =>
+      this.#attempts.wereForwarded && !cannotWait(each) && this.#isWanted(each);
     const { repeated = [], failed = [] } = Object.groupBy(proposals, (each) =>
       isRepeated(each) ? "repeated" : "failed",
     );
@@ -137,6 +145,11 @@ export class Proposer<P extends Proposal> {
     const proposals = this.#unproposedLeaders.splice(0);
     if (role === "leader" && !mustWait) this.#unproposed.push(...proposals);
     else this.#drop(proposals);
+  }
+
+  #dropUrgent(): void {
+    this.#drop(this.#unproposed.filter(cannotWait));
+    this.#forgetAbandoned();
   }
 
   #forgetAbandoned(): void {

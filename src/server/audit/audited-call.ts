@@ -60,6 +60,10 @@ export class AuditedCall implements ProposingCall {
     return this.#call.ended;
   }
 
+  get cannotWait(): boolean | undefined {
+    return this.#call.cannotWait;
+  }
+
   get hasClientLeft(): UnaryCall["hasClientLeft"] {
     return this.#call.hasClientLeft;
   }

@@ -30,6 +30,8 @@ export interface CallInfo {
   readonly ended: boolean;
   /** For a call that continues when the client for whom it was made leaves: whether that has happened. */
   readonly hasClientLeft?: (() => boolean) | undefined;
+  /** For a call of the member itself: its write is proposed at once or never. */
+  readonly cannotWait?: boolean | undefined;
 }
 
 /** Observes one call. Messages are valid only during the method. */

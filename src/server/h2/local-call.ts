@@ -133,6 +133,7 @@ abstract class LocalServerCall extends ServerCall {
   readonly localAddress: string | undefined;
   readonly certificateName: string | undefined;
   readonly hasClientLeft: (() => boolean) | undefined;
+  readonly cannotWait: boolean | undefined;
   protected readonly host: LocalCalls;
   protected readonly listener: AnswerListener;
 
@@ -150,6 +151,7 @@ abstract class LocalServerCall extends ServerCall {
     this.localAddress = origin.localAddress;
     this.certificateName = origin.certificateName;
     this.hasClientLeft = origin.hasClientLeft;
+    this.cannotWait = origin.cannotWait;
     if (origin.deadlineMs !== undefined) host.wheel.add(this, host.nowMs());
   }
 

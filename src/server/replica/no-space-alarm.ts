@@ -40,7 +40,8 @@ export class NoSpaceAlarm {
   disarm(memberId: bigint): void {
     const { replica } = this.#dependencies;
     const proposal = replica.prepare("alarm", this.#request(AlarmAction.DEACTIVATE, memberId));
-    replica.propose(proposal, { applied: () => {}, unserved: () => {} });
+    // After a wait, the space may be gone again.
+    replica.propose(proposal, { cannotWait: true, applied: () => {}, unserved: () => {} });
   }
 
   /**

@@ -9,9 +9,11 @@ export function proposeOwn(
   replica: ReplicaHandle,
   kind: RequestKind,
   message: Uint8Array,
+  { cannotWait = false } = {},
 ): Promise<Refusal | undefined> {
   return new Promise((resolve) => {
     replica.propose(replica.prepare(kind, message), {
+      cannotWait,
       applied: () => resolve(undefined),
       unserved: resolve,
     });

@@ -234,3 +234,65 @@ test("switched off, a write fails during a transfer", () =>
     },
     SWITCHED_OFF,
   ));
+
+/** A put that is only safe now, like the cleanup of a lock. */
+function putAtOnce({ member }: Machine): Pending {
+  const pending: Pending = { outcome: undefined };
+  member?.loop.propose(member.loop.prepare("put", PUT), {
+    cannotWait: true,
+    applied: (outcome) => Object.assign(pending, { outcome }),
+    unserved: (reason) => Object.assign(pending, { outcome: { kind: "unserved", reason } }),
+  });
+  return pending;
+}
+
+test("a write that cannot wait is forwarded, but not repeated", () =>
+  story(3, async (cluster) => {
+    const { old, asker, third } = await roles(cluster);
+    await answers(cluster, putAtOnce(asker));
+    const lost = proposalsTo(cluster, old);
+    const put = putAtOnce(asker);
+    await cluster.until(() => lost.length > 0, "it is on its way");
+    cluster.world.operator.transfer(third);
+    await answers(cluster, put);
+    await cluster.run(500);
+    expect([put.outcome?.kind, versionAt(asker)]).toEqual(["unserved", 1]);
+  }));
+
+test("a write that cannot wait is dropped behind an undecided one, which is repeated", () =>
+  story(3, async (cluster) => {
+    const { old, asker, third } = await roles(cluster);
+    proposalsTo(cluster, old);
+    const first = cluster.write(asker, "b", "1");
+    await cluster.run(10);
+    let isHeld = true;
+    cluster.keep(({ type, to }) => isHeld && type === MessageType.MsgApp && to === asker.id);
+    cluster.world.operator.transfer(third);
+    await cluster.until(() => asker.member?.replica.status.leader === third.id, "a new leader");
+    const put = putAtOnce(asker);
+    await cluster.run(10);
+    expect(put.outcome).toEqual({ kind: "unserved", reason: "dropped" });
+    isHeld = false;
+    await answers(cluster, first);
+    await cluster.run(500);
+    expect([first.outcome?.kind, versionAt(asker)]).toEqual(["put", 0]);
+  }));
+
+test.each([{}, SWITCHED_OFF])(
+  "a write that cannot wait is dropped without a leader: %o",
+  (tuning) =>
+    story(
+      3,
+      async (cluster) => {
+        const asker = await cluster.follower();
+        cluster.cut(asker);
+        asker.forgetLeader();
+        const put = putAtOnce(asker);
+        await cluster.run(10);
+        cluster.heal(asker);
+        await cluster.run(500);
+        expect([put.outcome?.kind, versionAt(asker)]).toEqual(["unserved", 0]);
+      },
+      tuning,
+    ),
+);

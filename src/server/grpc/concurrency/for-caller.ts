@@ -57,6 +57,8 @@ export function forCaller<Request, Answer>(
       metadata: Metadata.of([]),
       peerAddress,
       certificateName: access.caller(call).username,
+      // Soon the caller may hold the same key through an etcd member, which does not write it (ADR 70).
+      cannotWait: true,
     });
     work(keys, request, cleanup).then(
       (answer) => {
