@@ -10,7 +10,7 @@ import {
 } from "../../api/gen/etcdserverpb.ts";
 import { WireWriter } from "../../base/wire-writer.ts";
 import { Applier, type RequestKind, writeRequest } from "../apply/index.ts";
-import { openMemoryBackend } from "../backend/index.ts";
+import { CorruptionError, openMemoryBackend } from "../backend/index.ts";
 import { ClusterMembership } from "../membership/index.ts";
 import { MvccStore } from "../mvcc/index.ts";
 import { EntryType, MemoryStorage, type Message, type RawNode } from "../raft/index.ts";
@@ -32,16 +32,18 @@ const put = (name: string, bytes = 1, lease = 0n): Proposed => [
 const revoke = (ID: bigint): Proposed => ["leaseRevoke", LeaseRevokeRequest.encode({ ID })];
 
 /** A member whose write buffer is full, and all of it is being committed. */
-function committing() {
+function committing(stopsInEntry = false) {
   const backend = openMemoryBackend();
   backend.limitBuffer(BUFFER_BYTES);
   const membership = new ClusterMembership(backend);
+  const store = new MvccStore(backend);
+  const isInterrupted = (): boolean => stopsInEntry && store.hasPartialWrite;
   const options = { keysPerStep: KEYS_PER_STEP };
   const proposals = { size: 0, takeHead() {} } as unknown as ProposalQueue<Proposal>;
   const entries = new EntryApplier(
     {
       ...{ backend, storage: new MemoryStorage(), consistentIndex: 0, slowApplyMs: 1 },
-      applier: new Applier(new MvccStore(backend), backend, membership, options),
+      applier: new Applier(store, backend, membership, options),
       raft: { basicStatus: () => ({ applied: 0 }) } as RawNode,
       requestIds: { suffixOf() {} },
       clock: { monotonicMs: () => 0 },
@@ -57,7 +59,7 @@ function committing() {
       const entry = { index: ++last, term: 1, type: EntryType.normal, data: writer.view() };
       entries.push({ entries: [entry] } as unknown as Message);
     }
-    while (entries.hasWork) entries.applyUntil(1);
+    while (entries.hasWork && !isInterrupted()) entries.applyUntil(0);
     return last - entries.appliedIndex;
   };
   for (const ID of [SMALL_LEASE, LARGE_LEASE]) {
@@ -67,7 +69,7 @@ function committing() {
   apply(put("key", 1, SMALL_LEASE), put("filler", BUFFER_BYTES));
   const committed = backend.commit();
   expect(backend.isFull).toBe(true);
-  return { apply, committed };
+  return { apply, committed, backend, entries };
 }
 
 test.for<[string, Proposed]>([
@@ -100,4 +102,15 @@ test("small entries wait once they have added a 32nd of the limit", async () => 
   expect(apply(third, third, third, third, third)).toBe(2);
   await committed;
   expect(apply()).toBe(0);
+});
+
+test("a stop leaves a partly applied entry unfinished if the store is corrupt", async () => {
+  const { apply, committed, backend, entries } = committing(true);
+  await committed;
+  expect(apply(["deleteRange", DeleteRangeRequest.encode(everything)])).toBe(1);
+  const corruption = new CorruptionError("a page");
+  backend.reportCorruption(corruption);
+  entries.stop();
+  expect(backend.boundary).toEqual(backend.durable);
+  await expect(backend.commit()).rejects.toBe(corruption);
 });

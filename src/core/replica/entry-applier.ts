@@ -168,12 +168,21 @@ export class EntryApplier<P extends Proposal> {
 
   /** The member stops. An entry that has begun to write is finished, so that the store can commit. */
   stop(): void {
-    if (this.#options.applier.hasPartialWrite) {
-      while (this.#unfinished !== undefined) this.#step();
-      this.#endSlice();
-    }
+    if (this.#options.applier.hasPartialWrite) this.#finishEntry();
     this.#discard("stopped");
     this.#batches.clear();
+  }
+
+  #finishEntry(): void {
+    const proposal = this.#unfinished?.running.proposal;
+    try {
+      while (this.#unfinished !== undefined) this.#step();
+    } catch (error) {
+      // The store has reported its corruption, and commits nothing more. The entry stays in the WAL.
+      if (!(error instanceof CorruptionError)) throw error;
+      return this.#host.unserved(proposal === undefined ? [] : [proposal], "stopped");
+    }
+    this.#endSlice();
   }
 
   #discard(reason: Unserved): void {
