@@ -5,16 +5,18 @@
 import { META_KEYS } from "../api/storage-schema.ts";
 import { silentLogger } from "../base/contracts/logger.ts";
 import { DIRECTORY_MODE } from "../base/file-modes.ts";
-import { type Boundary, openLmdbBackend } from "../core/backend/index.ts";
+import { openLmdbBackend } from "../core/backend/index.ts";
 import { BoltReader } from "../core/bolt/index.ts";
 import { ClusterMembership } from "../core/membership/index.ts";
+import type { Snapshot } from "../core/raft/index.ts";
+import { encodeConfState } from "../core/replica/index.ts";
 import { decodeMembershipV2 } from "../core/snap/index.ts";
 import { NodeDisk } from "../platform/node-disk.ts";
 import { systemClock } from "../platform/system-clock.ts";
 import { yieldToOtherThreads } from "../platform/thread-priority.ts";
 import { serveParentThread } from "../platform/worker-thread.ts";
+import { databaseSnapshot, hasMembership, type SentSnapshot } from "./database-snapshot.ts";
 import { importRows } from "./import-rows.ts";
-import { type SentSnapshot, snapshotBoundary } from "./snapshot-boundary.ts";
 
 export interface ImportJob {
   readonly database: string;
@@ -23,20 +25,24 @@ export interface ImportJob {
   readonly sent: SentSnapshot;
 }
 
-async function importStore({ database, directory, sent }: ImportJob): Promise<Boundary> {
+async function importStore({ database, directory, sent }: ImportJob): Promise<Snapshot> {
   const disk = new NodeDisk();
   const file = disk.open(database, "read");
   try {
     const reader = new BoltReader(file);
-    const boundary = snapshotBoundary(reader, sent);
-    const withMembership = reader.bucket("meta")?.get(META_KEYS.storageVersion) !== undefined;
+    const snapshot = databaseSnapshot(reader, sent);
+    const { index, term, confState } = snapshot.metadata;
+    const withMembership = hasMembership(reader);
     disk.makeDirectory(directory, DIRECTORY_MODE);
-    const options = { boundary, withMembership };
+    // After a restart of etcd, the database's own row can be of an earlier entry.
+    const puts = [{ key: META_KEYS.confState, value: encodeConfState(confState) }];
+    const edits = new Map(snapshot === sent.snapshot ? [] : [["meta", { puts }]]);
+    const options = { boundary: { consistentIndex: index, term }, withMembership, edits };
     const outside = { clock: systemClock, logger: silentLogger };
     await importRows(disk, directory, reader, options, outside);
-    if (!withMembership) await addMembership(directory, sent.snapshot.data);
+    if (!withMembership) await addMembership(directory, snapshot.data);
     disk.syncDirectory(directory);
-    return boundary;
+    return snapshot;
   } finally {
     file.close();
   }

@@ -13,6 +13,7 @@
 //
 // Not here: when to do so, and a member's other files (`server`, `offline`).
 
+export type { SentSnapshot } from "./database-snapshot.ts";
 export {
   checkDerivedTables,
   rebuildDerivedTables,
@@ -22,6 +23,5 @@ export {
 export { type ExportEdits, exportRows } from "./export-rows.ts";
 export type { ExportForm } from "./export-thread.ts";
 export { type ImportDependencies, importRows, importStoreRows } from "./import-rows.ts";
-export type { SentSnapshot } from "./snapshot-boundary.ts";
 export { StoreExport } from "./store-export.ts";
 export { importInWorker } from "./store-import.ts";

@@ -1,6 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 
-import type { ConfState } from "../raft/index.ts";
+import { type ConfState, EMPTY_CONF_STATE } from "../raft/index.ts";
+
+/** Raft's configuration for these members. */
+export function confStateOf(
+  members: readonly { readonly id: bigint; readonly isLearner: boolean }[],
+): ConfState {
+  const idsOf = (isLearner: boolean): bigint[] =>
+    members.filter((member) => member.isLearner === isLearner).map((member) => member.id);
+  return { ...EMPTY_CONF_STATE, voters: idsOf(false), learners: idsOf(true) };
+}
 
 /** `meta/confState`: JSON with exact digits, empty lists left out. */
 export function encodeConfState(state: ConfState): Uint8Array {

@@ -17,7 +17,8 @@ import {
   storedClusterVersion,
   tooOldFor,
 } from "../../core/membership/index.ts";
-import { EMPTY_CONF_STATE, type HardState, MemoryStorage } from "../../core/raft/index.ts";
+import { type HardState, MemoryStorage } from "../../core/raft/index.ts";
+import { confStateOf } from "../../core/replica/index.ts";
 import {
   type AcceptLog,
   lastValidSnapshot,
@@ -264,10 +265,7 @@ function storageOf(
   membership: ClusterMembership,
 ): MemoryStorage {
   const storage = new MemoryStorage();
-  const members = membership.members();
-  const idsOf = (isLearner: boolean): bigint[] =>
-    members.filter((member) => member.isLearner === isLearner).map((member) => member.id);
-  const confState = { ...EMPTY_CONF_STATE, voters: idsOf(false), learners: idsOf(true) };
+  const confState = confStateOf(membership.members());
   if (start.index > 0) {
     storage.applySnapshot({
       data: EMPTY_BYTES,

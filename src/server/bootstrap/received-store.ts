@@ -49,8 +49,7 @@ export async function receiveStore(
   state: ArrivingState,
   appliedIndex: number,
 ): Promise<{ readonly bytes: number; readonly snapshot: Snapshot }> {
-  const { data, metadata } = sent.snapshot;
-  let { index, term } = metadata;
+  let { snapshot } = sent;
   const waiting = receivedIndexes(disk, paths).filter((each) => each > appliedIndex);
   for (const unused of unusedStores(disk, paths, new Set(waiting.slice(-RECEIVED_MAX)))) {
     await removeStore(disk, unused);
@@ -59,18 +58,14 @@ export async function receiveStore(
   const directory = join(paths.snap, UNFINISHED_NAME);
   try {
     let bytes: number;
-    if (state.isPageSnapshot) bytes = await takePageSnapshot(disk, directory, state.bytes, index);
+    if (state.isPageSnapshot)
+      bytes = await takePageSnapshot(disk, directory, state.bytes, snapshot.metadata.index);
     else {
       bytes = await writeAll(disk, path, state.bytes);
-      ({ consistentIndex: index, term } = await importInWorker({
-        database: path,
-        directory,
-        sent,
-      }));
+      snapshot = await importInWorker({ database: path, directory, sent });
     }
-    const snapshot = { data, metadata: { ...metadata, index, term } };
     await new Snapshotter(disk, paths.snap).save(snapshot);
-    const received = join(paths.snap, receivedName(index));
+    const received = join(paths.snap, receivedName(snapshot.metadata.index));
     // The same state was received before, and may be about to be used.
     if (disk.stat(received) !== undefined) await removeStore(disk, directory);
     else disk.rename(directory, received);
