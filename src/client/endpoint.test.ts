@@ -14,6 +14,8 @@ test.each([
   ["unix:///run/etcd.sock", "unix:/run/etcd.sock", "etcd.sock", "optional"],
   ["unix:etcd.sock", "unix:etcd.sock", "etcd.sock", "optional"],
   ["unixs:///run/etcd.sock", "unix:/run/etcd.sock", "etcd.sock", "required"],
+  ["unixs://127.0.0.1:0", "unix:127.0.0.1:0", "127.0.0.1", "required"],
+  ["unixs://[::1]:0", "unix:[::1]:0", "::1", "required"],
 ])("%s", (text, target, host, security) => {
   expect(parseEndpoint(text)).toMatchObject({ text, target, host, security });
 });

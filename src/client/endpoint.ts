@@ -24,7 +24,7 @@ export interface Endpoint {
   readonly target: string;
   /** `host:port`, or the path of a Unix socket. */
   readonly address: string;
-  /** The address without its port and brackets; the last part of a path. */
+  /** The authority without its port and brackets. */
   readonly host: string;
   readonly security: Security;
   /** Why the address is invalid, in Go's words; undefined if it is valid. */
@@ -46,7 +46,7 @@ export function parseEndpoint(text: string): Endpoint {
       authority,
       target: `unix:${path}`,
       address: path,
-      host: authority,
+      host: hostOf(authority),
       security,
       problem: undefined,
     };
@@ -56,10 +56,14 @@ export function parseEndpoint(text: string): Endpoint {
   const isSecure = url?.[1]?.toLowerCase() === "https";
   const security = url === null ? "optional" : isSecure ? "required" : "none";
   const address = url?.[2] ?? text;
-  const host = address.replace(/:[^:\]]*$/, "").replace(/^\[(.*)\]$/, "$1");
+  const host = hostOf(address);
   const problem = addressProblem(address);
   const target = `dns:${problem === undefined ? address : REFUSED}`;
   return { text, authority: address, target, address, host, security, problem };
+}
+
+function hostOf(authority: string): string {
+  return authority.replace(/:[^:\]]*$/, "").replace(/^\[(.*)\]$/, "$1");
 }
 
 const PORT_MAX = 65_535;
