@@ -250,3 +250,20 @@ describe("a power failure around snapshots and starts: at any step,", () => {
     });
   });
 });
+
+test("entries survive a power failure in a segment whose name a killed process had not synced", () => {
+  for (let seed = 1; seed <= 20; seed++) {
+    const world = newLog();
+    const { disk, wal } = world;
+    wal.close();
+    const segment = `${WAL_DIRECTORY}/${listSegments(disk, WAL_DIRECTORY)[0]?.name}`;
+    disk.rename(segment, `${WAL_DIRECTORY}/0.tmp`);
+    disk.syncDirectory(WAL_DIRECTORY);
+    disk.rename(`${WAL_DIRECTORY}/0.tmp`, segment);
+    const next = Wal.open(disk, WAL_DIRECTORY, START, SMALL).wal;
+    next.append({ term: 1, vote: 0n, commit: 0 }, [sampleEntry(1, { bytes: 300 })]);
+    next.syncNow();
+    disk.crash({ seed });
+    checkLog({ ...world, synced: 1 });
+  }
+});

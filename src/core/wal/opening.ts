@@ -108,6 +108,8 @@ export function openEnd(
 ): DiskFile {
   const last = end.segments.at(-1);
   invariant(last !== undefined, "a WAL that was read has a segment");
+  // The last process may have been killed after it had named this segment, and before the sync.
+  disk.syncDirectory(directory);
   const file = disk.open(`${directory}/${last.name}`, "write");
   rewrite(file, end.offset);
   file.truncate(end.offset);

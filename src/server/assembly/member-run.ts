@@ -243,6 +243,7 @@ export class MemberRun {
     const opened = await openMember(disk, paths, {
       bootstrapMode: bootstrapMode(this.#ports.client, this.#config, logger),
       forceNewCluster: this.#config.forceNewCluster,
+      followerCommit: this.#config.followerCommit,
       rejoining: this.#rejoining,
       learnersMax: this.#config.maxLearners,
       logger,

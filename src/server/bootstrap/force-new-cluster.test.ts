@@ -6,8 +6,14 @@ import { EMPTY_BYTES } from "../../base/bytes.ts";
 import { type Logger, silentLogger } from "../../base/contracts/logger.ts";
 import { openMemoryBackend } from "../../core/backend/index.ts";
 import { MemoryDisk } from "../../core/backend/memory.ts";
-import { decodeConfChange, type Entry, EntryType } from "../../core/raft/index.ts";
-import { memberChangeOf } from "../../core/replica/index.ts";
+import {
+  decodeConfChange,
+  type Entry,
+  EntryType,
+  encodeConfChange,
+  encoded,
+} from "../../core/raft/index.ts";
+import { confChangeOf, memberChangeOf } from "../../core/replica/index.ts";
 import { dataPaths } from "./data-dir.ts";
 import { forceNewCluster } from "./force-new-cluster.ts";
 import { foundMember, logStart, type OpenedLog, openLog } from "./member-state.ts";
@@ -17,12 +23,13 @@ const members = ["a", "b", "c"].map((name) => ({ name, peerUrls: [`http://${name
 const LAST = 9;
 
 /** Three founding members, then entries of which those up to `commit` are known to be committed. */
-function openLogOfThree(disk: SimDisk, commit: number): OpenedLog {
+function openLogOfThree(disk: SimDisk, commit: number, more?: (own: bigint) => Entry): OpenedLog {
   disk.makeDirectory(PATHS.member);
   const founding = { members, name: "a", token: "t" };
-  const { wal } = foundMember(disk, PATHS, openMemoryBackend(new MemoryDisk()), founding);
+  const { wal, identity } = foundMember(disk, PATHS, openMemoryBackend(new MemoryDisk()), founding);
   const entry = (index: number): Entry => ({ type: 0, term: 4, index, data: EMPTY_BYTES });
   const entries = Array.from({ length: LAST - 3 }, (_, at) => entry(at + 4));
+  if (more !== undefined) entries.push(more(identity.memberId));
   wal.append({ term: 4, vote: 0n, commit }, entries);
   wal.close();
   return reopened(disk, 0);
@@ -38,7 +45,9 @@ test("what was not committed is replaced by the removal of the others", () => {
   const log = openLogOfThree(disk, 6);
   const warnings: string[] = [];
   const write: Logger["log"] = (level, _, text) => void (level === "warn" && warnings.push(text));
-  const forced = forceNewCluster(log, openMemoryBackend(), { enabled: () => true, log: write });
+  const forced = forceNewCluster(log, openMemoryBackend(), {
+    logger: { enabled: () => true, log: write },
+  });
   expect(warnings).toEqual(["--force-new-cluster removes all other members at each start"]);
   const changes = forced.entries.slice(6).map(({ type, index, term, data }) => {
     expect(type).toBe(EntryType.confChange);
@@ -62,6 +71,25 @@ test("a member that its store does not know is refused, and its WAL stays", () =
   const backend = openMemoryBackend();
   const log = openLogOfThree(new SimDisk(), 3);
   backend.setConsistentIndex(8, 4);
-  expect(() => forceNewCluster(log, backend, silentLogger)).toThrow("is not part of its cluster");
+  expect(() => forceNewCluster(log, backend, { logger: silentLogger })).toThrow(
+    "is not part of its cluster",
+  );
   expect(log.entries).toHaveLength(LAST);
+});
+
+const removal = (id: bigint): Entry => {
+  const data = encoded(encodeConfChange, confChangeOf(0n, { kind: "remove", id }));
+  return { type: EntryType.confChange, term: 4, index: LAST + 1, data };
+};
+
+test.for<[string, ((own: bigint) => Entry) | undefined]>([
+  ["the end of the WAL", undefined],
+  ["the member's own removal", removal],
+  ["an entry whose term is not stored", () => ({ ...removal(1n), term: 5 })],
+])("with --follower-commit, uncommitted entries stay up to %s", ([, more]) => {
+  const log = openLogOfThree(new SimDisk(), 6, more);
+  const options = { logger: silentLogger, followerCommit: true };
+  const { entries, hardState } = forceNewCluster(log, openMemoryBackend(), options);
+  expect(entries.slice(0, LAST)).toEqual(log.entries.slice(0, LAST));
+  expect([entries.length, hardState.commit]).toEqual([LAST + 2, LAST + 2]);
 });

@@ -20,13 +20,19 @@ const CALLER = "bootstrap/force-new-cluster.ts";
 /**
  * Appends changes to the WAL that leave this member alone in its cluster, for one that has lost the
  * others permanently. Uncommitted entries are dropped, since the others may have decided otherwise.
+ * With `followerCommit` they stay: a follower may have acknowledged them to its clients.
  */
-export function forceNewCluster(opened: OpenedLog, backend: Backend, logger: Logger): OpenedLog {
+export function forceNewCluster(
+  opened: OpenedLog,
+  backend: Backend,
+  { logger, followerCommit }: { readonly logger: Logger; readonly followerCommit?: boolean },
+): OpenedLog {
   const { wal, hardState, start } = opened;
   const { consistentIndex } = backend.boundary;
-  const commit = Math.max(hardState.commit, start.index, consistentIndex);
-  const committed = opened.entries.filter(({ index }) => index <= commit);
   const { memberId } = decodeMetadata(opened.metadata);
+  const known = Math.max(hardState.commit, start.index, consistentIndex);
+  const commit = followerCommit === true ? lastKeptIndex(opened, known, memberId) : known;
+  const committed = opened.entries.filter(({ index }) => index <= commit);
   const later = committed.filter(({ index }) => index > consistentIndex);
   const changes = changesToBeAlone(memberId, learnersById(backend, later));
   const entries = changes.map((change, position): Entry => {
@@ -48,6 +54,19 @@ export function forceNewCluster(opened: OpenedLog, backend: Backend, logger: Log
     "next-step": "remove the flag before the next start, then add members",
   });
   return { ...opened, hardState: forced, entries: [...committed, ...entries] };
+}
+
+/** The end of the WAL, or the entry before the first uncommitted one that the member cannot apply. */
+function lastKeptIndex({ entries, hardState }: OpenedLog, commit: number, own: bigint): number {
+  const removesMember = ({ type, data }: Entry): boolean => {
+    if (type !== EntryType.confChange) return false;
+    const change = memberChangeOf(decodeConfChange(data));
+    return change.kind === "remove" && change.id === own;
+  };
+  const uncommitted = entries.filter(({ index }) => index > commit);
+  // A crash can separate an entry from the record of its term. Such an entry was never synced.
+  const end = uncommitted.findIndex((entry) => entry.term > hardState.term || removesMember(entry));
+  return commit + (end === -1 ? uncommitted.length : end);
 }
 
 /** The members, voters and learners, after these entries are applied. */

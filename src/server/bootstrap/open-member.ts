@@ -59,6 +59,8 @@ export interface OpenMemberOptions extends StateOptions {
   readonly bootstrapMode: BootstrapMode;
   /** Whether an existing member continues without all others of its cluster. */
   readonly forceNewCluster?: boolean;
+  /** Whether followers may have acknowledged entries above this member's commit index. */
+  readonly followerCommit?: boolean;
   /** Has a member whose data is lost or corrupt join its cluster again. */
   readonly rejoining?: Rejoining | undefined;
   readonly logger: Logger;
@@ -204,9 +206,12 @@ async function reopen(
   const isAlone = options.forceNewCluster === true;
   const log = checkData(disk, paths, options);
   try {
+    // The last process may have been killed after it had renamed the WAL or a store, and before the sync.
+    for (const directory of [paths.member, paths.snap, paths.store])
+      if (disk.stat(directory) !== undefined) disk.syncDirectory(directory);
     const begun = await withFounding(log, options);
     return await withStore(disk, paths, logger, (backend) => {
-      const ended = isAlone ? forceNewCluster(begun, backend, logger) : begun;
+      const ended = isAlone ? forceNewCluster(begun, backend, options) : begun;
       if (isAlone) {
         removeMarker(disk, paths, "lost-entries");
         removeMarker(disk, paths, "rejoining");
