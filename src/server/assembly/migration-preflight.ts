@@ -47,6 +47,10 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
   const tools =
     `after the migration there is no ${paths.goDatabase}: backup scripts and agents that read it, ` +
     "such as Gardener's etcd-backup-restore, stop working, and a rollback needs etcdx util export";
+  const startScripts =
+    "a start script that tests for member/snap/db, as those of HyperShift and k0smotron do, takes this " +
+    "member for empty at its second start, and may remove it: test for member/wal instead; RKE2 opens " +
+    "the directory with its built-in etcd, and cannot be migrated";
   return [
     ...spaceFindings(statSync(paths.goDatabase).size, limitBytes - usedBytes),
     ...quotaFindings(
@@ -57,6 +61,7 @@ export async function migrationFindings(config: ServerConfig): Promise<Finding[]
     ...(config.forceNewCluster
       ? []
       : peerFindings(await askPeers(config), config.clusterVersionMax)),
+    { level: "warning", text: startScripts },
     { level: "warning", text: tools },
   ];
 }
