@@ -31,6 +31,11 @@ export function isBefore35(text: string): boolean {
   return version !== undefined && isBelow(version, V3_5);
 }
 
+/** Whether a member may run an earlier minor version of etcd. The version is undefined until it is decided. */
+export function mayHaveOlderMembers(clusterVersion: string | undefined): boolean {
+  return clusterVersion !== CLUSTER_VERSION;
+}
+
 /** 3.0 is no evidence of an old member: a new cluster has it until all members have responded. */
 function isOf34(clusterVersion: string): boolean {
   return isBefore35(clusterVersion) && clusterVersion !== MIN_CLUSTER_VERSION;

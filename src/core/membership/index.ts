@@ -28,6 +28,7 @@ export {
   isBefore35,
   isDowngraded,
   mayHave34Members,
+  mayHaveOlderMembers,
   parseTarget,
   refusedDowngrade,
   refusedJoin,

@@ -17,9 +17,11 @@
  * between members (`server/peers`), jobs with timers (`server/jobs`).
  */
 export { BackendQuota } from "./backend-quota.ts";
+export { catchUp } from "./catch-up.ts";
 export type { CompactionObserver } from "./compaction-work.ts";
 export { describeRequest } from "./describe-request.ts";
 export type { DiskStall } from "./disk-stall.ts";
+export { withEarlyRejection } from "./early-rejection.ts";
 export type { ReplicaLoop } from "./loop.ts";
 export { type DiskObserver, Member } from "./member.ts";
 export { proposeOwn } from "./publish.ts";
