@@ -27,6 +27,7 @@ export const NAMED_EVENTS = [
   "a message came twice",
   "a message overtook another",
   "a message came late, from an old connection",
+  "a candidate was restarted before its sync",
   "a late answer met a later question",
   "a message from a removed member was dropped",
   "a member was cut off one way",

@@ -43,6 +43,13 @@ export type Fault = { readonly atMs: number } & (
       readonly salt: number;
     }
   | { readonly kind: "stall"; readonly target: number; readonly ms: number; readonly forMs: number }
+  /** A member's disk hangs, it loses its leader after `afterMs`, and is restarted before the sync ends. */
+  | {
+      readonly kind: "restart stalled";
+      readonly target: number;
+      readonly afterMs: number;
+      readonly forMs: number;
+    }
   | {
       readonly kind: "disk error";
       readonly target: number;
@@ -184,6 +191,16 @@ const makers: readonly (readonly [weight: number, make: Maker])[] = [
       target: target(random),
       percent: 60 + random.intBelow(100),
       forMs: forMs(random),
+    }),
+  ],
+  [
+    8,
+    (random, atMs) => ({
+      atMs,
+      kind: "restart stalled",
+      target: random.intBelow(8),
+      afterMs: 50 + random.intBelow(700),
+      forMs: 20 + random.intBelow(400),
     }),
   ],
   [6, (_random, atMs) => ({ atMs, kind: "add learner" })],

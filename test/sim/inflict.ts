@@ -9,6 +9,8 @@ import type { Fault } from "./faults.ts";
 
 /** A damaged or emptied machine restarts after this time, in milliseconds. */
 const DOWN_MS = 300;
+/** So soon after a crash, the others are still in the same term. */
+const QUICK_RESTART_MS = 20;
 
 function targetOf(world: SimWorld, target: number): SimMachine | undefined {
   if (target < 0) return world.leader()?.machine ?? world.anyMember()?.machine;
@@ -100,6 +102,9 @@ function strike(world: SimWorld, machine: SimMachine, fault: Strike): void {
       world.schedule.after(fault.forMs, () => {
         machine.stallMs = 0;
       });
+      return;
+    case "restart stalled":
+      restartStalled(world, machine, fault);
       return;
     case "disk error":
       failDisk(world, machine, fault);
@@ -212,6 +217,34 @@ function storm(world: SimWorld, { rounds, gapMs, salt }: Extract<Fault, { kind: 
       }
     });
   }
+}
+
+/** The member campaigns with what it has only in memory, and again after it has lost that. */
+function restartStalled(
+  world: SimWorld,
+  machine: SimMachine,
+  { afterMs, forMs }: Extract<Fault, { kind: "restart stalled" }>,
+): void {
+  const after = (ms: number, act: () => void): void =>
+    void world.schedule.after(ms, () => {
+      if (!world.isCalm) act();
+    });
+  const { delayMs, jitterMs, unequalMs = 0 } = world.tuning.network;
+  // The leader's last messages must have arrived, or the others would ignore the candidate.
+  const campaignMs = afterMs + QUICK_RESTART_MS + delayMs + jitterMs + unequalMs;
+  machine.stallMs = campaignMs + forMs;
+  after(afterMs, () => world.leader()?.machine.crash("power", QUICK_RESTART_MS));
+  after(campaignMs, () => {
+    for (const other of world.machines) other.forgetLeader();
+    machine.campaign();
+  });
+  after(campaignMs + forMs, () => {
+    machine.stallMs = 0;
+    if (machine.member?.replica.status.role === "candidate")
+      world.coverage.saw("a candidate was restarted before its sync");
+    if (machine.isUp) machine.crash("power", QUICK_RESTART_MS);
+    after(2 * QUICK_RESTART_MS, () => machine.campaign());
+  });
 }
 
 function failDisk(

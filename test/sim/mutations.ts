@@ -31,6 +31,10 @@ export const MUTATIONS: readonly Mutation[] = [
     edits: [raft("raw-node.ts", "raft.vote = state.vote;", "raft.vote = NONE;")],
   },
   {
+    name: "request votes with entries that are not stored",
+    edits: [raft("raft.ts", "claimsUnstored || ", "")],
+  },
+  {
     name: "commit an entry of an older term by counting",
     edits: [
       raft(

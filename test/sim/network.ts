@@ -22,8 +22,15 @@ const PAUSED_MESSAGES_MAX = 500;
 const SAID_LAST_MAX = 12;
 /** They arrive within this time, in milliseconds. */
 const HAUNTED_MS = 300;
-/** The probability, in percent, that an answer to an earlier run arrives after a new request. */
-const LATE_ANSWER_CHANCE = 15;
+/**
+ * For a kind of request: its response, and the probability, in percent, that such a response to an
+ * earlier run arrives after a new request. A read is repeated far more often than a vote.
+ */
+const LATE_ANSWERS = new Map<MessageType, { readonly type: MessageType; readonly chance: number }>([
+  [MessageType.MsgReadIndex, { type: MessageType.MsgReadIndexResp, chance: 15 }],
+  [MessageType.MsgPreVote, { type: MessageType.MsgPreVoteResp, chance: 70 }],
+  [MessageType.MsgVote, { type: MessageType.MsgVoteResp, chance: 70 }],
+]);
 /** Bytes per simulated millisecond when a state is sent. */
 const STATE_BYTES_PER_MS = 400;
 
@@ -36,6 +43,8 @@ const CALM: NetworkTuning = {
   lateMs: 0,
   cutChance: 0,
 };
+
+type Answers = Map<MessageType, Uint8Array[]>;
 
 const MACHINES_MAX = 256;
 
@@ -57,13 +66,10 @@ export class Network implements SimNetwork {
   readonly #waiting = new Map<number, Uint8Array[]>();
   /** The last messages that each machine received. */
   readonly #saidLast = new Map<number, Uint8Array[]>();
-  /**
-   * The first answers to reads that each machine's current run received: the next run will soon
-   * send reads, too.
-   */
-  readonly #answersToReads = new Map<number, Uint8Array[]>();
-  /** Those of the previous run, which may still arrive when the current one sends reads. */
-  readonly #lateAnswers = new Map<number, Uint8Array[]>();
+  /** The answers to each machine's current run, by type. The next run will send similar requests. */
+  readonly #answers = new Map<number, Answers>();
+  /** Those of the previous run, which may still arrive when the current one sends its requests. */
+  readonly #lateAnswers = new Map<number, Answers>();
   readonly #lastArrivals = new Map<number, number>();
   readonly #writer = new WireWriter(1024);
   readonly #filters: MessageFilter[] = [];
@@ -131,7 +137,7 @@ export class Network implements SimNetwork {
     const { transcript } = this.#world;
     transcript.note("send", from.number, target?.number, message.type, message.term, message.index);
     if (target === undefined) return;
-    if (message.type === MessageType.MsgReadIndex) this.#answerLate(from);
+    this.#answerLate(from, message.type);
     if (this.#filters.some((picks) => picks(from.number, target.number, message))) return;
     const bytes = this.#encode(message);
     const { dropChance, duplicateChance } = this.#tuning;
@@ -211,23 +217,25 @@ export class Network implements SimNetwork {
    */
   haunt(target: SimMachine): void {
     const said = this.#saidLast.get(target.number) ?? [];
-    const answers = this.#answersToReads.get(target.number) ?? [];
-    this.#answersToReads.delete(target.number);
+    const answers = this.#answers.get(target.number) ?? new Map();
+    this.#answers.set(
+      target.number,
+      new Map([...LATE_ANSWERS.values()].map(({ type }) => [type, []])),
+    );
     if (this.#tuning.lateChance === 0 || this.#world.isCalm) return;
     for (const bytes of said) this.#comeBack(target, bytes, HAUNTED_MS);
     this.#lateAnswers.set(target.number, answers);
   }
 
-  /** Answers to the previous run may arrive just after a member has requested a read index. */
-  #answerLate(asker: SimMachine): void {
-    const answers = this.#lateAnswers.get(asker.number);
-    if (answers === undefined || answers.length === 0 || this.#world.isCalm) return;
-    const late = answers.filter(() => this.#random.chance(LATE_ANSWER_CHANCE));
-    if (late.length === 0) return;
-    this.#lateAnswers.set(
-      asker.number,
-      answers.filter((answer) => !late.includes(answer)),
+  /** Answers to the previous run may arrive just after a member has sent such a request again. */
+  #answerLate(asker: SimMachine, request: MessageType): void {
+    const rule = LATE_ANSWERS.get(request);
+    const byType = this.#lateAnswers.get(asker.number);
+    if (rule === undefined || byType === undefined || this.#world.isCalm) return;
+    const { late = [], later = [] } = Object.groupBy(byType.get(rule.type) ?? [], () =>
+      this.#random.chance(rule.chance) ? "late" : "later",
     );
+    byType.set(rule.type, later);
     for (const answer of late) {
       this.#world.coverage.saw("a late answer met a later question");
       this.#world.schedule.after(this.#delayMs() / 4, () => this.#arrive(asker, answer));
@@ -244,14 +252,18 @@ export class Network implements SimNetwork {
     this.#world.transcript.note("arrive", target.number, bytes.length);
     target.guard(() => {
       const message = decodeMessage(new WireReader(bytes));
-      if (message.type === MessageType.MsgReadIndexResp) {
-        const answers = this.#answersToReads.get(target.number) ?? [];
-        if (answers.length < SAID_LAST_MAX) answers.push(bytes);
-        this.#answersToReads.set(target.number, answers);
-      }
+      this.#rememberAnswer(target, message.type, bytes);
       if (message.type !== MessageType.MsgProp) this.#remember(target, bytes);
       member.step(message);
     });
+  }
+
+  /** A new run repeats the first reads of the previous one, and its last election. */
+  #rememberAnswer(target: SimMachine, type: MessageType, bytes: Uint8Array): void {
+    const answers = this.#answers.get(target.number)?.get(type);
+    if (answers === undefined || answers.push(bytes) <= SAID_LAST_MAX) return;
+    if (type === MessageType.MsgReadIndexResp) answers.pop();
+    else answers.shift();
   }
 
   #remember(target: SimMachine, bytes: Uint8Array): void {
