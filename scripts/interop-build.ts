@@ -3,7 +3,7 @@
 // own Go programs: a client, a load generator and a generator of certificate chains. Tests and the
 // benchmark run them; they are never linked or copied.
 // Without Go it prints a message and succeeds, unless --require is given. With --older it also
-// builds etcd 3.5 and 3.6.
+// builds the first and a recent release of etcd 3.5 and of 3.6.
 
 import { spawnSync } from "node:child_process";
 import {
@@ -46,7 +46,7 @@ const current: Build = {
  * Older versions, whose directories our server takes over; building them takes minutes, so only on
  * request.
  */
-const older: readonly Build[] = ["3.5", "3.6"].map((version) => ({
+const older: readonly Build[] = ["3.5", "3.6", "3.5.0", "3.6.0"].map((version) => ({
   folder: `go-${version}`,
   programs: { [`etcd-${version}`]: "go.etcd.io/etcd/server/v3" },
   sources: ["go.mod", "go.sum"],

@@ -19,13 +19,14 @@ import { GrpcClient } from "../support/harness/grpc-client.ts";
 import {
   etcdxCommand,
   olderCommands,
+  oldestCommands,
   type ServerCommand,
 } from "../support/harness/server-command.ts";
 import { tempDir } from "../support/harness/temp-dir.ts";
 
 const bytes = (text: string): Buffer => Buffer.from(text);
 const PREFIX = { key: bytes("a/"), rangeEnd: bytes("a0") };
-const OLDER = [0, 1].map((at) => olderCommands()[at] as ServerCommand);
+const OLDER = [...oldestCommands(), ...olderCommands()];
 
 async function mixed(older: ServerCommand, ...ownFlags: readonly string[]) {
   const cluster = await TestCluster.start([etcdxCommand(), older, older], tempDir(), {
@@ -122,7 +123,7 @@ test.each(OLDER)("$name: alarms, members and the cluster version", async (older)
   expect(await members()).toHaveLength(3);
   for (const at of [0, 1, 2]) {
     const version = async () => (await cluster.versions(at))["etcdcluster"];
-    await expect.poll(version).toBe(`${older.name.slice(-3)}.0`);
+    await expect.poll(version).toBe(`${/3\.\d/.exec(older.name)?.[0]}.0`);
   }
 });
 

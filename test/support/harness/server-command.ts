@@ -50,9 +50,23 @@ export function genuineCommand(): ServerCommand | undefined {
   return isExecutable(program) ? { name: "etcd 3.7.4", words: [program] } : undefined;
 }
 
-/** Genuine etcd 3.5 and 3.6, if `npm run interop:build -- --older` has built them. */
+/** Recent releases of genuine etcd 3.5 and 3.6, if `npm run interop:build -- --older` has built them. */
 export function olderCommands(): readonly ServerCommand[] {
-  return ["3.5", "3.6"].flatMap((version) => {
+  return builtCommands(["3.5", "3.6"]);
+}
+
+/** The first releases of genuine etcd 3.5 and 3.6, which lack every later fix, if they are built. */
+export function oldestCommands(): readonly ServerCommand[] {
+  return builtCommands(["3.5.0", "3.6.0"]);
+}
+
+/** Every built release of genuine etcd that can run in one cluster with etcdx. */
+export function peerCommands(): readonly ServerCommand[] {
+  return [oldestCommands(), olderCommands(), genuineCommand() ?? []].flat();
+}
+
+function builtCommands(versions: readonly string[]): readonly ServerCommand[] {
+  return versions.flatMap((version) => {
     const program = join(root, `test/interop/bin/etcd-${version}`);
     return isExecutable(program) ? [{ name: `etcd ${version}`, words: [program] }] : [];
   });
