@@ -70,6 +70,13 @@ const inflicted: Readonly<Record<FaultKind, (strike: Strike) => Promise<unknown>
   "shared bucket": async ({ members, forMs }) => members.bucket?.share(forMs),
   "leader change": ({ members, strength }) =>
     members.lead(Math.floor(strength * members.hosts.length)),
+  "member change": async (strike) => {
+    const { members, strength } = strike;
+    const by = Math.floor(strength * members.hosts.length);
+    await members.setLearner(by, true);
+    await inflicted["killed process"](strike);
+    await members.setLearner(by, false);
+  },
   "clock jumps": async ({ members: { hosts }, at, forMs, strength }) => {
     for (const one of at) hosts[one]?.setClock(Math.round((strength - 0.5) * 2 * JUMP_MS_MAX));
     await delay(forMs);

@@ -1,8 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
-// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--shipped] [--archive] [--bucket] [--only "a fault"]
+// npm run chaos -- [--minutes 10] [--seed N] [--members 3|5] [--mixed] [--majority 3.5] [--shipped] [--archive] [--bucket] [--only "a fault"]
 
 import { parseArgs } from "node:util";
-import { etcdxCommand, genuineCommand } from "../../support/harness/server-command.ts";
+import {
+  etcdxCommand,
+  genuineCommand,
+  peerCommands,
+} from "../../support/harness/server-command.ts";
 import { type FaultKind, faultKinds } from "./plan.ts";
 import { runChaos } from "./run.ts";
 
@@ -12,6 +16,7 @@ const { values } = parseArgs({
     seed: { type: "string", default: String(Date.now() % 1_000_000) },
     members: { type: "string", default: "3" },
     mixed: { type: "boolean", default: false },
+    majority: { type: "string" },
     shipped: { type: "boolean", default: false },
     archive: { type: "boolean", default: false },
     bucket: { type: "boolean", default: false },
@@ -27,9 +32,16 @@ const unknown = kinds.find((kind) => !faultKinds.includes(kind));
 if (unknown !== undefined)
   throw new Error(`no fault "${unknown}"; there are: ${faultKinds.join(", ")}`);
 const ours = etcdxCommand();
-const other = values.mixed ? genuineCommand() : ours;
-if (other === undefined) throw new Error("npm run interop:build first");
-const commands = Array.from({ length: Number(count) }, (_, at) => (at % 2 === 0 ? ours : other));
+const majority =
+  values.majority === undefined
+    ? ours
+    : peerCommands().find(({ name }) => name === `etcd ${values.majority}`);
+const minority = values.mixed ? genuineCommand() : ours;
+if (majority === undefined || minority === undefined)
+  throw new Error("that release of etcd is not built: see npm run interop:build -- --older");
+const commands = Array.from({ length: Number(count) }, (_, at) =>
+  at % 2 === 0 ? majority : minority,
+);
 
 const interrupt = new AbortController();
 process.once("SIGINT", () => interrupt.abort());

@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { Init, MethodDescriptor } from "../../../src/api/message-codec.ts";
 import {
+  ClusterService,
   Etcd,
   type EtcdOptions,
   KVService,
@@ -27,13 +28,13 @@ const CALL_MS_MAX = 3_000;
 /** No clock jumps beyond the end of a certificate, which members would refuse. */
 const LONG = { lifeMs: 3 * 24 * 60 * 60 * 1000 };
 const NOTHING = { key: Uint8Array.of(1) };
+const LEARNER_URL = "https://127.0.0.1:1";
 const LOG_CHARACTERS = 4_000;
 /** Members look at their files at most once a second. */
 const NOTICE_MS = 1_500;
 /** A short log, so that members which were away get a whole state. */
 const FLAGS = [
   "--snapshot-count=500",
-  "--snapshot-catchup-entries=100",
   "--max-wals=2",
   "--max-snapshots=2",
   "--bcrypt-cost=4",
@@ -108,6 +109,8 @@ export class Members {
         args: FLAGS,
         argsOf: (at) => [
           `--log-outputs=stderr,${join(directory, `n${at + 1}.log`)}`,
+          // etcd 3.5 lacks this flag. Its log is short after a restart.
+          ...(commands[at]?.name.startsWith("etcd 3.5") ? [] : ["--snapshot-catchup-entries=100"]),
           ...(isOurs(commands[at])
             ? isShipped
               ? shippedFlags(hosts[at]?.directory ?? "")
@@ -219,6 +222,19 @@ export class Members {
       const leader = await this.leader();
       if (leader === target) return true;
       await this.#ask(leader, MaintenanceService.moveLeader, { targetID });
+      return undefined;
+    });
+  }
+
+  /** Adds or removes a learner that never starts, through this member. */
+  async setLearner(at: number, isWanted: boolean): Promise<void> {
+    await this.#recovered("change of the members", async () => {
+      const { members } = await this.#ask(at, ClusterService.memberList, { linearizable: true });
+      const learner = members.find(({ peerURLs }) => peerURLs.includes(LEARNER_URL));
+      if (isWanted === (learner !== undefined)) return true;
+      if (learner !== undefined) await this.#ask(at, ClusterService.memberRemove, learner);
+      else
+        await this.#ask(at, ClusterService.memberAdd, { peerURLs: [LEARNER_URL], isLearner: true });
       return undefined;
     });
   }

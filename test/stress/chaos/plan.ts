@@ -20,6 +20,7 @@ const reaches = {
   "failing bucket": "cluster",
   "shared bucket": "cluster",
   "leader change": "cluster",
+  "member change": "one",
   "clock jumps": "all",
   "little memory": "all",
   "new certificates": "cluster",
@@ -37,6 +38,7 @@ export const faultKinds = Object.keys(reaches) as FaultKind[];
 /** Nothing else may happen meanwhile. */
 const ALONE: ReadonlySet<FaultKind> = new Set([
   "leader change",
+  "member change",
   "old disk",
   "lost disk",
   "overlapping disk losses",
