@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 
 /** The etcd release with which etcdx is compatible. */
-export const ETCD_VERSION = "3.7.4";
+export const ETCD_VERSION = "3.7.5";
 /** `major.minor` of the client API. */
 export const API_VERSION = "3.7";
 /** Cluster and storage version of a cluster whose members all run this release. */

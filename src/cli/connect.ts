@@ -268,7 +268,7 @@ function failureLine(failure: AttemptFailure, logger: string): string {
         `AuthInfo: '${peer.secure ? "tls" : "insecure"}'}`;
   return logLine("warn", [
     ["logger", logger],
-    ["caller", "v3@v3.7.4/retry_interceptor.go:68"],
+    ["caller", "v3@v3.7.5/retry_interceptor.go:68"],
     ["msg", "retrying of unary invoker failed"],
     ["target", TARGET_PREFIX + failure.target],
     ["peer", peerText],

@@ -142,7 +142,7 @@ describeCases("etcdctl of others", () => {
       const [status] = JSON.parse(run("endpoint status --write-out=json").stdout);
       expect(status).toMatchObject({
         Endpoint: store().server.endpoint,
-        Status: { version: "3.7.4", header: { revision: await store().revision() } },
+        Status: { version: "3.7.5", header: { revision: await store().revision() } },
       });
       expect(status.Status.leader).toBe(status.Status.header.member_id);
       const [hash] = JSON.parse(run("endpoint hashkv --write-out=json").stdout);

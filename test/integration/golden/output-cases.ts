@@ -49,7 +49,7 @@ const range = (name: string, ...words: string[]): OutputCase => ({
 
 const status = {
   header,
-  version: "3.7.4",
+  version: "3.7.5",
   dbSize: 25_000_000,
   leader: header.memberId,
   raftIndex: 123_456,

@@ -130,7 +130,7 @@ test("an answer in time costs no spinner", async () => {
 
 test("the status has what an operator compares, and fits the terminal", async () => {
   const header = { memberId: 0xb9cb4ca9d9a0eef3n };
-  const status = { version: "3.7.4", dbSize: 25_000, dbSizeInUse: 20_000, leader: 1n, header };
+  const status = { version: "3.7.5", dbSize: 25_000, dbSizeInUse: 20_000, leader: 1n, header };
   const rest = { dbSizeQuota: 2 ** 31, raftAppliedIndex: 1234, raftTerm: 5 };
   server.answer(MaintenanceService.status, { ...status, ...rest } as never);
   const dead = `127.0.0.1:${await freePort()}`;

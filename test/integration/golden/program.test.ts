@@ -43,7 +43,7 @@ describe("the name decides which program runs", () => {
     const outcome = await run(join(bin, "etcdctl"), "version");
     expect(outcome).toEqual({
       code: 0,
-      stdout: "etcdctl version: 3.7.4\nAPI version: 3.7\n",
+      stdout: "etcdctl version: 3.7.5\nAPI version: 3.7\n",
       stderr: "",
     });
   });

@@ -14,7 +14,7 @@ import { sampleOf } from "../../support/harness/thorough.ts";
 import { type Outcome, runOther, runOwn } from "./run-ctl.ts";
 
 const etcdutl = genuineEtcdutl();
-if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.4 is missing, left out");
+if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.5 is missing, left out");
 
 const fixture = join(import.meta.dirname, "../../support/fixtures/etcd-3.7.1");
 const old = join(import.meta.dirname, "../../support/fixtures/etcd-3.4.23/snapshot.db");

@@ -14,7 +14,7 @@ import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type Outcome, runOther, runOwn } from "./run-ctl.ts";
 
 const etcdutl = genuineEtcdutl();
-if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.4 is missing, left out");
+if (etcdutl === undefined) console.log("util: genuine etcdutl 3.7.5 is missing, left out");
 
 const fixture = (version: string): string =>
   join(import.meta.dirname, `../../support/fixtures/etcd-${version}/snapshot.db`);

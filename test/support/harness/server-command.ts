@@ -44,10 +44,10 @@ export function calledEtcd({ name, words }: ServerCommand): ServerCommand {
   return { name, words: own.filter((word) => word !== "server") };
 }
 
-/** Genuine etcd 3.7.4, if `npm run interop:build` has built it. */
+/** Genuine etcd 3.7.5, if `npm run interop:build` has built it. */
 export function genuineCommand(): ServerCommand | undefined {
   const program = join(root, "test/interop/bin/etcd");
-  return isExecutable(program) ? { name: "etcd 3.7.4", words: [program] } : undefined;
+  return isExecutable(program) ? { name: "etcd 3.7.5", words: [program] } : undefined;
 }
 
 /** Recent releases of genuine etcd 3.5 and 3.6, if `npm run interop:build -- --older` has built them. */

@@ -34,7 +34,7 @@ export const snapshotSave = command({
 
 const CALLER = "snapshot/v3_snapshot.go";
 
-const CLIENT_CALLER = "v3@v3.7.4/maintenance.go";
+const CLIENT_CALLER = "v3@v3.7.5/maintenance.go";
 
 const TIMEOUT_FLAG = "command-timeout";
 
@@ -157,7 +157,7 @@ async function fetchInto(part: PartFile, saving: Saving): Promise<string> {
 function notOpened(log: Terminal | undefined, error: RpcError): void {
   const fields: LogFields = [
     ["logger", "client"],
-    ["caller", "v3@v3.7.4/retry_interceptor.go:134"],
+    ["caller", "v3@v3.7.5/retry_interceptor.go:134"],
     ["msg", "streamer failed to create ClientStream"],
     ["error", statusText(error.code, error.details)],
   ];

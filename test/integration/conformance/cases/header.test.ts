@@ -67,7 +67,7 @@ describeCases("headers and the request envelope", () => {
 
   test("S-009 a request is served with and without a client API version", async () => {
     const message = KVService.range.request.encode(rangeRequest("a"));
-    for (const headers of [{}, { "client-api-version": "3.7.4" }]) {
+    for (const headers of [{}, { "client-api-version": "3.7.5" }]) {
       expect(await rawStatus(store().server.url, KVService.range.path, message, headers)).toEqual({
         code: "OK",
         message: "",

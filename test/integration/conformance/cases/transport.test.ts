@@ -163,7 +163,7 @@ describeCases("seen on the running etcd: transport and versions", () => {
 
   test("O-versions-1 status names the server's and the storage's version", async () => {
     const answer = await store().client.unary(MaintenanceService.status, {});
-    expect([answer.version, answer.storageVersion]).toEqual(["3.7.4", "3.7.0"]);
+    expect([answer.version, answer.storageVersion]).toEqual(["3.7.5", "3.7.0"]);
     expect(answer.leader).toBe(answer.header?.memberId);
     expect(answer.errors).toEqual([]);
   });

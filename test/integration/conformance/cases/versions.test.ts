@@ -40,7 +40,7 @@ describeCases("versions", () => {
   });
 
   test("S-428 and to no other one", async () => {
-    for (const version of ["3.5", "3.7", "3.7.4", "3.8", "4.0", "2.6"]) {
+    for (const version of ["3.5", "3.7", "3.7.5", "3.8", "4.0", "2.6"]) {
       await expectRefusal(downgrade(store(), Action.VALIDATE, version), wrongTarget);
       await expectRefusal(downgrade(store(), Action.ENABLE, version), wrongTarget);
     }
