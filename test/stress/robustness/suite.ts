@@ -13,6 +13,7 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { createInterface } from "node:readline";
+import { ETCD_VERSION } from "../../../src/api/versions.ts";
 import { SuiteLog } from "./suite-log.ts";
 
 const MODULE = "go.etcd.io/etcd/tests/v3@v3.7.4";
@@ -81,6 +82,8 @@ export function buildSuite(): void {
   // Within etcd's repository other folders take the place of published modules.
   edit("go.mod", /^replace \([^)]*\)$|^toolchain .*$/gm, "");
   go(source, "mod", "edit", `-replace=${ABSENT}=${absent}`);
+  // With the modules of `npm run interop:build`, Go need not compile them again.
+  go(source, "mod", "edit", `-require=go.etcd.io/etcd/server/v3@v${ETCD_VERSION}`);
   // A member's proxy accepts nothing more once 16 errors wait, and nobody reads them.
   edit("framework/e2e/etcd_process.go", "\tif ep.lazyfs != nil {", `${READ_ERRORS}$&`);
   // With few requests a follower that is cut off gets all of them on other ways; a leader falls behind.
