@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { appendFileSync, globSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
-import { SmallDisk } from "../../test/stress/chaos/small-disk.ts";
+import { SmallDisk } from "../../test/support/harness/small-disk.ts";
 import { LineProcess } from "../line-process.ts";
 import { isEtcdx, toolOf } from "../servers.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess } from "./fault.ts";

@@ -5,11 +5,11 @@
 import { createSocket } from "node:dgram";
 import { once } from "node:events";
 import { writeFileSync } from "node:fs";
-import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import type { ClusterMember } from "../../test/support/harness/cluster.ts";
 import { run } from "../../test/support/harness/system.ts";
+import { TcpRelay } from "../../test/support/harness/tcp-relay.ts";
 import { EITHER_ROLE, evidence, FAULTY, type Fault, faultyProcess, wrapCommand } from "./fault.ts";
 
 const FIRST_GROUP_ID = 61_000;
@@ -73,46 +73,28 @@ function partition(fault: Omit<Fault, "prepare">, links: Links, packets = ""): F
   };
 }
 
-/** Forwards in order, each chunk after the delay that applied when it arrived. */
-function forward(from: Socket, to: Socket, link: { delayMs: number; delayedBytes: number }): void {
-  let sent: Promise<unknown> = Promise.resolve();
-  const later = (send: () => unknown): void => {
-    sent = Promise.all([sent, link.delayMs > 0 && delay(link.delayMs)]).then(send);
-  };
-  from.on("data", (chunk: Buffer) => {
-    if (link.delayMs > 0) link.delayedBytes += chunk.length;
-    later(() => to.write(chunk));
-  });
-  // "close" follows an error.
-  from.on("error", () => {}).on("close", () => later(() => to.end()));
-}
-
 const slowLink: Fault = {
   name: "slow-link",
   text: `TCP relays delay the member's peer traffic by ${LINK_DELAY_MS} ms in each direction.`,
   targets: EITHER_ROLE,
   prepare() {
     createFirewall();
-    const link = { delayMs: 0, delayedBytes: 0 };
+    const relays: TcpRelay[] = [];
     return {
       async beforeStart(members) {
         const links = identifyLinks(members, (from, to) => from === FAULTY || to === FAULTY);
         for (const { port, match } of links) {
-          const relay = createServer({ noDelay: true }, (near) => {
-            const far = connect({ host: "127.0.0.1", port, noDelay: true });
-            forward(near, far, link);
-            forward(far, near, link);
-          });
-          await once(relay.listen(0, "127.0.0.1"), "listening");
-          const address = relay.address() as AddressInfo;
-          run("nft", `add rule ip bench relays ${match} redirect to :${address.port}`);
+          const relay = await TcpRelay.open(`127.0.0.1:${port}`);
+          relays.push(relay);
+          run("nft", `add rule ip bench relays ${match} redirect to :${relay.port}`);
         }
       },
       async apply(_, ms) {
-        link.delayMs = LINK_DELAY_MS;
+        for (const relay of relays) relay.delayMs = LINK_DELAY_MS;
         await delay(ms);
-        link.delayMs = 0;
-        return evidence(link.delayedBytes > 0, `${Math.ceil(link.delayedBytes / 1000)} kB delayed`);
+        for (const relay of relays) relay.delayMs = 0;
+        const bytes = relays.reduce((sum, { delayedBytes }) => sum + delayedBytes, 0);
+        return evidence(bytes > 0, `${Math.ceil(bytes / 1000)} kB delayed`);
       },
     };
   },

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { setTimeout as delay } from "node:timers/promises";
 import { ClusterService, KVService, MaintenanceService } from "../../src/api/gen/etcdserverpb.ts";
 import { JOINING } from "../../test/support/harness/cluster.ts";
+import { readMetric } from "../../test/support/harness/metrics.ts";
 import { startGoLoad } from "../cluster/go-load.ts";
 import { isEtcdx } from "../servers.ts";
 import { type LargeStore, STEP_CALL } from "./store.ts";
@@ -51,10 +52,7 @@ async function steady(store: LargeStore): Promise<void> {
 
 async function scrub(store: LargeStore): Promise<void> {
   if (!isEtcdx(store.context.command)) return;
-  const metric = async (name: string): Promise<number> => {
-    const text = await (await fetch(`${store.url()}/metrics`)).text();
-    return Number(new RegExp(`^${name} (.*)$`, "m").exec(text)?.[1]);
-  };
+  const metric = (name: string) => readMetric(store.url(), name);
   await store.restart("--scrub-interval=1s");
   await store.measure("scrub", () =>
     store.until("the end of the scrub", async () => {

@@ -14,6 +14,7 @@ import { ClusterService, KVService } from "../../src/api/gen/etcdserverpb.ts";
 import { JOINING, TestCluster } from "../support/harness/cluster.ts";
 import { ClusterLoad, fill } from "../support/harness/cluster-load.ts";
 import { summarize } from "../support/harness/latency.ts";
+import { readMetric } from "../support/harness/metrics.ts";
 import { processCpuMicros } from "../support/harness/process-cpu.ts";
 import {
   etcdxCommand,
@@ -91,8 +92,8 @@ function cpuMs(cluster: TestCluster, at: number): number {
 /** With too few keys the member would have caught up from the log alone. */
 async function checkSent(cluster: TestCluster): Promise<void> {
   await cluster.until("database that was sent", async () => {
-    const metrics = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
-    return /^etcd_network_snapshot_send_success\{.*\} [1-9]/m.test(metrics) || undefined;
+    const sent = await readMetric(cluster.endpoints[0], "etcd_network_snapshot_send_success");
+    return sent > 0 || undefined;
   });
 }
 

@@ -4,6 +4,7 @@
 import { rmSync } from "node:fs";
 import { expect, test } from "vitest";
 import { TestCluster } from "../support/harness/cluster.ts";
+import { metricsText } from "../support/harness/metrics.ts";
 import {
   etcdxCommand,
   genuineCommand,
@@ -41,7 +42,7 @@ async function scrape(command: ServerCommand): Promise<string[]> {
       const body = JSON.stringify(request);
       await fetch(`${server.url}/v3/${path.trim()}`, { method: "POST", body });
     }
-    const text = await (await fetch(`${server.url}/metrics`)).text();
+    const text = await metricsText(server.url);
     const found = new Set<string>();
     for (const line of text.split("\n")) {
       const [, name, type] = /^# TYPE (\S+) (\S+)$/.exec(line) ?? [];
@@ -112,8 +113,7 @@ test("each query of etcd's dashboard and alerts finds a series", async () => {
   try {
     // Members measure the round-trip time to each other every few seconds.
     await cluster.until("a series for each query", async () => {
-      const answer = await fetch(`http://${cluster.endpoints[0]}/metrics`);
-      const missing = missingIn((await answer.text()).split("\n"));
+      const missing = missingIn((await metricsText(cluster.endpoints[0])).split("\n"));
       if (missing.length > 0) throw new Error(`nothing for ${missing.join()}`);
       return true;
     });

@@ -4,9 +4,16 @@
 
 import { afterAll, beforeAll, beforeEach, describe, expect, test } from "vitest";
 import { orLeftOut } from "../support/harness/left-out.ts";
-import { INSTALL, isOnNode, Namespace, NO_NODE, procedure, report, UPGRADE } from "./namespace.ts";
+import {
+  INSTALL,
+  isOnNode,
+  Namespace,
+  NO_NODE,
+  procedure,
+  UPGRADE,
+  writesMore,
+} from "./namespace.ts";
 import { servers } from "./servers.ts";
-import { Writer } from "./writer.ts";
 
 const ONLY_THE_FIRST = { fewest: 2, stopped: ["etcd-2"] };
 
@@ -64,25 +71,15 @@ describe.runIf(orLeftOut(isOnNode, NO_NODE))("a release", () => {
     const POD = await release.leader();
     const [PID = ""] = [...servers(release.name)].find(([, host]) => host.startsWith(POD)) ?? [];
     const others = ["etcd-0", "etcd-1", "etcd-2"].filter((pod) => pod !== POD);
-    const clients = others.map((pod) => release.client(`${pod}.etcd`));
-    const writers = clients.map((client, at) => new Writer(client, `key-${PID}-${at}-`));
-    const writeMore = async (): Promise<void> => {
-      for (const { acknowledged } of writers) {
-        const count = acknowledged.length;
-        await expect.poll(() => acknowledged.length, { interval: 100 }).toBeGreaterThan(count + 5);
-      }
-    };
+    const writers = others.map((pod) => release.startWriter(`${pod}.etcd`));
     try {
-      await writeMore();
+      for (const writer of writers) await writesMore(writer, 6);
       await release.run(script, { PID, POD });
-      await writeMore();
+      for (const writer of writers) await writesMore(writer, 6);
     } finally {
-      await Promise.all(writers.map((writer) => writer.stop()));
-      for (const client of clients) client.close();
+      for (const writer of writers)
+        expect.soft([...(await release.stopWriter(writer)).failures]).toEqual([]);
     }
-    expect(writers.map(({ failures }) => failures)).toEqual([0, 0]);
-    report(`writes paused for at most ${writers.map(({ pauseMs }) => pauseMs.toFixed())} ms`);
-    release.keys.push(...writers.flatMap(({ acknowledged }) => acknowledged));
     await expect.poll(() => servers(release.name).size).toBe(3);
     await release.settled();
   });

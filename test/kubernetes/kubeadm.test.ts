@@ -8,6 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { expect, onTestFinished, test } from "vitest";
 import { ETCD_VERSION } from "../../src/api/versions.ts";
 import { orLeftOut } from "../support/harness/left-out.ts";
+import { metricsText } from "../support/harness/metrics.ts";
 import { isOnNode, Namespace, NO_NODE, procedure } from "./namespace.ts";
 import { createLayer, importImage, KUBEADM_TAG, REGISTRY } from "./node/images.ts";
 import { ROOT, shell } from "./node/programs.ts";
@@ -46,8 +47,7 @@ test.runIf(canRun)(
       }
     })();
     const [etcdx, configure, changeManifest, verify] = steps("Switch a control plane to etcdx");
-    const isEtcdx = async () =>
-      (await (await fetch("http://127.0.0.1:2381/metrics")).text()).includes("\netcdx_");
+    const isEtcdx = async () => (await metricsText("127.0.0.1:2381")).includes("\netcdx_");
 
     // A mount point cannot be renamed.
     await shell("mount --bind /var/lib/etcd /var/lib/etcd");

@@ -9,9 +9,11 @@ import { Client, type ClientOptions } from "../../src/client/index.ts";
 import { memberMetrics } from "../../src/statefulset/probes.ts";
 import { blocksOf } from "../integration/docs/pages.ts";
 import { TestAuthority } from "../support/harness/certificates.ts";
+import { ClusterLoad, type LoadResult } from "../support/harness/cluster-load.ts";
 import { HELM_4_BIN, ROOT, shell } from "./node/programs.ts";
 import { ServerWatch, servers } from "./servers.ts";
-import { Writer } from "./writer.ts";
+
+const WRITE_GAP_MS = 100;
 
 export const HELMS = [3, 4] as const;
 export type Helm = (typeof HELMS)[number];
@@ -215,31 +217,44 @@ export class Namespace {
     return this.keys.filter((key) => !keys.has(key));
   }
 
+  /** Writes new keys through one pod, or through the Service. */
+  startWriter(host?: string): ClusterLoad {
+    const prefix = `key-${this.keys.length}-${host ?? "service"}`;
+    return new ClusterLoad([this.client(host)], 1, { prefix, pauseMs: WRITE_GAP_MS });
+  }
+
+  /** Adds the acknowledged keys to those that every member must have. */
+  async stopWriter(writer: ClusterLoad): Promise<LoadResult> {
+    const result = await writer.stop();
+    this.keys.push(...result.acknowledged.keys());
+    report(`writes paused for at most ${result.longestGapMs.toFixed()} ms`);
+    return result;
+  }
+
   /**
    * Runs an operation under continuous writes through the Service. Returns the lowest number of
    * running members, and the pods that stopped.
    * With a `size`, it waits until the cluster has settled. No acknowledged write may be missing.
    */
   async underWrites(operation: () => Promise<unknown>, size = 3) {
-    const [client, watch] = [this.client(), new ServerWatch(this.name)];
-    const writer = new Writer(client, `key-${this.keys.length}-`);
-    const writesMore = async (): Promise<void> => {
-      const count = writer.acknowledged.length;
-      await expect.poll(() => writer.acknowledged.length, { interval: 100 }).toBeGreaterThan(count);
-    };
+    const watch = new ServerWatch(this.name);
+    const writer = this.startWriter();
     try {
-      await writesMore();
+      await writesMore(writer);
       await watch.start();
       await operation();
       if (size > 0) await this.settled(size);
-      await writesMore();
+      await writesMore(writer);
     } finally {
-      await Promise.all([writer.stop(), watch.stop()]);
-      client.close();
+      await Promise.all([this.stopWriter(writer), watch.stop()]);
     }
-    this.keys.push(...writer.acknowledged);
     await expect.poll(() => this.#missingKeys()).toEqual([]);
-    report(`writes paused for at most ${writer.pauseMs.toFixed()} ms`);
     return { fewest: watch.fewest, stopped: watch.stopped };
   }
+}
+
+export async function writesMore(writer: ClusterLoad, puts = 1): Promise<void> {
+  await expect
+    .poll(() => writer.puts, { interval: WRITE_GAP_MS })
+    .toBeGreaterThanOrEqual(writer.puts + puts);
 }

@@ -12,6 +12,7 @@ import {
   WatchService,
 } from "../../../src/api/gen/etcdserverpb.ts";
 import type { GrpcClient } from "../../../test/support/harness/grpc-client.ts";
+import { metricsText } from "../../../test/support/harness/metrics.ts";
 import { SeededRandom } from "../../../test/support/harness/seeded-random.ts";
 import { REQUEST_MS } from "./driver.ts";
 
@@ -27,8 +28,7 @@ const VARYING_LABELS = /,?\b(?:From|To|Local|Remote|server_\w+|cluster_\w+)="[^"
 
 /** Counters, gauges and the counts of histograms. The series of one member's peers are added up. */
 export async function scrape(endpoint: string): Promise<{ values: Values; gauges: Set<string> }> {
-  const signal = AbortSignal.timeout(REQUEST_MS);
-  const text = await (await fetch(`http://${endpoint}/metrics`, { signal })).text();
+  const text = await metricsText(endpoint, REQUEST_MS);
   const gauges = new Set([...text.matchAll(/^# TYPE (\w+) gauge$/gm)].map(([, name = ""]) => name));
   const values: Record<string, number> = {};
   for (const [, name = "", labels = "", value] of text.matchAll(/^(\w+)(\{.*\})? (\S+)$/gm)) {

@@ -2,6 +2,7 @@
 
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "../flags/started-member.ts";
 
@@ -31,9 +32,6 @@ export async function startAudited(...flags: readonly string[]): Promise<Audited
       await member.stop();
       return linesOf(file).filter(({ op }) => !String(op).startsWith("audit."));
     },
-    metric: async (name) => {
-      const text = await (await fetch(`${member.clientUrl}/metrics`)).text();
-      return Number(new RegExp(`^etcdx_audit_${name} (.*)$`, "m").exec(text)?.[1]);
-    },
+    metric: (name) => readMetric(member.clientUrl, `etcdx_audit_${name}`),
   };
 }

@@ -15,6 +15,7 @@ import { generateX25519Identity, identityToRecipient } from "age-encryption";
 import { expect, test, vi } from "vitest";
 import { listArchive } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { startMember } from "../flags/started-member.ts";
 import { archivedMember, connected, PATIENCE, restored, snapshot } from "./archived-member.ts";
@@ -126,7 +127,7 @@ test("uploaded files restore without records, and retention keeps every window",
 test("an archive that cannot be written blocks no write, and catches up", async () => {
   const { etcd, directory, clientUrl, archived, lines } = await archivedMember();
   await archived(await etcd.put("k", "1"));
-  const metrics = async () => (await fetch(`${clientUrl}/metrics`)).text();
+  const metrics = () => metricsText(clientUrl);
   const obstacle = join(directory, "archive", ".pending");
   await expect.poll(metrics).toContain("\netcdx_archive_lag_seconds 0\n");
   rmSync(obstacle, { recursive: true });
@@ -168,9 +169,7 @@ test("a gap starts a new chain with a backup, and the error names both sides", a
     () => expect(globSync("*.db", { cwd: directory }).length).toBeGreaterThan(1),
     PATIENCE,
   );
-  expect(await (await fetch(`${clientUrl}/metrics`)).text()).toContain(
-    "\netcdx_archive_gaps_total 1\n",
-  );
+  expect(await metricsText(clientUrl)).toContain("\netcdx_archive_gaps_total 1\n");
   await etcd.put("k", "7");
   await stop();
   expect(await failure("--from", directory, "--to", "5")).toMatch(

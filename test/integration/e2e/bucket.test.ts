@@ -21,6 +21,7 @@ import {
 } from "../../../src/member/index.ts";
 import { prepareVolume } from "../../../src/statefulset/prepare.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import {
   ACCESS_KEY,
   type BucketFault,
@@ -103,9 +104,6 @@ async function restoredByChart(...words: readonly string[]) {
   return (await connected(`--data-dir=${dataDir}`)).values("k");
 }
 
-const metricOf = async (clientUrl: string, name: string) =>
-  new RegExp(`^${name} (.*)$`, "m").exec(await (await fetch(`${clientUrl}/metrics`)).text())?.[1];
-
 describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () => {
   test("--backup-to: encrypted files are uploaded up to the stop, and restore, list and undo read them", async () => {
     const { s3, uploaded } = await bucket();
@@ -156,13 +154,13 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
       const { etcd, clientUrl, lines, archived } = await archivedMember(TO_BUCKET);
       await archived(await etcd.put("k", "during"));
       await vi.waitFor(
-        async () => expect(await metricOf(clientUrl, "etcdx_archive_failing")).toBe("1"),
+        async () => expect(await readMetric(clientUrl, "etcdx_archive_failing")).toBe(1),
         PATIENCE,
       );
       s3.heal();
       await uploaded(2);
       await vi.waitFor(
-        async () => expect(await metricOf(clientUrl, "etcdx_archive_failing")).toBe("0"),
+        async () => expect(await readMetric(clientUrl, "etcdx_archive_failing")).toBe(0),
         PATIENCE,
       );
       expect(await restored("--from", URL, "--to=latest")).toBe("k=during");
@@ -185,7 +183,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
     await uploaded(await etcd.put("k", "3"));
     await vi.waitFor(() => expect(backups().length).toBeGreaterThan(4), PATIENCE);
     expect(lines.map(({ message }) => message).join()).toContain("the bucket forbids deleting");
-    expect(await metricOf(clientUrl, "etcdx_backup_failures_total")).toBe("0");
+    expect(await readMetric(clientUrl, "etcdx_backup_failures_total")).toBe(0);
     s3.heal();
     await vi.waitFor(() => {
       expect(backups()).toHaveLength(3);
@@ -311,15 +309,15 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
       const dataDir = join(tempDir(), "recovered");
       expect((await etcdx("util", "recover", old.dataDir, "--data-dir", dataDir)).code).toBe(0);
       const flags = [`--data-dir=${dataDir}`, ...old.archiving, TO_BUCKET, "--backup-keep=2"];
-      const reports = (clientUrl: string, value: string) =>
+      const reports = (clientUrl: string, value: number) =>
         vi.waitFor(
           async () =>
-            expect(await metricOf(clientUrl, "etcdx_backup_timeline_ambiguous")).toBe(value),
+            expect(await readMetric(clientUrl, "etcdx_backup_timeline_ambiguous")).toBe(value),
           PATIENCE,
         );
 
       const first = await connected(...flags);
-      await reports(first.clientUrl, "1");
+      await reports(first.clientUrl, 1);
       await vi.waitFor(() => expect(backups()).toHaveLength(2), PATIENCE);
       const doctor = await etcdx("doctor", `--endpoints=${first.clientUrl}`);
       expect(doctor.stdout).toContain("has backups of another timeline");
@@ -337,7 +335,7 @@ describe.runIf(orLeftOut(findRclone() !== undefined, NO_RCLONE))("a bucket", () 
       const second = await connected(...flags, "--backup-interval=5s");
       const restores = async () => (await etcdx(...trial, join(tempDir(), "trial"))).code;
       await vi.waitFor(async () => expect(await restores()).toBe(0), PATIENCE);
-      await reports(second.clientUrl, "0");
+      await reports(second.clientUrl, 0);
       await second.stop();
       expect(await restoredByChart("--from", URL, "--to=latest")).toBe("k=recovered");
 

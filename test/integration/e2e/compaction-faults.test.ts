@@ -9,12 +9,13 @@ import { basename, join } from "node:path";
 import { afterAll, beforeAll, expect, onTestFinished, test } from "vitest";
 import { KVService, MaintenanceService } from "../../../src/api/gen/etcdserverpb.ts";
 import type { Failpoint } from "../../../src/base/failpoint-names.ts";
-import { mayMount, SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { asShipped, type ServerCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
+import { mayMount, SmallDisk } from "../../support/harness/small-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import {
   LAST,
@@ -113,7 +114,7 @@ async function expectRecovery(dataDir: string, acknowledged: number, args = FLAG
   const server = await startIn(dataDir, { command: asShipped(ownServer()), args });
   const client = clientOf(server);
   expect(await revisionOf(client)).toBeGreaterThanOrEqual(acknowledged);
-  const metrics = async () => (await fetch(`${server.url}/metrics`)).text();
+  const metrics = () => metricsText(server.url);
   await expect.poll(metrics).toMatch(/^etcd_debugging_mvcc_db_compaction_last [1-9]/m);
   expect(await finalState(server, client)).toEqual(faultless);
 }

@@ -24,6 +24,7 @@ import { readStore } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { runOwn } from "../golden/run-ctl.ts";
@@ -118,7 +119,7 @@ test.each<[string, (client: GrpcClient) => Promise<unknown>, string, number]>([
 
 /** While the main thread waits for a CPU, a client thread responds without the store's metrics. */
 async function metricsOf({ url }: ServerProcess): Promise<string> {
-  const read = async () => (await fetch(`${url}/metrics`)).text();
+  const read = () => metricsText(url);
   let text = "";
   await expect.poll(async () => (text = await read())).toContain("\netcdx_store_corrupt ");
   return text;

@@ -4,6 +4,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { calledEtcd, etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -20,10 +21,7 @@ test.each([
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();
   const asker = (leader + 1) % 3;
-  const metric = async (name: string): Promise<number> => {
-    const text = await (await fetch(`http://${cluster.endpoints[asker]}/metrics`)).text();
-    return Number(new RegExp(`^${name} (\\d+)$`, "m").exec(text)?.[1]);
-  };
+  const metric = (name: string) => readMetric(cluster.endpoints[asker], name);
   await expect.poll(() => metric("etcdx_connected_peers")).toBe(2);
   await cluster.member(leader).process?.pause();
   const put = cluster.ask(asker, (client) => client.unary(KVService.put, { key }));

@@ -5,6 +5,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -52,7 +53,7 @@ test("files beyond the bound of a lowered quota are defragmented in turn", async
     .flat();
   expect(times.filter(Number.isFinite)).toHaveLength(6);
   expect(times).toEqual(times.toSorted((one, other) => one - other));
-  const metrics = await (await fetch(`${servers[0]?.url}/metrics`)).text();
+  const metrics = await metricsText(servers[0]?.url);
   expect(metrics).toContain("etcd_disk_backend_defrag_duration_seconds_count 1\n");
   await cluster.sameHash();
 });

@@ -3,6 +3,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -15,10 +16,7 @@ test("--follower-commit: a follower applies a write whose acknowledgement the le
   onTestFinished(() => cluster.dispose());
   const leader = await cluster.leader();
   const follower = 1 - leader;
-  const metric = async (name: string): Promise<number> => {
-    const text = await (await fetch(`http://${cluster.endpoints[leader]}/metrics`)).text();
-    return Number(new RegExp(`^${name} (\\d+)$`, "m").exec(text)?.[1]);
-  };
+  const metric = (name: string) => readMetric(cluster.endpoints[leader], name);
   const put = () => cluster.ask(leader, (client) => client.unary(KVService.put, { key }));
   await put();
   await cluster.sameHash();

@@ -7,11 +7,11 @@ import { join } from "node:path";
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { openLmdbBackend } from "../../../src/core/backend/lmdb/index.ts";
-import { mayMount, SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import { orLeftOut } from "../../support/harness/left-out.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
+import { mayMount, SmallDisk } from "../../support/harness/small-disk.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
 /**

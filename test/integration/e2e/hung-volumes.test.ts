@@ -5,6 +5,7 @@ import { join } from "node:path";
 import { expect, test } from "vitest";
 import { backupName, recordPath, recordsDirectory } from "../../../src/member/index.ts";
 import { hangingFile } from "../../support/harness/hanging-file.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { connected, PATIENCE } from "./archived-member.ts";
 
@@ -15,7 +16,7 @@ test("a member starts, serves and stops while its backup directory hangs, and re
   hangingFile(recordPath(directory, backupName(0)));
   const flags = [`--backup-dir=${directory}`, "--backup-interval=1s", "--archive"];
   const { etcd, clientUrl, values, stop } = await connected(...flags);
-  const metrics = async () => (await fetch(`${clientUrl}/metrics`)).text();
+  const metrics = () => metricsText(clientUrl);
   await expect
     .poll(metrics, { ...PATIENCE, interval: 500 })
     .toContain("\netcdx_backup_failing 1\n");

@@ -12,6 +12,7 @@ import {
 import { GrpcCode, rpcErrors } from "../../../src/api/rpc-errors.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { ownProgram, ServiceProcess } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { startMember } from "../flags/started-member.ts";
@@ -22,14 +23,10 @@ const overQuota = { code: GrpcCode.resourceExhausted, details: expect.stringCont
 const put = (client: GrpcClient, key: string, valueBytes = 30_000) =>
   client.unary(KVService.put, { key: Buffer.from(key), value: Buffer.alloc(valueBytes) });
 
-async function metric(url: string, start: string): Promise<number | undefined> {
-  const lines = (await (await fetch(`${url}/metrics`)).text()).split("\n");
-  const line = lines.find((each) => each.startsWith(start));
-  return line === undefined ? undefined : Number(line.split(" ").at(-1));
-}
-
+const exceeded = (url: string, action: string, labels = {}) =>
+  readMetric(url, "etcdx_quota_exceeded_requests_total", { action, ...labels });
 const used = (url: string, prefix: string) =>
-  metric(url, `etcdx_prefix_used_bytes{prefix="${prefix}"`);
+  readMetric(url, "etcdx_prefix_used_bytes", { prefix });
 
 async function compact(client: GrpcClient): Promise<void> {
   const { header } = await client.unary(KVService.range, { key: Buffer.from("k") });
@@ -41,7 +38,7 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
   for (let count = 0; count < 3; count++) await put(client, "/t/a/k");
   await expect.poll(() => used(clientUrl, "/t/a/")).toBeGreaterThan(90_000);
   expect(await used(clientUrl, "/t/a/")).toBeLessThan(91_000);
-  const rejected = () => metric(clientUrl, 'etcdx_quota_exceeded_requests_total{action="rejected"');
+  const rejected = () => exceeded(clientUrl, "rejected");
   expect(await rejected()).toBe(0);
   await expect(put(client, "/t/a/k")).rejects.toMatchObject(overQuota);
   const { header } = await put(client, "/t/b/k");
@@ -62,8 +59,7 @@ test("--prefix-quotas counts history, limits each tenant alone, and follows a co
 test("--quota-reserve raises no alarm, keeps --quota-exempt-prefixes writable, and ends by itself", async () => {
   const flags = ["--quota-reserve=25%", "--quota-exempt-prefixes=/vital/"];
   const { client, clientUrl } = await startMember("--quota-backend-bytes=4000000", ...flags);
-  const series = 'etcdx_quota_exceeded_requests_total{action="rejected",rule="reserve"}';
-  expect(await metric(clientUrl, series)).toBe(0);
+  expect(await exceeded(clientUrl, "rejected", { rule: "reserve" })).toBe(0);
   const noSpace = { details: rpcErrors.noSpace.message };
   const fill = async (): Promise<void> => {
     for (let count = 0; count < 200; count++) await put(client, "k", 100_000);
@@ -128,8 +124,8 @@ test("SIGHUP adds rules for stored keys, sets --quota-mode, and removes them", a
   await expect(put(client, "/t/a/k")).rejects.toMatchObject(overQuota);
   await reload("enforce -> log", `prefix-quotas: ["${RULE}"]`, "quota-mode: log");
   await put(client, "/t/a/k");
-  expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="logged"')).toBe(1);
+  expect(await exceeded(url, "logged")).toBe(1);
   await reload("log -> enforce");
   await put(client, "/t/a/k");
-  expect(await metric(url, 'etcdx_quota_exceeded_requests_total{action="rejected"')).toBe(3);
+  expect(await exceeded(url, "rejected")).toBe(3);
 });

@@ -4,6 +4,7 @@
 import { expect, onTestFinished, test } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 
@@ -13,10 +14,7 @@ test("leader changes, slow applies, abandoned writes and reads without a quorum 
   const args = ["--warning-apply-duration=1ns"];
   const cluster = await TestCluster.start([etcdxCommand(), etcdxCommand()], tempDir(), { args });
   onTestFinished(() => cluster.dispose());
-  const value = async (name: string): Promise<number> => {
-    const text = await (await fetch(`http://${cluster.endpoints[0]}/metrics`)).text();
-    return Number(new RegExp(`^etcd_server_${name}_total (\\d+)$`, "m").exec(text)?.[1]);
-  };
+  const value = (name: string) => readMetric(cluster.endpoints[0], `etcd_server_${name}_total`);
   const expectRise = async (name: string, cause: () => Promise<unknown>): Promise<void> => {
     const before = await value(name);
     await cause();

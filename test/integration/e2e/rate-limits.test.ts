@@ -9,6 +9,7 @@ import { GrpcCode } from "../../../src/api/rpc-errors.ts";
 import { checkConfig } from "../../../src/server/config/index.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { ownProgram, ServiceProcess } from "../../support/harness/service-process.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "../flags/started-member.ts";
@@ -18,7 +19,7 @@ const RULE = "address=127.0.0.0/8 requests=0.001";
 const KEY = { key: Buffer.from("a") };
 
 async function metric({ clientUrl }: StartedMember): Promise<string[]> {
-  const text = await (await fetch(`${clientUrl}/metrics`)).text();
+  const text = await metricsText(clientUrl);
   return text.split("\n").filter((line) => line.startsWith("etcdx_rate_limited_requests_total"));
 }
 

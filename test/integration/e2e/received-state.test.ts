@@ -13,6 +13,7 @@ import {
 import type { Init } from "../../../src/api/message-codec.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { faultyServer } from "./members.ts";
@@ -48,11 +49,8 @@ class Watched {
   }
 }
 
-async function received(at: string): Promise<number> {
-  const text = await (await fetch(`http://${at}/metrics`)).text();
-  const counts = text.matchAll(/^etcd_network_snapshot_receive_success\{.*\} (\d+)$/gm);
-  return [...counts].reduce((sum, [, count]) => sum + Number(count), 0);
-}
+const received = async (endpoint: string) =>
+  (await readMetric(endpoint, "etcd_network_snapshot_receive_success")) || 0;
 
 test("a member that receives the leader's state goes on serving", {
   timeout: 120_000,

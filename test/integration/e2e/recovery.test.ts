@@ -19,6 +19,7 @@ import { CompactedError, Etcd } from "../../../src/library/client.ts";
 import { decodeMetadata } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { freePort } from "../../support/harness/free-port.ts";
+import { metricsText } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "../flags/started-member.ts";
 import { runCtl, runOwn } from "../golden/run-ctl.ts";
@@ -213,9 +214,7 @@ test("snapshot list describes each file, and --from refuses a newest backup with
   copyFileSync(SNAPSHOT, old);
   const { clientUrl } = await startMember(`--backup-dir=${directory}`, "--backup-command=exit 3");
   await vi.waitFor(async () => {
-    expect(await (await fetch(`${clientUrl}/metrics`)).text()).toContain(
-      "\netcdx_backup_failing 1\n",
-    );
+    expect(await metricsText(clientUrl)).toContain("\netcdx_backup_failing 1\n");
   }, PATIENCE);
   const top = await runCtl(["top", "--once", `--endpoints=${clientUrl}`]);
   expect([top.code, top.stdout]).toEqual([

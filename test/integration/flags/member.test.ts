@@ -14,6 +14,7 @@ import {
 } from "../../../src/api/gen/etcdserverpb.ts";
 import { freePort } from "../../support/harness/free-port.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { metricsText, readMetric } from "../../support/harness/metrics.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { type StartedMember, startMember } from "./started-member.ts";
 
@@ -98,7 +99,7 @@ test("--metrics=extensive tells how long calls take", async () => {
   ] as const) {
     const { client, clientUrl } = await startMember(`--metrics=${kind}`);
     await client.unary(KVService.range, { key: bytes("k") });
-    const text = await (await fetch(`${clientUrl}/metrics`)).text();
+    const text = await metricsText(clientUrl);
     expect(text.includes("grpc_server_handling_seconds_bucket")).toBe(isThere);
   }
 });
@@ -213,10 +214,7 @@ test("--bcrypt-cost and --auth-token-ttl: what a password costs, and how long a 
 });
 
 /** How many values a histogram of the member has. */
-async function countOf(clientUrl: string, histogram: string): Promise<number> {
-  const text = await (await fetch(`${clientUrl}/metrics`)).text();
-  return Number(new RegExp(`^${histogram}_count (\\d+)$`, "m").exec(text)?.[1]);
-}
+const countOf = (url: string, histogram: string) => readMetric(url, `${histogram}_count`);
 
 test("--backend-batch-interval and --backend-batch-limit decide when the store is committed", async () => {
   const key = bytes("k");

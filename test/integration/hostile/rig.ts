@@ -5,6 +5,7 @@ import { afterAll, beforeAll, expect, onTestFinished } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { RawClient } from "../../../src/server/h2/testing/raw-client.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
 
@@ -37,11 +38,8 @@ export class HostileRig {
   }
 
   /** Reads a metric of the server. */
-  async metric(name: string): Promise<number> {
-    const text = await (await fetch(`${this.server.url}/metrics`)).text();
-    const line = text.split("\n").find((each) => each.startsWith(`${name} `));
-    if (line === undefined) throw new Error(`no metric ${name}`);
-    return Number(line.slice(name.length + 1));
+  metric(name: string): Promise<number> {
+    return readMetric(this.server.url, name);
   }
 
   async close(): Promise<void> {

@@ -5,6 +5,7 @@
 import { describe, expect, test } from "vitest";
 import { Etcd, PermissionError } from "../../../src/library/client.ts";
 import { type RunningEtcd, startEtcd } from "../../../src/library/embed.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { transports } from "../../support/harness/transports.ts";
 import { mutualTls } from "./mutual-tls.ts";
 
@@ -13,9 +14,8 @@ describe.each(transports)("on $transport", ({ transport }) => {
   const root = { ...patient, user: "root", password: "secret" };
 
   async function started({ clientUrls }: RunningEtcd, method: string): Promise<number> {
-    const metrics = await (await fetch(`${clientUrls[0]}/metrics`)).text();
-    const line = new RegExp(`^grpc_server_started_total\\{grpc_method="${method}".* (\\d+)$`, "m");
-    return Number(line.exec(metrics)?.[1] ?? 0);
+    const labels = { grpc_method: method };
+    return (await readMetric(clientUrls[0], "grpc_server_started_total", labels)) || 0;
   }
 
   async function enableAuth({ auth }: Etcd): Promise<void> {

@@ -3,9 +3,9 @@
 import { join } from "node:path";
 import { onTestFinished } from "vitest";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
-import { SmallDisk } from "../../stress/chaos/small-disk.ts";
 import { type ClusterOptions, TestCluster } from "../../support/harness/cluster.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { SmallDisk } from "../../support/harness/small-disk.ts";
 import { TcpRelay } from "../../support/harness/tcp-relay.ts";
 import { tempDir } from "../../support/harness/temp-dir.ts";
 import { Operator } from "./operator.ts";

@@ -6,9 +6,9 @@ import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { promisify } from "node:util";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
+import { SmallDisk } from "../../support/harness/small-disk.ts";
 import { MemoryLimit } from "./memory-limit.ts";
 import type { FaultKind } from "./plan.ts";
-import { SmallDisk } from "./small-disk.ts";
 
 const CLOCK = pathToFileURL(join(import.meta.dirname, "shifted-clock.ts")).href;
 

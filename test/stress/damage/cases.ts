@@ -7,6 +7,7 @@ import { dataPaths } from "../../../src/member/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
 import { markRunning } from "../../../src/server/bootstrap/crash-count.ts";
 import { TestCluster } from "../../support/harness/cluster.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { Violation } from "../chaos/violation.ts";
 import { Clients } from "./clients.ts";
@@ -176,11 +177,8 @@ export class DamagedCluster {
 
   /** A member computes its checksums again after a case has damaged them. */
   async #untilChecksummed(at: number): Promise<void> {
-    const url = `http://${this.#cluster.endpoints[at]}/metrics`;
-    await this.#cluster.until("complete checksums", async () => {
-      const metrics = await (await fetch(url)).text();
-      return metrics.includes("\netcdx_store_checksums_complete 1") || undefined;
-    });
+    const read = () => readMetric(this.#cluster.endpoints[at], "etcdx_store_checksums_complete");
+    await this.#cluster.until("complete checksums", async () => (await read()) || undefined);
   }
 
   get #logs(): string {

@@ -3,6 +3,7 @@
 // call must end, and the member must survive.
 
 import * as api from "../../../src/api/gen/etcdserverpb.ts";
+import { readMetric } from "../../support/harness/metrics.ts";
 import type { SeededRandom } from "../../support/harness/seeded-random.ts";
 import { etcdxCommand } from "../../support/harness/server-command.ts";
 import { ServerProcess } from "../../support/harness/server-process.ts";
@@ -163,9 +164,8 @@ class CallTarget implements FuzzTarget {
   }
 
   /** The member's resident memory. */
-  async memory(): Promise<number> {
-    const text = await (await fetch(`${this.#server.url}/metrics`)).text();
-    return Number(/^process_resident_memory_bytes (\S+)$/m.exec(text)?.[1]);
+  memory(): Promise<number> {
+    return readMetric(this.#server.url, "process_resident_memory_bytes");
   }
 
   async finish(): Promise<void> {

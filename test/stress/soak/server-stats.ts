@@ -4,6 +4,7 @@ import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import { FILE_BOUND, LmdbFile } from "../../../src/core/backend/index.ts";
 import { NodeDisk } from "../../../src/platform/node-disk.ts";
+import { metricIn, metricsText } from "../../support/harness/metrics.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
 
 /** The memory of the server's process in MiB (Linux). */
@@ -36,11 +37,9 @@ export interface StoreSizes {
 export async function metricsOf(
   server: ServerProcess,
 ): Promise<{ loopDelayP99Ms: number | undefined; store: StoreSizes | undefined }> {
-  const answer = await fetch(`${server.url}/metrics`);
-  const lines = (await answer.text()).split("\n");
-  const value = (name: string): number =>
-    Number(lines.find((line) => line.startsWith(`${name} `))?.slice(name.length));
-  const delayMs = value('etcdx_event_loop_delay_seconds{quantile="0.99"}') * 1000;
+  const text = await metricsText(server.url);
+  const value = (name: string): number => metricIn(text, name);
+  const delayMs = metricIn(text, "etcdx_event_loop_delay_seconds", { quantile: "0.99" }) * 1000;
   const reportedBytes = value("etcd_mvcc_db_total_size_in_bytes");
   const fileBytes = value("etcdx_store_file_bytes") || reportedBytes;
   const fileMib = fileBytes / 2 ** 20;

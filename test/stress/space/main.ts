@@ -8,7 +8,7 @@ import { parseArgs } from "node:util";
 import { DISK_FULL_BYTES } from "../../../src/base/space.ts";
 import { SEGMENT_BYTES } from "../../../src/core/wal/index.ts";
 import { resolveServer, type ServerCommand } from "../../support/harness/server-command.ts";
-import { mayMount } from "../chaos/small-disk.ts";
+import { mayMount } from "../../support/harness/small-disk.ts";
 import { MIB } from "./calls.ts";
 import { printSizes } from "./sizes.ts";
 import { TIGHT_CASES, TightRun } from "./tight-run.ts";

@@ -9,7 +9,7 @@ import { TestCluster } from "../../support/harness/cluster.ts";
 import type { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
-import { SmallDisk } from "../chaos/small-disk.ts";
+import { SmallDisk } from "../../support/harness/small-disk.ts";
 import { alarmsOf, defragment, LONG, MIB, sizesOf } from "./calls.ts";
 import { ALARM_MS, catchUp, type Outcome, QUIET_FLAGS, SNAPSHOT_FLAGS } from "./volume-run.ts";
 

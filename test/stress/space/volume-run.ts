@@ -9,7 +9,7 @@ import { TestCluster } from "../../support/harness/cluster.ts";
 import { GrpcClient } from "../../support/harness/grpc-client.ts";
 import type { ServerCommand } from "../../support/harness/server-command.ts";
 import type { ServerProcess } from "../../support/harness/server-process.ts";
-import { SmallDisk } from "../chaos/small-disk.ts";
+import { SmallDisk } from "../../support/harness/small-disk.ts";
 import { alarmsOf, compact, defragment, disarm, MIB, sizesOf } from "./calls.ts";
 import { DataSet, type DataSetName } from "./data.ts";
 

@@ -3,10 +3,11 @@
 import { setTimeout as delay } from "node:timers/promises";
 import { KVService } from "../../../src/api/gen/etcdserverpb.ts";
 import { GrpcCode } from "../../../src/api/rpc-errors.ts";
+import type { Client } from "../../../src/client/index.ts";
 import { GrpcClient } from "./grpc-client.ts";
 
 /** Longer than a server's request timeout. */
-const CALL_MS_MAX = 15_000;
+const CALL_MS_MAX = 20_000;
 const REFUSED_PAUSE_MS = 20;
 
 const KEYS_PER_TXN = 100;
@@ -49,7 +50,7 @@ export async function fill(client: GrpcClient, keys: number, valueBytes: number)
  * fails: every acknowledged key must exist afterwards.
  */
 export class ClusterLoad {
-  readonly #clients: GrpcClient[];
+  readonly #clients: (GrpcClient | Client)[];
   readonly #lanes: Promise<void>[];
   readonly #acknowledged = new Map<string, string>();
   readonly #failures = new Map<number, number>();
@@ -59,10 +60,11 @@ export class ClusterLoad {
   #longestGapMs = 0;
   #isStopped = false;
 
-  constructor(endpoints: readonly string[], lanes: number, options: LoadOptions = {}) {
+  /** @param targets endpoints, or clients with their own credentials, which `stop` closes */
+  constructor(targets: readonly (string | Client)[], lanes: number, options: LoadOptions = {}) {
     const { prefix = "load", pauseMs = 0 } = options;
     this.#pauseMs = pauseMs;
-    this.#clients = endpoints.map((endpoint) => new GrpcClient(endpoint));
+    this.#clients = targets.map((to) => (typeof to === "string" ? new GrpcClient(to) : to));
     this.#lanes = Array.from({ length: lanes }, (_, lane) => this.#run(lane, `${prefix}/${lane}`));
   }
 
@@ -83,7 +85,9 @@ export class ClusterLoad {
       const put = { key: utf8.encode(key), value: utf8.encode(`${count}`) };
       const beganMs = performance.now();
       try {
-        await client?.unary(KVService.put, put, { deadlineMs: CALL_MS_MAX });
+        await (client instanceof GrpcClient
+          ? client.unary(KVService.put, put, { deadlineMs: CALL_MS_MAX })
+          : client?.call(KVService.put, put, { deadlineMs: Date.now() + CALL_MS_MAX }));
         this.#succeeded(key, `${count}`, beganMs);
         if (this.#pauseMs > 0) await delay(this.#pauseMs);
       } catch (error) {

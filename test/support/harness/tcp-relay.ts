@@ -2,11 +2,15 @@
 
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Server, type Socket } from "node:net";
+import { setTimeout as delay } from "node:timers/promises";
 
 /** A TCP proxy in front of an endpoint, which can fail the way networks do. */
 export class TcpRelay implements Disposable {
   /** Connections accepted so far. */
   accepted = 0;
+  /** Delays the chunks that arrive from now on, in each direction. Their order is kept. */
+  delayMs = 0;
+  delayedBytes = 0;
   readonly #server: Server;
   readonly #sockets = new Set<Socket>();
   /** Sockets whose bytes are dropped for good. */
@@ -35,8 +39,12 @@ export class TcpRelay implements Disposable {
     return relay;
   }
 
+  get port(): number {
+    return (this.#server.address() as AddressInfo).port;
+  }
+
   get endpoint(): string {
-    return `127.0.0.1:${(this.#server.address() as AddressInfo).port}`;
+    return `127.0.0.1:${this.port}`;
   }
 
   /** Drops all bytes and closes nothing, like a host that has lost power. */
@@ -81,7 +89,15 @@ export class TcpRelay implements Disposable {
   }
 
   #forward(from: Socket, to: Socket): void {
-    from.on("data", (bytes) => this.#lost.has(from) || to.write(bytes));
-    from.on("close", () => this.#lost.has(from) || to.end());
+    let sent: Promise<unknown> = Promise.resolve();
+    const enqueue = (send: () => unknown): void => {
+      if (this.#lost.has(from)) return;
+      sent = Promise.all([sent, this.delayMs > 0 && delay(this.delayMs)]).then(send);
+    };
+    from.on("data", (bytes) => {
+      if (this.delayMs > 0) this.delayedBytes += bytes.length;
+      enqueue(() => to.write(bytes));
+    });
+    from.on("close", () => enqueue(() => to.end()));
   }
 }

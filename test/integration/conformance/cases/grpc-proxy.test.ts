@@ -2,6 +2,7 @@
 
 import { afterAll, beforeAll, expect, test } from "vitest";
 import { ClusterService, KVService } from "../../../../src/api/gen/etcdserverpb.ts";
+import { readMetric } from "../../../support/harness/metrics.ts";
 import { ProxyProcess } from "../../../support/harness/proxy-process.ts";
 import { expectRefusal, refusal } from "../subjects/refusal.ts";
 import { bytes, everything, text } from "../subjects/requests.ts";
@@ -66,10 +67,7 @@ describeCases("the gRPC proxy", () => {
   });
 
   /** The member's number of watches, those of its clients and of the proxy. */
-  async function watchers(): Promise<number> {
-    const metrics = await (await fetch(`${store().server.url}/metrics`)).text();
-    return Number(/^etcd_debugging_mvcc_watcher_total (\S+)$/m.exec(metrics)?.[1]);
-  }
+  const watchers = () => readMetric(store().server.url, "etcd_debugging_mvcc_watcher_total");
 
   test("S-512 clients that watch the same share one watch, and each gets every event", async () => {
     const before = await watchers();

@@ -4,6 +4,7 @@
 
 import { expect, test } from "vitest";
 import { ClusterService, KVService } from "../../../../src/api/gen/etcdserverpb.ts";
+import { metricsText } from "../../../support/harness/metrics.ts";
 import { sharedCluster } from "../subjects/cluster.ts";
 import { expectRefusal, refusal } from "../subjects/refusal.ts";
 import { putRequest } from "../subjects/requests.ts";
@@ -15,7 +16,7 @@ const LENIENT = 4;
 
 /** The IDs of the members that this one is connected to. */
 async function activePeers(endpoint = ""): Promise<Set<bigint>> {
-  const metrics = await (await fetch(`http://${endpoint}/metrics`)).text();
+  const metrics = await metricsText(endpoint);
   const links = metrics.matchAll(/^etcd_network_active_peers\{.*Remote="(\w+)".* 1$/gm);
   return new Set([...links].map(([, id]) => BigInt(`0x${id}`)));
 }

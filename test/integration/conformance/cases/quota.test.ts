@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { AlarmType, MaintenanceService } from "../../../../src/api/gen/etcdserverpb.ts";
+import { readMetric } from "../../../support/harness/metrics.ts";
 import {
   deactivate,
   disarmAll,
@@ -24,9 +25,7 @@ async function reportedQuota(...args: readonly string[]): Promise<number | undef
   await withFreshStore(
     async (store) => {
       quota = (await store.client.unary(MaintenanceService.status, {})).dbSizeQuota;
-      const answer = await fetch(`${store.server.url}/metrics`);
-      const [, metric] = /^etcd_server_quota_backend_bytes (.*)$/m.exec(await answer.text()) ?? [];
-      expect(Number(metric)).toBe(quota);
+      expect(await readMetric(store.server.url, "etcd_server_quota_backend_bytes")).toBe(quota);
     },
     { args },
   );

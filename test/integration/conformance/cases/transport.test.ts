@@ -13,6 +13,7 @@ import {
   RangeResponse,
   WatchService,
 } from "../../../../src/api/gen/etcdserverpb.ts";
+import { metricsText } from "../../../support/harness/metrics.ts";
 import { framed, rawBodyStatus } from "../subjects/raw-call.ts";
 import { type Refusal, refusal } from "../subjects/refusal.ts";
 import { bytes, text } from "../subjects/requests.ts";
@@ -151,7 +152,7 @@ describeCases("seen on the running etcd: transport and versions", () => {
   );
 
   test("O-grpc-6 metrics have each method's kind, and locks only when they were called", async () => {
-    const metrics = await (await fetch(`${store().server.url}/metrics`)).text();
+    const metrics = await metricsText(store().server.url);
     const started = metrics.split("\n").filter((line) => /^grpc_server_started_total/.test(line));
     const kinds = started.map((line) => /grpc_service="([^"]+)",grpc_type="([^"]+)"/.exec(line));
     const health = kinds.flatMap((found) =>

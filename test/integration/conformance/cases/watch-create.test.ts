@@ -2,6 +2,7 @@
 
 import { expect, test } from "vitest";
 import { WatchResponse } from "../../../../src/api/gen/etcdserverpb.ts";
+import { readMetric } from "../../../support/harness/metrics.ts";
 import { everything } from "../subjects/requests.ts";
 import { sharedStore } from "../subjects/store.ts";
 import { describeCases } from "../subjects/subject.ts";
@@ -166,12 +167,7 @@ describeCases("canceling watchers", () => {
     }));
 
   test("S-172 a thousand watchers leave the gauge where it was", async () => {
-    const gauge = async (): Promise<number> => {
-      const answer = await fetch(`${store().server.url}/metrics`);
-      const found = /^etcd_debugging_mvcc_watcher_total (\S+)$/m.exec(await answer.text());
-      if (found?.[1] === undefined) throw new Error("the gauge is not there");
-      return Number(found[1]);
-    };
+    const gauge = () => readMetric(store().server.url, "etcd_debugging_mvcc_watcher_total");
     // The server may still be closing the streams of earlier cases.
     await expect.poll(gauge).toBe(0);
     await watching(async (watch) => {

@@ -8,6 +8,7 @@ import { setTimeout as delay } from "node:timers/promises";
 import { promisify } from "node:util";
 import { Etcd } from "../../../../src/library/client/etcd.ts";
 import { freePort } from "../../../support/harness/free-port.ts";
+import { metricIn, metricsText } from "../../../support/harness/metrics.ts";
 
 const COMMAND_MS_MAX = 300_000;
 const WAIT_MS_MAX = 180_000;
@@ -127,9 +128,7 @@ export class InitCluster implements AsyncDisposable {
 
   /** NaN if the member does not have the metric. */
   async metric({ metricsUrl }: Member, name: string): Promise<number> {
-    const response = await fetch(`${metricsUrl}/metrics`, { signal: AbortSignal.timeout(10_000) });
-    const value = new RegExp(`^${name} (.*)$`, "m").exec(await response.text())?.[1];
-    return Number(value?.replace("Inf", "Infinity"));
+    return metricIn(await metricsText(metricsUrl, 10_000), name);
   }
 
   async leader(): Promise<string> {
